@@ -4,7 +4,8 @@
     ci/bench peers [--runs 5] [--only NAME]... [--bin [NAME=]DIR]... [--size MIB] [--files N] [--dir DIR]
 
 Each run starts each system anew, one after the other, with three copies of everything, and lets it write and read one large file and many of 4 KiB.
-Rates, and the CPU time of all processes, are written as a table and a plot to reports/bench-peers.md and .svg.
+Then dfs and MooseFS get a fourth server, and repair the large file after one server was stopped.
+Rates, the CPU time of all processes, and which goals of dfs are reached are written to reports/bench-peers.md; a plot to reports/bench-peers.svg.
 
 Everything happens in a temporary directory, without a network, and in namespaces that end with this command. As root it installs the packages of the
 other systems; a system that is missing is skipped. --bin may be given several times, to compare builds of dfs in turns.
@@ -14,6 +15,7 @@ import argparse
 import contextlib
 import datetime
 import functools
+import mmap
 import os
 import pathlib
 import platform
@@ -25,13 +27,15 @@ import tempfile
 import time
 from typing import Callable
 
+import goals
 import report
 import systems
 
 GIB = 1 << 30
 SMALL_BYTES = 4096
+MADV_POPULATE_WRITE = 23  # of Linux 5.14; Python has no name for it
 TICKS = os.sysconf("SC_CLK_TCK")
-OTHERS: tuple[type[systems.System], ...] = (systems.GlusterFs, systems.MooseFs, systems.LimitPlain, systems.LimitTls)
+OTHERS: tuple[type[systems.System], ...] = (systems.GlusterFs, systems.MooseFs, systems.LimitPlain, systems.LimitTls, systems.Disk)
 HERE = pathlib.Path(__file__).resolve().parent
 
 
@@ -102,18 +106,24 @@ def touch_memory(gib: int | None) -> None:
     """Uses free memory once. On a virtual machine the first use of a page costs more than all that is measured here."""
     free = next(int(line.split()[1]) * 1024 for line in pathlib.Path("/proc/meminfo").read_text().splitlines() if line.startswith("MemFree:"))
     size = free * 9 // 10 if gib is None else min(free * 9 // 10, gib * GIB)
-    subprocess.run([sys.executable, "-c", f"b'1' * {size}"], check=True)
+    if size == 0:
+        return
+    with mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE) as memory, contextlib.suppress(OSError):  # an older kernel
+        memory.madvise(mmap.MADV_HUGEPAGE)
+        memory.madvise(MADV_POPULATE_WRITE)
 
 
-def measure(work: Callable[[], None], size: int, files: int, touch: int | None) -> report.Sample:
+def measure(workload: str, work: Callable[[], None], source: pathlib.Path, touch: int | None) -> report.Sample:
+    files = len(os.listdir(source))
     os.sync()
-    touch_memory(touch)
+    touch_memory(touch if files == 1 else 1)
+    size = sum(len(file.read_bytes()) for file in source.iterdir())  # the source is in the cache now
     cpu, started = cpu_seconds(), time.monotonic()
     work()
     seconds, cpu = time.monotonic() - started, cpu_seconds() - cpu
     if files > 1:
         return report.Sample(files / seconds, 1000 * cpu / files)
-    return report.Sample(size / 1e6 / seconds, cpu * GIB / size)
+    return report.Sample(seconds if report.is_repair(workload) else size / 1e6 / seconds, cpu * GIB / size)
 
 
 def end_all() -> None:
@@ -124,28 +134,49 @@ def end_all() -> None:
             os.wait()
 
 
+def put_away(top: pathlib.Path) -> None:
+    """Ends the system in this folder, and frees its room. Its files stay, empty: for minutes after many were removed, ext4 is slower to make new ones."""
+    end_all()
+    subprocess.run(["umount", "-l", top / "mount"], stderr=subprocess.DEVNULL, check=False)
+    if not top.exists():
+        return
+    for file in top.rglob("*"):
+        if file.is_file() and not file.is_symlink():
+            os.truncate(file, 0)
+    top.rename(tempfile.mkdtemp(prefix="used-", dir=top.parent))
+
+
 def run_one(system: systems.System, sources: dict[str, pathlib.Path], samples: report.Samples, touch: int | None) -> None:
     """All workloads on a fresh system."""
+    def note(workload: str, source: pathlib.Path, work: Callable[[], None]) -> None:
+        sample = measure(workload, work, source, touch)
+        samples.setdefault(workload, {}).setdefault(system.name, []).append(sample)
+        rate, cpu = report.units_of(workload)
+        print(f"{system.name}: {workload}: {sample.rate:.4g} {rate}, {sample.cpu:.3g} {cpu}", flush=True)
+
+    stored = list(sources.items())[:None if system.stores_small_files else 1]
     system.top.mkdir()
     system.start()
-    for what, source in sources.items():
-        files = [file.stat().st_size for file in source.iterdir()]
-        if len(files) > 1 and not system.stores_small_files:
-            continue
-
-        def note(workload: str, work: Callable[[], None]) -> None:
-            sample = measure(work, sum(files), len(files), touch)
-            samples.setdefault(workload, {}).setdefault(system.name, []).append(sample)
-            rate, cpu = report.units_of(workload)
-            print(f"{system.name}: {workload}: {sample.rate:.4g} {rate}, {sample.cpu:.3g} {cpu}", flush=True)
-
-        note(f"write {what}", lambda: system.write(source, f"{source.name}1", False))
+    for what, source in stored:
+        note(f"write {what}", source, lambda: system.write(source, f"{source.name}1", False))
         system.forget()
-        note(f"read {what}", lambda: system.read(source, f"{source.name}1"))
-        note(f"write {what}, synced", lambda: system.write(source, f"{source.name}2", True))
+        note(f"read {what}", source, lambda: system.read(source, f"{source.name}1"))
+    system.before_syncs()
+    for what, source in stored:
+        note(f"write {what}, synced", source, lambda: system.write(source, f"{source.name}2", True))
+    if not system.repairs:
+        return
+    what, source = stored[0]
+    put_away(system.top)
+    system.top.mkdir()
+    system.has_spare = True
+    system.start()
+    system.write(source, source.name, True)
+    note(f"repair {what}", source, system.lose_server)
 
 
 def make_sources(top: pathlib.Path, mib: int, files: int) -> dict[str, pathlib.Path]:
+    """Folders by what is in them: the large file first, then the small ones."""
     (top / "large").mkdir()
     with open(top / "large" / "file", "wb") as file:
         for _ in range(mib):
@@ -165,6 +196,7 @@ def inside(options: argparse.Namespace) -> int:
         if os.path.isdir(folder):
             systems.run("mount", "-t", "tmpfs", "tmpfs", folder)
     systems.run("cc", "-std=gnu11", "-O2", "-o", top / "limit", HERE / "limit.c", "-lssl", "-lcrypto", "-lisal")
+    systems.run("cc", "-std=gnu11", "-O2", "-o", top / "load", HERE / "load.c", "-pthread")
     sources = make_sources(top, options.size, options.files)
     samples: report.Samples = {}
     made = makers(options)
@@ -177,17 +209,16 @@ def inside(options: argparse.Namespace) -> int:
             except (systems.Failed, OSError, subprocess.CalledProcessError) as error:
                 print(f"peers: {name} is left out from now on: {error}", flush=True)
                 del made[name]
-            end_all()
-            subprocess.run(["umount", "-l", top / "system" / "mount"], stderr=subprocess.DEVNULL, check=False)
-            shutil.rmtree(top / "system")
+            put_away(top / "system")
     about = (f"{datetime.date.today()}, {os.cpu_count()} processors, Linux {platform.release()}, three copies, medians of {options.runs} interleaved runs "
              "(least–greatest).\n"
              "dfs encrypts on the way, and on the disks too if \"sealed\"; with \"plain\" (data_transport) it does not, like the others. "
-             "Without \"mount\" it is its command line; all others are mounts.")
+             "Without \"mount\" it is its command line; GlusterFS and MooseFS are mounts.\n"
+             "For synced writes dfs is mounted with its default, durability sync; otherwise with async. \"disk\" writes three local copies at once.")
     reports = pathlib.Path("reports")
     reports.mkdir(exist_ok=True)
     names = [name for name in started if any(name in measured for measured in samples.values())]
-    (reports / "bench-peers.md").write_text(report.table(samples, names, about))
+    (reports / "bench-peers.md").write_text(report.table(samples, names, about) + goals.table(samples, *sources))
     (reports / "bench-peers.svg").write_text(report.plot(samples, names, about))
     print((reports / "bench-peers.md").read_text() + "\nreports/bench-peers.md and reports/bench-peers.svg are written")
     return 0 if len(made) == len(started) else 1

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 
 class Sample(NamedTuple):
-    rate: float  # MB or files a second
+    rate: float  # MB or files a second; of a repair its seconds
     cpu: float  # CPU seconds a GiB, or CPU milliseconds a file
 
 
@@ -16,7 +16,13 @@ COLOURS = ("#2b6cb0", "#2f855a", "#c05621", "#a0aec0", "#718096", "#805ad5", "#b
 LABEL, BAR, GAP, ROW = 110, 330, 90, 22
 
 
+def is_repair(workload: str) -> bool:
+    return workload.startswith("repair")
+
+
 def units_of(workload: str) -> tuple[str, str]:
+    if is_repair(workload):
+        return "seconds", "CPU s/GiB"
     return ("files/s", "CPU ms a file") if "files" in workload else ("MB/s", "CPU s/GiB")
 
 
@@ -61,7 +67,7 @@ def plot(samples: Samples, systems: list[str], about: str) -> str:
     """An SVG: a row a workload, rates on the left, CPU time on the right."""
     width = 2 * (LABEL + BAR + GAP)
     parts = [f'<text x="10" y="{20 + 16 * row}">{html.escape(line)}</text>' for row, line in enumerate(about.splitlines())]
-    top = 70
+    top = 86
     for workload, measured in samples.items():
         for column, unit in enumerate(units_of(workload)):
             left = column * width // 2

@@ -7,6 +7,7 @@ import concurrent.futures
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import tempfile
 import time
@@ -14,8 +15,6 @@ from typing import Callable
 
 HOST = "10.77.0.1"  # exists only in the private network; MooseFS and GlusterFS refuse the addresses of loopback
 COPIES = 3
-CHUNK = 1 << 20
-WORKERS = 4  # of small files through a mount
 START_S = 120
 
 
@@ -40,7 +39,7 @@ def wait_until(condition: Callable[[], bool], what: str) -> None:
     while not condition():
         if time.monotonic() > until:
             raise Failed(f"not within {START_S} s: {what}")
-        time.sleep(0.2)
+        time.sleep(0.1)
 
 
 class System:
@@ -49,9 +48,15 @@ class System:
     name = ""
     packages: tuple[str, ...] = ()
     stores_small_files = True
+    repairs = False  # it can be started with `has_spare`
 
     def __init__(self, top: pathlib.Path) -> None:
         self.top = top
+        self.has_spare = False  # one server more than copies, and the settings with which it repairs soonest
+
+    @property
+    def servers(self) -> range:
+        return range(1, COPIES + self.has_spare + 1)
 
     @classmethod
     def missing(cls) -> list[str]:
@@ -70,6 +75,49 @@ class System:
 
     def forget(self) -> None:
         """Empties the client's cache, but not those of the servers."""
+
+    def before_syncs(self) -> None:
+        """All writes that follow are synced."""
+
+    def load(self, *words: str | pathlib.Path) -> None:
+        run(self.top.parent / "load", *words)
+
+    def pid_of(self, server: int) -> int:
+        raise NotImplementedError
+
+    def blocks_of(self, server: int) -> list[pathlib.Path]:
+        """The files of a server that have data, without those that it is still writing."""
+        raise NotImplementedError
+
+    def lose_server(self) -> None:
+        """Stops a server without closing its connections, and waits until each of the others has all blocks."""
+        def stored(server: int) -> set[tuple[str, int]]:
+            return {(file.name, file.stat().st_size) for file in self.blocks_of(server)}
+
+        wanted = set().union(*map(stored, self.servers))
+        os.kill(self.pid_of(self.servers[0]), signal.SIGSTOP)
+        wait_until(lambda: all(stored(server) >= wanted for server in self.servers[1:]), f"{self.name} has made all copies again")
+
+
+class Disk(System):
+    """No system, but three copies that are written to the same disk at the same time."""
+
+    name = "disk"
+    stores_small_files = False
+
+    def start(self) -> None:
+        pass
+
+    def write(self, source: pathlib.Path, name: str, sync: bool) -> None:
+        def copy(number: int) -> None:
+            (self.top / f"{name}.{number}").mkdir()
+            self.load("write", source, self.top / f"{name}.{number}", *(["sync"] if sync else []))
+
+        with concurrent.futures.ThreadPoolExecutor(COPIES) as pool:
+            list(pool.map(copy, range(COPIES)))
+
+    def read(self, source: pathlib.Path, name: str) -> None:
+        self.load("read", self.top / f"{name}.0")
 
 
 class Limit(System):
@@ -106,6 +154,7 @@ class Dfs(System):
     """By its command line."""
 
     name = "dfs"
+    repairs = True
 
     def __init__(self, top: pathlib.Path, programs: pathlib.Path, name: str, transport: str = "tls") -> None:
         super().__init__(top)
@@ -114,8 +163,15 @@ class Dfs(System):
         self.transport = transport
 
     def start(self) -> None:
-        run(self.dfs, "local", "up", "--data", str(COPIES), "--dir", self.top / "cluster", "--config", f"data_transport={self.transport}")
+        settings = ["--config", f"data_transport={self.transport}", *(["--config", "repair_grace=0s"] if self.has_spare else [])]
+        run(self.dfs, "local", "up", "--data", str(len(self.servers)), "--dir", self.top / "cluster", *settings)
         os.environ["DFS_PROFILE"] = str(self.top / "cluster" / "profile.json")
+
+    def pid_of(self, server: int) -> int:
+        return int((self.top / "cluster" / f"d{server}.pid").read_text().split()[0])
+
+    def blocks_of(self, server: int) -> list[pathlib.Path]:
+        return [file for file in (self.top / "cluster" / f"d{server}").glob("*-*-*-*-*-*-*") if ".tmp-" not in file.name]
 
     def write(self, source: pathlib.Path, name: str, sync: bool) -> None:
         run(self.dfs, "put", "-r", "--durability", "sync" if sync else "async", source, name)
@@ -151,27 +207,11 @@ class Mounted(System):
         wait_until(self.attached, f"{self.mount} is mounted")
 
     def write(self, source: pathlib.Path, name: str, sync: bool) -> None:
-        target = self.mount / name
-        target.mkdir()
-
-        def copy(file: pathlib.Path) -> None:
-            with open(file, "rb", buffering=0) as from_, open(target / file.name, "wb", buffering=0) as to:
-                while chunk := from_.read(CHUNK):
-                    to.write(chunk)
-                if sync:
-                    os.fsync(to.fileno())
-
-        with concurrent.futures.ThreadPoolExecutor(WORKERS) as pool:
-            list(pool.map(copy, source.iterdir()))
+        (self.mount / name).mkdir()
+        self.load("write", source, self.mount / name, *(["sync"] if sync else []))
 
     def read(self, source: pathlib.Path, name: str) -> None:
-        def drain(file: pathlib.Path) -> None:
-            with open(file, "rb", buffering=0) as from_:
-                while from_.read(CHUNK):
-                    pass
-
-        with concurrent.futures.ThreadPoolExecutor(WORKERS) as pool:
-            list(pool.map(drain, (self.mount / name).iterdir()))
+        self.load("read", self.mount / name)
 
 
 class DfsMounted(Mounted):
@@ -181,6 +221,7 @@ class DfsMounted(Mounted):
         super().__init__(top)
         self.name = name
         self.cluster = Dfs(top, programs, name, transport)
+        self.durability = "async"
 
     def start(self) -> None:
         self.mount.mkdir()
@@ -188,12 +229,19 @@ class DfsMounted(Mounted):
         wait_until(self.attached, "dfs is mounted")
 
     def attach(self) -> None:
-        run(self.cluster.dfs, "mount", "--durability", "async", self.mount)
+        run(self.cluster.dfs, "mount", "--durability", self.durability, self.mount)
+
+    def before_syncs(self) -> None:
+        self.durability = "sync"  # the default of dfs
+        self.forget()
 
 
 class MooseFs(Mounted):
     name = "MooseFS"
     packages = ("moosefs-master", "moosefs-chunkserver", "moosefs-client", "moosefs-cli")
+    repairs = True
+    QUICKEST = {"MATOCS_TIMEOUT": "10", "REPLICATIONS_DELAY_INIT": "0", "CHUNKS_LOOP_MIN_TIME": "60", "CHUNKS_WRITE_REP_LIMIT": "100,100,100,100",
+                "CHUNKS_READ_REP_LIMIT": "100,100,100,100"}
 
     def configure(self, program: str, number: int, settings: dict[str, str | pathlib.Path]) -> None:
         folder = self.top / f"{program}{number}"
@@ -210,8 +258,8 @@ class MooseFs(Mounted):
         (self.top / "exports").write_text("* / rw,alldirs,admin,maproot=0:0\n")
         (self.top / "topology").touch()
         self.configure("mfsmaster", 0, {"EXPORTS_FILENAME": self.top / "exports", "TOPOLOGY_FILENAME": self.top / "topology",
-                                        **{f"{peer}_LISTEN_HOST": HOST for peer in ("MATOML", "MATOCS", "MATOCL")}})
-        for number in range(1, COPIES + 1):
+                                        **{f"{peer}_LISTEN_HOST": HOST for peer in ("MATOML", "MATOCS", "MATOCL")}, **(self.QUICKEST if self.has_spare else {})})
+        for number in self.servers:
             (self.top / f"disk{number}").mkdir()
             (self.top / f"disks{number}").write_text(f"{self.top}/disk{number}\n")
             self.configure("mfschunkserver", number, {"HDD_CONF_FILENAME": self.top / f"disks{number}", "MASTER_HOST": HOST, "BIND_HOST": HOST,
@@ -222,6 +270,15 @@ class MooseFs(Mounted):
 
     def attach(self) -> None:
         run("mfsmount", "-H", HOST, self.mount)
+
+    def pid_of(self, server: int) -> int:
+        said = run("mfschunkserver", "-c", self.top / f"mfschunkserver{server}.cfg", "test")
+        return int(said.split()[-1])  # "mfschunkserver pid: 17"
+
+    def blocks_of(self, server: int) -> list[pathlib.Path]:
+        """A chunk has the version 0 while it is copied. The small ones are those of `makes_all_copies`."""
+        chunks = (self.top / f"disk{server}").glob("*/chunk_*.mfs")
+        return [file for file in chunks if not file.name.endswith("_00000000.mfs") and file.stat().st_size > 1 << 20]
 
     def makes_all_copies(self) -> bool:
         file = self.mount / f"ready{time.monotonic_ns()}"
