@@ -46,7 +46,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--bin", action="append", metavar="[NAME=]DIR", help="where the programs of dfs are; may be repeated")
     parser.add_argument("--size", type=int, default=1024, metavar="MIB", help="of the large file")
     parser.add_argument("--files", type=int, default=2000, help="small ones")
-    parser.add_argument("--touch", type=int, metavar="GIB", help="memory to use once before each measurement; default all that is free")
+    parser.add_argument("--touch", type=int, metavar="GIB", help="memory to use once before each measurement; default what it needs")
     parser.add_argument("--dir", help="where the systems store their files; default a temporary directory")
     parser.add_argument("--inside", type=pathlib.Path, help=argparse.SUPPRESS)  # the directory, once the namespaces are made
     return parser.parse_args()
@@ -102,10 +102,10 @@ def cpu_seconds() -> float:
     return total / TICKS
 
 
-def touch_memory(gib: int | None) -> None:
+def touch_memory(gib: int) -> None:
     """Uses free memory once. On a virtual machine the first use of a page costs more than all that is measured here."""
     free = next(int(line.split()[1]) * 1024 for line in pathlib.Path("/proc/meminfo").read_text().splitlines() if line.startswith("MemFree:"))
-    size = free * 9 // 10 if gib is None else min(free * 9 // 10, gib * GIB)
+    size = min(free * 9 // 10, gib * GIB)
     if size == 0:
         return
     with mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE) as memory, contextlib.suppress(OSError):  # an older kernel
@@ -116,8 +116,8 @@ def touch_memory(gib: int | None) -> None:
 def measure(workload: str, work: Callable[[], None], source: pathlib.Path, touch: int | None) -> report.Sample:
     files = len(os.listdir(source))
     os.sync()
-    touch_memory(touch if files == 1 else 1)
     size = sum(len(file.read_bytes()) for file in source.iterdir())  # the source is in the cache now
+    touch_memory(1 + 5 * size // GIB if touch is None else touch)
     cpu, started = cpu_seconds(), time.monotonic()
     work()
     seconds, cpu = time.monotonic() - started, cpu_seconds() - cpu

@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <isa-l.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -140,6 +141,7 @@ static void node_put(size_t node, struct channel *from, struct channel *next)
     for (size_t block = 0; block < blocks; block++) {
         const int fd = block_open(node, block, O_CREAT | O_TRUNC | O_WRONLY);
 
+        (void)posix_fallocate(fd, 0, BLOCK_BYTES); /* makes the writes cheaper */
         for (size_t at = 0; at < BLOCK_BYTES; at += FRAME_BYTES) {
             receive_all(from, &frame, sizeof frame);
             if (next != NULL)
@@ -199,6 +201,8 @@ static void connect_pair(int ends[2])
     CHECK(bind(listener, (struct sockaddr *)&address, sizeof address) == 0 && listen(listener, 1) == 0);
     CHECK(getsockname(listener, (struct sockaddr *)&address, &length) == 0);
     ends[0] = socket(AF_INET, SOCK_STREAM, 0);
+    for (size_t i = 0; i < 2; i++) /* as dfs does within one host: pacing would cost a third of the time */
+        CHECK(setsockopt(i == 0 ? ends[0] : listener, IPPROTO_TCP, TCP_CONGESTION, "reno", 4) == 0);
     CHECK(connect(ends[0], (struct sockaddr *)&address, sizeof address) == 0);
     ends[1] = accept(listener, NULL, NULL);
     CHECK(ends[1] >= 0);
