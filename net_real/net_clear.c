@@ -1,16 +1,12 @@
 #include "net_real/net_clear.h"
 
 #include "core/base/assert.h"
-#include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "core/base/tag.h"
 #include "net_real/limits.h"
 #include "net_real/net_tls_inside.h"
 
-#include <openssl/crypto.h>
 #include <string.h>
-
-#define TAG_BYTES 16
-#define KEY_BYTES 32
 
 /* Of TLS. */
 #define RECORD_HEADER_BYTES 5
@@ -23,18 +19,18 @@
 
 /* One direction. */
 struct way {
-    EVP_CIPHER_CTX *keys; /* ChaCha20: a key for each part, as in RFC 8439, 2.6 */
-    EVP_MAC_CTX *mac;
-    uint64_t parts;   /* so far */
+    struct dfs_key key;
+    uint64_t parts;   /* so far: the number of the next tag */
     size_t part;      /* bytes of the part that is under way; 0: none is */
     size_t part_done; /* of them, sent or received */
-    uint8_t tag[TAG_BYTES];
+    uint8_t tag[DFS_TAG_BYTES];
     size_t tag_done;
 };
 
 struct dfs_clear {
     struct way out;
     struct way in;
+    struct dfs_tagger tagger;
     bool has_marks;
     bool sends_bare;
     uint8_t mark; /* of the bulk that is received; 0: none is */
@@ -81,16 +77,8 @@ void dfs_clear_offer(SSL_CTX *ctx, bool server, enum dfs_clear_bulk most)
 
 static void way_open(struct way *way, SSL *ssl, const char *label)
 {
-    EVP_MAC *poly1305 = EVP_MAC_fetch(NULL, "POLY1305", NULL);
-    uint8_t key[KEY_BYTES];
-
-    way->keys = EVP_CIPHER_CTX_new();
-    way->mac = EVP_MAC_CTX_new(poly1305);
-    EVP_MAC_free(poly1305);
-    DFS_ASSERT(way->keys != NULL && way->mac != NULL);
-    DFS_ASSERT(SSL_export_keying_material(ssl, key, sizeof key, label, strlen(label), NULL, 0, 0) == 1);
-    DFS_ASSERT(EVP_EncryptInit_ex(way->keys, EVP_chacha20(), NULL, key, NULL) == 1);
-    dfs_wipe(key, sizeof key);
+    DFS_ASSERT(
+        SSL_export_keying_material(ssl, way->key.bytes, sizeof way->key.bytes, label, strlen(label), NULL, 0, 0) == 1);
 }
 
 void dfs_clear_begin(struct dfs_tls_stream *stream)
@@ -114,18 +102,12 @@ void dfs_clear_begin(struct dfs_tls_stream *stream)
     way_open(&stream->clear->in, stream->ssl, labels[!stream->server]);
 }
 
-static void way_close(struct way *way)
-{
-    EVP_CIPHER_CTX_free(way->keys);
-    EVP_MAC_CTX_free(way->mac);
-}
-
 void dfs_clear_end(struct dfs_tls_stream *stream)
 {
     if (stream->clear == NULL)
         return;
-    way_close(&stream->clear->out);
-    way_close(&stream->clear->in);
+    dfs_tagger_close(&stream->clear->tagger);
+    dfs_wipe(stream->clear, sizeof *stream->clear);
     dfs_free(stream->clear);
     stream->clear = NULL;
 }
@@ -139,36 +121,17 @@ static void part_begin(struct way *way, size_t left)
     way->tag_done = 0;
 }
 
-/* The tag of the next part. Its key is the start of the key stream with the part's number as nonce. */
-static void tag_make(struct way *way, const uint8_t *bytes, uint8_t ret_tag[TAG_BYTES])
-{
-    static const uint8_t zeros[KEY_BYTES];
-    uint8_t nonce[16] = {0};
-    uint8_t key[KEY_BYTES];
-    size_t tag_bytes = 0;
-    int count = 0;
-
-    for (unsigned i = 0; i < 8; i++)
-        nonce[8 + i] = (uint8_t)(way->parts >> 8 * i);
-    way->parts++;
-    DFS_ASSERT(EVP_EncryptInit_ex(way->keys, NULL, NULL, NULL, nonce) == 1 &&
-               EVP_EncryptUpdate(way->keys, key, &count, zeros, sizeof zeros) == 1 && count == KEY_BYTES);
-    DFS_ASSERT(EVP_MAC_init(way->mac, key, sizeof key, NULL) == 1 && EVP_MAC_update(way->mac, bytes, way->part) == 1 &&
-               EVP_MAC_final(way->mac, ret_tag, &tag_bytes, TAG_BYTES) == 1 && tag_bytes == TAG_BYTES);
-    dfs_wipe(key, sizeof key);
-}
-
 bool dfs_clear_takes(const struct dfs_tls_stream *stream, bool is_sealed)
 {
     return stream->clear != NULL && (is_sealed || !stream->clear->has_marks);
 }
 
-bool dfs_clear_mark(const struct dfs_tls_stream *stream, bool is_sealed, bool peer_opens, uint8_t *ret_mark)
+bool dfs_clear_mark(const struct dfs_tls_stream *stream, bool is_sealed, bool is_checked, uint8_t *ret_mark)
 {
     if (stream->clear == NULL || !stream->clear->has_marks)
         return false;
-    stream->clear->sends_bare = is_sealed && peer_opens;
-    *ret_mark = !is_sealed ? INSIDE : peer_opens ? OUTSIDE_BARE : OUTSIDE;
+    stream->clear->sends_bare = is_sealed && is_checked;
+    *ret_mark = !is_sealed ? INSIDE : is_checked ? OUTSIDE_BARE : OUTSIDE;
     return true;
 }
 
@@ -219,7 +182,7 @@ enum dfs_tls_result dfs_clear_write(struct dfs_tls_stream *stream, const uint8_t
     *ret_count = 0;
     if (way->part == 0) {
         part_begin(way, count);
-        tag_make(way, bytes, way->tag);
+        dfs_tag_make(&stream->clear->tagger, &way->key, way->parts++, bytes, way->part, way->tag);
     }
     const size_t left = way->part - way->part_done;
 
@@ -269,7 +232,6 @@ static size_t take(struct dfs_tls_stream *stream, uint8_t *bytes, size_t wanted)
 static enum dfs_tls_result read_part(struct dfs_tls_stream *stream, uint8_t *bytes, size_t room, size_t *ret_count)
 {
     struct way *way = &stream->clear->in;
-    uint8_t tag[TAG_BYTES];
 
     if (way->part == 0)
         part_begin(way, room);
@@ -290,9 +252,10 @@ static enum dfs_tls_result read_part(struct dfs_tls_stream *stream, uint8_t *byt
             return DFS_TLS_BROKEN;
         way->part_done += (size_t)got;
     }
-    tag_make(way, bytes, tag);
     way->part = 0;
-    return CRYPTO_memcmp(tag, way->tag, sizeof tag) == 0 ? DFS_TLS_DONE : DFS_TLS_BROKEN;
+    if (!dfs_tag_check(&stream->clear->tagger, &way->key, way->parts++, bytes, way->part_done, way->tag))
+        return DFS_TLS_BROKEN;
+    return DFS_TLS_DONE;
 }
 
 static enum dfs_tls_result read_bare(struct dfs_tls_stream *stream, uint8_t *bytes, size_t room, size_t *ret_count)
@@ -322,9 +285,7 @@ enum dfs_tls_result dfs_clear_read(struct dfs_tls_stream *stream, uint8_t *bytes
         *ret_count = 0;
         if (result != DFS_TLS_DONE)
             return result;
-        /* Only a client opens what it gets. Others would store what somebody has changed. */
-        if (clear->mark != INSIDE && clear->mark != OUTSIDE &&
-            (clear->mark != OUTSIDE_BARE || stream->tls->role != DFS_ROLE_CLIENT))
+        if (clear->mark != INSIDE && clear->mark != OUTSIDE && clear->mark != OUTSIDE_BARE)
             return DFS_TLS_BROKEN;
     }
     if (clear->mark == INSIDE) {

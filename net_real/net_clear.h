@@ -3,8 +3,8 @@
  *
  * The bulk of a frame can leave out TLS. It then follows the TLS record of its head on the same socket, in parts of up to DFS_CLEAR_PART_BYTES. All else stays in
  * TLS, so both sides know what comes next, and how long it is. Whoever is on the path can read a part, but not change it: each part ends with a tag (Poly1305)
- * under a key of its own. The keys come from the TLS session, one series for each direction, and no key is used twice. Sealed bulk for a client has no tags: the client
- * notices changes when it opens it.
+ * under a key of its own. The keys come from the TLS session, one series for each direction, and no key is used twice. Sealed bulk has no tags if its receiver
+ * notices changes itself (is_checked of the buffer).
  *
  * Both sides agree in the handshake (ALPN) on what leaves. The client offers what it allows, and the server takes the most of it that it allows too:
  *
@@ -28,8 +28,8 @@ void dfs_clear_end(struct dfs_tls_stream *stream); /* harmless when it was not b
 /* Whether bulk of this kind is sent by dfs_clear_write, and not by TLS. */
 bool dfs_clear_takes(const struct dfs_tls_stream *stream, bool is_sealed);
 
-/* Bulk of this kind is sent next. true: its head ends with a mark, *ret_mark. peer_opens: the peer is a client. */
-bool dfs_clear_mark(const struct dfs_tls_stream *stream, bool is_sealed, bool peer_opens, uint8_t *ret_mark);
+/* Bulk of this kind is sent next. true: its head ends with a mark, *ret_mark. */
+bool dfs_clear_mark(const struct dfs_tls_stream *stream, bool is_sealed, bool is_checked, uint8_t *ret_mark);
 
 /* Whether a part is under way, so that nothing else may be sent. */
 bool dfs_clear_is_sending(const struct dfs_tls_stream *stream);

@@ -36,6 +36,7 @@ struct dfs_net_item {
     struct dfs_buf *bulk; /* NULL: control bytes follow this struct */
     size_t bulk_offset;
     bool is_sealed; /* what the buffer said when it was queued */
+    bool is_checked;
     bool is_marked; /* its head has the mark (net_clear.h), if it needs one */
     uint8_t bytes[];
 };

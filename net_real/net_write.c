@@ -90,6 +90,7 @@ static void queue_bulk(struct dfs_net_conn *conn, struct dfs_buf *bulk, size_t o
     item->bulk_offset = offset;
     item->count = count;
     item->is_sealed = bulk->is_sealed;
+    item->is_checked = bulk->is_checked;
     dfs_list_push(&conn->queue, &item->link);
 }
 
@@ -202,7 +203,7 @@ static void add_mark(struct dfs_net_conn *conn, struct dfs_net_item *chunk)
     if (next == NULL || next->bulk == NULL || next->count == 0 || next->is_marked)
         return;
     next->is_marked = true;
-    if (!dfs_clear_mark(&conn->tls, next->is_sealed, conn->peer.kind == DFS_PEER_CLIENT, &chunk->bytes[chunk->count]))
+    if (!dfs_clear_mark(&conn->tls, next->is_sealed, next->is_checked, &chunk->bytes[chunk->count]))
         return;
     chunk->count++;
     conn->control_bytes++;

@@ -32,6 +32,7 @@ struct sim_segment {
     uint8_t cut;
     uint8_t pool_class;
     bool bulk_is_sealed; /* as its buffer says */
+    bool bulk_is_checked;
     struct dfs_buf *buf; /* referenced until the frame has left, then NULL */
     dfs_time_ns sent_at;
     uint64_t offset;           /* bytes sent before it in this direction */

@@ -61,6 +61,7 @@ struct sim_message sim_segment_message(struct sim_endpoint *from, const struct s
         .bulk = segment->bytes + segment->head_bytes,
         .bulk_bytes = segment->bulk_bytes,
         .bulk_is_sealed = segment->bulk_is_sealed,
+        .bulk_is_checked = segment->bulk_is_checked,
     };
 }
 

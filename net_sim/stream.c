@@ -325,6 +325,7 @@ static struct sim_segment *frame_copy(struct sim_world *world, const void *head,
     if (bulk != NULL) {
         segment->buf = dfs_buf_ref(bulk);
         segment->bulk_is_sealed = bulk->is_sealed;
+        segment->bulk_is_checked = bulk->is_checked;
     }
     return segment;
 }

@@ -277,8 +277,9 @@ struct sim_message {
     size_t head_bytes;
     const uint8_t *bulk;
     size_t bulk_bytes;
-    bool bulk_is_sealed; /* marked as sealed (core/base/buf.h), so a real transport may send it outside TLS */
-    bool injected;       /* made by sim_datagram_inject; observers see it, but their verdict is ignored */
+    bool bulk_is_sealed;  /* marked as sealed (core/base/buf.h), so a real transport may send it outside TLS */
+    bool bulk_is_checked; /* and without tags of its own then */
+    bool injected;        /* made by sim_datagram_inject; observers see it, but their verdict is ignored */
 };
 
 /* What observers want done to a message. The first observer gets it zeroed, and each next one gets the result. */
@@ -286,6 +287,7 @@ struct sim_verdict {
     bool drop;             /* a datagram is lost; a stream is reset in front of the frame, for both ends */
     dfs_duration_ns delay; /* added to its latency (a stream keeps its order, so later frames wait too) */
     uint32_t copies;       /* datagrams: the number of extra copies, each with its own latency */
+    bool altered;          /* an observer has changed the bulk, so it is not the sender's any more */
 };
 
 /* What the probabilities of a link did to a message. Reported once for every draw that hit. */

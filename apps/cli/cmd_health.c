@@ -31,6 +31,7 @@ struct fsck {
     uint64_t orphans;
     json_t *paths;
     bool more;
+    bool has_closed;
     char after[DFS_PATH_BYTES_MAX + 1];
 };
 
@@ -51,6 +52,7 @@ static void take_fsck(void *ctx, const struct dfs_client_result *result)
     for (uint32_t i = 0; i < page->paths_count; i++) {
         const struct dfs_text *path = &page->paths[i].path;
 
+        fsck->has_closed = fsck->has_closed || page->paths[i].status == DFS_BLOCK_LOST;
         if (page->paths[i].status != DFS_OK) /* an entry that is whole only marks the end of the page */
             (void)json_array_append_new(fsck->paths,
                                         json_pack("{s:o, s:s}", "path", cli_json_text(path), "status",
@@ -80,6 +82,10 @@ static void print_fsck(struct fsck *fsck, bool as_json)
 
         (void)printf("%s  %s\n", cli_text_of(entry, "status"), cli_shown(cli_text_of(entry, "path"), path));
     }
+    if (fsck->has_closed)
+        (void)printf(
+            "BLOCK_LOST: readers could open no copy of a sealed block. Each data server has checked that it got the\n"
+            "writer's bytes, so the client that stored the file is to blame. Store the file again.\n");
     (void)printf(
         "%llu files, %llu blocks: %llu whole, %llu with copies missing, %llu without a copy, %llu with a bad copy\n",
         (unsigned long long)fsck->files, (unsigned long long)fsck->blocks, (unsigned long long)fsck->whole,

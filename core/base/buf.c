@@ -111,6 +111,7 @@ struct dfs_buf *dfs_buf_new(struct dfs_buf_pool *pool, size_t bytes)
     buf->count = 0;
     buf->references = 1;
     buf->is_sealed = false;
+    buf->is_checked = false;
     return buf;
 }
 

@@ -31,7 +31,8 @@ struct dfs_buf {
     size_t capacity; /* at least what was asked for, plus slack */
     size_t count;    /* bytes in use; set by the holder */
     uint32_t references;
-    bool is_sealed; /* the bytes are sealed (seal.h), so a transport may send them outside TLS; set by the holder */
+    bool is_sealed;  /* the bytes are sealed (seal.h), so a transport may send them outside TLS; set by the holder */
+    bool is_checked; /* beside is_sealed: the receiver notices every change of them, so the transport need not */
     uint32_t class_index;
 };
 

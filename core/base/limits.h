@@ -12,7 +12,7 @@
 /* A frame header: lengths, type, request id. See core/wire/frame.h. */
 #define DFS_FRAME_HEADER_BYTES 16
 
-/* The control part of a frame. The largest one is a page of 64 placements with nine replicas each: 45 KB. */
+/* The control part of a frame. The largest one is a page of 64 placements with nine replicas each, and their tag keys: 57 KB. */
 #define DFS_FRAME_BODY_BYTES_MAX 65536
 
 /* The bulk part of a frame. The setting `frame` (256 KiB by default) may be raised to this. Larger frames gain nothing
@@ -37,7 +37,7 @@
 
 /* The range of versions that HELLO_2 and JOIN_2 offer, and that servers accept. */
 #define DFS_PROTOCOL_LEAST 1
-#define DFS_PROTOCOL_MOST 4
+#define DFS_PROTOCOL_MOST 5
 
 /* Bytes of a file in one BACKUP_DATA: half of a frame's control part. */
 #define DFS_BACKUP_PAGE_BYTES 32768

@@ -36,16 +36,22 @@ void dfs_mac_close(struct dfs_mac *mac)
     mac->context = NULL;
 }
 
-void dfs_mac_make(struct dfs_mac *mac, const void *bytes, size_t count, uint8_t ret_tag[DFS_MAC_BYTES])
+void dfs_mac_make_key(struct dfs_mac *mac, const void *bytes, size_t count, struct dfs_key *ret_key)
 {
-    uint8_t whole[SHA256_BYTES];
-    size_t whole_bytes = 0;
+    size_t made = 0;
 
     DFS_ASSERT(mac->context != NULL);
     DFS_ASSERT(EVP_MAC_init(mac->context, NULL, 0, NULL) == 1); /* the same key, a new message */
     DFS_ASSERT(count == 0 || EVP_MAC_update(mac->context, bytes, count) == 1);
-    DFS_ASSERT(EVP_MAC_final(mac->context, whole, &whole_bytes, sizeof whole) == 1 && whole_bytes == sizeof whole);
-    memcpy(ret_tag, whole, DFS_MAC_BYTES);
+    DFS_ASSERT(EVP_MAC_final(mac->context, ret_key->bytes, &made, sizeof ret_key->bytes) == 1 && made == SHA256_BYTES);
+}
+
+void dfs_mac_make(struct dfs_mac *mac, const void *bytes, size_t count, uint8_t ret_tag[DFS_MAC_BYTES])
+{
+    struct dfs_key whole;
+
+    dfs_mac_make_key(mac, bytes, count, &whole);
+    memcpy(ret_tag, whole.bytes, DFS_MAC_BYTES);
 }
 
 bool dfs_mac_check(struct dfs_mac *mac, const void *bytes, size_t count, const uint8_t tag[DFS_MAC_BYTES])

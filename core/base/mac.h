@@ -31,6 +31,9 @@ void dfs_mac_make(struct dfs_mac *mac, const void *bytes, size_t count, uint8_t 
 bool dfs_mac_check(struct dfs_mac *mac, const void *bytes, size_t count,
                    const uint8_t tag[DFS_MAC_BYTES]); /* constant time */
 
+/* The whole HMAC, as a key for what the bytes say. No tag may be made of the same bytes. */
+void dfs_mac_make_key(struct dfs_mac *mac, const void *bytes, size_t count, struct dfs_key *ret_key);
+
 /* HKDF-Expand of HKDF-Extract(salt = none, secret): a key for `info`. */
 void dfs_key_derive(const void *secret, size_t secret_bytes, const void *info, size_t info_bytes,
                     struct dfs_key *ret_key);

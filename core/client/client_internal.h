@@ -13,6 +13,7 @@
 #ifndef DFS_CORE_CLIENT_CLIENT_INTERNAL_H
 #define DFS_CORE_CLIENT_CLIENT_INTERNAL_H
 
+#include "core/base/tag.h"
 #include "core/client/budget.h"
 #include "core/client/command.h"
 #include "core/client/identity.h"
@@ -32,6 +33,7 @@ struct dfs_client {
     struct client_identity identity;
     struct client_session session;
     struct client_nodes nodes;
+    struct dfs_tagger tagger;
 };
 
 #endif

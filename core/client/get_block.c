@@ -6,6 +6,8 @@
 #include "core/base/mem.h"
 #include "core/base/seal.h"
 #include "core/env/trace.h"
+#include "core/wire/grant.h"
+#include "core/wire/version.h"
 
 #include <string.h>
 
@@ -180,8 +182,13 @@ static void reader_open(struct client_get_block *block, struct client_reader *re
 {
     const struct dfs_w_replica *server = &block->granted.replicas[replica];
     const uint32_t from = chunk_down(block->next);
-    const struct dfs_m_block_read m = {
-        .grant = block->granted.grant, .hop = (uint8_t)replica, .offset = from, .length_bytes = block->read_to - from};
+    const bool is_checked = dfs_grant_is_checked(&block->granted.grant);
+    const struct dfs_m_block_read_2 m = {.grant = block->granted.grant,
+                                         .hop = (uint8_t)replica,
+                                         .offset = from,
+                                         .length_bytes = block->read_to - from,
+                                         .in_tls = is_checked && block->wants_tls};
+    union dfs_any_message old;
 
     DFS_ASSERT(reader->stream == NULL && from < block->read_to);
     block->replicas_tried |= 1u << replica;
@@ -189,9 +196,15 @@ static void reader_open(struct client_get_block *block, struct client_reader *re
     reader->block = block;
     reader->replica = replica;
     reader->at = from;
+    reader->stays_closed = false;
+    reader->is_exposed = is_checked && !block->wants_tls;
     reader->stream =
         dfs_client_stream_open(&client_of(block)->nodes, &server->node, &server->addr, reader, &stream_ops);
-    dfs_client_stream_send(reader->stream, DFS_MSG_BLOCK_READ, &m, NULL, 0, 0);
+    if (m.in_tls != 0)
+        dfs_client_stream_send(reader->stream, DFS_MSG_BLOCK_READ_2, &m, NULL, 0, 0);
+    else
+        dfs_client_stream_send(reader->stream, DFS_MSG_BLOCK_READ, dfs_message_old_body(DFS_MSG_BLOCK_READ_2, &m, &old),
+                               NULL, 0, 0);
     set_timer(block);
 }
 
@@ -313,12 +326,20 @@ static void flush_heads(struct client_get *get)
 /* Failure -------------------------------------------------------------------------------------------------------------------------- */
 
 /* Tells metadata that the server did not send its copy, and why. */
-static void report_bad(struct client_get_block *block, const struct dfs_w_replica *replica, enum dfs_status status)
+static void report_bad(struct client_get_block *block, const struct dfs_w_replica *replica, enum dfs_status status,
+                       bool stays_closed)
 {
-    const struct dfs_m_block_bad m = {
-        .block = block->granted.grant.block, .node = replica->node, .status = (uint8_t)status};
+    struct client_session *session = &client_of(block)->session;
+    const struct dfs_m_block_bad_2 m = {.block = block->granted.grant.block,
+                                        .node = replica->node,
+                                        .status = (uint8_t)status,
+                                        .stays_closed = stays_closed};
+    union dfs_any_message old;
 
-    dfs_client_session_notify(&client_of(block)->session, DFS_MSG_BLOCK_BAD, &m);
+    if (stays_closed && session->version >= 5)
+        dfs_client_session_notify(session, DFS_MSG_BLOCK_BAD_2, &m);
+    else
+        dfs_client_session_notify(session, DFS_MSG_BLOCK_BAD, dfs_message_old_body(DFS_MSG_BLOCK_BAD_2, &m, &old));
 }
 
 static void note_bad(struct client_get_block *block, const struct dfs_w_replica *replica)
@@ -408,11 +429,11 @@ static void reader_failed(struct client_reader *reader, enum dfs_status status, 
     dfs_client_say(block->worst_words, "data server at %s: %.250s", dfs_addr_text(&replica->addr, host), words);
     if (status == DFS_BLOCK_MISSING || status == DFS_BLOCK_CORRUPT) {
         note_bad(block, replica);
-        report_bad(block, replica, status);
+        report_bad(block, replica, status, reader->stays_closed);
     } else {
         block->hopeful = true; /* the server may work again a moment later */
         if (status == DFS_TIMEOUT || status == DFS_IO)
-            report_bad(block, replica, status);
+            report_bad(block, replica, status, false);
     }
     /* A server may refuse because its own clock or its keys are wrong, so the others are tried. When all refuse, the client asks metadata for a plan, and
      * metadata's answer counts. */
@@ -495,7 +516,7 @@ static void block_complete(struct client_get_block *block)
     if (whole && block->crc != block->crc_wanted) {
         if (!block->mixed) {
             note_bad(block, &block->source);
-            report_bad(block, &block->source, DFS_BLOCK_CORRUPT);
+            report_bad(block, &block->source, DFS_BLOCK_CORRUPT, false);
             block->worst = DFS_BLOCK_CORRUPT;
             dfs_client_say(block->worst_words, "%s", dfs_status_words(DFS_BLOCK_CORRUPT));
         } else { /* one of several servers sent wrong bytes: reading from each alone shows which */
@@ -518,6 +539,24 @@ static void block_complete(struct client_get_block *block)
     dfs_client_get_moved_on(get, "block_data");
 }
 
+/* Exposed bytes may have been changed on the path, so the same server is asked through TLS before its copy is blamed. May end the command. */
+static void frame_is_wrong(struct client_reader *reader, bool stays_closed)
+{
+    struct client_get_block *block = reader->block;
+
+    reader_leave(reader);
+    if (reader->is_exposed) {
+        block->wants_tls = true;
+        reader_open(block, reader, reader->replica);
+        return;
+    }
+    reader->stays_closed = stays_closed;
+    reader_failed(reader, DFS_BLOCK_CORRUPT,
+                  stays_closed ? "its copy does not open with the key of the block"
+                               : dfs_status_words(DFS_BLOCK_CORRUPT),
+                  "block_data");
+}
+
 static void on_data(struct client_reader *reader, const struct dfs_m_block_data *m, struct dfs_buf *buf)
 {
     struct client_get_block *block = reader->block;
@@ -532,8 +571,7 @@ static void on_data(struct client_reader *reader, const struct dfs_m_block_data 
     }
     if (!frame_is_good(m, buf, &crc)) {
         dfs_buf_unref(buf);
-        reader_leave(reader);
-        reader_failed(reader, DFS_BLOCK_CORRUPT, dfs_status_words(DFS_BLOCK_CORRUPT), "block_data");
+        frame_is_wrong(reader, false);
         return;
     }
     reader->at += (uint32_t)buf->count;
@@ -546,8 +584,7 @@ static void on_data(struct client_reader *reader, const struct dfs_m_block_data 
         if (block->seal != NULL &&
             !dfs_seal_open(block->seal, block->next / DFS_CHUNK_BYTES, buf->bytes + skip, fresh)) {
             dfs_buf_unref(buf);
-            reader_leave(reader);
-            reader_failed(reader, DFS_BLOCK_CORRUPT, "its copy does not open with the key of the block", "block_data");
+            frame_is_wrong(reader, true);
             return;
         }
         if (block->next == block->read_from)

@@ -26,6 +26,8 @@ struct client_reader {
     struct client_stream *stream; /* NULL: none */
     uint32_t replica;             /* index in the grant */
     uint32_t at;                  /* of the next byte that it sends, as read_from */
+    bool is_exposed;   /* an attacker on the path can change its bytes: they come outside TLS, without tags */
+    bool stays_closed; /* it has failed because its copy does not open */
 };
 
 struct client_get_block {
@@ -57,6 +59,7 @@ struct client_get_block {
     struct dfs_w_replica source; /* the server that sent the first bytes */
     bool mixed;                  /* bytes of several servers: a wrong checksum does not say which one is wrong */
     bool strict;                 /* so the block is read again, from one server at a time */
+    bool wants_tls;              /* exposed bytes were wrong, so the client asks for no more of those */
     uint64_t serial;             /* of the token that the last connection showed */
     struct client_bad {
         struct dfs_id node;

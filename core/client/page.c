@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "core/wire/grant.h"
 
 #include <string.h>
 
@@ -35,17 +36,59 @@ static void copy_grant(const struct dfs_w_grant *from, struct dfs_w_grant *ret_g
     *at += from->replicas_count;
 }
 
-struct client_page *dfs_client_page_of_grants(uint32_t first, const struct dfs_w_grant *grants, uint32_t count)
+bool dfs_client_placements(const struct dfs_incoming *in, struct dfs_m_put_placed_2 *ret_placed)
 {
+    const struct dfs_m_put_plan *plan = in->body;
+    const struct dfs_m_put_plan_2 *plan_2 = in->body;
+    const struct dfs_m_put_placed *placed = in->body;
+    uint32_t keys = 0;
+
+    if (in->number == DFS_MSG_PUT_PLAN)
+        *ret_placed = (struct dfs_m_put_placed_2){.grants = plan->grants, .grants_count = plan->grants_count};
+    else if (in->number == DFS_MSG_PUT_PLAN_2)
+        *ret_placed = (struct dfs_m_put_placed_2){.grants = plan_2->grants,
+                                                  .grants_count = plan_2->grants_count,
+                                                  .tag_keys = plan_2->tag_keys,
+                                                  .tag_keys_count = plan_2->tag_keys_count};
+    else if (in->number == DFS_MSG_PUT_PLACED)
+        *ret_placed = (struct dfs_m_put_placed_2){
+            .first = placed->first, .grants = placed->grants, .grants_count = placed->grants_count};
+    else if (in->number == DFS_MSG_PUT_PLACED_2)
+        *ret_placed = *(const struct dfs_m_put_placed_2 *)in->body;
+    else
+        return false;
+    for (uint32_t i = 0; i < ret_placed->grants_count; i++)
+        keys += dfs_grant_is_checked(&ret_placed->grants[i]) ? ret_placed->grants[i].replicas_count : 0;
+    return keys == ret_placed->tag_keys_count;
+}
+
+static void copy_tag_keys(const struct dfs_m_put_placed_2 *m, struct client_page *page)
+{
+    const struct dfs_w_tag_key *from = m->tag_keys;
+
+    page->tag_keys = dfs_alloc_zero_array((size_t)page->count * DFS_REPLICAS_MAX, sizeof *page->tag_keys);
+    for (size_t i = 0; i < page->count; i++) {
+        if (!dfs_grant_is_checked(&m->grants[i]))
+            continue;
+        memcpy(page->tag_keys + i * DFS_REPLICAS_MAX, from, m->grants[i].replicas_count * sizeof *from);
+        from += m->grants[i].replicas_count;
+    }
+}
+
+struct client_page *dfs_client_page_of_grants(const struct dfs_m_put_placed_2 *m)
+{
+    const uint32_t count = m->grants_count;
     size_t replicas = 0;
 
     for (uint32_t i = 0; i < count; i++)
-        replicas += grants[i].replicas_count;
-    struct client_page *page = page_new(first, count, replicas);
+        replicas += m->grants[i].replicas_count;
+    struct client_page *page = page_new(m->first, count, replicas);
     struct dfs_w_replica *at = (struct dfs_w_replica *)(void *)(page->plan + count);
 
     for (uint32_t i = 0; i < count; i++)
-        copy_grant(&grants[i], &page->plan[i].grant, &at);
+        copy_grant(&m->grants[i], &page->plan[i].grant, &at);
+    if (m->tag_keys_count > 0)
+        copy_tag_keys(m, page);
     return page;
 }
 
@@ -87,7 +130,10 @@ void dfs_client_page_free(struct client_page *page)
 {
     if (page->seals != NULL)
         dfs_wipe(page->seals, page->count * sizeof *page->seals);
+    if (page->tag_keys != NULL)
+        dfs_wipe(page->tag_keys, (size_t)page->count * DFS_REPLICAS_MAX * sizeof *page->tag_keys);
     dfs_free(page->seals);
+    dfs_free(page->tag_keys);
     dfs_free(page);
 }
 

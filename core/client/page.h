@@ -7,19 +7,23 @@
 #define DFS_CORE_CLIENT_PAGE_H
 
 #include "core/base/list.h"
-#include "core/wire/message.h"
+#include "core/wire/link.h"
 
 struct client_page {
     struct dfs_list link;
     uint32_t first; /* index of its first block */
     uint32_t count;
-    uint32_t taken;                /* grants that blocks have copied; the owner frees the page when it is `count` */
-    struct dfs_w_plan_block *plan; /* grants with their replicas; length and checksum only in the plan of a GET */
-    struct dfs_w_seal *seals;      /* as GET_PLAN_2 has them; NULL: no block is sealed */
+    uint32_t taken;                 /* grants that blocks have copied; the owner frees the page when it is `count` */
+    struct dfs_w_plan_block *plan;  /* grants with their replicas; length and checksum only in the plan of a GET */
+    struct dfs_w_seal *seals;       /* as GET_PLAN_2 has them; NULL: no block is sealed */
+    struct dfs_w_tag_key *tag_keys; /* of a PUT: DFS_REPLICAS_MAX for each block; NULL: no block has tags */
 };
 
+/* The placements in PUT_PLAN, PUT_PLACED or a newer form of these. false: it is another message, or keys are missing. */
+bool dfs_client_placements(const struct dfs_incoming *in, struct dfs_m_put_placed_2 *ret_placed) DFS_MUST_CHECK;
+
 /* The caller puts the page into its list. */
-struct client_page *dfs_client_page_of_grants(uint32_t first, const struct dfs_w_grant *grants, uint32_t count);
+struct client_page *dfs_client_page_of_grants(const struct dfs_m_put_placed_2 *m);
 struct client_page *dfs_client_page_of_plan(const struct dfs_m_get_plan_2 *m);
 
 /* The entry of block `index`, valid as long as its page; NULL: no page has it. `ret_page` may be NULL. */

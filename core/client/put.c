@@ -410,17 +410,19 @@ bool dfs_client_put_grant_is_good(const struct client_put *put, const struct dfs
 }
 
 /* Copies a page of first placements. false: they are not the next blocks of this file. */
-static bool take_page(struct client_put *put, const struct dfs_w_grant *grants, uint32_t count)
+static bool take_page(struct client_put *put, const struct dfs_m_put_placed_2 *m)
 {
-    for (uint32_t i = 0; i < count; i++)
-        if (!dfs_client_put_grant_is_good(put, &grants[i], put->placed + i))
+    if (m->first != put->placed)
+        return false;
+    for (uint32_t i = 0; i < m->grants_count; i++)
+        if (!dfs_client_put_grant_is_good(put, &m->grants[i], put->placed + i))
             return false;
-    if (count == 0)
+    if (m->grants_count == 0)
         return true;
-    struct client_page *page = dfs_client_page_of_grants(put->placed, grants, count);
+    struct client_page *page = dfs_client_page_of_grants(m);
 
     dfs_list_push(&put->pages, &page->link);
-    put->placed += count;
+    put->placed += m->grants_count;
     dfs_list_each(at, &put->running)
         dfs_client_put_block_page_came(dfs_container_of(at, struct client_put_block, link));
     dfs_client_command_ready(&put->base);
@@ -437,10 +439,10 @@ static void place_answered(struct client_request *request, const struct dfs_inco
         dfs_client_put_refused(put, request, &answer);
         return;
     }
-    const struct dfs_m_put_placed *m = in->body;
+    struct dfs_m_put_placed_2 placed;
 
-    if (in->number != DFS_MSG_PUT_PLACED || m->first != put->placed || m->grants_count == 0 ||
-        !take_page(put, m->grants, m->grants_count)) {
+    if (dfs_message_old(in->number) != DFS_MSG_PUT_PLACED || !dfs_client_placements(in, &placed) ||
+        placed.grants_count == 0 || !take_page(put, &placed)) {
         dfs_client_put_fail(
             put, DFS_BAD_REQUEST,
             dfs_client_say(words, "metadata answered PUT_PLACE with something else; do the versions match?"));
@@ -453,18 +455,20 @@ static void place_answered(struct client_request *request, const struct dfs_inco
     place_ahead(put);
 }
 
-bool dfs_client_put_take_grant(struct client_put *put, uint32_t index, struct client_grant *ret_grant)
+bool dfs_client_put_take_grant(struct client_put *put, struct client_put_block *block)
 {
     struct client_page *page = NULL;
-    const struct dfs_w_plan_block *entry = dfs_client_page_find(&put->pages, index, &page);
+    const struct dfs_w_plan_block *entry = dfs_client_page_find(&put->pages, block->index, &page);
 
     if (entry == NULL)
         return false;
     DFS_ASSERT(page->taken < page->count); /* each block takes its first placement once */
-    dfs_client_grant_copy(&entry->grant, ret_grant);
+    dfs_client_put_block_granted(
+        block, &entry->grant,
+        page->tag_keys != NULL ? page->tag_keys + (size_t)(block->index - page->first) * DFS_REPLICAS_MAX : NULL);
     if (++page->taken == page->count) {
         dfs_list_remove(&page->link);
-        dfs_free(page);
+        dfs_client_page_free(page);
     }
     return true;
 }
@@ -578,6 +582,7 @@ static void open_answered(struct client_request *request, const struct dfs_incom
     struct client_put *put = dfs_container_of(request, struct client_put, open);
     union dfs_any_message old;
     const struct dfs_m_put_plan *m = dfs_message_old_body(in->number, in->body, &old);
+    struct dfs_m_put_placed_2 placed;
     struct client_status answer;
 
     if (dfs_client_is_status(in, &answer) && answer.status != DFS_OK) {
@@ -607,7 +612,7 @@ static void open_answered(struct client_request *request, const struct dfs_incom
     put->durability = (enum dfs_durability)m->durability;
     put->lacks_since = DFS_NEVER;
     dfs_client_put_enter(put, CLIENT_PUT_WRITING, "put_plan");
-    if (!take_page(put, m->grants, m->grants_count)) {
+    if (!dfs_client_placements(in, &placed) || !take_page(put, &placed)) {
         dfs_client_put_fail(put, DFS_BAD_REQUEST,
                             "metadata's plan names blocks of another file; do the versions match?");
         return;

@@ -27,6 +27,8 @@ enum client_put_phase {
         CLIENT_PUT_PHASE_COUNT
 };
 
+struct client_put_block;
+
 struct client_put {
     struct client_command base;
     struct dfs_client *client;
@@ -127,8 +129,8 @@ void dfs_client_put_lease_renewed(struct client_put *put);
 void dfs_client_put_moved_on(struct client_put *put, const char *why);
 /* Where a block begins in the file. With index `blocks`: the size. */
 uint64_t dfs_client_put_offset(const struct client_put *put, uint32_t index);
-/* The first placement of a block, once. false: metadata has not sent it yet. */
-bool dfs_client_put_take_grant(struct client_put *put, uint32_t index, struct client_grant *ret_grant);
+/* Gives a block its first placement, once. false: metadata has not sent it yet. */
+bool dfs_client_put_take_grant(struct client_put *put, struct client_put_block *block);
 bool dfs_client_put_grant_is_good(const struct client_put *put, const struct dfs_w_grant *grant, uint32_t index);
 /* Metadata places no blocks for want of room or of servers. true: both may come soon, so the client asks again after *ret_wait_ns. */
 bool dfs_client_put_may_wait(struct client_put *put, const struct client_status *answer, dfs_duration_ns *ret_wait_ns);

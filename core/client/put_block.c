@@ -7,6 +7,7 @@
 #include "core/base/seal.h"
 #include "core/env/trace.h"
 #include "core/wire/grant.h"
+#include "core/wire/version.h"
 
 #include <string.h>
 
@@ -120,6 +121,7 @@ static void block_free(struct client_put_block *block)
 
     drop_frames(block);
     dfs_seal_free(block->seal);
+    dfs_wipe(block->tag_keys, sizeof block->tag_keys);
     if (block->frames != block->window)
         dfs_free(block->frames);
     dfs_client_local_leave(&block->pulls);
@@ -177,6 +179,22 @@ static void exclude(struct client_put_block *block, const struct dfs_id *node, e
     if (block->excluded_count == client_of(block)->config.bounds.excluded)
         excluded_forget(block);
     block->excluded[block->excluded_count++] = (struct dfs_w_failure){.node = *node, .status = (uint8_t)status};
+}
+
+/* The first replica that has refused the writer's tags may have got changed bytes from the one before it. */
+static void exclude_forger(struct client_put_block *block, const struct dfs_w_failure *failures, uint32_t count)
+{
+    const struct dfs_w_grant *grant = &block->granted.grant;
+
+    for (uint32_t i = 0; i < grant->replicas_count && dfs_grant_is_checked(grant); i++) {
+        for (uint32_t k = 0; k < count; k++) {
+            if (failures[k].status != DFS_BLOCK_CORRUPT || !dfs_id_equal(&failures[k].node, &grant->replicas[i].node))
+                continue;
+            if (i > 0)
+                exclude(block, &grant->replicas[i - 1].node, DFS_BLOCK_CORRUPT);
+            return;
+        }
+    }
 }
 
 static void on_timer(struct client_timer *timer);
@@ -290,6 +308,7 @@ static void block_failed(struct client_put_block *block, enum dfs_status status,
             exclude(block, &failures[i].node, (enum dfs_status)failures[i].status);
         if (failures_count == 0)
             exclude(block, &block->granted.replicas[0].node, status);
+        exclude_forger(block, failures, failures_count);
     }
     block->generation = block->granted.grant.block.generation + 1;
     /* Metadata does not place the block on a full server again. So a few tries are enough, unless many servers have filled up at the same time. */
@@ -351,8 +370,7 @@ static void filled(struct client_put_block *block)
     DFS_ASSERT(block->filled_bytes == block->length && block->length > 0);
     put->filling = NULL;
     block->kept = true;
-    if (dfs_client_put_take_grant(put, block->index, &block->granted)) {
-        block->has_grant = true;
+    if (dfs_client_put_take_grant(put, block)) {
         block_send_first(block, "source");
     } else {
         enter(block, CLIENT_PUT_BLOCK_PLACING, "source"); /* the page with its first placement is on its way */
@@ -387,7 +405,6 @@ static void seal_frame(struct client_put_block *block, uint32_t number, struct d
 
     buf->count =
         dfs_seal_close(block->seal, number * chunks, buf->bytes, dfs_seal_bytes(wanted) - wanted, (uint32_t)buf->count);
-    buf->is_sealed = true;
 }
 
 static void on_pulled(void *user, struct client_transfer *transfer, const struct dfs_event *event)
@@ -445,6 +462,23 @@ static void set_silence_timer(struct client_put_block *block)
     dfs_client_timer_set(&block->timer, dfs_time_add(heard_at, client_of(block)->config.request_timeout_ns));
 }
 
+static void send_with_tags(struct client_put_block *block, const struct dfs_m_block_data *head, struct dfs_buf *buf)
+{
+    struct dfs_w_tag tags[DFS_CHUNKS_PER_FRAME_MAX * DFS_REPLICAS_MAX];
+    struct dfs_m_block_data_2 m = {
+        .offset = head->offset, .crcs = head->crcs, .crcs_count = head->crcs_count, .tags = tags};
+
+    for (uint32_t at = 0; at < buf->count; at += DFS_CHUNK_BYTES) {
+        const size_t count = buf->count - at < DFS_CHUNK_BYTES ? buf->count - at : DFS_CHUNK_BYTES;
+        const uint64_t number = dfs_chunk_tag_number(block->attempt, (m.offset + at) / DFS_CHUNK_BYTES);
+
+        for (uint32_t i = 0; i < block->granted.grant.replicas_count; i++)
+            dfs_tag_make(&client_of(block)->tagger, &block->tag_keys[i], number, buf->bytes + at, count,
+                         tags[m.tags_count++].bytes);
+    }
+    dfs_client_stream_send(block->stream, DFS_MSG_BLOCK_DATA_2, &m, buf, 0, buf->count);
+}
+
 static void send_frame(struct client_put_block *block, struct dfs_buf *buf)
 {
     struct dfs_w_crc crcs[DFS_CHUNKS_PER_FRAME_MAX + 1];
@@ -461,7 +495,12 @@ static void send_frame(struct client_put_block *block, struct dfs_buf *buf)
         block->crc = dfs_crc32c_combine(block->crc, sums[i], bytes);
         left -= bytes;
     }
-    dfs_client_stream_send(block->stream, DFS_MSG_BLOCK_DATA, &m, buf, 0, buf->count);
+    buf->is_sealed = block->seal != NULL && dfs_attempt_may_leave_tls(block->attempt);
+    buf->is_checked = dfs_grant_is_checked(&block->granted.grant);
+    if (buf->is_checked)
+        send_with_tags(block, &m, buf);
+    else
+        dfs_client_stream_send(block->stream, DFS_MSG_BLOCK_DATA, &m, buf, 0, buf->count);
     block->sent_bytes += (uint32_t)buf->count;
     block->sent_frames++;
 }
@@ -490,7 +529,7 @@ static void block_send(struct client_put_block *block, const char *why)
 {
     const struct dfs_w_replica *primary = &block->granted.replicas[0];
     const struct dfs_m_block_write m = {.grant = block->granted.grant,
-                                        .attempt = block->attempt++,
+                                        .attempt = ++block->attempt,
                                         .hop = 0,
                                         .length_bytes = stored_length(block),
                                         .durability = (uint8_t)block->put->durability};
@@ -709,8 +748,8 @@ static void wait_for_servers(struct client_put_block *block, dfs_duration_ns wai
 static void place_answered(struct client_request *request, const struct dfs_incoming *in)
 {
     struct client_put_block *block = dfs_container_of(request, struct client_put_block, place);
-    const struct dfs_m_put_placed *m = in->body;
     struct client_put *put = block->put;
+    struct dfs_m_put_placed_2 placed;
     struct client_status answer;
     dfs_duration_ns wait_ns = 0;
 
@@ -724,29 +763,36 @@ static void place_answered(struct client_request *request, const struct dfs_inco
             dfs_client_put_refused(put, request, &answer);
         return;
     }
-    if (in->number != DFS_MSG_PUT_PLACED || m->first != block->index || m->grants_count != 1 ||
-        !dfs_client_put_grant_is_good(put, &m->grants[0], block->index)) {
+    if (dfs_message_old(in->number) != DFS_MSG_PUT_PLACED || !dfs_client_placements(in, &placed) ||
+        placed.first != block->index || placed.grants_count != 1 ||
+        !dfs_client_put_grant_is_good(put, &placed.grants[0], block->index)) {
         dfs_client_put_fail(put, DFS_BAD_REQUEST,
                             "metadata answered PUT_PLACE with something else; do the versions match?");
         return;
     }
     put->lacks_since = DFS_NEVER;
     dfs_client_put_lease_renewed(put);
-    dfs_client_grant_copy(&m->grants[0], &block->granted);
-    block->has_grant = true;
+    dfs_client_put_block_granted(block, &placed.grants[0], placed.tag_keys);
     block->resends = 0;
     slot_acquire(block);
     block_send(block, "put_placed");
+}
+
+void dfs_client_put_block_granted(struct client_put_block *block, const struct dfs_w_grant *grant,
+                                  const struct dfs_w_tag_key *tag_keys)
+{
+    dfs_client_grant_copy(grant, &block->granted);
+    block->has_grant = true;
+    for (uint32_t i = 0; i < grant->replicas_count && dfs_grant_is_checked(grant); i++)
+        memcpy(block->tag_keys[i].bytes, tag_keys[i].key, DFS_KEY_BYTES);
 }
 
 void dfs_client_put_block_page_came(struct client_put_block *block)
 {
     if (block->phase != CLIENT_PUT_BLOCK_PLACING || block->has_grant || dfs_client_request_is_running(&block->place))
         return;
-    if (!dfs_client_put_take_grant(block->put, block->index, &block->granted))
-        return;
-    block->has_grant = true;
-    block_send(block, "put_placed");
+    if (dfs_client_put_take_grant(block->put, block))
+        block_send(block, "put_placed");
 }
 
 /* Time ------------------------------------------------------------------------------------------------------------------------------ */
@@ -825,7 +871,6 @@ void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t
     block->put = put;
     block->index = index;
     block->generation = generation;
-    block->attempt = 1;
     block->offset = offset;
     block->length = (uint32_t)(dfs_client_put_offset(put, index + 1) - offset);
     block->reserved = reserved;
@@ -851,7 +896,7 @@ void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t
         if (generation > 1) {
             place_again(block, "put_done");
         } else {
-            block->has_grant = dfs_client_put_take_grant(put, index, &block->granted);
+            (void)dfs_client_put_take_grant(put, block);
             DFS_ASSERT(block->has_grant);
             block_send_first(block, "command");
         }

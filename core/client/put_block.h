@@ -37,6 +37,7 @@ struct client_put_block {
     /* Placement */
     bool has_grant;
     struct client_grant granted;
+    struct dfs_key tag_keys[DFS_REPLICAS_MAX]; /* of its replicas, if the grant has DFS_GRANT_CHECKED */
     struct client_request place;
     uint32_t generation; /* of the next placement */
     uint32_t tries;
@@ -45,7 +46,7 @@ struct client_put_block {
 
     /* The server */
     struct client_stream *stream;
-    uint32_t attempt; /* number of the next BLOCK_WRITE */
+    uint32_t attempt; /* number of the last BLOCK_WRITE */
     uint32_t resends; /* to the present server */
     uint64_t serial;  /* of the token that its connection showed */
 
@@ -74,6 +75,10 @@ size_t dfs_client_put_block_cost(const struct client_put *put, uint32_t length);
 
 /* Starts a block for which the caller has reserved `reserved` bytes. `generation` 1: with its first placement; more: it was lost. */
 void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t generation, size_t reserved);
+
+/* Copies the block's placement. `tag_keys`: one for each replica, if the grant has DFS_GRANT_CHECKED. */
+void dfs_client_put_block_granted(struct client_put_block *block, const struct dfs_w_grant *grant,
+                                  const struct dfs_w_tag_key *tag_keys);
 
 /* A page of first placements has come: the block may have waited for it. */
 void dfs_client_put_block_page_came(struct client_put_block *block);

@@ -28,7 +28,7 @@ static const struct dfs_path paths[] = {
     {CLIENT_SESSION_WAITING, "token", TO(CONNECTING)},
     {CLIENT_SESSION_WAITING, "command", TO(IDLE)},
     {CLIENT_SESSION_OPEN,
-     "status put_plan put_plan_2 put_placed put_done get_plan stat_done list_page versions_page nodes_page "
+     "status put_plan put_plan_2 put_placed put_placed_2 put_done get_plan stat_done list_page versions_page nodes_page "
      "fsck_page explain_page changed health_done welcome health_2_done lost_page backup_files backup_data "
      "nodes_2_page without_page rebalance_done trash_page looked folder_page made put_done_2 get_plan_2 "
      "space_done properties_done",

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/wire/cause.h"
+#include "core/wire/version.h"
 
 #include <string.h>
 
@@ -31,8 +32,10 @@
     X(VERIFY, verify, FROM_META, verifies) \
     X(BLOCK_WRITE, block_write, FROM_IN, writes) \
     X(BLOCK_DATA, block_data, FROM_IN, writes) \
+    X(BLOCK_DATA_2, block_data_2, FROM_IN, writes) \
     X(BLOCK_COPY, block_copy, FROM_IN, writes) \
     X(BLOCK_READ, block_read, FROM_IN, reads) \
+    X(BLOCK_READ_2, block_read_2, FROM_IN, reads) \
     X(BLOCK_WRITTEN, block_written, FROM_OUT, peers)
 
 #define X(NAME, name, where, part) \
@@ -61,6 +64,12 @@ static bool makes_sense(const struct dfs_data *data, const struct data_peer *pee
         number == DFS_MSG_JOINED_2 || number == DFS_MSG_RESUMED)
         return true;
     return dfs_data_is_joined(data);
+}
+
+/* The newer messages about blocks take the same paths as the older ones. */
+static uint32_t path_message(uint32_t number)
+{
+    return number >= DFS_MSG_TAGS_FIRST ? dfs_message_old(number) : number;
 }
 
 /* For path coverage: the message was handled, and the machines that it was for are where they were. */
@@ -104,7 +113,7 @@ static void on_recv(struct dfs_data *data, struct data_peer *peer)
     handlers[in.number].handle(data, peer, &in);
     dfs_buf_unref(in.bulk);
     if (data->server.env.trace->stays)
-        say_stays(data, peer, in.number, phase, lease);
+        say_stays(data, peer, path_message(in.number), phase, lease);
 }
 
 const struct dfs_gate *const dfs_data_gates[] = {&data_node_gate, &data_lease_gate, &data_write_gate,

@@ -12,7 +12,8 @@ enum purpose {
     PURPOSE_ORDER_SOURCE,
     PURPOSE_ORDER_TARGET,
     PURPOSE_NODE_KEY,
-    PURPOSE_HEARTBEAT_KEY
+    PURPOSE_HEARTBEAT_KEY,
+    PURPOSE_TAG_KEY
 };
 
 static void derive(const struct dfs_key *root, enum purpose purpose, const struct dfs_id *node, uint64_t incarnation,
@@ -102,6 +103,15 @@ bool dfs_grant_check(const struct dfs_w_grant *grant, uint32_t replica, struct d
 
     return replica < grant->replicas_count &&
            dfs_mac_check(key, bytes, grant_bytes(grant, bytes), grant->replicas[replica].mac);
+}
+
+void dfs_grant_tag_key(const struct dfs_w_grant *grant, struct dfs_mac *key, struct dfs_key *ret_key)
+{
+    uint8_t bytes[SIGNED_BYTES_MAX];
+    const size_t count = grant_bytes(grant, bytes);
+
+    bytes[0] = PURPOSE_TAG_KEY;
+    dfs_mac_make_key(key, bytes, count, ret_key);
 }
 
 /* Receipts and orders --------------------------------------------------------------------------------------------- */

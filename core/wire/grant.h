@@ -16,6 +16,10 @@
  *     purpose 1, number of replicas 2, key id 4, and for each replica: node 16, incarnation 8, address 16, port 2
  *     bearer 32, epoch 8
  *     file 16, index 4, generation 4, length 4, operation 1
+ *
+ * The writer of a sealed block makes a tag (core/base/tag.h) of each chunk for each replica. The key of a replica is the
+ * HMAC of the same bytes with another purpose. So the replica derives it, metadata gives it to the writer, and no other
+ * replica has it. A data server that gets the block first cannot pass on other bytes. Tags are not stored.
  */
 #ifndef DFS_CORE_WIRE_GRANT_H
 #define DFS_CORE_WIRE_GRANT_H
@@ -36,15 +40,35 @@ void dfs_heartbeat_key_derive(const struct dfs_key *root, const struct dfs_id *n
 void dfs_grant_sign(struct dfs_w_grant *grant, uint32_t replica, struct dfs_mac *key);
 bool dfs_grant_check(const struct dfs_w_grant *grant, uint32_t replica, struct dfs_mac *key);
 
-/* The operation without DFS_GRANT_SEALED. */
+/* The operation without DFS_GRANT_SEALED and DFS_GRANT_CHECKED. */
 static inline enum dfs_grant_operation dfs_grant_operation(const struct dfs_w_grant *grant)
 {
-    return (enum dfs_grant_operation)(grant->operation & ~DFS_GRANT_SEALED);
+    return (enum dfs_grant_operation)(grant->operation & ~(DFS_GRANT_SEALED | DFS_GRANT_CHECKED));
 }
 
 static inline bool dfs_grant_is_sealed(const struct dfs_w_grant *grant)
 {
     return (grant->operation & DFS_GRANT_SEALED) != 0;
+}
+
+static inline bool dfs_grant_is_checked(const struct dfs_w_grant *grant)
+{
+    return (grant->operation & DFS_GRANT_CHECKED) != 0;
+}
+
+/* The key of the tags for one replica of the grant. `key` is that node's, of grant.key_id. */
+void dfs_grant_tag_key(const struct dfs_w_grant *grant, struct dfs_mac *key, struct dfs_key *ret_key);
+
+/* The number of a chunk's tag. A writer sends each chunk once in an attempt, so no number covers two messages. */
+static inline uint64_t dfs_chunk_tag_number(uint32_t attempt, uint32_t chunk)
+{
+    return (uint64_t)attempt << 32 | chunk;
+}
+
+/* Only the first attempt of a write may leave TLS. So an attacker who changes bytes on the path slows it down, and does not stop it. */
+static inline bool dfs_attempt_may_leave_tls(uint32_t attempt)
+{
+    return attempt <= 1;
 }
 
 static inline bool dfs_grant_is_for_write(const struct dfs_w_grant *grant)

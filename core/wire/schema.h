@@ -7,9 +7,9 @@
  *
  * Versions. Version 1 has the messages below DFS_MSG_OPEN_FIRST; their fields never change. Version 2 adds those from
  * there on, and these can grow. Version 3 adds those from DFS_MSG_FILES_FIRST on. Version 4 adds sealed blocks
- * (core/base/seal.h): DFS_GRANT_SEALED, and the messages from DFS_MSG_SEALS_FIRST on. A new field goes to the end and must
- * allow zero. A reader ignores fields that it does not know, and reads zeros (empty texts and lists) for fields that an
- * older sender left out.
+ * (core/base/seal.h): DFS_GRANT_SEALED, and the messages from DFS_MSG_SEALS_FIRST on. Version 5 adds DFS_GRANT_CHECKED,
+ * and the messages from DFS_MSG_TAGS_FIRST on. A new field goes to the end and must allow zero. A reader ignores fields that
+ * it does not know, and reads zeros (empty texts and lists) for fields that an older sender left out.
  *
  * HELLO_2 and JOIN_2 name the versions that their sender speaks. WELCOME and JOINED_2 name the version that both use. A
  * server of version 1 closes the connection when it receives HELLO_2 or JOIN_2. The sender then connects again with
@@ -53,13 +53,16 @@ enum dfs_precondition { DFS_IF_ANY, DFS_IF_ABSENT, DFS_IF_VERSION, DFS_IF_LAST =
 /* WRITE_QUORUM: as WRITE, and whoever sends the block hears of stored copies before the slowest server has answered
  * (BLOCK_WRITTEN). Only for clients and data servers of version 2.
  * SEALED, beside one of the others: the block is sealed, so data servers may send it outside TLS. Only for clients and data
- * servers of version 4; others send it through TLS. */
+ * servers of version 4; others send it through TLS.
+ * CHECKED, beside SEALED: each receiver checks the bytes itself. A replica needs the writer's tags (BLOCK_DATA_2), and a
+ * reader opens the block. Only if the client and all data servers of the grant have version 5. */
 enum dfs_grant_operation {
     DFS_GRANT_READ = 1,
     DFS_GRANT_WRITE,
     DFS_GRANT_WRITE_QUORUM,
     DFS_GRANT_SEALED = 16,
-    DFS_GRANT_LAST = DFS_GRANT_SEALED | DFS_GRANT_WRITE_QUORUM
+    DFS_GRANT_CHECKED = 32,
+    DFS_GRANT_LAST = DFS_GRANT_CHECKED | DFS_GRANT_SEALED | DFS_GRANT_WRITE_QUORUM
 };
 /* Special values of free_bytes in JOIN and HEARTBEAT. NONE: the server takes no writes now, because it is leaving, or
  * its store is lost or cannot be written. FULL: the server would take writes, but has no room. */
@@ -118,7 +121,7 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
     X(BYTES_8, bytes_8) X(SERVER, server) X(MEMBER, member) \
     X(CHECK, check) X(TRASHED, trashed) X(SHARE, share) \
     X(ATTRIBUTES, attributes) X(ITEM, item) X(RUN, run) X(PROPERTY, property) \
-    X(METADATA_SERVER, metadata_server) X(SEAL, seal)
+    X(METADATA_SERVER, metadata_server) X(SEAL, seal) X(TAG_KEY, tag_key) X(TAG, tag)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -257,6 +260,10 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
 /* The key of a sealed block; zeros: the block is not sealed. */
 #define DFS_FIELDS_SEAL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) KEY(S, key, 32)
 
+/* The key of the tags for one replica of a block, and the tag of one chunk for it (core/wire/grant.h). */
+#define DFS_FIELDS_TAG_KEY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) KEY(S, key, 32)
+#define DFS_FIELDS_TAG(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) FIXED(S, bytes, 16)
+
 /* Messages ------------------------------------------------------------------------------------------------------------- */
 
 /* X(number, NAME, name): `struct dfs_m_name`, fields DFS_FIELDS_M_NAME, number DFS_MSG_NAME */
@@ -311,9 +318,16 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
     X(162, GET_OPEN_2, get_open_2) X(163, GET_PLAN_2, get_plan_2) X(164, SPACE, space) X(165, SPACE_DONE, space_done) \
     X(166, PROPERTIES, properties) X(167, PROPERTIES_DONE, properties_done) X(168, SET_PROPERTIES, set_properties) \
     /* version 4; client - meta */ \
-    X(169, PUT_PLAN_2, put_plan_2)
+    X(169, PUT_PLAN_2, put_plan_2) \
+    /* version 5; client - meta */ \
+    X(170, PUT_PLACED_2, put_placed_2) X(171, BLOCK_BAD_2, block_bad_2) \
+    /* client - data, data - data */ \
+    X(172, BLOCK_DATA_2, block_data_2) X(173, BLOCK_READ_2, block_read_2)
 
-#define DFS_MSG_NUMBER_MAX 169
+#define DFS_MSG_NUMBER_MAX 173
+
+/* From here on a program of version 5 is needed. */
+#define DFS_MSG_TAGS_FIRST 170
 
 /* From here on a program of version 4 is needed. */
 #define DFS_MSG_SEALS_FIRST 169
@@ -740,13 +754,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U64(NUM, S, if_version) NUM(S, block_size_bytes, uint32_t, 4, 0, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_folder) DFS_BOOL(NUM, S, composed) \
     ID(S, file) NUM(S, placed, uint32_t, 4, 0, DFS_BLOCKS_PER_FILE_MAX) DFS_U32(NUM, S, secret)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret
- * from which metadata has derived it. */
+ * from which metadata has derived it. tag_keys: as in PUT_PLACED_2. */
 #define DFS_FIELDS_M_PUT_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch) \
     DFS_U64(NUM, S, lease_ns) DFS_U32(NUM, S, block_size_bytes) DFS_U32(NUM, S, blocks) \
     NUM(S, ack, uint8_t, 1, 0, DFS_ACK_LAST) NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) \
     NUM(S, copies_wanted, uint8_t, 1, 1, DFS_REPLICAS_MAX) LIST(S, grants, grant, DFS_PLACEMENT_PAGE_MAX) \
-    NUM(S, secret, uint32_t, 4, 1, UINT32_MAX) KEY(S, key, 32)
+    NUM(S, secret, uint32_t, 4, 1, UINT32_MAX) KEY(S, key, 32) \
+    LIST(S, tag_keys, tag_key, DFS_PLACEMENT_PAGE_MAX * DFS_REPLICAS_MAX)
 /* As PUT_COMMIT, with attributes of the new version. What is not set stays as it was at this path. Of a composed upload, the runs of
  * the last page are the file; `from` is the path of the versions that they name, empty: the path of the upload. size_bytes, blocks and digest are those of
  * the file. properties: of the new version; those of the one before it are not kept. once: the client cannot send lost blocks again. The final page is answered
@@ -787,6 +802,24 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* Notes these of the current version, beside what is noted already. An empty value removes the name. Answered by MADE. */
 #define DFS_FIELDS_M_SET_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX)
+
+/* Version 5: each receiver of a sealed block checks it itself ------------------------------------------------------------------ */
+
+/* As PUT_PLACED. tag_keys: one for each replica of each grant with DFS_GRANT_CHECKED, in their order. The client shows them to no data server. */
+#define DFS_FIELDS_M_PUT_PLACED_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, first) LIST(S, grants, grant, DFS_PLACEMENT_PAGE_MAX) \
+    LIST(S, tag_keys, tag_key, DFS_PLACEMENT_PAGE_MAX * DFS_REPLICAS_MAX)
+/* As BLOCK_BAD. stays_closed: the checksums of the copy were right, and it came through TLS, but it does not open with the key of the block. */
+#define DFS_FIELDS_M_BLOCK_BAD_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, block, block) ID(S, node) DFS_STATUS_FIELD(NUM, S, status) DFS_BOOL(NUM, S, stays_closed)
+/* As BLOCK_DATA, of a write with DFS_GRANT_CHECKED. tags: chunk by chunk, one for each replica of the grant. Data servers forward them as they came. */
+#define DFS_FIELDS_M_BLOCK_DATA_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, offset) LIST(S, crcs, crc, DFS_CHUNKS_PER_FRAME_MAX + 1) \
+    LIST(S, tags, tag, DFS_CHUNKS_PER_FRAME_MAX * DFS_REPLICAS_MAX)
+/* As BLOCK_READ, for a grant with DFS_GRANT_CHECKED. in_tls: the data server sends the bytes as if they were not sealed. */
+#define DFS_FIELDS_M_BLOCK_READ_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, grant, grant) NUM(S, hop, uint8_t, 1, 0, DFS_REPLICAS_MAX - 1) \
+    DFS_U32(NUM, S, offset) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_tls)
 
 /* clang-format on */
 

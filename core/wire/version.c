@@ -27,6 +27,14 @@ uint32_t dfs_message_old(uint32_t number)
         return DFS_MSG_GET_OPEN;
     case DFS_MSG_GET_PLAN_2:
         return DFS_MSG_GET_PLAN;
+    case DFS_MSG_PUT_PLACED_2:
+        return DFS_MSG_PUT_PLACED;
+    case DFS_MSG_BLOCK_BAD_2:
+        return DFS_MSG_BLOCK_BAD;
+    case DFS_MSG_BLOCK_DATA_2:
+        return DFS_MSG_BLOCK_DATA;
+    case DFS_MSG_BLOCK_READ_2:
+        return DFS_MSG_BLOCK_READ;
     default:
         return number;
     }
@@ -138,6 +146,27 @@ static struct dfs_m_get_plan old_get_plan(const struct dfs_m_get_plan_2 *m)
                                    .plan_count = m->plan_count};
 }
 
+static struct dfs_m_put_placed old_put_placed(const struct dfs_m_put_placed_2 *m)
+{
+    return (struct dfs_m_put_placed){.first = m->first, .grants = m->grants, .grants_count = m->grants_count};
+}
+
+static struct dfs_m_block_bad old_block_bad(const struct dfs_m_block_bad_2 *m)
+{
+    return (struct dfs_m_block_bad){.block = m->block, .node = m->node, .status = m->status};
+}
+
+static struct dfs_m_block_data old_block_data(const struct dfs_m_block_data_2 *m)
+{
+    return (struct dfs_m_block_data){.offset = m->offset, .crcs = m->crcs, .crcs_count = m->crcs_count};
+}
+
+static struct dfs_m_block_read old_block_read(const struct dfs_m_block_read_2 *m)
+{
+    return (struct dfs_m_block_read){
+        .grant = m->grant, .hop = m->hop, .offset = m->offset, .length_bytes = m->length_bytes};
+}
+
 const void *dfs_message_old_body(uint32_t number, const void *body, union dfs_any_message *ret_old)
 {
     switch (number) {
@@ -182,6 +211,18 @@ const void *dfs_message_old_body(uint32_t number, const void *body, union dfs_an
     }
     case DFS_MSG_GET_PLAN_2:
         ret_old->get_plan = old_get_plan(body);
+        return ret_old;
+    case DFS_MSG_PUT_PLACED_2:
+        ret_old->put_placed = old_put_placed(body);
+        return ret_old;
+    case DFS_MSG_BLOCK_BAD_2:
+        ret_old->block_bad = old_block_bad(body);
+        return ret_old;
+    case DFS_MSG_BLOCK_DATA_2:
+        ret_old->block_data = old_block_data(body);
+        return ret_old;
+    case DFS_MSG_BLOCK_READ_2:
+        ret_old->block_read = old_block_read(body);
         return ret_old;
     default:
         return body;

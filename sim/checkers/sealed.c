@@ -1,13 +1,14 @@
 /*
  * sealed: once metadata has given a client the key of a file (core/base/seal.h), data servers get no byte of it that they could read. Each chunk that the
  * client sends opens with this key, and shows nothing of what is in it. No nonce covers two different chunks. On their way between clients and data servers
- * the bytes of sealed blocks are marked as sealed, and no other bytes ever are, because marked ones may leave TLS.
+ * the bytes of sealed blocks are marked as sealed, and no other bytes ever are, because marked ones may leave TLS. A second try is not marked. Bytes
+ * go to a data server as checked only with the writer's tags.
  */
 #include "core/base/arena.h"
-#include "core/base/crc32c.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/base/seal.h"
+#include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
 
 #include <string.h>
@@ -30,6 +31,7 @@ struct transfer {
     struct transfer_key key;
     const struct sealed_file *file;
     uint32_t index;
+    bool is_retry; /* so it must stay in TLS */
 };
 
 struct nonce {
@@ -107,6 +109,15 @@ static const struct dfs_w_block *block_of(uint32_t number, const void *body)
     }
 }
 
+static bool is_retry(struct sim_run *run, const struct sim_seen *seen)
+{
+    const uint32_t number = sim_message_number(seen->message);
+    const union dfs_any_message *sent = sim_seen_as_sent(run, seen);
+
+    return (number == DFS_MSG_BLOCK_WRITE && sent->block_write.attempt > 1) ||
+           (number == DFS_MSG_BLOCK_READ_2 && sent->block_read_2.in_tls != 0);
+}
+
 /* The bytes of a block will follow in this connection, or come back. */
 static void on_request(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
@@ -126,6 +137,7 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
     struct transfer *transfer = dfs_arena_take(&state->arena, 1, sizeof *transfer);
 
     *transfer = made;
+    transfer->is_retry = is_retry(run, seen);
     dfs_map_insert(&state->transfers, transfer);
 }
 
@@ -170,7 +182,7 @@ static bool has_own_nonce(struct state *state, const uint8_t *chunk, uint32_t co
     return true;
 }
 
-/* A client sends these bytes to a data server. Those that were damaged after their checksum was made are not judged. */
+/* A client sends these bytes to a data server. */
 static void check_chunks(struct sim_run *run, struct state *state, const struct transfer *transfer,
                          const struct sim_message *message, const struct dfs_m_block_data *data)
 {
@@ -181,8 +193,6 @@ static void check_chunks(struct sim_run *run, struct state *state, const struct 
         const uint32_t number = (data->offset + at) / DFS_CHUNK_BYTES;
 
         at += count;
-        if (dfs_crc32c(0, chunk, count) != data->crcs[i].crc32c)
-            continue;
         if (!is_closed(state, transfer, number, chunk, count))
             sim_run_violation(run, "sealed", message->from,
                               "sent chunk %u of block %u of a sealed file so that it is not closed with the file's key",
@@ -213,10 +223,18 @@ static void on_data(struct sim_run *run, void *arg, const struct sim_seen *seen,
     }
     const bool is_from_client = sim_checker_role(run, message->from) == DFS_ROLE_CLIENT;
 
-    if (!message->bulk_is_sealed && (is_from_client || sim_checker_role(run, message->to) == DFS_ROLE_CLIENT))
+    const bool is_for_client = sim_checker_role(run, message->to) == DFS_ROLE_CLIENT;
+
+    if (message->bulk_is_sealed && transfer->is_retry)
+        sim_run_violation(run, "sealed", message->from, "lets the second try of block %u leave TLS", transfer->index);
+    if (!message->bulk_is_sealed && !transfer->is_retry && (is_from_client || is_for_client))
         sim_run_violation(run, "sealed", message->from, "does not mark the bytes of sealed block %u as sealed",
                           transfer->index);
-    const struct dfs_m_block_data *data = is_from_client ? sim_seen_body(run, seen) : NULL;
+    if (message->bulk_is_checked && !is_for_client && sim_message_number(message) != DFS_MSG_BLOCK_DATA_2)
+        sim_run_violation(run, "sealed", message->from,
+                          "sends block %u without the writer's tags, and tells the transport to add none",
+                          transfer->index);
+    const struct dfs_m_block_data *data = is_from_client && !seen->altered ? sim_seen_body(run, seen) : NULL;
 
     if (data != NULL)
         check_chunks(run, state, transfer, message, data);

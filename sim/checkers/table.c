@@ -25,6 +25,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_journal,
     &sim_checker_orders,
     &sim_checker_sealed,
+    &sim_checker_tags,
     NULL,
 };
 

@@ -60,20 +60,46 @@ static void corrupt(const struct sim_injection *injection, const struct sim_mess
     bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
 }
 
+/* Adding the polynomial of CRC32C to five bytes leaves the checksum as it is. */
+static const uint8_t unnoticed[] = {0xF1, 0x76, 0xEC, 0x05, 0x01};
+
+/* Changes the first chunk on purpose. */
+static void alter(const struct sim_injection *injection, const struct sim_message *message)
+{
+    const size_t count = message->bulk_bytes < DFS_CHUNK_BYTES ? message->bulk_bytes : DFS_CHUNK_BYTES;
+    uint8_t *bytes = (uint8_t *)(uintptr_t)message->bulk +
+                     sim_injection_draw(injection, "alter", injection->hits, count - sizeof unnoticed + 1);
+
+    for (size_t i = 0; i < sizeof unnoticed; i++)
+        bytes[i] ^= unnoticed[i];
+}
+
+/* The transport notices an attacker on the path, unless the receiver is to check the bytes. A bad data server is noticed in sealed blocks only. */
+static bool may_corrupt(enum sim_spoiler spoiler, const struct sim_message *message, bool is_from_client)
+{
+    if (spoiler == SIM_SPOILER_MEMORY)
+        return is_from_client && message->bulk_bytes > 0;
+    return message->bulk_is_checked && message->bulk_bytes >= sizeof unnoticed &&
+           (spoiler == SIM_SPOILER_PATH ? message->bulk_is_sealed : !is_from_client);
+}
+
 static void hit(struct sim_injection *injection, const struct sim_message *message, struct sim_verdict *verdict)
 {
     const struct sim_fault *fault = injection->fault;
     struct sim_host *host = message->from;
 
     injection->hits++;
-    if (fault->kind == SIM_FAULT_CORRUPT)
+    if (fault->kind == SIM_FAULT_CORRUPT && fault->spoiler == SIM_SPOILER_MEMORY)
         corrupt(injection, message);
+    else if (fault->kind == SIM_FAULT_CORRUPT)
+        alter(injection, message);
     else if (fault->kind == SIM_FAULT_DROP)
         verdict->drop = true;
     else if (fault->kind == SIM_FAULT_DELAY)
         verdict->delay += (dfs_duration_ns)fault->by_ns;
     else
         verdict->copies++;
+    verdict->altered = verdict->altered || fault->kind == SIM_FAULT_CORRUPT;
     sim_injection_effect(injection, host);
     if (fault->nth > 0 || (fault->count > 0 && injection->hits == (uint64_t)fault->count))
         sim_injection_over(injection);
@@ -125,8 +151,9 @@ static void look(struct sim_nemesis *nemesis, const struct sim_message *message,
 
         if (injection->fault->kind == SIM_FAULT_DUPLICATE && message->conn != 0)
             continue; /* streams never repeat a message */
-        if (injection->fault->kind == SIM_FAULT_CORRUPT && (message->bulk_bytes == 0 || !is_client))
-            continue; /* only clients have this fault: a data server that sends wrong bytes has a bug */
+        if (injection->fault->kind == SIM_FAULT_CORRUPT &&
+            !may_corrupt((enum sim_spoiler)injection->fault->spoiler, message, is_client))
+            continue;
         if (matches(injection, number, from, to) && hits(injection))
             hit(injection, message, verdict);
     }

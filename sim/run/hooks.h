@@ -23,6 +23,7 @@ struct sim_seen {
     uint32_t number;                   /* DFS_MSG_... */
     uint32_t request;
     const void *body; /* struct dfs_m_NAME; NULL when the bytes do not decode; valid during the call */
+    bool altered;     /* when it is sent: a fault has changed the bulk */
 };
 
 /* When a hook is called. With SIM_BLIND the run does not decode the message for this hook, so the body may be NULL;

@@ -235,9 +235,9 @@ const void *sim_seen_as_sent(struct sim_run *run, const struct sim_seen *seen)
 }
 
 static void tell_message(struct sim_listeners *listeners, const struct message_hearers *hearers,
-                         const struct sim_message *message, uint32_t number, unsigned when)
+                         const struct sim_message *message, uint32_t number, unsigned when, bool altered)
 {
-    struct sim_seen seen = {.message = message, .number = number};
+    struct sim_seen seen = {.message = message, .number = number, .altered = altered};
     struct dfs_frame frame;
 
     if (dfs_frame_decode(message->head, &frame) != DFS_OK)
@@ -254,9 +254,8 @@ static void on_sent(void *arg, const struct sim_message *message, struct sim_ver
     struct sim_listeners *listeners = arg;
     const uint32_t number = sim_message_kind(message);
 
-    (void)verdict;
     if (number <= DFS_MSG_NUMBER_MAX && listeners->sent[number].count > 0)
-        tell_message(listeners, &listeners->sent[number], message, number, SIM_SENT);
+        tell_message(listeners, &listeners->sent[number], message, number, SIM_SENT, verdict->altered);
 }
 
 static void on_delivered(void *arg, const struct sim_message *message)
@@ -265,7 +264,7 @@ static void on_delivered(void *arg, const struct sim_message *message)
     const uint32_t number = sim_message_kind(message);
 
     if (number <= DFS_MSG_NUMBER_MAX && listeners->delivered[number].count > 0)
-        tell_message(listeners, &listeners->delivered[number], message, number, SIM_DELIVERED);
+        tell_message(listeners, &listeners->delivered[number], message, number, SIM_DELIVERED, false);
 }
 
 /* The rest of what the world tells ---------------------------------------------------------------------------------------- */

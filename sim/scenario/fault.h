@@ -132,6 +132,9 @@ enum sim_journal_trouble {
 /* WRONG_ADDRESS: what answers there, in the order of the words of the language. */
 enum sim_found { SIM_FOUND_NOBODY, SIM_FOUND_OTHER_ROLE, SIM_FOUND_OTHER_CLUSTER };
 
+/* CORRUPT: who changes the bytes, in the order of the words of the language. */
+enum sim_spoiler { SIM_SPOILER_MEMORY, SIM_SPOILER_PATH, SIM_SPOILER_SENDER };
+
 /* An event that starts a fault. */
 struct sim_trigger {
     enum sim_event event;
@@ -202,6 +205,7 @@ struct sim_fault {
     int64_t ppb;       /* probability; 0: every message, unless ppb_seen */
     int64_t nth;       /* only the n-th message; 0: not given */
     int64_t by_ns;     /* DELAY */
+    int spoiler;       /* CORRUPT: enum sim_spoiler */
     int64_t factor;    /* SLOW, DISK_SLOW, SYNC_SLOW */
     int64_t offset_ns; /* CLOCK */
     int64_t drift_ppm;

@@ -207,7 +207,8 @@ struct sim_cluster_words {
     X(append_once) \
     X(journal) \
     X(orders) \
-    X(sealed)
+    X(sealed) \
+    X(tags)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256

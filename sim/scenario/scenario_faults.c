@@ -321,6 +321,17 @@ static const struct dfs_keytable wrong_address_table = {.name = "wrong_address",
 static const struct dfs_conf_key message_rows[] = {MESSAGE_ROWS};
 static const struct dfs_keytable message_table = {.name = "message_fault", SIM_ROWS(message_rows)};
 
+static const struct dfs_conf_key corrupt_rows[] = {
+    MESSAGE_ROWS,
+    {.name = "by",
+     .type = DFS_KEY_CHOICE,
+     .offset = AT(spoiler),
+     .words = "memory|path|sender",
+     .help = "memory: a client's, after it made the checksum; the default. The others keep the checksum of a sealed "
+             "block right. path: an attacker, outside TLS. sender: a bad data server, when it forwards or serves."},
+};
+static const struct dfs_keytable corrupt_table = {.name = "corrupt", SIM_ROWS(corrupt_rows)};
+
 static const struct dfs_conf_key delay_rows[] = {
     MESSAGE_ROWS,
     {.name = "by",
@@ -598,8 +609,8 @@ static const struct dfs_conf_key rows[] = {
     KIND(DUPLICATE, "duplicate", DFS_KEY_OBJECT, .offset = 0, .table = &message_table,
          .help = "Datagrams arrive twice."),
     KIND(DELAY, "delay", DFS_KEY_OBJECT, .offset = 0, .table = &delay_table, .help = "Messages arrive later."),
-    KIND(CORRUPT, "corrupt", DFS_KEY_OBJECT, .offset = 0, .table = &message_table,
-         .help = "Flips a bit in a client's memory after the checksum of a BLOCK_DATA was computed."),
+    KIND(CORRUPT, "corrupt", DFS_KEY_OBJECT, .offset = 0, .table = &corrupt_table,
+         .help = "Bytes of a BLOCK_DATA change, by accident or on purpose."),
     KIND(RESET, "reset", DFS_KEY_CUSTOM, ENDS, .help = "Streams between two hosts end at once."),
     KIND(STALL, "stall", DFS_KEY_CUSTOM, ENDS,
          .help =

@@ -473,7 +473,7 @@ enum second {
     SECOND_HALF_OPEN,
     SECOND_STALL_META, /* the same, only with metadata */
     SECOND_HALF_OPEN_META,
-    SECOND_CORRUPT,   /* in a client's memory */
+    SECOND_CORRUPT,   /* in a client's memory; with sealed blocks: on the path */
     SECOND_FORGE_ACK, /* forged acknowledgements of heartbeats */
     SECOND_REPLAY_ACK,
     SECOND_META_CLOCK,
@@ -492,6 +492,19 @@ static void stream_fill(struct swarm *swarm, uint64_t number, uint32_t host, enu
     sim_host_refs_add(out ? &fault->to : &fault->from, with, 0);
 }
 
+/* An attacker on the path changes one frame, or a share of all. */
+static void attacker_fill(struct swarm *swarm, uint64_t number, struct sim_fault *fault)
+{
+    fault->spoiler = SIM_SPOILER_PATH;
+    fault->message = DFS_MSG_BLOCK_DATA;
+    fault->for_ns = 0;
+    sim_host_refs_add(&fault->to, SIM_HOST_ALL, 0);
+    if (chance(swarm, DRAW_SECOND, 20 * number + 5, 40))
+        fault->nth = between(swarm, DRAW_SECOND, 20 * number + 6, 1, 20);
+    else
+        fault->ppb = SIM_PPB_ONE / between(swarm, DRAW_SECOND, 20 * number + 6, 1, 4);
+}
+
 static void second_fill(struct swarm *swarm, uint64_t number, enum second which, uint32_t host, struct sim_fault *fault)
 {
     const uint16_t client = (uint16_t)(host % (uint32_t)swarm->scenario->cluster.clients);
@@ -506,6 +519,10 @@ static void second_fill(struct swarm *swarm, uint64_t number, enum second which,
         stream_fill(swarm, number, host, SIM_HOST_META, fault);
         break;
     case SECOND_CORRUPT:
+        if (swarm->scenario->cluster.settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED) {
+            attacker_fill(swarm, number, fault);
+            break;
+        }
         sim_host_refs_add(&fault->from, SIM_HOST_CLIENT, client);
         fault->message = DFS_MSG_BLOCK_DATA;
         fault->count = between(swarm, DRAW_SECOND, 20 * number + 5, 1, 3);

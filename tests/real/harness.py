@@ -165,10 +165,12 @@ class Cluster:
         return process
 
     def set(self, name, key, value):
-        """A setting of one daemon, from its next start on."""
+        """A setting of one daemon, from its next start on. None takes it out."""
         with open(self.path(f"{name}.json"), encoding="utf-8") as file:
             config = json.load(file)
         config[key] = value
+        if value is None:
+            del config[key]
         with open(self.path(f"{name}.json"), "w", encoding="utf-8") as file:
             json.dump(config, file)
 

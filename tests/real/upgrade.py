@@ -21,7 +21,7 @@ import time
 import etcd_rig
 import move_journal
 from bad_days import has_ended
-from harness import BIN, NEVER_EVICTS, Cluster, Failed, end_in_order, expect, tree, wait_until
+from harness import BIN, NEVER_EVICTS, Cluster, Failed, digest, end_in_order, expect, tree, wait_until
 from model import Client, Model, at_work, check_everything
 
 FIRST = "80d0c8f8b8f829e278ee5615f6d7b50f9891aaab"
@@ -177,6 +177,29 @@ def old_clients_meet_sealed_files(old: str) -> None:
         cluster.bad(3, "this file is sealed", "get", "new", "-", folder=old, profile=cluster.path("old.json"))
 
 
+def old_data_servers_hold_sealed_files(old: str) -> None:
+    """Data servers of the first release are upgraded, and go back. Each release keeps, serves and copies what the other has stored."""
+    with Cluster(data=4, config=CONFIG, folder=old) as cluster:
+        source = cluster.random_file("source", 3_000_000)
+        cluster.good("cluster", "secret", "--config-dir", cluster.dir)
+        cluster.set("meta", "data_transport", "sealed")
+        replace(cluster, "meta", BIN)
+        steps = (((), old), (("d1", "d2"), BIN), (("d3", "d4"), BIN), (("d1", "d2", "d3", "d4"), old))
+        for number, (servers, folder) in enumerate(steps):
+            for server in servers:
+                cluster.set(server, "data_transport", None if folder == old else "sealed")  # the first release does not know the key
+                replace(cluster, server, folder)
+            cluster.good("put", source, f"f{number}")
+            if folder == old:
+                cluster.good("drain", "d1", "--wait")
+                cluster.good("undrain", "d1")
+            for each in range(number + 1):
+                cluster.good("get", f"f{each}", cluster.file("back"))
+                expect(digest(cluster.file("back")) == digest(source), f"f{each} is whole in step {number}")
+        cluster.bad(3, "this file is sealed", "get", "f0", "-", folder=old)
+        wait_until(lambda: cluster.dfs("fsck")[0] == 0, 30, "dfs fsck finds all copies")
+
+
 def old_journal_moves(old: str) -> None:
     """What the first release has stored goes to a journal in etcd, and back."""
     if not etcd_rig.is_installed():
@@ -222,6 +245,7 @@ def main() -> int:
         return 0
     versions_meet(old)
     old_clients_meet_sealed_files(old)
+    old_data_servers_hold_sealed_files(old)
     old_journal_moves(old)
     broken = [f"{order}: {words}" for order in options.order for words in upgrade(order, old)]
     for words in broken:

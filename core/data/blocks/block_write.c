@@ -65,6 +65,9 @@ static void write_accept(struct data_writes *writes, struct data_peer *peer, uin
     write->sync = message->durability != DFS_DURABILITY_ASYNC;
     forwarded.durability = write->sync ? DFS_DURABILITY_SYNC : DFS_DURABILITY_ASYNC; /* replicas have no default */
     data_chain_set(&write->chain, &forwarded);
+    data_tags_init(&write->tags, &writes->control->keys, message);
+    write->chain.forward.stream.guard.tags = write->tags.all;
+    write->chain.forward.stream.guard.tags_each = write->tags.each;
     data_write_begin(write);
 }
 

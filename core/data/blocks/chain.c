@@ -151,7 +151,9 @@ void data_chain_set(struct data_chain *chain, const struct dfs_m_block_write *re
     for (uint32_t i = 0; i < count; i++)
         chain->replicas[i] = request->grant.replicas[i];
     chain->request.grant.replicas = chain->replicas;
-    chain->forward.stream.is_sealed = dfs_grant_is_sealed(&request->grant);
+    chain->forward.stream.guard.is_sealed =
+        dfs_grant_is_sealed(&request->grant) && dfs_attempt_may_leave_tls(request->attempt);
+    chain->forward.stream.guard.is_checked = dfs_grant_is_checked(&request->grant);
 }
 
 void data_chain_begin(struct data_chain *chain)

@@ -81,6 +81,7 @@ static void write_free(struct data_write *write)
         data_room_give(&writes->store->room, write->file_bytes);
     data_request_end(&write->request);
     data_busy_end(&writes->store->work.writes, &write->busy);
+    data_tags_close(&write->tags);
     if (write->crcs != write->crcs_inline)
         dfs_free(write->crcs);
     dfs_free(write);
@@ -343,7 +344,7 @@ static void on_matched(struct data_footer *footer, enum dfs_status status)
     write->matched = true;
     write->chain.forward.stream.name = write->name;
     write->chain.forward.stream.crcs = footer->crcs;
-    write->chain.forward.stream.available = write->length_bytes;
+    write->chain.forward.stream.available = write->tags.each > 0 ? write->received : write->length_bytes;
     data_chain_begin(&write->chain); /* cannot finish the write: it is not CHAINING yet */
     write_advance(write, "disk");
 }
@@ -379,15 +380,16 @@ static void on_created(const struct data_io *io, const struct dfs_disk_done *don
         data_write_disk_failed(write, done->status);
 }
 
-static bool frame_is_next(const struct data_write *write, const struct dfs_m_block_data *message, size_t count)
+static bool frame_is_next(const struct data_write *write, const struct dfs_m_block_data_2 *message, size_t count)
 {
     const uint32_t left = write->length_bytes - write->received;
 
     return message->offset == write->received && count > 0 && count <= left &&
-           (count == left || count % DFS_CHUNK_BYTES == 0) && message->crcs_count == data_chunks_of((uint32_t)count);
+           (count == left || count % DFS_CHUNK_BYTES == 0) && message->crcs_count == data_chunks_of((uint32_t)count) &&
+           message->tags_count == message->crcs_count * write->tags.each;
 }
 
-static bool frame_verifies(const struct dfs_m_block_data *message, const struct dfs_buf *bulk)
+static bool frame_verifies(const struct dfs_m_block_data_2 *message, const struct dfs_buf *bulk)
 {
     for (uint32_t i = 0; i < message->crcs_count; i++) {
         const size_t at = (size_t)i * DFS_CHUNK_BYTES;
@@ -417,7 +419,7 @@ static void write_frame(struct data_write *write, struct dfs_buf *bulk, uint32_t
                        .verb = DFS_DISK_WRITE, .name = write->temp, .buf = bulk, .offset = offset, .length = count});
 }
 
-static void take_frame(struct data_write *write, const struct dfs_m_block_data *message, struct dfs_buf *bulk)
+static void take_frame(struct data_write *write, const struct dfs_m_block_data_2 *message, struct dfs_buf *bulk)
 {
     const uint32_t count = (uint32_t)bulk->count;
 
@@ -443,13 +445,17 @@ static void take_frame(struct data_write *write, const struct dfs_m_block_data *
             write->writes->server->counters.frames_lagged++;
         if (data_forward_runs(&write->chain.forward))
             data_stream_pump(&write->chain.forward.stream); /* submits a read at most */
+    } else if (write->matched && write->tags.each > 0) {    /* our own copy goes on as far as its tags have come */
+        write->chain.forward.stream.available = write->received;
+        if (data_forward_runs(&write->chain.forward))
+            data_stream_pump(&write->chain.forward.stream);
     }
     write_advance(write, "block_data");
 }
 
-void data_on_block_data(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in)
+void data_on_block_data_2(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in)
 {
-    const struct dfs_m_block_data *message = in->body;
+    const struct dfs_m_block_data_2 *message = in->body;
     struct data_request *request = data_request_find(peer, DATA_REQUEST_WRITE, in->request);
     struct data_write *write;
 
@@ -468,7 +474,21 @@ void data_on_block_data(struct data_writes *writes, struct data_peer *peer, cons
         data_write_fail(write, DFS_BLOCK_CORRUPT, "block_data");
         return;
     }
+    if (!data_tags_take(&write->tags, &writes->server->tagger, message, in->bulk)) {
+        writes->server->counters.frames_forged++;
+        data_write_fail(write, DFS_BLOCK_CORRUPT, "block_data");
+        return;
+    }
     take_frame(write, message, in->bulk);
+}
+
+void data_on_block_data(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    const struct dfs_m_block_data *old = in->body;
+    const struct dfs_m_block_data_2 message = {.offset = old->offset, .crcs = old->crcs, .crcs_count = old->crcs_count};
+
+    data_on_block_data_2(writes, peer,
+                         &(struct dfs_incoming){.request = in->request, .body = &message, .bulk = in->bulk});
 }
 
 /* Begin -------------------------------------------------------------------------------------------------- */

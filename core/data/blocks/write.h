@@ -18,6 +18,7 @@
 
 #include "core/data/blocks/chain.h"
 #include "core/data/blocks/doubt.h"
+#include "core/data/blocks/tags.h"
 
 #define DATA_WRITE_PHASES(X) X(RECEIVING) X(SYNCING) X(PUBLISHING) X(COMPARING) X(NAMING) X(CHAINING) X(ENDED)
 enum data_write_phase {
@@ -64,6 +65,7 @@ struct data_write {
     bool temp_made;
     uint32_t crc;
     uint32_t *crcs;
+    struct data_tags tags;
     struct dfs_list ios;
     struct data_dir_wait naming;
     struct data_footer footer; /* of the published block, when comparing */
@@ -84,6 +86,7 @@ struct data_write {
 void data_on_block_write(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_block_copy(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_block_data(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in);
+void data_on_block_data_2(struct data_writes *writes, struct data_peer *peer, const struct dfs_incoming *in);
 void data_writes_stop(struct data_writes *writes); /* without an answer: the machine ends */
 
 /*

@@ -66,7 +66,7 @@ static void forward_leave(struct data_forward *forward)
     forward->stream.crcs = old.crcs;
     forward->stream.available = old.available;
     forward->stream.hold = old.hold;
-    forward->stream.is_sealed = old.is_sealed;
+    forward->stream.guard = old.guard;
 }
 
 static void forward_end(struct data_forward *forward, enum dfs_status status, bool source_bad, const char *why)

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/wire/version.h"
 
 /* An accepted connection without requests is closed after this: longer than clients keep idle ones in their pools. */
 #define IN_IDLE_NS (300 * DFS_SECONDS)
@@ -267,17 +268,13 @@ void data_frames_forget(struct data_frames *frames)
     frames->count = 0;
 }
 
-void data_frame_send(struct data_peer *peer, struct data_frames *frames, uint32_t request, uint32_t offset,
-                     const uint32_t *crcs, uint32_t crcs_count, struct dfs_buf *buf, size_t buf_offset, size_t count)
+void data_frame_send(struct data_peer *peer, struct data_frames *frames, uint32_t request,
+                     const struct dfs_m_block_data_2 *head, struct dfs_buf *buf, size_t buf_offset, size_t count)
 {
-    struct dfs_w_crc listed[DFS_CHUNKS_PER_FRAME_MAX + 1];
-    const struct dfs_m_block_data message = {.offset = offset, .crcs = listed, .crcs_count = crcs_count};
     struct sent *sent = dfs_alloc_zero(sizeof *sent);
+    union dfs_any_message old;
 
-    DFS_ASSERT(crcs_count <= DFS_CHUNKS_PER_FRAME_MAX + 1);
     DFS_ASSERT(buf_offset + count <= buf->capacity);
-    for (uint32_t i = 0; i < crcs_count; i++)
-        listed[i].crc32c = crcs[i];
     sent->buf = dfs_buf_ref(buf);
     sent->frames = frames;
     dfs_list_init(&sent->at_peer);
@@ -285,7 +282,11 @@ void data_frame_send(struct data_peer *peer, struct data_frames *frames, uint32_
     dfs_list_push(&peer->sent, &sent->at_peer);
     dfs_list_push(&frames->sent, &sent->at_frames);
     frames->count++;
-    dfs_link_send_bulk(&peer->link, request, DFS_MSG_BLOCK_DATA, &message, buf, buf_offset, count);
+    if (head->tags_count > 0)
+        dfs_link_send_bulk(&peer->link, request, DFS_MSG_BLOCK_DATA_2, head, buf, buf_offset, count);
+    else
+        dfs_link_send_bulk(&peer->link, request, DFS_MSG_BLOCK_DATA,
+                           dfs_message_old_body(DFS_MSG_BLOCK_DATA_2, head, &old), buf, buf_offset, count);
 }
 
 /* Gives back what a frame held. Returns its sender; NULL: that has gone. */

@@ -118,8 +118,8 @@ void data_frames_init(struct data_frames *frames, void (*left)(struct data_frame
 void data_frames_forget(struct data_frames *frames); /* the sender goes; what is on its way leaves all the same */
 
 /* Sends `count` bytes of `buf` as BLOCK_DATA. The buffer counts for the peer's share, and is given back when the frame has left. */
-void data_frame_send(struct data_peer *peer, struct data_frames *frames, uint32_t request, uint32_t offset,
-                     const uint32_t *crcs, uint32_t crcs_count, struct dfs_buf *buf, size_t buf_offset, size_t count);
+void data_frame_send(struct data_peer *peer, struct data_frames *frames, uint32_t request,
+                     const struct dfs_m_block_data_2 *head, struct dfs_buf *buf, size_t buf_offset, size_t count);
 void data_peer_sent(struct data_peer *peer, const struct dfs_buf *bulk); /* EV_SENT */
 
 #endif

@@ -10,6 +10,14 @@
 #include "core/data/net/footer.h"
 #include "core/data/net/peer.h"
 
+/* What protects the bytes of a block on their way. Zeros: the transport does. */
+struct data_guard {
+    bool is_sealed; /* as the marks of a buffer (core/base/buf.h) */
+    bool is_checked;
+    struct dfs_w_tag *tags; /* the writer's, as BLOCK_DATA_2 has them; the owner keeps them, valid below `available` */
+    uint32_t tags_each;     /* of one chunk; 0: there are none */
+};
+
 /*
  * The owner sets what is marked so, and then pumps. Callbacks:
  *
@@ -29,7 +37,7 @@ struct data_stream {
     uint32_t offset;              /* owner: the first byte to send; then the next one */
     uint32_t available;           /* owner: bytes of the file that may be read */
     uint32_t end;                 /* owner */
-    bool is_sealed;               /* owner: the transport may send the bytes outside TLS */
+    struct data_guard guard;      /* owner */
     bool hold;                    /* owner: no reads for now, the file is being renamed */
     bool reading;
     bool done;

@@ -30,6 +30,7 @@ void data_server_close(struct data_server *server)
     DFS_ASSERT(server->ending);
     data_io_close(server);
     dfs_buf_pool_close(&server->pool);
+    dfs_tagger_close(&server->tagger);
     dfs_heap_close(&server->timers);
     dfs_heap_close(&server->timeouts);
 }

@@ -6,6 +6,7 @@
 #ifndef DFS_CORE_DATA_SERVER_SERVER_H
 #define DFS_CORE_DATA_SERVER_SERVER_H
 
+#include "core/base/tag.h"
 #include "core/base/times.h"
 #include "core/data/data.h"
 #include "core/data/server/disk_io.h"
@@ -29,6 +30,7 @@
     X(frames_discarded, "data frames of requests that had been answered") \
     X(frames_lagged, "data frames that the next hop was not ready for: read again from the disk") \
     X(frames_corrupt, "data frames whose checksum was wrong") \
+    X(frames_forged, "data frames of sealed blocks with right checksums and wrong tags: changed on purpose") \
     X(writes_started, "block writes admitted") \
     X(writes_stored, "blocks published and acknowledged") \
     X(writes_refused, "block writes refused") \
@@ -69,6 +71,7 @@ struct data_server {
 
     struct data_disk disk;
     struct dfs_buf_pool pool;
+    struct dfs_tagger tagger;
 
     uint64_t incarnation; /* given by metadata at the last JOIN; 0: never joined */
     bool leaving;         /* the operator wants a clean stop: no new work is taken */

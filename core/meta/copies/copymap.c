@@ -92,6 +92,8 @@ void meta_copy_here(struct dfs_meta *meta, struct meta_node *node, meta_block_no
     if (copying != NULL || (meta_blockmap_copy(meta->map, copy)->flags & META_COPY_UNREAD) != 0)
         meta_blockmap_flags(meta->map, copy, 0, META_COPY_BAD | META_COPY_UNREAD);
     if (copying != NULL)
+        meta_blockmap_copy(meta->map, copy)->stays_closed = false;
+    if (copying != NULL)
         meta_repair_finish(repair, copying, DFS_OK, meta->fair);
     else
         meta_repair_evaluate(repair, block, META_REPAIR_NEWS, meta->fair);

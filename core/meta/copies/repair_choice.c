@@ -166,21 +166,39 @@ uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_
     return target != META_NODE_NONE && (!spread || zone_is_free(around, target)) ? target : META_NODE_NONE;
 }
 
+static bool may_be_source(const struct meta_repair *repair, const struct meta_copy *copy)
+{
+    const uint8_t needed = META_RIGHT_SOURCE | META_RIGHT_COUNTS;
+
+    return (copy->flags & (META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS)) == 0 &&
+           meta_repair_node(repair, copy->node) != NULL && (meta_repair_rights_on(repair, copy) & needed) == needed;
+}
+
+static bool has_source_that_opens(const struct meta_repair *repair, meta_block_no number)
+{
+    for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
+         no = meta_blockmap_next(repair->map, no)) {
+        const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
+
+        if (!copy->stays_closed && may_be_source(repair, copy))
+            return true;
+    }
+    return false;
+}
+
 uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_no number,
                                    const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park)
 {
     const uint16_t avoid = trouble == NULL ? META_NODE_NONE : trouble->avoid[META_SOURCE];
     const struct meta_repair_node *best = NULL;
     const struct meta_repair_node *busy = NULL;
-    const uint8_t needed = META_RIGHT_SOURCE | META_RIGHT_COUNTS;
 
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
          no = meta_blockmap_next(repair->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
         const struct meta_repair_node *node = meta_repair_node(repair, copy->node);
 
-        if ((copy->flags & (META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS)) != 0 || node == NULL ||
-            (meta_repair_rights_on(repair, copy) & needed) != needed)
+        if (!may_be_source(repair, copy) || (copy->stays_closed && has_source_that_opens(repair, number)))
             continue;
         if (!meta_repair_side_is_free(repair, node, META_SOURCE, now)) {
             if (busy == NULL || node->sides[META_SOURCE].running < busy->sides[META_SOURCE].running)
@@ -272,6 +290,10 @@ bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no numbe
         }
         for (uint32_t i = 0; i < count && move != NULL; i++) {
             if (meta_blockmap_copy(repair->map, left[i])->node == move->from)
+                victim = i;
+        }
+        for (uint32_t i = 0; i < count && !meta_blockmap_copy(repair->map, left[victim])->stays_closed; i++) {
+            if (meta_blockmap_copy(repair->map, left[i])->stays_closed)
                 victim = i;
         }
         ret_plan->victims[ret_plan->victims_count++] = left[victim];

@@ -1,6 +1,8 @@
 /*
  * BLOCK_BAD: a reader reports a bad copy. Metadata does not rely on that alone: readers use the copy last until its
  * data server has read it again.
+ *
+ * A data server cannot see that a sealed copy does not open. So that report stays, whatever the server finds (`stays_closed` in state/blockmap.h).
  */
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/doubts.h"
@@ -16,8 +18,8 @@ static bool blames_copy(uint8_t status)
     return status == DFS_BLOCK_MISSING || status == DFS_BLOCK_CORRUPT || status == DFS_IO;
 }
 
-void meta_on_block_bad(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_block_bad *body)
+void meta_on_block_bad_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                         const struct dfs_m_block_bad_2 *body)
 {
     const struct dfs_block_id id = {
         .file = body->block.file, .index = body->block.index, .generation = body->block.generation};
@@ -42,9 +44,19 @@ void meta_on_block_bad(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     }
     copy = meta_blockmap_find(meta->map, number, node);
     if (copy != 0 && blames_copy(body->status)) {
+        if (body->stays_closed != 0 && (version->file.flags & META_FILE_SEALED) != 0)
+            meta_blockmap_copy(meta->map, copy)->stays_closed = true;
         meta_blockmap_flags(meta->map, copy, META_COPY_DOUBTED, META_COPY_VERIFIED);
         meta_copy_doubted(meta, number, node);
         meta_block_changed(meta, number);
     }
     meta_reply_status(meta, peer, request, DFS_OK, NULL);
+}
+
+void meta_on_block_bad(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                       const struct dfs_m_block_bad *body)
+{
+    const struct dfs_m_block_bad_2 newer = {.block = body->block, .node = body->node, .status = body->status};
+
+    meta_on_block_bad_2(meta, peer, request, &newer);
 }

@@ -20,13 +20,27 @@ struct verdict {
     bool lost;
     bool under;
     bool corrupt;
+    bool closed; /* no copy of one of its blocks opens */
 };
+
+/* Counts the copies of a block that a reader could not open. true: there is no other. */
+static bool count_closed(const struct dfs_meta *meta, meta_block_no number, uint32_t *ret_closed)
+{
+    uint32_t copies = 0;
+
+    *ret_closed = 0;
+    for (meta_copy_no no = meta_blockmap_first(meta->map, number); no != 0; no = meta_blockmap_next(meta->map, no)) {
+        *ret_closed += meta_blockmap_copy(meta->map, no)->stays_closed;
+        copies++;
+    }
+    return copies > 0 && *ret_closed == copies;
+}
 
 static struct verdict file_check(const struct dfs_meta *meta, const struct meta_version *version,
                                  struct dfs_m_fsck_page *page)
 {
     const bool reported = meta_nodes_have_reported(meta);
-    struct verdict verdict = {false, false, false};
+    struct verdict verdict = {.lost = false};
     const uint32_t blocks = meta_version_blocks(meta, version);
     uint16_t nodes[DFS_REPLICAS_MAX];
 
@@ -35,7 +49,9 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
         const uint8_t wanted = meta_blockmap_block(meta->map, number)->file->copies_wanted;
         const uint32_t live = meta_block_live(meta, number);
         const bool gone = live == 0 && meta_block_readable(meta, number, nodes) == 0;
-        const bool bad = meta_blockmap_block(meta->map, number)->copies_bad > 0;
+        uint32_t closed = 0;
+        const bool none_opens = count_closed(meta, number, &closed);
+        const bool bad = meta_blockmap_block(meta->map, number)->copies_bad > 0 || closed > 0;
 
         page->blocks++;
         page->corrupt += bad;
@@ -45,12 +61,13 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
         verdict.lost = verdict.lost || (gone && reported);
         verdict.under = verdict.under || live < wanted;
         verdict.corrupt = verdict.corrupt || bad;
+        verdict.closed = verdict.closed || none_opens;
     }
     return verdict;
 }
 
-/* Whole files are counted, the others are named: DATA_LOST, BLOCK_CORRUPT, BLOCK_MISSING (copies are
- * missing). */
+/* Whole files are counted, the others are named: DATA_LOST, BLOCK_LOST (the writer sent a block that does not open), BLOCK_CORRUPT, BLOCK_MISSING
+ * (copies are missing). */
 static void path_check(struct dfs_meta *meta, const struct meta_path *path, struct dfs_m_fsck_page *page)
 {
     const struct verdict verdict = file_check(meta, meta_path_current(meta->ns, path), page);
@@ -61,7 +78,10 @@ static void path_check(struct dfs_meta *meta, const struct meta_path *path, stru
         return;
     named = &page->paths[page->paths_count++];
     named->path = meta_path_text(meta, path);
-    named->status = verdict.lost ? DFS_DATA_LOST : verdict.corrupt ? DFS_BLOCK_CORRUPT : DFS_BLOCK_MISSING;
+    named->status = verdict.lost      ? DFS_DATA_LOST
+                    : verdict.closed  ? DFS_BLOCK_LOST
+                    : verdict.corrupt ? DFS_BLOCK_CORRUPT
+                                      : DFS_BLOCK_MISSING;
 }
 
 /* Moves on to the folder's own name, or to what lies below it; false: there is nothing more. Names that only begin like the folder, such as "docs-old" and

@@ -34,7 +34,7 @@ static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     /* A plan without replicas is an answer too: the client learns that this block is lost, and can still read other parts of the file. */
     ret_plan->lost = count == 0 && meta_nodes_are_all_here(meta);
     (void)meta_grant_make(meta, &ret_plan->grant, &id, block->length_bytes,
-                          DFS_GRANT_READ | ((block->file->flags & META_FILE_SEALED) != 0 ? DFS_GRANT_SEALED : 0),
+                          DFS_GRANT_READ | meta_grant_seal_flags(peer, (block->file->flags & META_FILE_SEALED) != 0),
                           peer->link.peer.fingerprint, nodes, count);
     return true;
 }

@@ -11,6 +11,17 @@
 
 const struct meta_excluded meta_excluded_none = {.count = 0};
 
+/* The flags of a grant that a program of this version would refuse. */
+static uint32_t flags_unknown(uint32_t version)
+{
+    return (version < 4 ? DFS_GRANT_SEALED : 0) | (version < 5 ? DFS_GRANT_CHECKED : 0);
+}
+
+uint32_t meta_grant_seal_flags(const struct meta_peer *client, bool is_sealed)
+{
+    return is_sealed ? (DFS_GRANT_SEALED | DFS_GRANT_CHECKED) & ~flags_unknown(client->version) : 0;
+}
+
 uint32_t meta_grant_make(struct dfs_meta *meta, struct dfs_w_grant *ret_grant, const struct dfs_block_id *block,
                          uint32_t length_max_bytes, uint32_t operation, const uint8_t bearer[DFS_FINGERPRINT_BYTES],
                          const uint16_t *nodes, uint32_t nodes_count)
@@ -28,8 +39,7 @@ uint32_t meta_grant_make(struct dfs_meta *meta, struct dfs_w_grant *ret_grant, c
     DFS_ASSERT(nodes_count <= DFS_REPLICAS_MAX && grant.replicas != NULL);
     memcpy(grant.bearer, bearer, sizeof grant.bearer);
     for (uint32_t i = 0; i < nodes_count; i++)
-        if (meta_node_at(meta, nodes[i])->version < 4) /* it does not know this flag, and sends the block through TLS */
-            grant.operation &= (uint8_t)~DFS_GRANT_SEALED;
+        grant.operation &= (uint8_t)~flags_unknown(meta_node_at(meta, nodes[i])->version);
     for (uint32_t i = 0; i < nodes_count; i++) {
         struct dfs_mac *mac = meta_nodes_grant_mac(meta, nodes[i]);
         const bool present = meta_nodes_replica(meta, nodes[i], &grant.replicas[grant.replicas_count]) && mac != NULL;
@@ -120,8 +130,8 @@ enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upl
     return DFS_OK;
 }
 
-void meta_upload_grant(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
-                       struct dfs_w_grant *ret_grant)
+static void upload_grant(struct dfs_meta *meta, const struct meta_peer *client, const struct meta_upload *upload,
+                         uint32_t index, struct dfs_w_grant *ret_grant)
 {
     const struct meta_placed_block *placed = &upload->placed[index];
     const struct meta_placed_copy *copies = meta_upload_copies(upload, index);
@@ -136,6 +146,38 @@ void meta_upload_grant(struct dfs_meta *meta, const struct meta_upload *upload, 
     }
     (void)meta_grant_make(meta, ret_grant, &id, meta_upload_length(upload, index),
                           (answers_early ? DFS_GRANT_WRITE_QUORUM : DFS_GRANT_WRITE) |
-                              (upload->secret != 0 ? DFS_GRANT_SEALED : 0),
+                              meta_grant_seal_flags(client, upload->secret != 0),
                           upload->bearer, nodes, placed->copies_count);
+}
+
+/* A primary that was evicted has no key. It gets zeros, and refuses the grant anyway. */
+static void tag_keys_add(struct dfs_meta *meta, const struct dfs_w_grant *grant, struct dfs_m_put_placed_2 *page)
+{
+    for (uint32_t i = 0; i < grant->replicas_count; i++) {
+        struct dfs_mac *mac = meta_nodes_grant_mac(meta, meta_node_by_id(meta, &grant->replicas[i].node)->index);
+        struct dfs_key key = {{0}};
+
+        if (mac != NULL)
+            dfs_grant_tag_key(grant, mac, &key);
+        memcpy(page->tag_keys[page->tag_keys_count++].key, key.bytes, sizeof key.bytes);
+        dfs_wipe(&key, sizeof key);
+    }
+}
+
+struct dfs_m_put_placed_2 meta_upload_grants(struct dfs_meta *meta, const struct meta_peer *client,
+                                             const struct meta_upload *upload, uint32_t first, uint32_t count)
+{
+    struct dfs_m_put_placed_2 page = {
+        .first = first,
+        .grants = dfs_arena_take(&meta->scratch, count, sizeof *page.grants),
+        .grants_count = count,
+        .tag_keys = dfs_arena_take(&meta->scratch, (size_t)count * upload->copies_wanted, sizeof *page.tag_keys)};
+
+    DFS_ASSERT(page.grants != NULL && page.tag_keys != NULL);
+    for (uint32_t i = 0; i < count; i++) {
+        upload_grant(meta, client, upload, first + i, &page.grants[i]);
+        if (dfs_grant_is_checked(&page.grants[i]))
+            tag_keys_add(meta, &page.grants[i], &page);
+    }
+    return page;
 }

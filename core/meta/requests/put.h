@@ -14,8 +14,11 @@ static inline uint32_t meta_copies_needed(uint8_t ack, uint32_t copies_wanted)
     return ack == DFS_ACK_ALL ? copies_wanted : copies_wanted / 2 + 1;
 }
 
+/* DFS_GRANT_SEALED and DFS_GRANT_CHECKED for a block, as far as this client knows them. */
+uint32_t meta_grant_seal_flags(const struct meta_peer *client, bool is_sealed);
+
 /* Fills a grant for the servers that are members, with a tag for each; replicas from the scratch arena. Returns how many. `operation`: of enum
- * dfs_grant_operation, with DFS_GRANT_SEALED if the block is sealed. */
+ * dfs_grant_operation, with meta_grant_seal_flags. */
 uint32_t meta_grant_make(struct dfs_meta *meta, struct dfs_w_grant *ret_grant, const struct dfs_block_id *block,
                          uint32_t length_max_bytes, uint32_t operation, const uint8_t bearer[DFS_FINGERPRINT_BYTES],
                          const uint16_t *nodes, uint32_t nodes_count);
@@ -54,9 +57,9 @@ enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upl
 /* Of a first placement. */
 extern const struct meta_excluded meta_excluded_none;
 
-/* The grant of a placed block. */
-void meta_upload_grant(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
-                       struct dfs_w_grant *ret_grant);
+/* The grants of placed blocks, with the keys of their tags; the lists are in the scratch arena. */
+struct dfs_m_put_placed_2 meta_upload_grants(struct dfs_meta *meta, const struct meta_peer *client,
+                                             const struct meta_upload *upload, uint32_t first, uint32_t count);
 
 /* Blocks a page may carry. */
 static inline uint32_t meta_page_of(const struct dfs_meta *meta)

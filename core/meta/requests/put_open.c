@@ -17,6 +17,7 @@
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/namespace.h"
+#include "core/wire/version.h"
 
 #include <string.h>
 
@@ -31,34 +32,22 @@ static uint32_t least(uint32_t a, uint32_t b)
     return a < b ? a : b;
 }
 
-/* To a client that seals. */
-static void sealed_plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                             const struct meta_upload *upload, const struct dfs_m_put_plan *plan)
-{
-    struct dfs_m_put_plan_2 sealed = {.file = plan->file,
-                                      .epoch = plan->epoch,
-                                      .lease_ns = plan->lease_ns,
-                                      .block_size_bytes = plan->block_size_bytes,
-                                      .blocks = plan->blocks,
-                                      .ack = plan->ack,
-                                      .durability = plan->durability,
-                                      .copies_wanted = plan->copies_wanted,
-                                      .grants = plan->grants,
-                                      .grants_count = plan->grants_count,
-                                      .secret = upload->secret};
-    struct dfs_key key;
-
-    meta_seal_file_key(meta, upload->secret, &upload->file, &key);
-    memcpy(sealed.key, key.bytes, sizeof sealed.key);
-    meta_send(meta, peer, request, DFS_MSG_PUT_PLAN_2, &sealed);
-    dfs_wipe(&key, sizeof key);
-    dfs_wipe(sealed.key, sizeof sealed.key);
-}
-
-static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct meta_upload *upload)
+/* How many of the first blocks are placed, a page at most. */
+static uint32_t first_placed(const struct dfs_meta *meta, const struct meta_upload *upload)
 {
     const uint32_t page = least(meta_page_of(meta), least(upload->blocks, upload->placed_count));
-    struct dfs_m_put_plan plan = {
+    uint32_t count = 0;
+
+    while (count < page && upload->placed[count].generation != 0)
+        count++;
+    return count;
+}
+
+/* Not held for the journal: an upload is in memory only, and a plan says nothing about journaled state. */
+static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct meta_upload *upload)
+{
+    const struct dfs_m_put_placed_2 placed = meta_upload_grants(meta, peer, upload, 0, first_placed(meta, upload));
+    struct dfs_m_put_plan_2 plan = {
         .file = upload->file,
         .epoch = meta->epoch,
         .lease_ns = meta->config.upload_lease_ns,
@@ -67,19 +56,24 @@ static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         .ack = upload->ack,
         .durability = upload->durability,
         .copies_wanted = upload->copies_wanted,
-        .grants = dfs_arena_take(&meta->scratch, page, sizeof *plan.grants),
+        .grants = placed.grants,
+        .grants_count = placed.grants_count,
+        .secret = upload->secret,
+        .tag_keys = placed.tag_keys,
+        .tag_keys_count = placed.tag_keys_count,
     };
+    union dfs_any_message old;
+    struct dfs_key key;
 
-    DFS_ASSERT(plan.grants != NULL);
-    while (plan.grants_count < page && upload->placed[plan.grants_count].generation != 0) {
-        meta_upload_grant(meta, upload, plan.grants_count, &plan.grants[plan.grants_count]);
-        plan.grants_count++;
+    if (upload->secret == 0) {
+        meta_send(meta, peer, request, DFS_MSG_PUT_PLAN, dfs_message_old_body(DFS_MSG_PUT_PLAN_2, &plan, &old));
+        return;
     }
-    /* Not held for the journal: an upload is in memory only, and a plan says nothing about journaled state. */
-    if (upload->secret != 0)
-        sealed_plan_send(meta, peer, request, upload, &plan);
-    else
-        meta_send(meta, peer, request, DFS_MSG_PUT_PLAN, &plan);
+    meta_seal_file_key(meta, upload->secret, &upload->file, &key);
+    memcpy(plan.key, key.bytes, sizeof plan.key);
+    meta_send(meta, peer, request, DFS_MSG_PUT_PLAN_2, &plan);
+    dfs_wipe(&key, sizeof key);
+    dfs_wipe(plan.key, sizeof plan.key);
 }
 
 /* Of a composed file it is known at the commit. */

@@ -6,19 +6,19 @@
 #include "core/meta/requests/put.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/wire/version.h"
 
 static void placed_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                         const struct meta_upload *upload, uint32_t first, uint32_t count)
 {
-    struct dfs_m_put_placed placed = {.first = first,
-                                      .grants = dfs_arena_take(&meta->scratch, count, sizeof *placed.grants)};
+    const struct dfs_m_put_placed_2 placed = meta_upload_grants(meta, peer, upload, first, count);
+    union dfs_any_message old;
 
-    DFS_ASSERT(placed.grants != NULL);
-    while (placed.grants_count < count) {
-        meta_upload_grant(meta, upload, first + placed.grants_count, &placed.grants[placed.grants_count]);
-        placed.grants_count++;
-    }
-    meta_send(meta, peer, request, DFS_MSG_PUT_PLACED, &placed); /* as the plan, not held for the journal */
+    /* As the plan, it is not held for the journal. */
+    if (placed.tag_keys_count > 0)
+        meta_send(meta, peer, request, DFS_MSG_PUT_PLACED_2, &placed);
+    else
+        meta_send(meta, peer, request, DFS_MSG_PUT_PLACED, dfs_message_old_body(DFS_MSG_PUT_PLACED_2, &placed, &old));
 }
 
 /* An earlier epoch may have placed this block of a resumed upload, and this one has not yet. */

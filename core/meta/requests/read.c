@@ -56,7 +56,7 @@ static uint32_t rank_of(const struct meta_copy *copy)
         return 3;
     if ((copy->flags & META_COPY_EXCESS) != 0)
         return 2;
-    return (copy->flags & META_COPY_DOUBTED) != 0 ? 1 : 0;
+    return (copy->flags & META_COPY_DOUBTED) != 0 || copy->stays_closed ? 1 : 0;
 }
 
 uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, uint16_t ret_nodes[DFS_REPLICAS_MAX])

@@ -34,7 +34,7 @@ static const struct dfs_path paths[] = {
     {META_PEER_KNOWN, "keys", TO(CLOSED)},
     {META_PEER_KNOWN, "status", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN,
-     "put_open put_place put_commit put_abort get_open block_bad stat list move remove restore "
+     "put_open put_place put_commit put_abort get_open block_bad block_bad_2 stat list move remove restore "
      "versions fsck explain nodes drain health join resume inventory inventory_end copy_done "
      "remove_done verify_done leave hello_2 join_2 health_2 lost lost_remove backup backup_read backup_end "
      "nodes_2 without forget trash purge rebalance look read_folder make set_attributes rename unlink "

@@ -45,7 +45,10 @@ struct meta_copy {
     meta_copy_no node_prev;
     uint16_t node;
     uint8_t flags; /* change with meta_blockmap_flags() only: the block counts the bad ones */
-    bool here;     /* false: this place is free */
+    bool here : 1; /* false: this place is free */
+    /* A reader could not open this sealed copy. It is read last, is no source while another copy can be, and is the first surplus one. It counts all the same,
+     * because the reader may lie. */
+    bool stays_closed : 1;
 };
 
 /* As many as most blocks have. */

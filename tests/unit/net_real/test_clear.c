@@ -281,26 +281,18 @@ static void a_server_that_takes_more_than_the_client_allows_gets_no_more(void **
     assert_false(dfs_clear_takes(&client.stream, false));
 }
 
-/* The client sends this mark, as if bulk followed. */
-static void server_refuses_mark(uint8_t mark)
+static void an_unknown_mark_is_refused(void **state)
 {
+    uint8_t mark = 4;
     size_t got;
 
+    (void)state;
     meet(DFS_CLEAR_SEALED);
     assert_int_equal(dfs_tls_write(&client.stream, &mark, 1), DFS_TLS_DONE);
     assert_int_equal(dfs_tls_flush(&client.stream), DFS_TLS_DONE);
     (void)carry(&client, &server);
     server.stream.drained = false;
     assert_int_equal(dfs_clear_read(&server.stream, &mark, 1, &got), DFS_TLS_BROKEN);
-}
-
-static void a_server_refuses_marks_that_are_unknown_or_for_clients(void **state)
-{
-    (void)state;
-    server_refuses_mark(3); /* bulk without tags follows: only clients can check that */
-    end_close(&client);
-    end_close(&server);
-    server_refuses_mark(4);
 }
 
 int main(void)
@@ -314,7 +306,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_direction_has_keys_of_its_own, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_server_that_takes_more_than_the_client_allows_gets_no_more, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(a_server_refuses_marks_that_are_unknown_or_for_clients, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_unknown_mark_is_refused, set_up, tear_down),
     };
 
     return cmocka_run_group_tests_name("net_real/clear", tests, NULL, NULL);

@@ -214,20 +214,19 @@ static void what_is_changed_on_the_path_ends_the_connection(void **state)
     }
 }
 
-/* Client programs check sealed blocks themselves, by opening them. Data servers cannot. */
-static void only_clients_get_sealed_bytes_that_somebody_may_have_changed(void **state)
+static void changes_arrive_only_where_the_receiver_checks_the_bytes_itself(void **state)
 {
     (void)state;
-    for (int is_client = 0; is_client < 2; is_client++) {
-        struct toy_conn *conn =
-            meet_as(is_client ? DFS_ROLE_CLIENT : DFS_ROLE_DATA, DFS_CLEAR_SEALED, DFS_CLEAR_SEALED);
+    for (int is_checked = 0; is_checked < 2; is_checked++) {
+        struct toy_conn *conn = meet(DFS_CLEAR_SEALED, DFS_CLEAR_SEALED);
         struct dfs_buf *buf = bulk_of(&server, 1, true);
 
+        buf->is_checked = is_checked;
         path.changes = buf->bytes + 1000;
         toy_send(&server, &server.conns[0], "text", 4, buf, BULK_BYTES);
         UNTIL(conn->closed || conn->frames == 1);
-        assert_int_equal(conn->frames, is_client);
-        if (is_client)
+        assert_int_equal(conn->frames, is_checked);
+        if (is_checked)
             assert_int_not_equal(conn->crc, dfs_crc32c(0, buf->bytes, BULK_BYTES));
         dfs_buf_unref(buf);
         path.changes = NULL;
@@ -245,6 +244,7 @@ static void a_client_gets_many_sealed_buffers(void **state)
         struct dfs_buf *buf = bulk_of(&server, i, i % 3 != 0);
         const size_t bytes = i % 4 == 0 ? 4096 + i : BULK_BYTES - i;
 
+        buf->is_checked = i % 5 != 0;
         toy_send(&server, &server.conns[0], "text", 4, buf, bytes);
         crc = dfs_crc32c(crc, buf->bytes, bytes);
         dfs_buf_unref(buf);
@@ -258,7 +258,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_less_trusting_host_decides_what_is_seen, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_is_changed_on_the_path_ends_the_connection, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_clients_get_sealed_bytes_that_somebody_may_have_changed, set_up,
+        cmocka_unit_test_setup_teardown(changes_arrive_only_where_the_receiver_checks_the_bytes_itself, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_client_gets_many_sealed_buffers, set_up, tear_down),
     };

@@ -72,6 +72,7 @@ static struct dfs_buf *pattern(size_t bytes, uint32_t seed)
 
     assert_non_null(buf);
     buf->is_sealed = bytes % 2 == 0;
+    buf->is_checked = bytes % 4 == 0;
     for (size_t i = 0; i < bytes; i++) {
         seed = seed * 1664525 + 1013904223;
         buf->bytes[i] = (uint8_t)(seed >> 24);

@@ -227,6 +227,46 @@ static void uncertain_bad_and_leaving_copies_are_no_sources(void **state)
     world_close();
 }
 
+static void mark_closed(meta_block_no no, uint16_t node)
+{
+    meta_blockmap_copy(&w.map, meta_blockmap_find(&w.map, no, node))->stays_closed = true;
+}
+
+/* A reader may lie, so its word never stops a repair. */
+static void a_copy_that_does_not_open_is_the_last_source(void **state)
+{
+    (void)state;
+    for (uint16_t opens = 0; opens <= 3; opens++) {
+        world_init("aaaaaa", &plain);
+        const meta_block_no no = block("012", 4);
+
+        for (uint16_t node = 0; node < 3; node++)
+            if (node != opens)
+                mark_closed(no, node);
+        look(no, META_REPAIR_NEWS);
+        const uint16_t source = next_copy().copying->source.node;
+
+        assert_true(source == opens || opens == 3);
+        world_close();
+    }
+}
+
+static void a_copy_that_does_not_open_is_the_first_surplus_one(void **state)
+{
+    struct meta_trim_plan plan;
+
+    (void)state;
+    for (uint16_t node = 0; node < 4; node++) {
+        world_init("aabc", &plain);
+        const meta_block_no no = block("0123", 3);
+
+        mark_closed(no, node);
+        assert_true(meta_repair_trim_plan(&w.repair, no, &plan));
+        assert_int_equal(meta_blockmap_copy(&w.map, plan.victims[0])->node, node);
+        world_close();
+    }
+}
+
 static void limits_hold_for_sources_targets_and_in_total(void **state)
 {
     struct meta_repair_policy policy = plain;
@@ -908,6 +948,8 @@ int main(void)
         cmocka_unit_test(no_copy_counts_as_missing_before_the_end_of_the_warm_up),
         cmocka_unit_test(a_bad_copy_is_cleared_when_replaced),
         cmocka_unit_test(trim_plans),
+        cmocka_unit_test(a_copy_that_does_not_open_is_the_last_source),
+        cmocka_unit_test(a_copy_that_does_not_open_is_the_first_surplus_one),
         cmocka_unit_test(surplus_copies_are_kept_for_a_while),
         cmocka_unit_test(random_operations_keep_the_queues_consistent),
         cmocka_unit_test(every_queue_has_a_description),

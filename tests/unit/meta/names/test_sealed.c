@@ -182,6 +182,42 @@ static void files_keep_their_secret_when_a_new_one_begins(void **state)
     assert_int_equal(get("a/three").seals_count, 0);
 }
 
+/* A reader tells that the first copy in its plan does not open, and the data server finds its checksums right. Returns the server. */
+static struct dfs_id first_copy_stays_closed(const char *path)
+{
+    const struct dfs_w_grant grant = get(path).plan[0].grant;
+    const struct dfs_m_block_bad_2 report = {
+        .block = grant.block, .node = grant.replicas[0].node, .status = DFS_BLOCK_CORRUPT, .stays_closed = 1};
+
+    (void)crig_ask(&r, ann, DFS_MSG_BLOCK_BAD_2, &report);
+    nrig_live(&r.n, 2 * NRIG_INTERVAL);
+    assert_int_equal(r.n.nodes[crig_node_of(&r, &report.node)].verifies, 1);
+    return report.node;
+}
+
+static enum dfs_status fsck_status(void)
+{
+    const struct dfs_m_fsck fsck = {.prefix = dfs_text_of("a")};
+    const struct dfs_m_fsck_page *page = &crig_ask(&r, ann, DFS_MSG_FSCK, &fsck).body->fsck_page;
+
+    return page->paths_count == 0 ? DFS_OK : (enum dfs_status)page->paths[0].status;
+}
+
+static void a_copy_that_does_not_open_is_read_last_and_stays(void **state)
+{
+    (void)state;
+    put_sealed("a/one");
+    assert_int_equal(fsck_status(), DFS_OK);
+    const struct dfs_id closed = first_copy_stays_closed("a/one");
+
+    assert_true(dfs_id_equal(&get("a/one").plan[0].grant.replicas[2].node, &closed));
+    assert_int_equal(fsck_status(), DFS_BLOCK_CORRUPT);
+    (void)first_copy_stays_closed("a/one");
+    (void)first_copy_stays_closed("a/one");
+    assert_int_equal(fsck_status(), DFS_BLOCK_LOST); /* the writer is to blame */
+    assert_int_equal(get("a/one").plan[0].grant.replicas_count, 3);
+}
+
 static dfs_time_ns step(void *machine, const struct dfs_event *event)
 {
     return dfs_meta_step(machine, event);
@@ -241,6 +277,7 @@ int main(void)
         TEST(a_client_that_cannot_open_it_is_told_so),
         TEST(an_excerpt_has_the_keys_of_its_blocks_only),
         TEST(files_keep_their_secret_when_a_new_one_begins),
+        TEST(a_copy_that_does_not_open_is_read_last_and_stays),
         TEST(metadata_does_not_serve_without_a_secret_that_files_need),
         TEST(a_length_that_no_sealed_block_has_is_refused),
     };
