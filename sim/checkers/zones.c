@@ -31,7 +31,7 @@
 
 struct order {
     struct dfs_block_id block;
-    uint64_t zone;
+    uint32_t target;
 };
 
 /* Only new grants are judged: those of an upload that waits are repeated for half a minute or longer. Thousands are
@@ -196,25 +196,40 @@ static void on_placed(struct sim_run *run, void *arg, const struct sim_seen *see
         check_grant(run, arg, &placed->grants[i]);
 }
 
-static uint64_t ordered(const struct state *state, const struct dfs_block_id *block)
+static uint64_t ordered(const struct sim_run *run, const struct state *state, const struct dfs_block_id *block)
 {
     uint64_t zones = 0;
 
-    for (size_t i = 0; i < ORDERS_MAX; i++)
-        zones |= memcmp(&state->orders[i].block, block, sizeof *block) == 0 ? state->orders[i].zone : 0;
+    for (size_t i = 0; i < ORDERS_MAX; i++) {
+        if (memcmp(&state->orders[i].block, block, sizeof *block) == 0)
+            zones |= zone_bit(run, state->orders[i].target);
+    }
     return zones;
 }
 
-/* Zones of the servers that have the block as far as metadata knows, without `but`. */
-static uint64_t zones_of_copies(struct sim_run *run, const struct sim_block *block, uint32_t but, uint32_t *ret_count)
+/* The servers that have the block, or were told to get it. */
+static struct sim_host_set servers_of(const struct state *state, const struct sim_block *block)
+{
+    struct sim_host_set servers = {{0}};
+
+    for (uint32_t i = 0; i < block->holders_count; i++)
+        sim_host_set_add(&servers, block->holders[i].data);
+    for (size_t i = 0; i < ORDERS_MAX; i++) {
+        if (memcmp(&state->orders[i].block, &block->id, sizeof block->id) == 0)
+            sim_host_set_add(&servers, state->orders[i].target);
+    }
+    return servers;
+}
+
+/* Zones of those of the servers on which metadata counts, without `but`. */
+static uint64_t zones_of_copies(struct sim_run *run, const struct sim_host_set *servers, uint32_t but,
+                                uint32_t *ret_count)
 {
     uint64_t zones = 0;
 
     *ret_count = 0;
-    for (uint32_t i = 0; i < block->holders_count; i++) {
-        const uint32_t holder = block->holders[i].data;
-
-        if (holder == but || state_of(run, holder) == DFS_NODE_EVICTED)
+    for (uint32_t holder = 0; holder < run->cluster->options.data; holder++) {
+        if (holder == but || !sim_host_set_has(servers, holder) || state_of(run, holder) == DFS_NODE_EVICTED)
             continue;
         zones |= zone_bit(run, holder);
         ++*ret_count;
@@ -222,16 +237,17 @@ static uint64_t zones_of_copies(struct sim_run *run, const struct sim_block *blo
     return zones;
 }
 
-/* The block has all its copies, so this one replaces another. true: the copies can be in as many zones as before. */
-static bool is_good_move(struct sim_run *run, const struct sim_block *block, uint32_t target)
+/* The block has all its copies, or they are on their way. So this one replaces another. true: the copies can be in as many zones as before. */
+static bool is_good_move(struct sim_run *run, const struct state *state, const struct sim_block *block, uint32_t target)
 {
+    const struct sim_host_set servers = servers_of(state, block);
     uint32_t count;
-    const uint64_t before = zones_of_copies(run, block, target, &count);
+    const uint64_t before = zones_of_copies(run, &servers, target, &count);
 
     if (count < (uint32_t)run->cluster->options.settings.replication)
         return false;
     for (uint32_t i = 0; i < block->holders_count; i++) {
-        const uint64_t after = zones_of_copies(run, block, block->holders[i].data, &count) | zone_bit(run, target);
+        const uint64_t after = zones_of_copies(run, &servers, block->holders[i].data, &count) | zone_bit(run, target);
 
         if (__builtin_popcountll(after) >= __builtin_popcountll(before))
             return true;
@@ -271,9 +287,9 @@ static void on_copy(struct sim_run *run, void *arg, const struct sim_seen *seen,
         return;
     const bool beside = (used & zone_bit(run, target)) != 0;
 
-    used |= maybe | (beside ? ordered(state, &block_id) : 0);
-    state->orders[state->orders_next++ % ORDERS_MAX] = (struct order){block_id, zone_bit(run, target)};
-    if (block != NULL && is_good_move(run, block, target))
+    used |= maybe | (beside ? ordered(run, state, &block_id) : 0);
+    state->orders[state->orders_next++ % ORDERS_MAX] = (struct order){block_id, target};
+    if (beside && is_good_move(run, state, block, target))
         return;
     for (uint32_t i = 0; beside && i < run->cluster->options.data; i++)
         there |= is_certain(run, state, i) ? zone_bit(run, i) : 0;
