@@ -536,7 +536,8 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
             meta_checkpoint_step(meta);
             checkpoint_ended(meta);
         }
-        meta_journal_flush(meta->journal);
+        next = dfs_time_min(next, meta_journal_flush(meta->journal, meta->now,
+                                                     meta->phase == META_SERVING && !meta_answers_need_sync(meta)));
         next = dfs_time_min(next, log_step(meta));
         stop_when_done(meta);
     }

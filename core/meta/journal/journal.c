@@ -10,6 +10,9 @@
 /* First room of the open batch; most batches are smaller. */
 #define OPEN_ROOM_FIRST 8192
 
+/* How long written batches may wait for their sync, so that one sync serves many. A power cut takes back much more of asynchronous data. */
+#define REST_NS (20 * DFS_MILLISECONDS)
+
 /* Scan --------------------------------------------------------------------------------------------------- */
 
 enum meta_scan_verdict meta_scan_batch(struct meta_scan *scan, const struct meta_batch *batch, uint64_t limit)
@@ -259,27 +262,6 @@ static void flight_write(struct meta_journal *journal)
     dfs_list_each(at, &journal->flight) batch_write(journal, dfs_container_of(at, struct dfs_buf, link));
 }
 
-void meta_journal_flush(struct meta_journal *journal)
-{
-    struct dfs_list *at;
-
-    if (journal->failed || journal->segment.phase != META_SEGMENT_READY || !dfs_list_empty(&journal->flight))
-        return;
-    open_seal(journal);
-    if (dfs_list_empty(&journal->sealed))
-        return;
-    while ((at = dfs_list_pop(&journal->sealed)) != NULL)
-        dfs_list_push(&journal->flight, at);
-    if (meta_journal_is_shared(journal)) {
-        meta_shared_send(journal);
-        return;
-    }
-    journal->flight_offset = journal->segment.offset;
-    flight_write(journal);
-    journal->bytes_written += journal->segment.offset - journal->flight_offset;
-    journal->bytes_since += journal->segment.offset - journal->flight_offset;
-}
-
 static void flight_sync(struct meta_journal *journal)
 {
     const struct dfs_disk_op op = {.verb = DFS_DISK_SYNC,
@@ -288,6 +270,57 @@ static void flight_sync(struct meta_journal *journal)
 
     journal->flight_syncing = true;
     journal->env->disk->submit(journal->env->ctx, &op);
+}
+
+/* The flight is written, and its sync has not begun. */
+static bool flight_rests(const struct meta_journal *journal)
+{
+    return !dfs_list_empty(&journal->flight) && !meta_journal_is_shared(journal) && journal->flight_writes == 0 &&
+           !journal->flight_syncing && !journal->blocked;
+}
+
+/* Writes what is sealed behind the batches of the flight. */
+static void flight_grow(struct meta_journal *journal)
+{
+    const uint64_t from = journal->segment.offset;
+    struct dfs_list *at;
+
+    while ((at = dfs_list_pop(&journal->sealed)) != NULL) {
+        dfs_list_push(&journal->flight, at);
+        batch_write(journal, dfs_container_of(at, struct dfs_buf, link));
+    }
+    journal->bytes_written += journal->segment.offset - from;
+    journal->bytes_since += journal->segment.offset - from;
+}
+
+static void flight_begin(struct meta_journal *journal, dfs_time_ns now)
+{
+    if (meta_journal_is_shared(journal)) {
+        dfs_list_move_all(&journal->flight, &journal->sealed);
+        meta_shared_send(journal);
+        return;
+    }
+    journal->flight_number++;
+    journal->flight_offset = journal->segment.offset;
+    journal->rest_until = dfs_time_add(now, REST_NS);
+    flight_grow(journal);
+}
+
+dfs_time_ns meta_journal_flush(struct meta_journal *journal, dfs_time_ns now, bool may_rest)
+{
+    if (journal->failed || journal->segment.phase != META_SEGMENT_READY)
+        return DFS_NEVER;
+    if (dfs_list_empty(&journal->flight) || flight_rests(journal)) {
+        open_seal(journal);
+        if (!dfs_list_empty(&journal->flight))
+            flight_grow(journal);
+        else if (!dfs_list_empty(&journal->sealed))
+            flight_begin(journal, now);
+    }
+    journal->may_rest = may_rest && now < journal->rest_until && journal->coming.phase == META_SEGMENT_NONE;
+    if (flight_rests(journal) && !journal->may_rest)
+        flight_sync(journal);
+    return flight_rests(journal) ? journal->rest_until : DFS_NEVER;
 }
 
 static void flight_land(struct meta_journal *journal)
@@ -345,7 +378,8 @@ static bool flight_on_disk(struct meta_journal *journal, const struct dfs_disk_d
         journal->blocked = journal->blocked || is_full;
         if (--journal->flight_writes == 0 && !journal->blocked) {
             journal->written = journal->flight_last;
-            flight_sync(journal);
+            if (!journal->may_rest)
+                flight_sync(journal);
         }
         return false;
     }

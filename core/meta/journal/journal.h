@@ -97,7 +97,9 @@ struct meta_journal {
     uint64_t flight_offset; /* where it begins in the segment */
     uint32_t flight_writes; /* not answered */
     bool flight_syncing;
-    bool displaced; /* the segment is synced, and its name no longer leads to it */
+    bool may_rest;          /* nobody waits for the sync of the flight, so it takes more batches first */
+    dfs_time_ns rest_until; /* at the latest */
+    bool displaced;         /* the segment is synced, and its name no longer leads to it */
     bool blocked; /* the disk was full: the flight, or the making of the first segment, waits for meta_journal_retry */
 
     uint64_t bytes_written; /* in all, since this start */
@@ -177,8 +179,9 @@ static inline uint64_t meta_journal_synced_bytes(const struct meta_journal *jour
                                                                                : journal->flight_offset;
 }
 
-/* At the end of a step: sends what was appended to the disk, if nothing is in flight. */
-void meta_journal_flush(struct meta_journal *journal);
+/* At the end of a step: sends what was appended to the disk, if it is idle. `may_rest`: nobody waits for a sync, so a local journal puts that off for a
+ * moment. Returns when it must be called again. */
+dfs_time_ns meta_journal_flush(struct meta_journal *journal, dfs_time_ns now, bool may_rest);
 
 /* EV_DISK with a token of the journal. true: `synced` has grown, or the journal has failed. A write for which there is no room does not fail it. */
 bool meta_journal_on_disk(struct meta_journal *journal, const struct dfs_disk_done *done);

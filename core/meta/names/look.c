@@ -24,7 +24,7 @@ void meta_on_look(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
                              : !meta_claims_allow(meta, peer, request, 'r', body->path.at, body->path.count))
         return;
     if (!meta_found_is_any(&found)) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
+        meta_reply_absent(meta, peer, request);
         return;
     }
     meta_item_of(meta, &found, &looked.item);

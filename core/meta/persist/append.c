@@ -4,6 +4,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/position.h"
+#include "core/meta/server/reply.h"
 
 #include <string.h>
 
@@ -19,6 +20,13 @@ static bool changes_files(enum meta_record_number number)
            number == META_RECORD_FILE || number == META_RECORD_PLACE;
 }
 
+/* The records of a commit that replaces nothing. */
+static bool only_adds(enum meta_record_number number)
+{
+    return number == META_RECORD_BLOCKS || number == META_RECORD_RUNS || number == META_RECORD_FILE_2 ||
+           number == META_RECORD_OUTCOME;
+}
+
 void meta_append(struct dfs_meta *meta, enum meta_record_number number, const void *record)
 {
     union meta_any_record any;
@@ -31,6 +39,8 @@ void meta_append(struct dfs_meta *meta, enum meta_record_number number, const vo
     memcpy(&any, record, meta_record_layout(number)->bytes);
     status = meta_apply(meta, number, &any);
     DFS_ASSERT(status == DFS_OK); /* what metadata decided makes sense */
+    if (!only_adds(number))
+        meta->answers->other_batch = meta_journal_newest(meta->journal);
     if (changes_files(number))
         meta_position_changed(meta);
 }

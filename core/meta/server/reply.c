@@ -53,6 +53,7 @@ static void answer_take(struct dfs_meta *meta, struct meta_answer *answer)
     dfs_list_remove(&answer->link);
     meta->answers->count--;
     meta->answers->unsynced -= answer->is_unsynced;
+    meta->answers->calls -= answer->fn != NULL;
 }
 
 /* Init and close ----------------------------------------------------------------------------------------- */
@@ -210,6 +211,14 @@ void meta_send_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     meta_send(meta, peer, request, DFS_MSG_STATUS, &message);
 }
 
+void meta_reply_absent(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request)
+{
+    if (meta->answers->other_batch <= meta->journal->synced && peer->phase != META_PEER_CLOSED)
+        meta_send_status(meta, peer, request, DFS_NOT_FOUND, NULL);
+    else
+        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
+}
+
 static struct dfs_text text_keep(struct dfs_text text, uint8_t *at)
 {
     if (text.count > 0)
@@ -242,6 +251,7 @@ void meta_after_sync(struct dfs_meta *meta, meta_after_fn fn, const struct meta_
     }
     answer = answer_new(meta, (size_t)after->text.count + after->text2.count + 2);
     answer->fn = fn;
+    meta->answers->calls++;
     answer->after = *after;
     answer->after.text = text_keep(after->text, answer->frame);
     answer->after.text2 = text_keep(after->text2, answer->frame + after->text.count + 1);
@@ -301,6 +311,13 @@ void meta_answers_release_written(struct dfs_meta *meta)
         if (answer->is_unsynced)
             answer_leave(meta, answer);
     }
+}
+
+bool meta_answers_need_sync(const struct dfs_meta *meta)
+{
+    const struct meta_answers *answers = meta->answers;
+
+    return answers->other_batch > meta->journal->synced || answers->count > answers->unsynced + answers->calls;
 }
 
 bool meta_answers_wait(const struct dfs_meta *meta, uint64_t *ret_asked)

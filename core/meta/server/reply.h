@@ -19,7 +19,9 @@
 struct meta_answers {
     struct dfs_list waiting; /* oldest first */
     uint64_t count;
-    uint64_t unsynced; /* of these, answers of meta_reply_written */
+    uint64_t unsynced;    /* of these, answers of meta_reply_written */
+    uint64_t calls;       /* of these, those of meta_after_sync */
+    uint64_t other_batch; /* the newest batch that does more than add files */
     /* All files of metadata are being written anew: answers to changes wait for that, and those of readers may overtake them. */
     bool files_are_missing;
     /* How long answers waited for the journal. */
@@ -43,7 +45,10 @@ void meta_reply_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
 void meta_reply_retry(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                       const char *words, dfs_duration_ns retry_after_ns);
 
-/* The same for what does not depend on the journal: orders, and answers that are true even if a crash takes back the newest changes. A peer that is closed
+/* NOT_FOUND for a name. It need not wait for changes that only add files: it is true without them, too. */
+void meta_reply_absent(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request);
+
+/* As meta_reply, for what does not depend on the journal: orders, and answers that are true even if a crash takes back the newest changes. A peer that is closed
  * after this may not get it. */
 void meta_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number, const void *value);
 void meta_send_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
@@ -65,6 +70,8 @@ void meta_after_sync(struct dfs_meta *meta, meta_after_fn fn, const struct meta_
 void meta_answers_release(struct dfs_meta *meta);
 /* It may have written more, and not synced it yet: answers that wait for no more leave. */
 void meta_answers_release_written(struct dfs_meta *meta);
+/* false: all that is not synced are new files, and no answer waits for their sync. */
+bool meta_answers_need_sync(const struct dfs_meta *meta);
 /* Forgets them: nobody is answered. */
 void meta_answers_drop(struct dfs_meta *meta);
 /* true: answers wait, and the newest was decided when *ret_asked operations of this term had been submitted. */

@@ -208,7 +208,7 @@ static void a_server_whose_term_was_replaced_is_deposed(void **state)
 static void append(struct rig *r)
 {
     meta_journal_append(&r->journal, META_RECORD_KEY, &(struct meta_r_key){.key_id = 1});
-    meta_journal_flush(&r->journal);
+    (void)meta_journal_flush(&r->journal, 0, false);
     (void)newest(r, DFS_LOG_APPEND);
 }
 

@@ -352,6 +352,64 @@ static void only_an_undurable_put_is_answered_before_the_journal_is_synced(void 
     assert_int_equal(crig_version(&r, ann, "a"), 3);
 }
 
+/* Returns when it is answered. */
+static void put_undurable(const char *path)
+{
+    struct dfs_m_put_open open = crig_open_message(&r, path, 1000);
+
+    open.durability = DFS_DURABILITY_ASYNC;
+    assert_int_equal(crig_open(&r, ann, &open), DFS_OK);
+    crig_store_all(&r);
+    receipts_say_not_durable();
+    assert_int_equal(crig_commit(&r, ann, NULL), DFS_OK);
+}
+
+static void undurable_puts_share_a_sync_that_comes_soon(void **state)
+{
+    (void)state;
+    put_undurable("first"); /* metadata notes more about the first one */
+    fake_pass(&r.n.f, 20 * DFS_MILLISECONDS);
+    const uint64_t before = r.n.f.disk_done[DFS_DISK_SYNC];
+
+    put_undurable("a");
+    put_undurable("b");
+    put_undurable("c");
+    assert_int_equal(r.n.f.disk_done[DFS_DISK_SYNC], before);
+    fake_pass(&r.n.f, 20 * DFS_MILLISECONDS);
+    fake_disk_run(&r.n.f);
+    assert_int_equal(r.n.f.disk_done[DFS_DISK_SYNC], before + 1);
+    assert_true(meta_journal_is_synced(r.n.meta->journal));
+    crig_restart(&r, 4);
+    assert_int_not_equal(crig_version(&r, crig_client(&r, 1, "rw:/"), "c"), 0);
+}
+
+static void a_reader_does_not_wait_for_that_sync_to_be_due(void **state)
+{
+    (void)state;
+    put_undurable("a");
+    assert_non_null(crig_look(&r, ann, "a"));
+    assert_true(meta_journal_is_synced(r.n.meta->journal));
+}
+
+/* A power cut may bring back a name that was removed, and none that was never there. */
+static void only_a_removal_delays_the_answer_that_a_name_is_absent(void **state)
+{
+    const struct dfs_m_look look = {.path = dfs_text_of("b")};
+    const struct dfs_m_remove remove = {.operation = crig_operation(&r), .path = dfs_text_of("b")};
+
+    (void)state;
+    put_undurable("a");
+    crig_send(&r, ann, DFS_MSG_LOOK, &look);
+    assert_int_equal(crig_answer(&r, ann).body->status.status, DFS_NOT_FOUND);
+    assert_int_equal(crig_put(&r, ann, "b", 1000), DFS_OK);
+    crig_send(&r, ann, DFS_MSG_REMOVE, &remove);
+    crig_send(&r, ann, DFS_MSG_LOOK, &look);
+    assert_int_equal(crig_answer(&r, ann).number, 0);
+    fake_disk_run(&r.n.f);
+    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_CHANGED);
+    assert_int_equal(crig_answer(&r, ann).body->status.status, DFS_NOT_FOUND);
+}
+
 static void receipts_with_different_checksums_do_not_count(void **state)
 {
     struct dfs_m_put_open open = crig_open_message(&r, "a", 100000);
@@ -1033,6 +1091,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(undurable_copies_count_only_when_that_was_asked_for, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_an_undurable_put_is_answered_before_the_journal_is_synced, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(undurable_puts_share_a_sync_that_comes_soon, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_reader_does_not_wait_for_that_sync_to_be_due, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_a_removal_delays_the_answer_that_a_name_is_absent, set_up, tear_down),
         cmocka_unit_test_setup_teardown(receipts_with_different_checksums_do_not_count, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_node_evicted_before_the_commit_does_not_count, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_node_that_came_back_counts_when_its_inventory_has_the_block, set_up,
