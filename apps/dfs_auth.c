@@ -363,9 +363,9 @@ static char *order_line(const struct order *order, const char *password)
     if (order->scope != NULL)
         (void)json_object_set_new(value, "scope", json_string(order->scope));
     if (order->life_ns > 0)
-        (void)json_object_set_new(
-            value, "expires_s",
-            json_integer((json_int_t)(dfs_real_wall() / DFS_SECONDS + (uint64_t)order->life_ns / DFS_SECONDS)));
+        (void)json_object_set_new(value, "expires_s",
+                                  json_integer((json_int_t)(dfs_real_wall() / DFS_SECONDS) +
+                                               (json_int_t)((uint64_t)order->life_ns / DFS_SECONDS)));
     (void)json_object_set_new(line, order->now ? "replace" : order->verb, value);
     text = json_dumps(line, JSON_COMPACT);
     json_decref(line);

@@ -23,7 +23,7 @@ typedef size_t (*dfs_log_notice)(uint64_t dropped, char ret_line[DFS_LOG_LINE_BY
 void dfs_log_writer_start(dfs_log_notice notice);
 
 /* Any thread. Never waits for the reader. */
-void dfs_log_writer_put(const char *copy_line, size_t count);
+void dfs_log_writer_put(const char *bytes, size_t count);
 
 /* Waits until all lines are written, but at most this long. */
 void dfs_log_writer_flush(unsigned ms);

@@ -3,6 +3,7 @@
 #include "apps/lib/profile.h"
 #include "apps/common/file.h"
 #include "apps/options/options.h"
+#include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
@@ -141,6 +142,7 @@ static int take_durability(struct mount_options *options, const char *value)
 /* "a/b", "/a/b/", "dfs:/a/b", "/" */
 static int take_folder(struct mount_options *options, const char *typed)
 {
+    DFS_ASSERT(typed != NULL); /* the option has a value */
     const char *folder = strncmp(typed, "dfs:", 4) == 0 ? typed + 4 : typed;
     size_t bytes;
 

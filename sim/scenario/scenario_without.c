@@ -1,4 +1,5 @@
 /* "without": checkers that are off in this scenario, each with its reason. */
+#include "core/base/assert.h"
 #include "sim/scenario/scenario_internal.h"
 
 #include <string.h>
@@ -22,6 +23,8 @@ const struct dfs_keytable sim_without_table = {
 const char *sim_scenario_without(const struct sim_scenario *scenario, const char *checker)
 {
     const struct dfs_conf_key *row = dfs_keytable_find(&sim_without_table, checker);
+
+    DFS_ASSERT(scenario != NULL);
     const char *reason = row != NULL ? (const char *)&scenario->without + row->offset : "";
 
     return reason[0] != '\0' ? reason : NULL;

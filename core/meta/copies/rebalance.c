@@ -65,7 +65,7 @@ uint64_t meta_rebalance_look(const struct dfs_meta *meta)
     uint64_t disk_bytes = 0;
     uint64_t beyond_bytes = 0;
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         shares[i] = (struct meta_share){.takes_part = (meta_room_rights(rooms, i) & needed) == needed,
                                         .has_bytes = meta_blockmap_node(meta->map, i).bytes};
         if (!shares[i].takes_part)
@@ -83,7 +83,7 @@ uint64_t meta_rebalance_look(const struct dfs_meta *meta)
         if (state == META_MOVE_COPIES)
             shares[move->to].has_bytes += move->length_bytes;
     }
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         struct meta_share *share = &shares[i];
 
         if (!share->takes_part)
@@ -165,7 +165,7 @@ static uint16_t choose_target(const struct dfs_meta *meta, const struct holders 
     uint16_t best = META_NODE_NONE;
     uint64_t best_bytes = 0;
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         const uint64_t lacks =
             shares[i].share_bytes > shares[i].has_bytes ? shares[i].share_bytes - shares[i].has_bytes : 0;
 
