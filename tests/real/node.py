@@ -106,9 +106,11 @@ def test_rebalance():
             return {node["name"]: node["own_bytes"] for node in cluster.json("node", "list")}
 
         plan = cluster.json("rebalance", "--dry-run")
-        expect(not plan["runs"] and 1_500_000 < plan["left_bytes"] < 2_500_000 and own()["d4"] == 0, f"{plan}")
+        # Where the blocks lie is chance, so one of the three may have less than its share too.
+        beyond = sum(max(server["has_bytes"] - server["share_bytes"], 0) for server in plan["servers"])
+        expect(not plan["runs"] and plan["left_bytes"] == beyond > 1_500_000 and own()["d4"] == 0, f"{plan}")
         expect(b"blocks are being moved" in cluster.good("rebalance"), "it has begun")
-        expect(cluster.status()["rebalance"]["runs"], "status says so")
+        expect(cluster.status()["rebalance"]["runs"] or own()["d4"] > 1_600_000, "status says so until it is done")
         wait_until(lambda: 1_600_000 < own()["d4"] < 2_400_000, 60, "it has its share")
         expect(b"nothing is being moved" in cluster.good("rebalance", "--stop"), "it can be stopped")
         expect(len(cluster.good("get", "kept", "-")) == 4_000_000, "the file is whole")
