@@ -6,6 +6,8 @@
 #include "core/wire/cause.h"
 #include "core/wire/version.h"
 
+#include <string.h>
+
 static const char *const phase_names[] = {
 #define X(name) #name,
     CLIENT_SESSION_PHASES(X)
@@ -92,10 +94,12 @@ static void note_answer(struct client_session *session, const struct client_requ
  *
  * With several metadata servers each request does, because only the leading one says OK. Otherwise a change could lie in the connection to a standby while
  * another server refuses it, and be done when the standby leads.
+ *
+ * After a HELLO of version 1 each request does too. Metadata may only have been restarted, and would serve it as for an old client: without seals.
  */
 static bool may_send(const struct client_session *session, const struct client_request *request)
 {
-    if (request->least == 0 && !has_others(session))
+    if (request->least == 0 && !has_others(session) && !session->hello_old)
         return true;
     return session->hello == 0 && session->version >= request->least;
 }
@@ -292,7 +296,8 @@ static void refuse(struct client_session *session, struct client_request *reques
     request->answered(request, &answer);
 }
 
-/* Metadata that restarts closes the connection at HELLO_2, as older metadata does. It is taken for older only after so many times. */
+/* Metadata that restarts closes the connection at HELLO_2, as that of version 1 does. Up to version 4 its answer to HELLO does not say which it is. So a request
+ * is refused as too new only after so many times. */
 #define HELLO_CLOSED_SURE 3
 
 /* Sends the requests that this metadata knows, and answers the others with REFUSED. */
@@ -659,7 +664,12 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
         return;
     }
     if (dfs_client_is_status(in, &answer) && answer.status == DFS_OK) {
-        send_or_refuse(session);
+        if (session->hello_old && strcmp(answer.words, DFS_WORDS_KNOWS_HELLO_2) == 0) {
+            session->hello_old = false;
+            reset(session, "hello");
+        } else {
+            send_or_refuse(session);
+        }
         return;
     }
     if (in->number != DFS_MSG_STATUS)

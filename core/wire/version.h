@@ -11,6 +11,9 @@
 
 #include "core/wire/message.h"
 
+/* The words of the OK with which metadata answers HELLO. A client that knows HELLO_2 then connects again with that. Older clients ignore them. */
+#define DFS_WORDS_KNOWS_HELLO_2 "metadata knows HELLO_2"
+
 /* The message of version 1 with the same meaning, or `number` itself. */
 uint32_t dfs_message_old(uint32_t number);
 

@@ -319,9 +319,9 @@ static void on_ended(void *owner, struct data_peer *peer)
         return;
     /* Closed without an answer: perhaps metadata does not know JOIN_2. The next try is of the other version, unless metadata has told a mark once: its journal is
      * nothing for a program of version 1, and JOIN of version 1 would let any copy of it win that has reached higher numbers. */
-    if (control->phase == DATA_NODE_JOINING)
-        control->join_old = !control->join_old && peer->was_open && seen->newest.mark == 0 && seen->mark == 0 &&
-                            !dfs_finder_has_others(&control->finder); /* where there are several, all know it */
+    control->join_old = control->phase == DATA_NODE_JOINING && !control->join_old && peer->was_open &&
+                        seen->newest.mark == 0 && seen->mark == 0 &&
+                        !dfs_finder_has_others(&control->finder); /* where there are several, all know it */
     if (control->phase == DATA_NODE_JOINING || control->phase == DATA_NODE_RESUMING)
         cannot_join(control, peer->lost_status == DFS_OK ? DFS_UNREACHABLE : peer->lost_status,
                     peer->was_open ? "it closes the connection without an answer" : peer->lost_words);

@@ -7,6 +7,7 @@
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/wire/version.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -203,7 +204,7 @@ static void welcome(struct meta_peer *peer, uint32_t request)
     if (peer->version >= 2)
         dfs_link_send(&peer->link, request, DFS_MSG_WELCOME, &message);
     else
-        dfs_link_send_status(&peer->link, request, DFS_OK, NULL);
+        dfs_link_send_status(&peer->link, request, DFS_OK, DFS_WORDS_KNOWS_HELLO_2);
 }
 
 /* Once a minute. */

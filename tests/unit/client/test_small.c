@@ -1,6 +1,8 @@
 /* Commands with one question and one answer. */
 #include "tests/unit/client/stories.h"
 
+#include "core/wire/version.h"
+
 static bool answer_all(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
     struct dfs_w_entry entry = {.path = dfs_text_of("a/one"), .size_bytes = 7, .version = 8};
@@ -287,6 +289,35 @@ static void metadata_that_restarts_is_not_taken_for_older_metadata(void **state)
     assert_ok(r, 1);
 }
 
+/* Closes the connection at the first HELLO_2. HELLO is answered only when the test asks for it. */
+static bool restarts_once(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
+{
+    if (m->newest_number == DFS_MSG_HELLO) {
+        hello_conn = conn;
+        hello_request = m->request;
+        return true;
+    }
+    assert_int_not_equal(conn, hello_conn);
+    return closes_at_hello(r, conn, node, m);
+}
+
+static void metadata_that_knows_hello_2_gets_no_request_in_version_1(void **state)
+{
+    const struct dfs_client_path path = {.path = "a/one"};
+    const struct dfs_m_status ok = {.status = DFS_OK, .words = dfs_text_of(DFS_WORDS_KNOWS_HELLO_2)};
+    struct client_rig *r = *state;
+
+    hello_conn = 0;
+    r->on_message = restarts_once;
+    r->story = 1;
+    client_rig_do(r, 1, DFS_CLIENT_STAT, &path);
+    client_rig_pass(r, DFS_SECONDS);
+    assert_int_not_equal(hello_conn, 0);
+    fake_receive(&r->f, hello_conn, hello_request, DFS_MSG_STATUS, &ok, NULL, 0);
+    client_rig_pass(r, 5 * DFS_SECONDS);
+    assert_ok(r, 1);
+}
+
 static void metadata_that_closes_at_each_hello_2_is_older(void **state)
 {
     struct client_rig *r = *state;
@@ -445,6 +476,7 @@ int main(void)
         STORY(older_metadata_gets_only_questions_that_it_knows),
         STORY(a_request_that_got_lost_is_sent_again),
         STORY(metadata_that_restarts_is_not_taken_for_older_metadata),
+        STORY(metadata_that_knows_hello_2_gets_no_request_in_version_1),
         STORY(metadata_that_closes_at_each_hello_2_is_older),
     };
 

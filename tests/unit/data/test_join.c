@@ -301,6 +301,26 @@ static void test_a_known_mark_is_never_left_out(void **state)
     }
 }
 
+/* Metadata may have been upgraded, or was only restarted when it closed the connection at JOIN_2. */
+static void test_the_join_after_an_old_one_is_join_2(void **state)
+{
+    struct data_rig r;
+
+    (void)state;
+    rig_init(&r);
+    rig_start(&r);
+    fake_open(&r.f, r.control);
+    fake_closed(&r.f, r.control, DFS_UNREACHABLE);
+    reconnect(&r);
+    fake_open(&r.f, r.control);
+    rig_joined(&r, r.incarnations[0]);
+    fake_closed(&r.f, r.control, DFS_UNREACHABLE);
+    reconnect(&r);
+    fake_open(&r.f, r.control);
+    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).newest_number, DFS_MSG_JOIN_2);
+    rig_close(&r);
+}
+
 static void test_inventory_has_a_limited_number_of_unanswered_pages(void **state)
 {
     struct data_rig r;
@@ -743,6 +763,7 @@ int main(void)
         cmocka_unit_test(test_older_journal_is_accepted_on_an_operators_order),
         cmocka_unit_test(test_a_journal_without_changes_is_not_remembered),
         cmocka_unit_test(test_a_known_mark_is_never_left_out),
+        cmocka_unit_test(test_the_join_after_an_old_one_is_join_2),
         cmocka_unit_test(test_inventory_has_a_limited_number_of_unanswered_pages),
         cmocka_unit_test(test_changes_during_the_inventory_are_sent_after_it),
         cmocka_unit_test(test_copy_replaced_after_it_was_listed_is_sent_as_changes),
