@@ -1,5 +1,5 @@
 /*
- * copies_internal.h - structs and functions that copies.c and copies_left.c share.
+ * copies_internal.h - structs and functions that the files copies*.c share.
  */
 #ifndef DFS_SIM_MODEL_COPIES_INTERNAL_H
 #define DFS_SIM_MODEL_COPIES_INTERNAL_H
@@ -60,7 +60,10 @@ struct sim_copies {
     size_t bytes_room;
 };
 
-/* Whether the file has the block's bytes. In copies.c. */
+/* NULL: the block was never seen. In copies.c. */
+struct sim_block *sim_block_find(const struct sim_copies *copies, const struct dfs_block_id *id);
+
+/* Whether the file has the block's bytes. In copies_count.c. */
 bool sim_block_is_file(struct sim_copies *copies, const struct sim_block *block, const struct sim_file *file);
 
 /* copies_left.c ---------------------------------------------------------------------------------------------------------- */
