@@ -139,41 +139,51 @@ bool dfs_files_absent_is(struct dfs_files *files, const struct files_name *name)
 
 /* Second tries ------------------------------------------------------------------------------------------------------------- */
 
-/* NULL: nobody was told to look it up again just now. */
-static struct files_retry *retry_find(struct dfs_files *files, const struct files_name *name)
+/* NULL: there is none from just now. */
+static struct files_retry *retry_find(struct dfs_files *files, const struct files_name *name, uint64_t node)
 {
     const uint64_t hash = hash_of(files, name);
 
     for (uint32_t i = 0; i < FILES_RETRY_COUNT; i++) {
         struct files_retry *retry = &files->retries[i];
 
-        if (retry->count > 0 && retry->parent == name->parent->number && retry->hash == hash &&
+        if (retry->count > 0 && retry->parent == name->parent->number && retry->hash == hash && retry->node == node &&
             files->clock.now - retry->at < FILES_RETRY_NS)
             return retry;
     }
     return NULL;
 }
 
-void dfs_files_retry_note(struct dfs_files *files, const struct files_name *name)
+static void retry_add(struct dfs_files *files, const struct files_name *name, uint64_t node)
 {
-    struct files_retry *retry = retry_find(files, name);
+    struct files_retry *retry = retry_find(files, name, node);
 
     if (retry == NULL) {
+        /* One that is not used, or else the next in turn. */
+        for (uint32_t i = 0; i < FILES_RETRY_COUNT && files->retries[files->retry_next % FILES_RETRY_COUNT].count > 0;
+             i++)
+            files->retry_next++;
         retry = &files->retries[files->retry_next++ % FILES_RETRY_COUNT];
-        *retry = (struct files_retry){.parent = name->parent->number, .hash = hash_of(files, name)};
+        *retry = (struct files_retry){.parent = name->parent->number, .hash = hash_of(files, name), .node = node};
     }
     retry->count++;
     retry->at = files->clock.now;
 }
 
+void dfs_files_retry_note(struct dfs_files *files, const struct files_name *name)
+{
+    retry_add(files, name, 0);
+}
+
 void dfs_files_retry_looked(struct dfs_files *files, const struct files_name *name, const struct files_node *node)
 {
-    struct files_retry *retry = retry_find(files, name);
+    struct files_retry *retry = retry_find(files, name, 0);
 
     if (retry == NULL)
         return;
-    retry->node = node->number;
-    retry->at = files->clock.now;
+    retry->count--;
+    if (node != NULL)
+        retry_add(files, name, node->number);
 }
 
 /* This OPEN is one of those that were to come. */
@@ -272,14 +282,15 @@ static void on_confirmed(struct files_call *call, const struct dfs_client_result
     found = dfs_files_asked(request, &name, result, &status);
     if (found != NULL && found != node) /* it goes again, unless somebody looks at it */
         dfs_files_node_leave(&request->files->nodes, dfs_files_node_use(found));
-    if (found != node && request->code == DFS_FILES_OPEN)
-        dfs_files_retry_note(request->files, &name);
-    if (found == node)
+    if (found == node) {
         request->go(request, DFS_OK, NULL);
-    else if (status == DFS_OK || status == DFS_NOT_FOUND)
+    } else if (status == DFS_OK || status == DFS_NOT_FOUND) {
+        if (request->code == DFS_FILES_OPEN)
+            dfs_files_retry_note(request->files, &name);
         request->go(request, DFS_PRECONDITION_FAILED, "another host has changed it; look the name up again");
-    else
+    } else {
         request->go(request, status, result->words);
+    }
 }
 
 void dfs_files_confirm(struct files_request *request)

@@ -29,7 +29,7 @@ bool dfs_files_is_fresh(const struct dfs_files *files, struct files_node *node);
 void dfs_files_absent_note(struct dfs_files *files, const struct files_name *name);
 bool dfs_files_absent_is(struct dfs_files *files, const struct files_name *name);
 
-/* For files_retry: an OPEN or CREATE of this name was told to look it up again, and a LOOKUP of it has found this node. */
+/* For files_retry: an OPEN or CREATE of this name was told to look it up again, and a LOOKUP of it has found this node (NULL: none). */
 void dfs_files_retry_note(struct dfs_files *files, const struct files_name *name);
 void dfs_files_retry_looked(struct dfs_files *files, const struct files_name *name, const struct files_node *node);
 

@@ -32,12 +32,13 @@ struct files_absent {
 #define FILES_ABSENT_COUNT 16
 
 /* OPENs of a name that were told to look it up again. A kernel does so once, and the program gets an error when the node that it finds is old already, because another
- * host has replaced the file once more. So the OPEN after that LOOKUP believes it: the program's call began before. */
+ * host has replaced the file once more. So the OPEN after that LOOKUP believes it: the program's call began before. Each is counted off at its LOOKUP and
+ * at its OPEN: one that is left over would let a later program open an old version. */
 struct files_retry {
     uint64_t parent;
     uint64_t hash;
-    uint32_t count; /* OPENs that will come; 0: not used */
-    uint64_t node;  /* what the last LOOKUP has found; 0: nothing yet */
+    uint32_t count; /* calls that will come; 0: not used */
+    uint64_t node;  /* what their LOOKUPs have found; 0: those are still to come */
     dfs_time_ns at;
 };
 #define FILES_RETRY_COUNT 16

@@ -17,12 +17,11 @@ static void looked_up(struct files_call *call, const struct dfs_client_result *r
     enum dfs_status status;
     struct files_node *node = dfs_files_asked(&lookup->base, &lookup->name, result, &status);
 
-    if (node != NULL) {
-        dfs_files_retry_looked(lookup->base.files, &lookup->name, node);
+    dfs_files_retry_looked(lookup->base.files, &lookup->name, node);
+    if (node != NULL)
         dfs_files_end_node(&lookup->base, node, true);
-    } else {
+    else
         dfs_files_end_status(&lookup->base, status, result->status != DFS_OK ? result->words : NULL);
-    }
 }
 
 void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_files_name *wanted)
@@ -37,10 +36,12 @@ void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_
     lookup->base.node = dfs_files_node_use(name.parent);
     lookup->name = name;
     node = dfs_files_node_at(&files->nodes, &name);
-    if (node != NULL && node->is_ahead)
-        dfs_files_end_node(&lookup->base, node, true);
-    else
+    if (node == NULL || !node->is_ahead) {
         dfs_files_ask(&lookup->base, &lookup->name, looked_up);
+        return;
+    }
+    dfs_files_retry_looked(files, &name, node);
+    dfs_files_end_node(&lookup->base, node, true);
 }
 
 /* Attributes --------------------------------------------------------------------------------------------------------------- */

@@ -97,7 +97,8 @@ static void create_asked(struct files_call *call, const struct dfs_client_result
 
     if (found != NULL) {
         dfs_files_node_leave(&files->nodes, dfs_files_node_use(found));
-        dfs_files_retry_note(files, &create->name);
+        if (!create->exclusive)
+            dfs_files_retry_note(files, &create->name);
         dfs_files_end_status(&create->base, DFS_EXISTS, NULL);
     } else if (status == DFS_NOT_FOUND) {
         create_now(create);
@@ -116,7 +117,8 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
         return;
     known = dfs_files_node_at(&files->nodes, &name);
     if (known != NULL && dfs_files_is_fresh(files, known)) {
-        dfs_files_retry_note(files, &name);
+        if (!wanted->exclusive)
+            dfs_files_retry_note(files, &name);
         dfs_files_answer_status(files, id, DFS_EXISTS, NULL);
         return;
     }

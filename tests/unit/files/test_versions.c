@@ -260,6 +260,54 @@ static void a_file_that_is_replaced_all_the_time_can_be_opened(void **state)
     host_drop(after);
 }
 
+/* The program found no file when it looked again, so no OPEN of it follows. */
+static void a_second_try_that_finds_nothing_lets_nobody_open_an_old_version(void **state)
+{
+    struct host_ask *before;
+    struct dfs_files_attributes found;
+    struct host_ask *after;
+
+    (void)state;
+    assert_ok(host_put(ann, "page", "first"));
+    before = lookup(bob, "page");
+    assert_ok(host_remove(ann, "page"));
+    assert_status(open_node(bob, before), DFS_PRECONDITION_FAILED);
+    assert_status(host_look(bob, "page", &found), DFS_NOT_FOUND);
+    assert_ok(host_put(ann, "page", "second"));
+    after = lookup(bob, "page");
+    assert_ok(host_put(ann, "page", "third"));
+    assert_status(open_node(bob, after), DFS_PRECONDITION_FAILED);
+    host_drop(before);
+    host_drop(after);
+}
+
+/* Another program of the host writes the file when the first one looks again, so metadata is not asked. */
+static void a_second_try_that_finds_a_writer_lets_nobody_open_an_old_version(void **state)
+{
+    struct host_ask *before;
+    struct host_ask *during;
+    struct host_ask *after;
+    struct host_file file;
+
+    (void)state;
+    assert_ok(host_put(ann, "page", "first"));
+    before = lookup(bob, "page");
+    assert_ok(host_put(ann, "page", "second"));
+    assert_ok(host_open(bob, "page", RIG_WRITES, &file));
+    assert_status(open_node(bob, before), DFS_PRECONDITION_FAILED);
+    assert_ok(host_write(&file, 0, "S", 1));
+    during = lookup(bob, "page");
+    assert_ok(open_node(bob, during));
+    assert_ok(host_close(&file));
+    assert_ok(host_put(ann, "page", "third"));
+    after = lookup(bob, "page");
+    assert_ok(host_put(ann, "page", "fourth"));
+    assert_status(open_node(bob, after), DFS_PRECONDITION_FAILED);
+    host_drop(before);
+    host_drop(during);
+    host_drop(after);
+}
+
 static void a_version_of_the_same_host_stays_in_its_node(void **state)
 {
     struct host_ask *before;
@@ -561,6 +609,8 @@ int main(void)
         test(an_open_file_keeps_the_version_at_which_it_was_opened),
         test(a_version_of_another_host_is_another_node_of_the_same_entry),
         test(a_file_that_is_replaced_all_the_time_can_be_opened),
+        test(a_second_try_that_finds_nothing_lets_nobody_open_an_old_version),
+        test(a_second_try_that_finds_a_writer_lets_nobody_open_an_old_version),
         test(a_version_of_the_same_host_stays_in_its_node),
         test(a_change_of_a_replaced_file_leaves_its_readers_alone),
         test(only_one_host_creates_a_file_exclusively),
