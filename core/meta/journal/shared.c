@@ -51,6 +51,11 @@ void meta_shared_mark(struct meta_journal *journal, uint64_t mark)
     journal->shared.mark = mark;
 }
 
+uint64_t meta_shared_mark_for(const struct meta_journal *journal, uint64_t number, uint64_t mark)
+{
+    return meta_journal_is_shared(journal) && number == journal->own ? journal->shared.mark_before : mark;
+}
+
 /* The tag of `count` bytes of a batch. */
 static void tag_make(struct meta_journal *journal, const uint8_t *bytes, size_t count, uint64_t mark,
                      uint8_t ret_tag[DFS_MAC_BYTES])
@@ -86,8 +91,8 @@ static void seal(struct meta_journal *journal, struct dfs_buf *buf)
     const size_t room = meta_batch_seal(&batch, buf->bytes, buf->capacity);
 
     DFS_ASSERT(room + DFS_MAC_BYTES <= buf->capacity && batch.number == journal->synced + 1);
-    tag_make(journal, buf->bytes, room,
-             batch.number == journal->own ? journal->shared.mark_before : journal->shared.mark, buf->bytes + room);
+    tag_make(journal, buf->bytes, room, meta_shared_mark_for(journal, batch.number, journal->shared.mark),
+             buf->bytes + room);
     journal->shared.bytes = room + DFS_MAC_BYTES;
     journal->shared.number = batch.number;
 }

@@ -22,6 +22,9 @@ void meta_shared_close(struct meta_journal *journal);
 void meta_shared_open(struct meta_journal *journal, uint64_t epoch, uint64_t next, uint64_t mark);
 void meta_shared_mark(struct meta_journal *journal, uint64_t mark);
 
+/* The mark in the tag of batch `number`, which is not applied or written yet. It is the present `mark`, except for the first batch of this server. */
+uint64_t meta_shared_mark_for(const struct meta_journal *journal, uint64_t number, uint64_t mark);
+
 /* A standby has applied all batches before `next`. `bytes` of journal were new. */
 void meta_shared_applied(struct meta_journal *journal, uint64_t epoch, uint64_t next, size_t bytes);
 

@@ -62,6 +62,8 @@ struct meta_checkpoint {
     uint64_t offset;
 
     enum checkpoint_stage stage;
+    uint64_t epoch; /* as it was at the beginning; another server may take over while the state is written */
+    uint64_t mark;  /* the same: it is in the tag of the first batch behind the checkpoint */
     size_t epoch_cursor;
     uint32_t node_cursor;
     meta_folder_no folder;        /* the last one that was written */

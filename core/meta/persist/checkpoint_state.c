@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/journal/shared.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/folders.h"
@@ -59,7 +60,7 @@ static void piece_write(struct dfs_meta *meta)
         dfs_buf_new(&meta->journal->pool, meta_batch_room(checkpoint->piece_count - META_BATCH_HEADER_BYTES));
     const struct meta_batch batch = {.magic = META_MAGIC_CHECKPOINT,
                                      .number = ++checkpoint->chunk,
-                                     .epoch = meta->epoch,
+                                     .epoch = checkpoint->epoch,
                                      .segment = checkpoint->number,
                                      .bytes = (uint32_t)(checkpoint->piece_count - META_BATCH_HEADER_BYTES),
                                      .records = checkpoint->piece_records};
@@ -99,14 +100,14 @@ static void piece_put(struct dfs_meta *meta, enum meta_record_number number, con
     checkpoint->records++;
 }
 
-/* The state: each function writes at least one record, or moves the stage on ----------------------------- */
+/* The state: each function writes at least one record, or moves the stage or its cursor on --------------- */
 
 static void write_head(struct dfs_meta *meta)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
     const struct meta_r_checkpoint head = {.cluster = meta->config.cluster,
                                            .number = checkpoint->number,
-                                           .epoch = meta->epoch,
+                                           .epoch = checkpoint->epoch,
                                            .sequence = meta->ns->sequence,
                                            .batch = checkpoint->batch,
                                            .segment = checkpoint->segment,
@@ -132,10 +133,16 @@ static void write_epoch(struct dfs_meta *meta)
         return;
     }
     epoch = meta->epochs->at[checkpoint->epoch_cursor++];
+    /* The batches behind the checkpoint tell of a takeover since its beginning. Until then their tags need the older mark. */
+    const bool is_taken_over = meta->mark != checkpoint->mark;
+
+    if (is_taken_over && epoch->mark == meta->mark)
+        return;
     piece_put(meta, META_RECORD_EPOCH,
               &(struct meta_r_epoch){.mark = epoch->mark,
                                      .epoch = epoch->number,
-                                     .batch_end = epoch->batch_end,
+                                     .batch_end = is_taken_over && epoch->mark == checkpoint->mark ? META_EPOCH_RUNS
+                                                                                                   : epoch->batch_end,
                                      .ended_ms = epoch->ended_ms,
                                      .cut = epoch->cut,
                                      .released = epoch->released,
@@ -414,6 +421,8 @@ void meta_checkpoint_state_begin(struct dfs_meta *meta)
     checkpoint->chunk = 0;
     checkpoint->offset = 0;
     checkpoint->stage = STAGE_HEAD;
+    checkpoint->epoch = meta->epoch;
+    checkpoint->mark = meta_shared_mark_for(meta->journal, checkpoint->batch, meta->mark);
     checkpoint->epoch_cursor = 0;
     checkpoint->node_cursor = 0;
     checkpoint->folder = 0;
