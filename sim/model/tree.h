@@ -50,8 +50,8 @@ struct sim_tree_node {
 /* An operation whose answer was lost, and which was decided in this tree. */
 struct sim_tree_done {
     struct dfs_id operation;
-    enum dfs_status status;
-    bool maybe; /* or it has not: the tree is the same in both cases */
+    uint64_t statuses; /* a bit for the status with which it was decided; several when trees were merged */
+    bool maybe;        /* or it has not: the tree is the same in both cases */
 };
 
 struct sim_tree {

@@ -5,6 +5,9 @@
 
 #include <string.h>
 
+_Static_assert(DFS_STATUS_COUNT <= 64, "a status is a bit of sim_tree_done.statuses");
+#define BIT(status) (UINT64_C(1) << (status))
+
 void sim_trees_init(struct sim_trees *trees)
 {
     *trees = (struct sim_trees){.count = 1};
@@ -43,13 +46,14 @@ static void done_add(struct sim_tree *tree, const struct sim_tree_done *done)
     tree->done[tree->done_count++] = *done;
 }
 
-/* The two trees are one from now on. What has happened in only one of them may have happened. */
+/* The two trees are one from now on. What has happened in only one of them may have happened, with the outcome of either. */
 static void done_merge(struct sim_tree *tree, const struct sim_tree *other)
 {
     for (uint32_t i = 0; i < tree->done_count; i++) {
         const struct sim_tree_done *its = done_find(other, &tree->done[i].operation);
 
         tree->done[i].maybe |= its == NULL || its->maybe;
+        tree->done[i].statuses |= its == NULL ? 0 : its->statuses;
     }
     for (uint32_t i = 0; i < other->done_count; i++) {
         struct sim_tree_done done = other->done[i];
@@ -118,9 +122,9 @@ static bool answered(struct sim_trees *trees, struct sim_tree *tree, const struc
 
     if (!sim_tree_changes(request->verb))
         return sim_tree_fits(tree, &trees->names, request, place, answer, ret_why);
-    if (done != NULL && done->status == answer->status)
+    if (done != NULL && (done->statuses & BIT(answer->status)) != 0)
         return true;
-    if (done != NULL && done->status == DFS_OK) {
+    if (done != NULL && done->statuses == BIT(DFS_OK)) {
         dfs_why_set(ret_why, "it was done already");
         return false;
     }
@@ -155,18 +159,21 @@ bool sim_trees_answered(struct sim_trees *trees, const struct sim_tree_request *
     return trees->count > 0;
 }
 
-/* Makes the change in a copy, as metadata would; a refusal is remembered too. false: it has happened before. */
+/* Makes the change in a copy, as metadata would; a refusal is remembered too. false: it has surely happened before. */
 static bool happened(struct sim_trees *trees, const struct sim_tree *tree, const struct sim_tree_request *request,
                      struct sim_tree *ret_tree)
 {
+    const struct sim_tree_done *before = done_find(tree, &request->operation);
     enum dfs_status status;
     uint32_t place;
 
-    if (done_find(tree, &request->operation) != NULL)
+    if (before != NULL && !before->maybe)
         return false;
     sim_tree_copy(tree, ret_tree);
+    if (before != NULL) /* in the copy it happens only now */
+        ret_tree->done[before - tree->done] = ret_tree->done[--ret_tree->done_count];
     status = sim_tree_change(ret_tree, &trees->names, request, DFS_OK, &place);
-    done_add(ret_tree, &(struct sim_tree_done){.operation = request->operation, .status = status});
+    done_add(ret_tree, &(struct sim_tree_done){.operation = request->operation, .statuses = BIT(status)});
     return true;
 }
 

@@ -256,7 +256,10 @@ static bool default_key(const struct dfs_conf_key *row, char *base, const char *
     } else if (!dfs_key_is_number(row)) {
         return false;
     } else if (dfs_key_get(row, base) != dfs_key_get(row, plain)) {
-        dfs_key_put(row, base, dfs_key_get(row, plain));
+        if (row->type == DFS_KEY_FLAG || row->type == DFS_KEY_CHOICE)
+            dfs_key_put(row, base, dfs_key_get(row, plain));
+        else /* a key without a default is 0 then, which may be out of its range */
+            memcpy(base + row->offset, plain + row->offset, sizeof(int64_t));
         changed = true;
     }
     if (row->seen != 0 && base[row->seen - 1] != plain[row->seen - 1]) {

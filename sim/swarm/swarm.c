@@ -126,7 +126,7 @@ static void cluster(struct swarm *swarm)
         settings->data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
     bounds(swarm, &words->bounds);
     if (words->bounds.meta_strays < REMOVALS_FEW || words->bounds.meta_removals_per_node < REMOVALS_FEW ||
-        words->bounds.data_peers_out < PEERS_OUT_FEW)
+        settings->remove_page < REMOVALS_FEW || words->bounds.data_peers_out < PEERS_OUT_FEW)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
     words->replication = between(swarm, DRAW_CLUSTER, 3, 2, 3);
     words->replication_seen = true;
@@ -185,8 +185,7 @@ static void programs(const struct swarm *swarm, struct sim_work *mix)
     mix->weights[SIM_OP_READ] += 3;
 }
 
-/* Where missing folders are not made, the first one has to be there. One file lies outside, whatever becomes of the
- * folders. */
+/* Where missing folders are not made, the first one has to be there. */
 static void first_folder(struct swarm *swarm)
 {
     struct sim_work *step = sim_scenario_work(swarm->scenario);
@@ -194,7 +193,13 @@ static void first_folder(struct swarm *swarm)
     step->kind = SIM_OP_MKDIR;
     (void)snprintf(step->path, sizeof step->path, "mix/f0");
     step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
-    step = sim_scenario_work(swarm->scenario);
+}
+
+/* One file is stored whatever becomes of the folders, and before too many servers die for any to be stored. */
+static void first_file(struct swarm *swarm)
+{
+    struct sim_work *step = sim_scenario_work(swarm->scenario);
+
     step->kind = SIM_OP_PUT;
     (void)snprintf(step->path, sizeof step->path, "first");
     step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
@@ -233,6 +238,8 @@ static void workload(struct swarm *swarm)
         programs(swarm, mix);
     if (mix->in_folder)
         first_folder(swarm);
+    if (mix->in_folder || swarm->beyond)
+        first_file(swarm);
     if (chance(swarm, DRAW_STEP, 0, STEPS_PERCENT))
         steps(swarm);
 }

@@ -116,6 +116,37 @@ static void a_lost_answer_leaves_two_trees_until_somebody_looks(void **state)
     assert_true(has("a", DFS_KIND_FOLDER));
 }
 
+static void a_change_that_may_have_happened_may_happen_at_its_next_try(void **state)
+{
+    const struct sim_tree_request remove = ask(SIM_TREE_REMOVE, "a", "");
+    const struct sim_tree_request other = ask(SIM_TREE_REMOVE, "a", "");
+
+    (void)state;
+    store("a");
+    sim_trees_unanswered(&fixture.trees, &remove);
+    store("a");
+    assert_int_equal(fixture.trees.count, 1);
+    sim_trees_unanswered(&fixture.trees, &remove);
+    assert_true(fits(&other, DFS_NOT_FOUND));
+    assert_true(fits(&remove, DFS_OK));
+}
+
+static void merged_trees_keep_the_outcomes_of_both(void **state)
+{
+    const struct sim_tree_request remove = ask(SIM_TREE_REMOVE, "a", "");
+    const struct sim_tree_request other = ask(SIM_TREE_REMOVE, "a", "");
+    const struct sim_tree_request last = ask(SIM_TREE_REMOVE, "a", "");
+
+    (void)state;
+    sim_trees_unanswered(&fixture.trees, &remove); /* refused, if it has happened */
+    store("a");
+    sim_trees_unanswered(&fixture.trees, &other);
+    sim_trees_unanswered(&fixture.trees, &remove);
+    store("a");
+    assert_true(fits(&remove, DFS_OK));
+    assert_true(fits(&last, DFS_OK)); /* so it had happened before the last store */
+}
+
 static void of_unanswered_changes_a_first_part_has_happened(void **state)
 {
     const struct sim_tree_request first = ask(SIM_TREE_MAKE, "a", "");
@@ -154,6 +185,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_wrong_answer_fits_no_tree, setup, teardown),
         cmocka_unit_test_setup_teardown(an_implied_folder_goes_with_its_last_file, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lost_answer_leaves_two_trees_until_somebody_looks, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_change_that_may_have_happened_may_happen_at_its_next_try, setup, teardown),
+        cmocka_unit_test_setup_teardown(merged_trees_keep_the_outcomes_of_both, setup, teardown),
         cmocka_unit_test_setup_teardown(of_unanswered_changes_a_first_part_has_happened, setup, teardown),
         cmocka_unit_test_setup_teardown(an_older_copy_has_the_older_tree, setup, teardown),
     };

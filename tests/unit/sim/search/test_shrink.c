@@ -6,6 +6,7 @@
 #include "sim/report/report.h"
 #include "sim/scenario/scenario_write.h"
 #include "sim/search/shrink.h"
+#include "sim/swarm/swarm.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -359,6 +360,25 @@ static void simplifying_steps_come_to_an_end(void **state)
     dfs_free(text);
 }
 
+/* The swarm sets keys that have no default, so that the plain value is out of their range. */
+static void each_step_takes_what_the_swarm_draws(void **state)
+{
+    size_t taken = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        struct sim_scenario scenario;
+
+        sim_swarm_draw(seed, &scenario);
+        for (size_t kind = 0; kind < sim_plainer_kinds(); kind++) {
+            for (size_t number = 0; number < sim_plainer_numbers(&scenario, kind); number++)
+                taken += sim_plainer_step(&scenario, kind, number);
+        }
+        sim_scenario_close(&scenario);
+    }
+    assert_true(taken > 1000);
+}
+
 /* The output may be the scenario itself: it stays unchanged, and no record is left beside it. */
 static void a_passing_run_is_not_shrunk(void **state)
 {
@@ -390,6 +410,7 @@ int main(void)
         cmocka_unit_test(a_vacuous_run_can_be_shrunk),
         cmocka_unit_test(hosts_and_times_are_reduced_too),
         cmocka_unit_test(simplifying_steps_come_to_an_end),
+        cmocka_unit_test(each_step_takes_what_the_swarm_draws),
         cmocka_unit_test(a_passing_run_is_not_shrunk),
     };
     const int fd = mkstemp(output);
