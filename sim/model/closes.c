@@ -72,12 +72,12 @@ void sim_closes_end(struct sim_closed *closed, enum dfs_status status, dfs_time_
         closed->is_refused = !sim_status_leaves_open(status);
 }
 
-void sim_closes_writes(struct sim_closes *closes, const char *path, uint32_t client, bool begins, dfs_time_ns now)
+void sim_closes_writes(struct sim_closes *closes, const char *path, uint32_t client, bool begins, dfs_time_ns at)
 {
     struct file *file = file_of(closes, path);
 
     file->writers[client] = begins ? file->writers[client] + 1 : file->writers[client] - 1;
-    file->written_at[client] = now;
+    file->written_at[client] = dfs_time_max(file->written_at[client], at);
 }
 
 void sim_closes_torn(struct sim_closes *closes, const char *path)

@@ -42,8 +42,8 @@ struct sim_closed *sim_closes_begin(struct sim_closes *closes, const char *path,
 void sim_closes_end(struct sim_closed *closed, enum dfs_status status, dfs_time_ns now);
 
 /* A program of this client has the file open and writes to it in place, or has closed it. Others on the same host see what it
- * writes at once. */
-void sim_closes_writes(struct sim_closes *closes, const char *path, uint32_t client, bool begins, dfs_time_ns now);
+ * writes at once. The end may be `at` a time that is still to come. */
+void sim_closes_writes(struct sim_closes *closes, const char *path, uint32_t client, bool begins, dfs_time_ns at);
 
 /* What is in the file is not known any more: a write has failed half way. */
 void sim_closes_torn(struct sim_closes *closes, const char *path);

@@ -13,9 +13,6 @@
 #define READ_BYTES ((size_t)64 * 1024)
 #define WRITE_BYTES ((size_t)1024 * 1024)
 
-/* A program's last close is over long before the kernel tells the machine. */
-#define RELEASE_NS (20 * DFS_MILLISECONDS)
-
 /* Written bytes on their way to the machine. */
 #define POOL_BYTES ((size_t)64 << 20)
 
@@ -435,7 +432,7 @@ static void closed(struct sim_kernel *kernel, const struct sim_call *call)
 
     *release = (struct release){.kernel = kernel, .lives = kernel->lives, .handle = call->file.handle};
     dfs_list_push(&kernel->releases, &release->link);
-    sim_world_call(kernel->run->world, now_of(kernel) + RELEASE_NS, release_now, release);
+    sim_world_call(kernel->run->world, now_of(kernel) + SIM_RELEASE_NS, release_now, release);
 }
 
 static void opened(struct sim_kernel *kernel, struct sim_call *call, const struct dfs_files_result *result)

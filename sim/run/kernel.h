@@ -11,6 +11,9 @@
 #include "core/files/files.h"
 #include "sim/run/run.h"
 
+/* A program's last close is over long before the kernel tells the machine. */
+#define SIM_RELEASE_NS (20 * DFS_MILLISECONDS)
+
 enum sim_call_kind {
     SIM_CALL_OPEN,
     SIM_CALL_READ, /* the whole file */

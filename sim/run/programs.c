@@ -132,11 +132,12 @@ static bool is_harmless(const struct program *program, enum dfs_status status)
     return program->call.kind == SIM_CALL_MKDIR && status == DFS_EXISTS;
 }
 
-static void left(struct program *program)
+/* Others on the host see what the program has written in place for `after_ns` more. */
+static void left(struct program *program, dfs_duration_ns after_ns)
 {
     if (program->is_in_place)
         sim_closes_writes(&program->programs->closes, program->path, program->operation->client, false,
-                          now_of(program));
+                          now_of(program) + after_ns);
     program->is_in_place = false;
 }
 
@@ -153,8 +154,11 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         program->is_open = status == DFS_OK;
     if (made->kind == SIM_CALL_CLOSE)
         program->is_open = false;
-    if (made->kind == SIM_CALL_CLOSE || (made->kind == SIM_CALL_OPEN && status != DFS_OK))
-        left(program);
+    if (made->kind ==
+        SIM_CALL_CLOSE) /* until RELEASE the machine keeps what it could not store: a duplicate may be open */
+        left(program, status == DFS_OK ? 0 : SIM_RELEASE_NS);
+    if (made->kind == SIM_CALL_OPEN && status != DFS_OK)
+        left(program, 0);
     if (made->kind == SIM_CALL_WRITE && status != DFS_OK && program->is_in_place)
         sim_closes_torn(&program->programs->closes, program->path);
     if (status != DFS_OK && !is_harmless(program, status) && program->failure == DFS_OK)
@@ -497,7 +501,7 @@ static void programs_drop(struct dfs_list *list, uint32_t client)
         at = at->next;
         if (client != UINT32_MAX && program->operation->client != client)
             continue;
-        left(program);
+        left(program, 0);
         dfs_list_remove(&program->link);
         dfs_free(program->bytes);
         dfs_free(program);
