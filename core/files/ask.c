@@ -192,9 +192,9 @@ static bool retry_take(struct dfs_files *files, const struct files_node *node)
     for (uint32_t i = 0; i < FILES_RETRY_COUNT; i++) {
         struct files_retry *retry = &files->retries[i];
 
-        if (retry->count > 0 && retry->node == node->number) {
+        if (retry->count > 0 && retry->node == node->number && files->clock.now - retry->at < FILES_RETRY_NS) {
             retry->count--;
-            return files->clock.now - retry->at < FILES_RETRY_NS;
+            return true;
         }
     }
     return false;
