@@ -236,9 +236,11 @@ static void workload(struct swarm *swarm)
         folders(swarm, mix);
     if (chance(swarm, DRAW_PROGRAMS, 100, PROGRAMS_PERCENT))
         programs(swarm, mix);
-    if (mix->in_folder)
+    const bool in_folder = mix->in_folder; /* another step moves `mix` */
+
+    if (in_folder)
         first_folder(swarm);
-    if (mix->in_folder || swarm->beyond)
+    if (in_folder || swarm->beyond)
         first_file(swarm);
     if (chance(swarm, DRAW_STEP, 0, STEPS_PERCENT))
         steps(swarm);
