@@ -201,8 +201,7 @@ static void on_stop(struct dfs_meta *meta, uint64_t id)
         command_answer(meta, &meta->commands->stop, DFS_OK);
         return;
     case META_SERVING:
-        if (!meta_lead_is_alone(meta->lead))
-            meta_position_tell_all(meta); /* as long as this server leads */
+        meta_position_tell_all(meta); /* now: a slow disk may use up the time for the stop, or another server lead */
         meta_enter(meta, META_STOPPING, "command");
         meta_checkpoint_ask(meta);
         return;

@@ -382,6 +382,26 @@ static void a_leaving_node_gets_the_newest_journal_position(void **state)
     nrig_close(&r);
 }
 
+/* The daemon ends after a time limit, also when the disk has not finished the last checkpoint. */
+static void metadata_that_stops_tells_its_position_before_the_last_checkpoint(void **state)
+{
+    struct fake_message in;
+
+    (void)state;
+    nrig_init(&r);
+    nrig_start(&r);
+    bring_to('A');
+    meta_node_by_id(r.meta, &r.nodes[0].id)->control.peer->version = 2;
+    nrig_commit(&r, 1, 3, (uint16_t[]){0, 1, 2}, 3);
+    while (fake_sent(&r.f, r.nodes[0].conn).number != 0)
+        continue;
+    fake_command(&r.f, 1, DFS_META_STOP, NULL);
+    in = fake_sent(&r.f, r.nodes[0].conn);
+    assert_int_equal(in.number, DFS_MSG_POSITION);
+    assert_int_equal(in.body->position.journal, meta_journal_position(r.meta->journal));
+    nrig_close(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -391,6 +411,7 @@ int main(void)
         cmocka_unit_test(a_node_that_is_to_drain_joins_as_draining),
         cmocka_unit_test(an_evicted_node_must_join_again),
         cmocka_unit_test(a_leaving_node_gets_the_newest_journal_position),
+        cmocka_unit_test(metadata_that_stops_tells_its_position_before_the_last_checkpoint),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
