@@ -139,16 +139,19 @@ bool dfs_files_absent_is(struct dfs_files *files, const struct files_name *name)
 
 /* Second tries ------------------------------------------------------------------------------------------------------------- */
 
+static bool retry_is_for(const struct dfs_files *files, const struct files_retry *retry, const struct files_name *name)
+{
+    return retry->count > 0 && retry->parent == name->parent->number && files->clock.now - retry->at < FILES_RETRY_NS &&
+           retry->hash == hash_of(files, name);
+}
+
 /* NULL: there is none from just now. */
 static struct files_retry *retry_find(struct dfs_files *files, const struct files_name *name, uint64_t node)
 {
-    const uint64_t hash = hash_of(files, name);
-
     for (uint32_t i = 0; i < FILES_RETRY_COUNT; i++) {
         struct files_retry *retry = &files->retries[i];
 
-        if (retry->count > 0 && retry->parent == name->parent->number && retry->hash == hash && retry->node == node &&
-            files->clock.now - retry->at < FILES_RETRY_NS)
+        if (retry->node == node && retry_is_for(files, retry, name))
             return retry;
     }
     return NULL;
@@ -179,6 +182,16 @@ void dfs_files_retry_looked(struct dfs_files *files, const struct files_name *na
 {
     struct files_retry *retry = retry_find(files, name, 0);
 
+    /* Linux looks twice when the first LOOKUP finds another node than it knew. It opens what the second one finds. */
+    for (uint32_t i = 0; i < FILES_RETRY_COUNT; i++) {
+        struct files_retry *found = &files->retries[i];
+
+        if (found->node == 0 || !retry_is_for(files, found, name))
+            continue;
+        found->count = node != NULL ? found->count : 0;
+        found->node = node != NULL ? node->number : 0;
+        found->at = files->clock.now;
+    }
     if (retry == NULL)
         return;
     retry->count--;

@@ -38,7 +38,7 @@ struct files_retry {
     uint64_t parent;
     uint64_t hash;
     uint32_t count; /* calls that will come; 0: not used */
-    uint64_t node;  /* what their LOOKUPs have found; 0: those are still to come */
+    uint64_t node;  /* what the last LOOKUP has found; 0: their first is still to come */
     dfs_time_ns at;
 };
 #define FILES_RETRY_COUNT 16

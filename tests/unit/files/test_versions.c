@@ -251,6 +251,8 @@ static void a_file_that_is_replaced_all_the_time_can_be_opened(void **state)
     before = lookup(bob, "page");
     assert_ok(host_put(ann, "page", "second"));
     assert_status(open_node(bob, before), DFS_PRECONDITION_FAILED);
+    host_drop(lookup(bob, "page")); /* Linux finds that its node is old, and looks once more */
+    assert_ok(host_put(ann, "page", "between"));
     after = lookup(bob, "page");
     assert_ok(host_put(ann, "page", "third"));
     assert_ok(open_node(bob, after));
