@@ -358,12 +358,9 @@ static void an_evicted_node_must_join_again(void **state)
     nrig_close(&r);
 }
 
-/* It gets no further heartbeat answers. Without this message, it would later accept an older copy of the journal. */
-static void a_leaving_node_gets_the_newest_journal_position(void **state)
+/* Node 0 knows POSITION, and has taken all that was sent to it. */
+static void start_with_a_file(void)
 {
-    struct fake_message in;
-
-    (void)state;
     nrig_init(&r);
     nrig_start(&r);
     bring_to('A');
@@ -371,6 +368,15 @@ static void a_leaving_node_gets_the_newest_journal_position(void **state)
     nrig_commit(&r, 1, 3, (uint16_t[]){0, 1, 2}, 3);
     while (fake_sent(&r.f, r.nodes[0].conn).number != 0)
         continue;
+}
+
+/* It gets no further heartbeat answers. Without this message, it would later accept an older copy of the journal. */
+static void a_leaving_node_gets_the_newest_journal_position(void **state)
+{
+    struct fake_message in;
+
+    (void)state;
+    start_with_a_file();
     leave();
     do {
         in = fake_sent(&r.f, r.nodes[0].conn);
@@ -388,13 +394,7 @@ static void metadata_that_stops_tells_its_position_before_the_last_checkpoint(vo
     struct fake_message in;
 
     (void)state;
-    nrig_init(&r);
-    nrig_start(&r);
-    bring_to('A');
-    meta_node_by_id(r.meta, &r.nodes[0].id)->control.peer->version = 2;
-    nrig_commit(&r, 1, 3, (uint16_t[]){0, 1, 2}, 3);
-    while (fake_sent(&r.f, r.nodes[0].conn).number != 0)
-        continue;
+    start_with_a_file();
     fake_command(&r.f, 1, DFS_META_STOP, NULL);
     in = fake_sent(&r.f, r.nodes[0].conn);
     assert_int_equal(in.number, DFS_MSG_POSITION);
