@@ -201,7 +201,8 @@ static void on_stop(struct dfs_meta *meta, uint64_t id)
         command_answer(meta, &meta->commands->stop, DFS_OK);
         return;
     case META_SERVING:
-        meta_position_tell_all(meta); /* now: a slow disk may use up the time for the stop, or another server lead */
+        /* Later may be too late: the daemon ends after a time limit, and another server may lead by then. */
+        meta_position_tell_all(meta);
         meta_enter(meta, META_STOPPING, "command");
         meta_checkpoint_ask(meta);
         return;

@@ -154,8 +154,8 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         program->is_open = status == DFS_OK;
     if (made->kind == SIM_CALL_CLOSE)
         program->is_open = false;
-    if (made->kind ==
-        SIM_CALL_CLOSE) /* until RELEASE the machine keeps what it could not store: a duplicate may be open */
+    /* Until RELEASE the machine keeps what it could not store, because a duplicate may be open. */
+    if (made->kind == SIM_CALL_CLOSE)
         left(program, status == DFS_OK ? 0 : SIM_RELEASE_NS);
     if (made->kind == SIM_CALL_OPEN && status != DFS_OK)
         left(program, 0);

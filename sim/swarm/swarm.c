@@ -236,7 +236,7 @@ static void workload(struct swarm *swarm)
         folders(swarm, mix);
     if (chance(swarm, DRAW_PROGRAMS, 100, PROGRAMS_PERCENT))
         programs(swarm, mix);
-    const bool in_folder = mix->in_folder; /* another step moves `mix` */
+    const bool in_folder = mix->in_folder; /* adding a step may reallocate `mix` */
 
     if (in_folder)
         first_folder(swarm);
