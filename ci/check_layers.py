@@ -69,8 +69,8 @@ FAMILIES = (
 
 # Headers of libraries and of the system that only some files may include.
 ONLY = {
-    "jwt.h": ("core/auth/token_jwt.c",),
-    "jansson.h": ("core/conf/*", "apps/*", "sim/*", "tests/*"),
+    "jwt.h": ("core/auth/jws_libjwt?.c",),
+    "jansson.h": ("core/conf/*", "core/auth/token_jwt.c", "apps/*", "sim/*", "tests/*"),
     "uv.h": ("net_real/*", "apps/*", "tests/*"),
     "microhttpd.h": ("apps/*",),
     "curl/curl.h": ("net_real/etcd/*",),
@@ -268,8 +268,8 @@ PLANTED = {  # file, text, and the words that have to be in the complaint (None:
     "apps in sim": ("sim/checkers/a.c", '#include "apps/app.h"\n', "no arrow"),
     "core in sim": ("sim/checkers/a.c", '#include "core/meta/nodes/keyring.h"\n', None),
     "relative include": ("core/meta/a.c", '#include "keyring.h"\n', "does not exist"),
-    "jwt elsewhere": ("core/auth/a.c", "#include <jwt.h>\n", "token_jwt.c only"),
-    "jwt at home": ("core/auth/token_jwt.c", "#include <jwt.h>\n", None),
+    "jwt elsewhere": ("core/auth/a.c", "#include <jwt.h>\n", "jws_libjwt?.c only"),
+    "jwt at home": ("core/auth/jws_libjwt1.c", "#include <jwt.h>\n", None),
     "jansson in a role": ("core/meta/a.c", "#include <jansson.h>\n", "only"),
     "sockets in core": ("core/base/a.c", "#include <sys/socket.h>\n", "of the world"),
     "conditional in core": ("core/base/a.c", "int x;\n#ifdef FAST\n#endif\n", "conditional compilation"),

@@ -1,9 +1,14 @@
 # Each folder is an object library; together they are the one archive that daemons and simulator link.
 
-add_compile_options(${DFS_LINK_TIME})
+if(JWT_VERSION VERSION_LESS 3)
+  set(jwt_unused 3) # see auth/jws.h
+else()
+  set(jwt_unused 1)
+endif()
 set(objects)
 foreach(folder base env wire conf auth meta data client files setup)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.c)
+  list(FILTER sources EXCLUDE REGEX "/jws_libjwt${jwt_unused}\\.c$")
   if(sources)
     add_library(dfs_core_${folder} OBJECT ${sources})
     # POSIX names for string functions only: what may be called is decided by ci/check_pure.sh.

@@ -98,7 +98,8 @@ enum dfs_status dfs_address_list_name(const char *text, struct dfs_real *real, c
         const struct dfs_addr *was = known != NULL && known[i].port != 0 ? &known[i] : NULL;
 
         status = dfs_address_name(list.at[i], real, was, other != NULL ? &other->addr : &ret_at->addr, ret_why);
-        (void)snprintf(other != NULL ? other->name : ret_at->name, DFS_HOST_TEXT_BYTES, "%s", list.at[i]);
+        (void)snprintf(other != NULL ? other->name : ret_at->name, DFS_HOST_TEXT_BYTES, "%.*s", DFS_HOST_TEXT_BYTES - 1,
+                       list.at[i]);
         ret_at->others.count = i;
     }
     return status;

@@ -1,17 +1,18 @@
-/* The only file that uses libjwt. */
 #include "core/auth/token_jwt.h"
 
+#include "core/auth/base64url.h"
+#include "core/auth/jws.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
-#include <jwt.h>
+#include <jansson.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <string.h>
 
 /* base64url of a SHA-256, without padding (RFC 8705, section 3.1). */
-#define THUMBPRINT_CHARS 43
+#define THUMBPRINT_CHARS DFS_BASE64URL_CHARS(DFS_FINGERPRINT_BYTES)
 
 /* The shortest possible token: a header, a dot, claims, a dot, and 86 characters of signature. */
 #define TOKEN_BYTES_MIN 100
@@ -20,54 +21,6 @@
 static void forget_errors(void)
 {
     ERR_clear_error();
-}
-
-static const char base64url[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-/* Value of a character of base64url, or 64. */
-static uint32_t base64url_value(char c)
-{
-    const char *at = c == '\0' ? NULL : strchr(base64url, c);
-
-    return at == NULL ? 64 : (uint32_t)(at - base64url);
-}
-
-static void thumbprint_print(const uint8_t bytes[DFS_FINGERPRINT_BYTES], char ret_text[THUMBPRINT_CHARS + 1])
-{
-    uint32_t bits = 0;
-    unsigned bits_count = 0;
-    size_t at = 0;
-
-    for (size_t i = 0; i < DFS_FINGERPRINT_BYTES; i++) {
-        bits = bits << 8 | bytes[i];
-        for (bits_count += 8; bits_count >= 6; bits_count -= 6)
-            ret_text[at++] = base64url[bits >> (bits_count - 6) & 63];
-    }
-    ret_text[at++] = base64url[bits << (6 - bits_count) & 63]; /* 256 = 42 * 6 + 4 */
-    ret_text[at] = '\0';
-    DFS_ASSERT(at == THUMBPRINT_CHARS);
-}
-
-/* The text has THUMBPRINT_CHARS characters. Its unused bits must be 0, so that a fingerprint has only one text. */
-static bool thumbprint_parse(const char *text, uint8_t ret_bytes[DFS_FINGERPRINT_BYTES])
-{
-    uint32_t bits = 0;
-    unsigned bits_count = 0;
-    size_t at = 0;
-
-    for (size_t i = 0; i < THUMBPRINT_CHARS; i++) {
-        const uint32_t value = base64url_value(text[i]);
-
-        if (value > 63)
-            return false;
-        bits = bits << 6 | value;
-        bits_count += 6;
-        if (bits_count >= 8) {
-            bits_count -= 8;
-            ret_bytes[at++] = (uint8_t)(bits >> bits_count);
-        }
-    }
-    return at == DFS_FINGERPRINT_BYTES && (bits & 3) == 0;
 }
 
 bool dfs_jwt_key_is_public_p256(const char *pem, size_t count)
@@ -100,38 +53,33 @@ bool dfs_jwt_is_plausible(const char *token, size_t count)
     for (size_t i = 0; i < count; i++) {
         if (token[i] == '.')
             dots++;
-        else if (base64url_value(token[i]) > 63)
+        else if (!dfs_base64url_is_char(token[i]))
             return false;
     }
     return dots == 2;
 }
 
-bool dfs_jwt_header(const char *token, char ret_kid[DFS_KID_BYTES_MAX + 1])
+/* The JSON before the next dot, to be released with json_decref. NULL: malformed; jansson's getters accept that. */
+static json_t *part_new(const char *text)
 {
-    jwt_t *jwt = NULL;
-    bool good = false;
+    uint8_t bytes[DFS_TOKEN_BYTES_MAX];
+    const size_t chars = strcspn(text, ".");
 
-    /* No key: libjwt only parses. */
-    if (jwt_decode(&jwt, token, NULL, 0) != 0)
-        return false;
-    const char *alg = jwt_get_header(jwt, "alg");
-    const char *kid = jwt_get_header(jwt, "kid");
-
-    char *critical = jwt_get_headers_json(jwt, "crit"); /* extensions that a verifier must know (RFC 7515, 4.1.11) */
-
-    if (critical == NULL && alg != NULL && kid != NULL && strcmp(alg, "ES256") == 0 && kid[0] != '\0' &&
-        strlen(kid) <= DFS_KID_BYTES_MAX) {
-        memcpy(ret_kid, kid, strlen(kid) + 1);
-        good = true;
-    }
-    dfs_free(critical);
-    jwt_free(jwt);
-    return good;
+    if (chars > sizeof bytes || !dfs_base64url_decode(text, chars, bytes))
+        return NULL;
+    return json_loadb((const char *)bytes, chars * 3 / 4, 0, NULL);
 }
 
-static bool text_claim(jwt_t *jwt, const char *name, char *ret_text, size_t room)
+static json_t *claims_new(const char *token)
 {
-    const char *value = jwt_get_grant(jwt, name);
+    const char *dot = strchr(token, '.');
+
+    return dot != NULL ? part_new(dot + 1) : NULL;
+}
+
+static bool text_member(const json_t *object, const char *name, char *ret_text, size_t room)
+{
+    const char *value = json_string_value(json_object_get(object, name));
 
     if (value == NULL || strlen(value) >= room)
         return false;
@@ -139,9 +87,9 @@ static bool text_claim(jwt_t *jwt, const char *name, char *ret_text, size_t room
     return true;
 }
 
-static bool time_claim(jwt_t *jwt, const char *name, uint64_t *ret_seconds)
+static bool time_member(const json_t *object, const char *name, uint64_t *ret_seconds)
 {
-    const long value = jwt_get_grant_int(jwt, name);
+    const json_int_t value = json_integer_value(json_object_get(object, name));
 
     if (value <= 0)
         return false;
@@ -150,80 +98,88 @@ static bool time_claim(jwt_t *jwt, const char *name, uint64_t *ret_seconds)
 }
 
 /* `cnf` has to be exactly {"x5t#S256":"..."}. */
-static bool bearer_claim(jwt_t *jwt, uint8_t ret_bearer[DFS_FINGERPRINT_BYTES])
+static bool bearer_member(const json_t *claims, uint8_t ret_bearer[DFS_FINGERPRINT_BYTES])
 {
-    static const char before[] = "{\"x5t#S256\":\"";
-    static const char after[] = "\"}";
-    char *json = jwt_get_grants_json(jwt, "cnf");
-    const bool good = json != NULL && strlen(json) == sizeof before - 1 + THUMBPRINT_CHARS + sizeof after - 1 &&
-                      memcmp(json, before, sizeof before - 1) == 0 &&
-                      strcmp(json + sizeof before - 1 + THUMBPRINT_CHARS, after) == 0 &&
-                      thumbprint_parse(json + sizeof before - 1, ret_bearer);
+    const json_t *cnf = json_object_get(claims, "cnf");
+    char text[THUMBPRINT_CHARS + 1];
 
-    dfs_free(json); /* libjwt's allocator is malloc */
+    return json_object_size(cnf) == 1 && text_member(cnf, "x5t#S256", text, sizeof text) &&
+           strlen(text) == THUMBPRINT_CHARS && dfs_base64url_decode(text, THUMBPRINT_CHARS, ret_bearer);
+}
+
+bool dfs_jwt_header(const char *token, char ret_kid[DFS_KID_BYTES_MAX + 1])
+{
+    json_t *header = part_new(token);
+    char alg[sizeof "ES256"];
+    /* "crit" names extensions that a verifier must know (RFC 7515, 4.1.11). */
+    const bool good = json_object_get(header, "crit") == NULL && text_member(header, "alg", alg, sizeof alg) &&
+                      strcmp(alg, "ES256") == 0 && text_member(header, "kid", ret_kid, DFS_KID_BYTES_MAX + 1) &&
+                      ret_kid[0] != '\0';
+
+    json_decref(header);
     return good;
 }
 
 uint64_t dfs_jwt_life_s(const char *token)
 {
+    char kid[DFS_KID_BYTES_MAX + 1];
     uint64_t issued_s = 0;
     uint64_t expires_s = 0;
-    jwt_t *jwt = NULL;
 
-    if (!dfs_jwt_is_plausible(token, strlen(token)) || jwt_decode(&jwt, token, NULL, 0) != 0)
+    if (!dfs_jwt_is_plausible(token, strlen(token)) || !dfs_jwt_header(token, kid))
         return 0;
-    const bool good = time_claim(jwt, "iat", &issued_s) && time_claim(jwt, "exp", &expires_s) && expires_s > issued_s;
+    json_t *json = claims_new(token);
+    const bool good =
+        time_member(json, "iat", &issued_s) && time_member(json, "exp", &expires_s) && expires_s > issued_s;
 
-    jwt_free(jwt);
+    json_decref(json);
     return good ? expires_s - issued_s : 0;
 }
 
 enum dfs_status dfs_jwt_verify(const char *token, const char *public_pem, struct dfs_claims *ret_claims)
 {
-    jwt_t *jwt = NULL;
-
-    const int rc = jwt_decode(&jwt, token, (const unsigned char *)public_pem, (int)strlen(public_pem));
+    const bool is_signed = dfs_jws_verify(token, public_pem);
 
     forget_errors();
-    if (rc != 0)
+    if (!is_signed)
         return DFS_TOKEN_INVALID;
-    /* The algorithm is checked once more, now that the signature is verified. */
+    json_t *json = claims_new(token);
     const bool good =
-        jwt_get_alg(jwt) == JWT_ALG_ES256 && text_claim(jwt, "iss", ret_claims->issuer, sizeof ret_claims->issuer) &&
-        text_claim(jwt, "aud", ret_claims->audience, sizeof ret_claims->audience) &&
-        text_claim(jwt, "sub", ret_claims->subject, sizeof ret_claims->subject) && ret_claims->subject[0] != '\0' &&
-        text_claim(jwt, "jti", ret_claims->id, sizeof ret_claims->id) &&
-        text_claim(jwt, "scope", ret_claims->scope, sizeof ret_claims->scope) &&
-        time_claim(jwt, "iat", &ret_claims->issued_s) && time_claim(jwt, "nbf", &ret_claims->not_before_s) &&
-        time_claim(jwt, "exp", &ret_claims->expires_s) && bearer_claim(jwt, ret_claims->bearer);
+        text_member(json, "iss", ret_claims->issuer, sizeof ret_claims->issuer) &&
+        text_member(json, "aud", ret_claims->audience, sizeof ret_claims->audience) &&
+        text_member(json, "sub", ret_claims->subject, sizeof ret_claims->subject) && ret_claims->subject[0] != '\0' &&
+        text_member(json, "jti", ret_claims->id, sizeof ret_claims->id) &&
+        text_member(json, "scope", ret_claims->scope, sizeof ret_claims->scope) &&
+        time_member(json, "iat", &ret_claims->issued_s) && time_member(json, "nbf", &ret_claims->not_before_s) &&
+        time_member(json, "exp", &ret_claims->expires_s) && bearer_member(json, ret_claims->bearer);
 
-    jwt_free(jwt);
+    json_decref(json);
     return good ? DFS_OK : DFS_TOKEN_INVALID;
+}
+
+/* To be freed with dfs_free. NULL: a text is not UTF-8. */
+static char *claims_text(const struct dfs_claims *claims)
+{
+    char thumbprint[THUMBPRINT_CHARS + 1];
+
+    dfs_base64url_encode(claims->bearer, DFS_FINGERPRINT_BYTES, thumbprint);
+    json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:{s:s}}", "iss", claims->issuer, "aud",
+                             claims->audience, "sub", claims->subject, "jti", claims->id, "scope", claims->scope, "iat",
+                             (json_int_t)claims->issued_s, "nbf", (json_int_t)claims->not_before_s, "exp",
+                             (json_int_t)claims->expires_s, "cnf", "x5t#S256", thumbprint);
+    char *text = json_dumps(json, JSON_COMPACT); /* jansson's allocator is malloc */
+
+    json_decref(json);
+    return text;
 }
 
 enum dfs_status dfs_jwt_sign(const struct dfs_claims *claims, const char *kid, const char *private_pem,
                              char ret_token[DFS_TOKEN_BYTES_MAX + 1], size_t *ret_count)
 {
-    char thumbprint[THUMBPRINT_CHARS + 1];
-    char cnf[THUMBPRINT_CHARS + 64] = "{\"cnf\":{\"x5t#S256\":\"";
-    enum dfs_status status = DFS_INTERNAL;
-    jwt_t *jwt = NULL;
+    char *json = claims_text(claims);
+    char *text = json != NULL ? dfs_jws_sign(kid, json, private_pem) : NULL;
 
-    DFS_ASSERT(jwt_new(&jwt) == 0);
-    thumbprint_print(claims->bearer, thumbprint);
-    strcat(cnf, thumbprint);
-    strcat(cnf, "\"}}");
-    DFS_ASSERT(jwt_add_grant(jwt, "iss", claims->issuer) == 0 && jwt_add_grant(jwt, "aud", claims->audience) == 0 &&
-               jwt_add_grant(jwt, "sub", claims->subject) == 0 && jwt_add_grant(jwt, "jti", claims->id) == 0 &&
-               jwt_add_grant(jwt, "scope", claims->scope) == 0 &&
-               jwt_add_grant_int(jwt, "iat", (long)claims->issued_s) == 0 &&
-               jwt_add_grant_int(jwt, "nbf", (long)claims->not_before_s) == 0 &&
-               jwt_add_grant_int(jwt, "exp", (long)claims->expires_s) == 0 && jwt_add_grants_json(jwt, cnf) == 0 &&
-               jwt_add_header(jwt, "kid", kid) == 0);
-    DFS_ASSERT(jwt_set_alg(jwt, JWT_ALG_ES256, (const unsigned char *)private_pem, (int)strlen(private_pem)) == 0);
-    char *text = jwt_encode_str(jwt);
-
-    jwt_free(jwt);
+    dfs_free(json);
     forget_errors();
     if (text == NULL)
         return DFS_INTERNAL;
@@ -232,10 +188,7 @@ enum dfs_status dfs_jwt_sign(const struct dfs_claims *claims, const char *kid, c
     if (count <= DFS_TOKEN_BYTES_MAX) {
         memcpy(ret_token, text, count + 1);
         *ret_count = count;
-        status = DFS_OK;
-    } else {
-        status = DFS_TOO_LARGE;
     }
     dfs_free(text);
-    return status;
+    return count <= DFS_TOKEN_BYTES_MAX ? DFS_OK : DFS_TOO_LARGE;
 }

@@ -1,8 +1,7 @@
 /*
- * token_jwt.h - tokens as text, by libjwt.
+ * token_jwt.h - tokens as text: header and claims by jansson, the signature by libjwt (jws.h).
  *
- * libjwt 1.10 verifies with whatever algorithm the token's header names (an HS256 token keyed with our public PEM passes) and checks no time.
- * So the header is read first, without a key, and only ES256 with a kid goes further; token.c checks the times.
+ * The header is read first, without a key, and only ES256 with a kid goes further; token.c checks the times.
  */
 #ifndef DFS_CORE_AUTH_TOKEN_JWT_H
 #define DFS_CORE_AUTH_TOKEN_JWT_H
