@@ -53,7 +53,7 @@ int cluster_auth(const struct cli_options *cli, const char *config_dir, const ch
     }
     (void)printf(
         "%s has the files of the auth server %s, which follows %s. They are secret: copy them there, and remove them here.\n\n"
-        "  there:                    put them into /etc/dfs, chown -R dfs: /etc/dfs, systemctl enable --now dfs-auth\n"
+        "  there:                    install -o dfs -g dfs -m 600 FILE... /etc/dfs, systemctl enable --now dfs-auth\n"
         "  everywhere else:          add %s to the addresses in \"auth\"\n"
         "  without the CA's key:     remove ca.key and \"ca_key\"; that server then gives no certificates\n",
         out, address, first, address);

@@ -98,7 +98,7 @@ int cluster_metadata(const struct cli_options *cli, const char *config_dir, cons
     }
     (void)printf(
         "%s has the files of the metadata server %s. They are secret: copy them there, and remove them here.\n\n"
-        "  there:                    put them into /etc/dfs, chown -R dfs: /etc/dfs, systemctl enable --now dfs-meta\n"
+        "  there:                    install -o dfs -g dfs -m 600 FILE... /etc/dfs, systemctl enable --now dfs-meta\n"
         "  on data hosts, clients:   add %s to the addresses in \"metadata\"\n",
         out, order.address, order.address);
     return 0;

@@ -28,21 +28,79 @@ enum dfs_status dfs_file_failed(const char *path, int error, struct dfs_why *ret
     }
 }
 
+static bool root_only;
+
+void dfs_file_trust_root_only(void)
+{
+    root_only = true;
+}
+
+bool dfs_file_trusts_root_only(void)
+{
+    return root_only;
+}
+
+static bool is_root_only(const struct stat *facts)
+{
+    return facts->st_uid == 0 && (facts->st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+static bool may_follow_link(const char *path)
+{
+    if (!root_only)
+        return true;
+    char *directory = dfs_path_beside(path, ".");
+    struct stat facts;
+    const bool may = stat(directory, &facts) == 0 && is_root_only(&facts);
+
+    dfs_free(directory);
+    return may;
+}
+
+enum dfs_status dfs_file_open(const char *path, int *ret_fd, struct dfs_why *ret_why)
+{
+    /* O_NONBLOCK: another user's FIFO must not hang the open that is about to refuse it. */
+    const int flags = may_follow_link(path) ? 0 : O_NOFOLLOW | O_NONBLOCK;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
+    struct stat facts;
+    enum dfs_status status = DFS_OK;
+
+    if (fd < 0 && errno == ELOOP && flags != 0) {
+        dfs_why_set(ret_why, "%s: is a symbolic link in a directory that another user can change; copy the file there",
+                    path);
+        return DFS_DENIED;
+    }
+    if (fd < 0)
+        return dfs_file_failed(path, errno, ret_why);
+    /* The open file is checked, not its name, which the owner of the directory can give to another file. */
+    if (fstat(fd, &facts) != 0) {
+        status = dfs_file_failed(path, errno, ret_why);
+    } else if (S_ISDIR(facts.st_mode)) {
+        status = dfs_file_failed(path, EISDIR, ret_why);
+    } else if (root_only && !is_root_only(&facts)) {
+        dfs_why_set(ret_why,
+                    "%s: a user other than root can change it; check its content, then chown root and chmod go-w",
+                    path);
+        status = DFS_DENIED;
+    }
+    if (status == DFS_OK)
+        *ret_fd = fd;
+    else
+        (void)close(fd);
+    return status;
+}
+
 enum dfs_status dfs_file_read(const char *path, size_t bytes_max, char **ret_bytes, size_t *ret_count,
                               struct dfs_why *ret_why)
 {
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    struct stat stat;
     size_t capacity = 4096;
     size_t count = 0;
     char *bytes;
+    int fd = -1;
+    const enum dfs_status status = dfs_file_open(path, &fd, ret_why);
 
-    if (fd < 0)
-        return dfs_file_failed(path, errno, ret_why);
-    if (fstat(fd, &stat) == 0 && S_ISDIR(stat.st_mode)) {
-        (void)close(fd);
-        return dfs_file_failed(path, EISDIR, ret_why);
-    }
+    if (status != DFS_OK)
+        return status;
     bytes = dfs_alloc(capacity);
     for (;;) {
         const ssize_t got = read(fd, bytes + count, capacity - count - 1);
@@ -114,7 +172,7 @@ static int replace(const char *path, const void *bytes, size_t count, mode_t mod
     error = dfs_file_write_all(fd, bytes, count);
     if (error == 0 && (fchmod(fd, mode) != 0 || fsync(fd) != 0))
         error = errno;
-    if (error == 0 && stat(path, &old) == 0 && (old.st_uid != geteuid() || old.st_gid != getegid()))
+    if (error == 0 && !root_only && stat(path, &old) == 0 && (old.st_uid != geteuid() || old.st_gid != getegid()))
         (void)!fchown(fd, old.st_uid, old.st_gid); /* what root replaces stays its owner's */
     if (close(fd) != 0 && error == 0)
         error = errno;
@@ -130,7 +188,8 @@ enum dfs_status dfs_file_write(const char *path, const void *bytes, size_t count
 {
     struct stat found;
     /* Only for a link: realpath fails below /proc/self/fd when the folder there has no other path any more, as one over which something was mounted. */
-    char *real = lstat(path, &found) == 0 && S_ISLNK(found.st_mode) ? realpath(path, NULL) : NULL;
+    char *real =
+        lstat(path, &found) == 0 && S_ISLNK(found.st_mode) && may_follow_link(path) ? realpath(path, NULL) : NULL;
     const int error = replace(real != NULL ? real : path, bytes, count, mode);
 
     free(real);

@@ -12,6 +12,20 @@
 /* Turns errno of a system call into a status: NOT_FOUND, DENIED, NO_SPACE or IO. ret_why gets "PATH: reason". */
 enum dfs_status dfs_file_failed(const char *path, int error, struct dfs_why *ret_why);
 
+/*
+ * From now on, this process reads only files that belong to root and that nobody else may write. It follows a symbolic
+ * link only in a directory of that kind. Call it before the first thread starts; it cannot be undone.
+ */
+void dfs_file_trust_root_only(void);
+bool dfs_file_trusts_root_only(void);
+
+/*
+ * Opens a file for reading. The caller closes *ret_fd.
+ *
+ * NOT_FOUND, IO, DENIED (also by dfs_file_trust_root_only)   ret_why, unless NULL, has "PATH: reason".
+ */
+enum dfs_status dfs_file_open(const char *path, int *ret_fd, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 /* Writes all `count` bytes, with as many calls as needed. Returns 0 or errno. */
 int dfs_file_write_all(int fd, const void *bytes, size_t count);
 

@@ -1,9 +1,9 @@
 #include "apps/common/password.h"
 
+#include "apps/common/file.h"
 #include "core/base/mac.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <termios.h>
@@ -63,12 +63,10 @@ enum dfs_status dfs_password_read(const char *file, const char *prompt, bool twi
     enum dfs_status status;
 
     if (file != NULL) {
-        const int fd = open(file, O_RDONLY | O_CLOEXEC);
+        int fd = -1;
 
-        if (fd < 0) {
-            dfs_why_set(ret_why, "%s: %s", file, strerror(errno));
+        if (dfs_file_open(file, &fd, ret_why) != DFS_OK)
             return DFS_BAD_USAGE;
-        }
         status = read_line(fd, password, ret_why);
         (void)close(fd);
         return status;

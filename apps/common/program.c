@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -48,6 +49,10 @@ void dfs_program_hide_memory(void)
     const struct rlimit one = {.rlim_cur = 1, .rlim_max = 1};
     const char *wanted = getenv("DFS_CORE_DUMPS");
 
-    if (wanted == NULL || strcmp(wanted, "1") != 0)
-        (void)setrlimit(RLIMIT_CORE, &one);
+    if (wanted != NULL && strcmp(wanted, "1") == 0)
+        return;
+    (void)setrlimit(RLIMIT_CORE, &one);
+    /* Services share the user dfs. Without this, /proc/PID/mem and /proc/PID/root show one the secrets of another. */
+    if (getenv("NOTIFY_SOCKET") != NULL)
+        (void)prctl(PR_SET_DUMPABLE, 0);
 }

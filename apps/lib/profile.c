@@ -110,6 +110,33 @@ static void place(const char *file, char *path, size_t room)
     dfs_free(whole);
 }
 
+/* Replaces a path by the file's text. OpenSSL would open the path itself, without the check of the file's owner. */
+static enum dfs_status load_pem(char value[DFS_PROFILE_PEM_BYTES], struct dfs_conf_error *ret_error)
+{
+    struct dfs_why why;
+    char *bytes = NULL;
+    size_t count = 0;
+
+    if (value[0] == '\0' || is_text(value))
+        return DFS_OK;
+    if (dfs_file_read(value, DFS_JSON_BYTES_MAX, &bytes, &count, &why) == DFS_OK) {
+        const char *pem = strstr(bytes, PEM_BEGIN);
+        const bool fits = pem != NULL && strlen(pem) < DFS_PROFILE_PEM_BYTES;
+
+        if (fits)
+            memcpy(value, pem, strlen(pem) + 1);
+        else
+            dfs_why_set(&why, "%.300s: expected PEM text of less than %d bytes", value, DFS_PROFILE_PEM_BYTES);
+        dfs_wipe(bytes, count);
+        dfs_free(bytes);
+        if (fits)
+            return DFS_OK;
+    }
+    ret_error->status = DFS_BAD_CONFIG;
+    (void)snprintf(ret_error->text, sizeof ret_error->text, "%s", why.text);
+    return DFS_BAD_CONFIG;
+}
+
 enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, struct dfs_conf_error *ret_error)
 {
     struct dfs_key_part parts[] = {{&table, profile}, {&dfs_settings_table, &profile->settings}};
@@ -144,6 +171,10 @@ enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, 
     place(file, profile->certificate, sizeof profile->certificate);
     place(file, profile->key, sizeof profile->key);
     place(file, profile->password_file, sizeof profile->password_file);
+    char *const pems[] = {profile->ca, profile->certificate, profile->key};
+
+    for (size_t i = 0; i < sizeof pems / sizeof pems[0] && status == DFS_OK && dfs_file_trusts_root_only(); i++)
+        status = load_pem(pems[i], ret_error);
     return status;
 }
 

@@ -1,9 +1,11 @@
 /* mount.dfs: shows the files of a cluster as a folder of this machine. `dfs mount` and mount(8) start it. */
 #include "apps/mount/mount.h"
 
+#include "apps/common/file.h"
 #include "apps/common/log.h"
 #include "apps/common/output.h"
 #include "apps/common/program.h"
+#include "apps/mount/env_file.h"
 #include "apps/mount/place.h"
 #include "core/base/mem.h"
 
@@ -177,16 +179,34 @@ static int run(const struct mount_options *options)
     return rc;
 }
 
+/* Reads the options again, with those of the file. They then point into `line`. Returns -1, or the exit code. */
+static int add_env_file(struct mount_options *options, int argc, char **argv, struct mount_command_line *line)
+{
+    struct dfs_why why;
+
+    dfs_file_trust_root_only();
+    if (mount_env_file_read(options->env_file, argc, argv, line, &why) != DFS_OK) {
+        (void)fprintf(stderr, "dfs: mount: %s\n", why.text);
+        return dfs_status_exit_code(DFS_BAD_CONFIG);
+    }
+    mount_options_close(options);
+    return mount_options_read(options, line->argc, line->argv);
+}
+
 int main(int argc, char **argv)
 {
     struct mount_options options;
+    struct mount_command_line line = {0};
     int rc;
 
     dfs_output_begin();
     dfs_program_hide_memory();
     rc = mount_options_read(&options, argc, argv);
+    if (rc < 0 && options.env_file != NULL)
+        rc = add_env_file(&options, argc, argv, &line);
     if (rc < 0)
         rc = run(&options);
     mount_options_close(&options);
+    mount_command_line_close(&line);
     return dfs_output_end("dfs: mount", rc);
 }

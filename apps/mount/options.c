@@ -31,6 +31,7 @@ enum {
     WRITEBACK,
     FOREGROUND,
     KERNEL,
+    ENV_FILE,
     HELP,
     VERSION,
     VERBOSE,
@@ -56,6 +57,9 @@ static const struct dfs_option list[] = {
                    "the kernel collects small writes; not for files that several hosts append to"},
     [FOREGROUND] = {"foreground", 0, NULL, "stays in the terminal, and logs to it"},
     [KERNEL] = {"options", 'o', "LIST", "as mount(8) takes them, such as ro,uid=1000,allow_other"},
+    [ENV_FILE] = {"env-file", 0, "FILE",
+                  "for dfs-mount@.service: reads OPTIONS=... from FILE if it exists,\n"
+                  "and refuses every file that a user other than root can change"},
     [HELP] = {"help", 'h', NULL, "this text"},
     [VERSION] = {"version", 0, NULL, "the version"},
 
@@ -186,6 +190,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
     case FOREGROUND:
         options->foreground = true;
         return -1;
+    case ENV_FILE:
+        options->env_file = value;
+        return -1;
     case FAKE:
         options->only_checks = true;
         return -1;
@@ -231,7 +238,9 @@ static int take_listed(struct mount_options *options, const char *name, const ch
         (void)fprintf(stderr, PROGRAM ": -o: %s %s\n", name, value == NULL ? "needs a value" : "takes no value");
         return dfs_status_exit_code(DFS_BAD_USAGE);
     }
-    if (is_in(passed, sizeof passed / sizeof passed[0], name))
+    if (strcmp(name, "noatime") == 0 || strcmp(name, "atime") == 0) /* libfuse 3.15 and later reject "atime" */
+        options->no_atime = name[0] == 'n';
+    else if (is_in(passed, sizeof passed / sizeof passed[0], name))
         dfs_conf_text_add(&options->kernel, ",%s%s%s", name, value != NULL ? "=" : "", value != NULL ? value : "");
     else if (!is_in(ignored, sizeof ignored / sizeof ignored[0], name) && strncmp(name, "x-", 2) != 0 && !is_sloppy)
         return refuse_unknown(name);
@@ -289,6 +298,8 @@ static void take_defaults(struct mount_options *options)
         options->profile = dfs_path_absolute(file);
         dfs_free(file);
     }
+    if (options->no_atime)
+        dfs_conf_text_add(&options->kernel, ",noatime");
     if (options->uid < 0)
         options->uid = getuid();
     if (options->gid < 0)

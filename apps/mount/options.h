@@ -20,6 +20,7 @@ struct mount_options {
     char folder[DFS_PATH_BYTES_MAX + 1]; /* of the cluster; "": all of it */
     char *source;                        /* what mount(8) and df show in the first column */
     const char *mountpoint;              /* as it was typed */
+    const char *env_file;                /* see env_file.h; NULL: none */
     const char *cache;                   /* the folder for staged data; NULL: the usual one */
     int64_t cache_bytes;                 /* 0: the usual limit */
     int64_t uid;                         /* owner of files without one */
@@ -28,6 +29,7 @@ struct mount_options {
     bool read_only;
     bool foreground;
     bool writeback;
+    bool no_atime;
     bool only_checks;            /* mount(8) --fake */
     struct dfs_conf_text kernel; /* options for the kernel and libfuse, with commas between */
 };

@@ -1,0 +1,110 @@
+#include "apps/mount/env_file.h"
+
+#include "apps/common/file.h"
+#include "core/base/mem.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Far more than the longest list of options. */
+#define FILE_BYTES_MAX 65536
+
+#define BLANKS " \t\r"
+
+/*
+ * Cuts off the text before the first unquoted character of `ends`, removes quotes and backslashes from it in place, and
+ * moves *at behind that character. Quotes are ordinary characters unless `quotes`. NULL: a quote is not closed.
+ */
+static char *cut(char **at, const char *ends, bool quotes)
+{
+    char *const start = *at;
+    char *from = start;
+    char *to = start;
+    char *kept = start; /* unquoted blanks at the end are dropped */
+    char quote = '\0';
+
+    for (; *from != '\0' && (quote != '\0' || strchr(ends, *from) == NULL); from++) {
+        if (*from == '\\' && quote != '\'' && from[1] != '\0') {
+            if (*++from != '\n')
+                *to++ = *from;
+        } else if (quotes && (quote == '\0' ? *from == '"' || *from == '\'' : *from == quote)) {
+            quote = (char)(quote == '\0' ? *from : '\0');
+        } else {
+            *to++ = *from;
+            if (quote == '\0' && strchr(BLANKS, *from) != NULL)
+                continue;
+        }
+        kept = to;
+    }
+    *at = *from != '\0' ? from + 1 : from;
+    *kept = '\0';
+    return quote == '\0' ? start : NULL;
+}
+
+static enum dfs_status set_variables(const char *path, char *at, struct dfs_why *ret_why)
+{
+    while (*(at += strspn(at, BLANKS "\n")) != '\0') {
+        const size_t line_bytes = strcspn(at, "\n");
+
+        if (*at == '#' || *at == ';' || memchr(at, '=', line_bytes) == NULL) { /* as systemd does */
+            at += line_bytes;
+            continue;
+        }
+        const char *name = cut(&at, "=", false);
+
+        at += strspn(at, BLANKS);
+        const char *value = cut(&at, "\n", *at == '"' || *at == '\'');
+
+        if (value == NULL || setenv(name, value, 1) != 0) {
+            dfs_why_set(ret_why, "%.200s: invalid line for \"%s\"; write NAME=VALUE, and close all quotes", path,
+                        dfs_quote_text(name).text);
+            return DFS_BAD_CONFIG;
+        }
+    }
+    return DFS_OK;
+}
+
+static enum dfs_status insert_options(const char *path, int argc, char **argv, struct mount_command_line *line,
+                                      struct dfs_why *ret_why)
+{
+    const char *options = getenv("OPTIONS");
+    struct dfs_conf_text copy = {0};
+
+    dfs_conf_text_add(&copy, "%s", options != NULL ? options : "");
+    line->text = dfs_conf_text_take(&copy);
+    line->argv = dfs_alloc_zero_array(strlen(line->text) + (size_t)argc + 1, sizeof *line->argv);
+    line->argv[0] = argv[0];
+    line->argc = 1;
+    for (char *at = line->text; *(at += strspn(at, BLANKS "\n")) != '\0'; line->argc++) {
+        line->argv[line->argc] = cut(&at, BLANKS "\n", true);
+        if (line->argv[line->argc] == NULL) {
+            dfs_why_set(ret_why, "%.200s: OPTIONS has a quote that is not closed", path);
+            mount_command_line_close(line);
+            return DFS_BAD_CONFIG;
+        }
+    }
+    for (int i = 1; i < argc; i++)
+        line->argv[line->argc++] = argv[i];
+    return DFS_OK;
+}
+
+enum dfs_status mount_env_file_read(const char *path, int argc, char **argv, struct mount_command_line *ret_line,
+                                    struct dfs_why *ret_why)
+{
+    char *text = NULL;
+    enum dfs_status status = dfs_file_read(path, FILE_BYTES_MAX, &text, NULL, ret_why);
+
+    if (status == DFS_OK)
+        status = set_variables(path, text, ret_why);
+    dfs_free(text);
+    if (status != DFS_OK && status != DFS_NOT_FOUND)
+        return DFS_BAD_CONFIG;
+    return insert_options(path, argc, argv, ret_line, ret_why);
+}
+
+void mount_command_line_close(struct mount_command_line *line)
+{
+    dfs_free(line->argv);
+    dfs_free(line->text);
+    *line = (struct mount_command_line){0};
+}
