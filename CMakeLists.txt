@@ -7,14 +7,13 @@ cmake_minimum_required(VERSION 3.25)
 project(dfs VERSION 0.1.0 LANGUAGES C
         DESCRIPTION "Distributed file system with a deterministic simulator")
 
-option(DFS_BUILD_TESTS "Build the cmocka tests" ON)
+option(DFS_BUILD_TESTS "Build the cmocka tests" OFF)
 option(DFS_BUILD_SIM "Build net_sim and dfs-sim" ON)
 option(DFS_BUILD_APPS "Build net_real, the daemons and the command line" ON)
-option(DFS_WERROR "Treat warnings as errors" ON)
+option(DFS_WERROR "Treat warnings as errors (for development: a newer compiler may find more)" OFF)
 option(DFS_COVERAGE "Instrument for gcov (-O0 --coverage)" OFF)
 option(DFS_FUZZ "Build the libFuzzer targets of tests/fuzz (clang only)" OFF)
 option(DFS_COUNT_COPIES "Count the bytes that memcpy and memmove move in our objects (tests/bench/copies.c)" OFF)
-option(DFS_SIM_FAST "Optimise dfs-sim as one unit when it is linked (gcc and Release only, not with instrumentation)" ON)
 set(DFS_SANITIZE "" CACHE STRING "Sanitizers: 'address;undefined' or 'thread'")
 
 # ---- The language, and what every build type has in common --------------------------------------------------
@@ -54,6 +53,29 @@ add_library(dfs_outside INTERFACE)
 target_link_libraries(dfs_outside INTERFACE dfs_common)
 target_compile_definitions(dfs_outside INTERFACE _GNU_SOURCE DFS_VERSION="${PROJECT_VERSION}")
 
+# Hardening, as Debian's dpkg-buildflags asks for it. Sanitizers bring their own checks, and _FORTIFY_SOURCE hides calls
+# from them.
+if(NOT DFS_SANITIZE AND NOT DFS_FUZZ AND NOT DFS_COUNT_COPIES AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+  include(CheckCCompilerFlag)
+  include(CheckPIESupported)
+  check_pie_supported()
+  foreach(flag -fstack-protector-strong -fstack-clash-protection -fcf-protection)
+    string(MAKE_C_IDENTIFIER HAS${flag} supported)
+    check_c_compiler_flag("-Werror ${flag}" ${supported})
+    if(${supported})
+      add_compile_options(${flag})
+    endif()
+  endforeach()
+  include(CheckSymbolExists)
+  set(CMAKE_REQUIRED_FLAGS -O2)
+  check_symbol_exists(_FORTIFY_SOURCE stdio.h FORTIFIES_BY_DEFAULT) # some compilers and distributions set a higher level
+  unset(CMAKE_REQUIRED_FLAGS)
+  if(NOT FORTIFIES_BY_DEFAULT)
+    add_compile_definitions(_FORTIFY_SOURCE=2)
+  endif()
+  add_link_options(-Wl,-z,relro,-z,now)
+endif()
+
 # ---- Instrumentation: flags for everything, so that no archive mixes two kinds ------------------------------
 
 if(DFS_FUZZ)
@@ -68,7 +90,7 @@ endif()
 
 if(DFS_SANITIZE)
   list(JOIN DFS_SANITIZE "," sanitizers)
-  add_compile_options(-fsanitize=${sanitizers} -fno-sanitize-recover=all -fno-omit-frame-pointer -g)
+  add_compile_options(-fsanitize=${sanitizers} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${sanitizers})
   # The sanitizer runtimes of Debian 12 do not start under a widely randomised address space.
   find_program(SETARCH setarch)
@@ -88,14 +110,6 @@ endif()
 if(DFS_COUNT_COPIES)
   add_compile_options(-fno-builtin-memcpy -fno-builtin-memmove)
   add_link_options(-Wl,--wrap=memcpy,--wrap=memmove)
-endif()
-
-# dfs-sim alone is optimised as one unit when it is linked: an event runs through hundreds of small files, and this saves 6 % of its
-# time. The objects are "fat", so all other programs link the same archives without that wait.
-if(DFS_SIM_FAST AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT DFS_SANITIZE AND NOT DFS_COVERAGE
-   AND NOT DFS_COUNT_COPIES)
-  set(DFS_LINK_TIME -flto=auto -ffat-lto-objects) # for the folders that dfs-sim is made of
-  add_link_options($<IF:$<STREQUAL:$<TARGET_PROPERTY:NAME>,dfs-sim>,-flto=auto,-fno-use-linker-plugin>)
 endif()
 
 # ---- Libraries of others ------------------------------------------------------------------------------------
@@ -119,7 +133,7 @@ if(DFS_BUILD_APPS)
   pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
   pkg_check_modules(PROTOBUF_C REQUIRED IMPORTED_TARGET libprotobuf-c)
   pkg_check_modules(CURL REQUIRED libcurl)
-  find_program(PROTOC_C protoc-c REQUIRED)
+  find_program(PROTOC_C NAMES protoc-c protoc REQUIRED) # protoc finds the plug-in protoc-gen-c
 endif()
 if(DFS_BUILD_TESTS)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
@@ -160,6 +174,14 @@ foreach(folder core apps/options net_real apps net_sim sim tests)
   add_subdirectory(${folder})
 endforeach()
 
+# The target "programs" is everything that is installed; "test-programs" is the rest.
+add_custom_target(programs)
+foreach(target dfs-manual dfs-auth-manual dfs-meta-manual dfs-data-manual mount.dfs-manual dfs_static dfs-sim-data)
+  if(TARGET ${target})
+    add_dependencies(programs ${target})
+  endif()
+endforeach()
+
 # ---- Packages: each install COMPONENT that stands here is a Debian package of its own -----------------------------
 
 set(CPACK_GENERATOR DEB)
@@ -178,7 +200,7 @@ foreach(package SERVER CLIENT SIM MOUNT)
   string(TOLOWER dfs-${package} CPACK_DEBIAN_DFS-${package}_PACKAGE_NAME)
 endforeach()
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), passwd, libcurl4 | libcurl4t64")
+set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), passwd, procps, libcurl4 | libcurl4t64")
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SUGGESTS etcd-server)
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/apps/packages/postinst)
 set(CPACK_COMPONENT_DFS-SERVER_DESCRIPTION
@@ -188,6 +210,7 @@ set(CPACK_COMPONENT_DFS-CLIENT_DESCRIPTION
   "dfs stores and reads files of the distributed file system dfs, and manages its servers.")
 set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), fuse3")
+set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/apps/packages/mount/preinst)
 set(CPACK_COMPONENT_DFS-MOUNT_DESCRIPTION
   "dfs mount shows the files of the distributed file system dfs to all programs,\nas a folder of this machine.")
 set(CPACK_DEBIAN_DFS-SIM_PACKAGE_SECTION devel)

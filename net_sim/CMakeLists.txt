@@ -1,3 +1,2 @@
-add_compile_options(${DFS_LINK_TIME})
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 dfs_archive(dfs_net_sim SOURCES ${sources} LINK dfs_core dfs_outside PkgConfig::XXHASH)

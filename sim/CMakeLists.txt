@@ -1,9 +1,11 @@
 # dfs-sim is main.c over a library, so that tests reach everything else.
 
-add_compile_options(${DFS_LINK_TIME})
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.c)
 dfs_archive(dfs_sim_lib SOURCES ${sources} LINK dfs_net_sim dfs_options dfs_core dfs_outside PkgConfig::JANSSON)
+foreach(function dfs_jws_verify dfs_jwt_key_is_public_p256) # see run/memo.c
+  target_link_options(dfs_sim_lib INTERFACE LINKER:--wrap=${function},--undefined=__wrap_${function})
+endforeach()
 
 # Files that become bytes of the program: report/dissector.lua is sim_dissector_lua, declared in the header of the second name, in the same folder.
 foreach(pair report/dissector.lua:pcap report/page.html:html report/page.css:html report/page.js:html report/spacetime.js:html

@@ -1,4 +1,4 @@
-# One program per test_*.c, one ctest entry per program: unit/base/test_crc32c.c is `ctest -R unit/base/crc32c`.
+# One program per directory, one ctest entry per test_*.c: unit/base/test_crc32c.c is `ctest -R unit/base/crc32c`.
 
 file(GLOB_RECURSE support CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.c)
 file(GLOB_RECURSE tests RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS
@@ -22,38 +22,49 @@ else()
   set(hang_seconds 600)
 endif()
 
+# The program of one directory: main() of each file is renamed, and the first argument chooses one (runner.c).
+function(dfs_test_program folder)
+  string(REGEX MATCH "^(unit/[^/]+|story)" area ${folder})
+  foreach(library IN LISTS link_${area})
+    if(NOT TARGET ${library})
+      return() # switched off with DFS_BUILD_APPS or DFS_BUILD_SIM
+    endif()
+  endforeach()
+  string(REPLACE "/" "_" target test_${folder})
+  set(files ${tests})
+  list(FILTER files INCLUDE REGEX "^${folder}/[^/]+$")
+  add_executable(${target} runner.c ${files})
+  set(rows)
+  foreach(file IN LISTS files)
+    string(REGEX REPLACE ".*/test_(.*)\\.c$" "\\1" noun ${file})
+    string(APPEND rows "SUITE(${noun})\n")
+    set_source_files_properties(${file} PROPERTIES COMPILE_DEFINITIONS main=suite_${noun})
+    add_test(NAME ${folder}/${noun} COMMAND ${target} ${noun})
+    set_tests_properties(${folder}/${noun} PROPERTIES TIMEOUT ${hang_seconds})
+  endforeach()
+  file(CONFIGURE OUTPUT ${folder}/suites.def CONTENT "${rows}")
+  target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${folder})
+  target_link_libraries(${target} PRIVATE dfs_test_support ${link_${area}})
+  # Files that a test reads (goldens, scenarios) are found from here; programs that it starts in DFS_BIN.
+  target_compile_definitions(${target} PRIVATE
+    DFS_TESTS_DIR="${CMAKE_CURRENT_SOURCE_DIR}" DFS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+    DFS_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+  # Optimizing a test takes longer than running it. The renamed main() has no prototype.
+  target_compile_options(${target} PRIVATE -O0 -U_FORTIFY_SOURCE)
+  set_source_files_properties(${files} PROPERTIES COMPILE_OPTIONS -Wno-missing-prototypes)
+  if(area STREQUAL "unit/sim")
+    add_dependencies(${target} dfs-sim) # some start it
+  endif()
+  set_target_properties(${target} PROPERTIES
+    OUTPUT_NAME tests RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/${folder})
+endfunction()
+
 if(DFS_BUILD_TESTS)
   dfs_archive(dfs_test_support SOURCES ${support} LINK dfs_core dfs_outside PkgConfig::CMOCKA)
-
-  foreach(file IN LISTS tests)
-    cmake_path(GET file PARENT_PATH folder)
-    cmake_path(GET file STEM stem)
-    string(REGEX REPLACE "^test_" "" noun ${stem})
-    string(REGEX MATCH "^(unit/[^/]+|story)" area ${folder})
-    set(missing FALSE)
-    foreach(library IN LISTS link_${area})
-      if(NOT TARGET ${library})
-        set(missing TRUE) # switched off with DFS_BUILD_APPS or DFS_BUILD_SIM
-      endif()
-    endforeach()
-    if(missing)
-      continue()
-    endif()
-
-    string(REPLACE "/" "_" target test_${folder}_${noun})
-    add_executable(${target} ${file})
-    target_link_libraries(${target} PRIVATE dfs_test_support ${link_${area}})
-    # Files that a test reads (goldens, scenarios) are found from here; programs that it starts in DFS_BIN.
-    target_compile_definitions(${target} PRIVATE
-      DFS_TESTS_DIR="${CMAKE_CURRENT_SOURCE_DIR}" DFS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-      DFS_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-    if(area STREQUAL "unit/sim")
-      add_dependencies(${target} dfs-sim) # some start it
-    endif()
-    set_target_properties(${target} PROPERTIES
-      OUTPUT_NAME ${stem} RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/${folder})
-    add_test(NAME ${folder}/${noun} COMMAND ${target})
-    set_tests_properties(${folder}/${noun} PROPERTIES TIMEOUT ${hang_seconds})
+  list(TRANSFORM tests REPLACE "/[^/]+$" "" OUTPUT_VARIABLE folders)
+  list(REMOVE_DUPLICATES folders)
+  foreach(folder IN LISTS folders)
+    dfs_test_program(${folder})
   endforeach()
 endif()
 
@@ -110,3 +121,7 @@ if(DFS_FUZZ)
     set_tests_properties(fuzz/${noun} PROPERTIES TIMEOUT ${hang_seconds})
   endforeach()
 endif()
+
+get_directory_property(targets BUILDSYSTEM_TARGETS)
+add_custom_target(test-programs)
+add_dependencies(test-programs ${targets})

@@ -13,7 +13,6 @@ set_target_properties(dfs_shared PROPERTIES OUTPUT_NAME dfs EXPORT_NAME dfs LINK
   VERSION 0.${PROJECT_VERSION} SOVERSION 0 LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
 target_include_directories(dfs_shared INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
-# Objects for link-time optimisation would bring the symbols back, so their second half is removed.
 set(archive ${CMAKE_BINARY_DIR}/lib/libdfs.a)
 set(exported ${CMAKE_CURRENT_BINARY_DIR}/exported)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${map})
@@ -23,7 +22,7 @@ list(JOIN names "\n" names)
 file(CONFIGURE OUTPUT ${exported} CONTENT "${names}\n")
 add_custom_command(OUTPUT ${archive}
   COMMAND ${CMAKE_LINKER} -r -o dfs.o $<TARGET_OBJECTS:dfs_lib> $<TARGET_FILE:dfs_apps_common> $<TARGET_FILE:dfs_net_real> $<TARGET_FILE:dfs_core>
-  COMMAND ${CMAKE_OBJCOPY} --keep-global-symbols=${exported} -w --remove-section=.gnu.lto_* --remove-section=.gnu.debuglto_* dfs.o
+  COMMAND ${CMAKE_OBJCOPY} --keep-global-symbols=${exported} dfs.o
   COMMAND ${CMAKE_COMMAND} -E rm -f ${archive}
   COMMAND ${CMAKE_AR} rcs ${archive} dfs.o
   DEPENDS dfs_lib $<TARGET_OBJECTS:dfs_lib> dfs_apps_common dfs_net_real dfs_core ${exported}
