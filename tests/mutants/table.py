@@ -71,10 +71,12 @@ class Source:
         at = bisect.bisect(self.functions, (offset + 1,)) - 1
         return self.functions[at][2] if at >= 0 and offset < self.functions[at][1] else ""
 
+    @functools.cached_property
+    def names(self) -> set[str]:
+        return set(re.findall(r"\w+", self.text))
+
     def matches(self, words: list[str], within: str) -> list[tuple[int, int]]:
         """Start and end of each place that has these tokens."""
-        if "/" in within and within != self.path or max(words, key=len) not in self.text:
-            return []
         found, wanted = [], joined(words)
         at = self.joined.find(wanted)
         while at >= 0:
@@ -97,7 +99,10 @@ class Tree:
 
     def matches(self, edit: Edit) -> list[tuple[Source, int, int]]:
         words = tokens(edit.find)
-        return [(source, *span) for source in self.sources.values() for span in source.matches(words, edit.within)]
+        names = {word for word in words if word.isidentifier()}
+        sources = [source for source in self.sources.values()
+                   if names <= source.names and ("/" not in edit.within or edit.within == source.path)]
+        return [(source, *span) for source in sources for span in source.matches(words, edit.within)]
 
     def mutate(self, mutant: Mutant) -> dict[str, str]:
         """The new text of each file that the mutant changes."""

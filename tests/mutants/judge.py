@@ -1,0 +1,115 @@
+"""Runs a mutated program as its entry says, and decides whether the named checker caught the bug."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import tempfile
+from typing import Any, NamedTuple
+
+from table import ROOT, Mutant
+
+HANG_S = 1800  # a sweep or unit test that takes longer has hung
+
+
+class Outcome(NamedTuple):
+    caught: bool
+    seed: str  # the first that found it; "-": not a sweep
+    words: str
+
+
+def is_swept(mutant: Mutant) -> bool:
+    return mutant.caught_by != "trace_hash" and mutant.run.split()[0] not in ("unit", "twice", "perturbed", "explore")
+
+
+def call(*command: str) -> tuple[int, str]:
+    """Exit code and output. A mutant can leave a process behind, so output goes to a file and the session is killed."""
+    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as output:
+        with subprocess.Popen(command, cwd=ROOT, stdout=output, stderr=subprocess.STDOUT,
+                              start_new_session=True) as process:
+            try:
+                code = process.wait(timeout=HANG_S)
+            finally:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(process.pid, signal.SIGKILL)
+        output.seek(0)
+        return code, output.read()
+
+
+def results(*command: str) -> list[dict[str, Any]]:
+    """The results of runs that a command of dfs-sim prints."""
+    text = call(*command, "--json")[1]
+    found = []
+    for start in re.finditer(r"^\{", text, re.M):
+        with contextlib.suppress(ValueError):
+            found.append(json.JSONDecoder().raw_decode(text, start.start())[0])
+    return [result for result in found if "verdict" in result]
+
+
+def reporters(result: dict[str, Any]) -> set[str]:
+    """The verdict of a failed run, and everything that objected."""
+    names = {result["verdict"], *(violation["checker"] for violation in result.get("violations", []))}
+    if any(not expectation["ok"] for expectation in result.get("expectations", [])):
+        names.add("expectation")
+    if result["verdict"] == "fail" and result.get("lost"):
+        names.add("read_back")
+    if result["verdict"] == "stuck":
+        names.add("progress")
+    return names
+
+
+def sweep(sim: str, run: str, seeds: int, checker: str) -> Outcome:
+    command = [sim, "sweep", *(word for word in run.split() if word != "swarm"), "--seeds", f"1..{seeds}"]
+    failed = results(*command, "--first")
+    if not failed:
+        return Outcome(False, f">{seeds}", "survived")
+    if not any(checker in reporters(result) for result in failed):  # another effect of the bug came first
+        failed = results(*command) or failed
+    result = min(failed, key=lambda result: (checker not in reporters(result), result["seed"]))
+    return Outcome(checker in reporters(result), str(result["seed"]), " ".join(sorted(reporters(result))))
+
+
+def explore(sim: str, mutant: Mutant, also_swarm: bool) -> Outcome:
+    with tempfile.TemporaryDirectory() as folder:
+        found = results(sim, *mutant.run.split(), "--schedule", os.path.join(folder, "schedule.json"))
+    if not found or found[0]["verdict"] == "pass":
+        return Outcome(False, "-", "survived" if found else "no result")
+    words = " ".join(sorted(reporters(found[0])))
+    if also_swarm:
+        seen = sweep(sim, "swarm", mutant.seeds, mutant.caught_by)
+        if seen.caught:
+            return Outcome(False, seen.seed, f"{words}; but the swarm finds it too")
+        words += f"; {mutant.seeds} seeds of the swarm do not find it"
+    return Outcome(mutant.caught_by in reporters(found[0]), "-", words)
+
+
+def one_run(sim: str, key: str, *words: str) -> str:
+    found = results(sim, "run", *words, "--seed", "7")
+    return str(found[0][key]) if found else "no result"
+
+
+def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool) -> Outcome:
+    """`program` is the mutated one (build.program_of), `plain_sim` a dfs-sim without the mutation."""
+    how, _, rest = mutant.run.partition(" ")
+    if how == "unit":
+        code, output = call(program, os.path.basename(rest))
+        if output.startswith("usage:"):
+            return Outcome(False, "-", f"there is no unit test {rest}")
+        failed = re.findall(r"(?:FAILED|ERROR) +\] (\w*[a-z]\w*)", output)
+        return Outcome(code != 0, "-", "survived" if code == 0 else f"fails {failed[0] if failed else 'by crashing'}")
+    if how == "twice":
+        verdict = one_run(program, "verdict", rest, "--twice")
+        return Outcome(verdict == mutant.caught_by, "1", verdict)
+    if how == "perturbed":
+        code = call(os.path.join(ROOT, "tests", "perturbed"), program, program, rest)[0]
+        return Outcome(code == 5, "1", "nondeterministic" if code == 5 else f"exit {code}")
+    if how == "explore":
+        return explore(program, mutant, also_swarm)
+    if mutant.caught_by == "trace_hash":
+        plain, mutated = (one_run(sim, "trace_hash", mutant.run) for sim in (plain_sim, program))
+        return Outcome(mutated not in (plain, "no result"), "1", f"hash {mutated}")
+    return sweep(program, mutant.run, mutant.seeds, mutant.caught_by)
