@@ -7,15 +7,16 @@ set -uo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 . "$root/ci/lib.sh"
 
-tool=$(command -v clang-format-14 || command -v clang-format) || {
-    echo "check_format: no clang-format-14: run ci/setup" >&2
-    exit 2
+tool=$(command -v clang-format-14 || command -v clang-format)
+[[ $("${tool:-false}" --version) == *"version 14."* ]] || {
+    echo "skipped: clang-format 14 is not installed, and other versions format differently"
+    exit 77
 }
 
 format() { # ROOT OPTION...
     local root=$1
     shift
-    (cd "$root" && project_c_files . | xargs -r -d '\n' -n 20 -P 2 "$tool" --style=file "$@")
+    (cd "$root" && project_c_files . | xargs -r -d '\n' -n 20 -P "$(nproc)" "$tool" --style=file "$@")
 }
 
 case ${1:-} in
@@ -29,5 +30,5 @@ case ${1:-} in
     format "$scratch" --dry-run -Werror 2>/dev/null && { echo "self-test: bad code was accepted"; exit 1; }
     echo "check_format self-test: good code passes, bad code does not"
     ;;
-*) format "$root" --dry-run -Werror || { echo "check_format: ci/check_format.sh --fix mends it" >&2; exit 1; } ;;
+*) format "$root" --dry-run -Werror || { echo "check_format: ci/check_format.sh --fix fixes it" >&2; exit 1; } ;;
 esac

@@ -24,8 +24,7 @@ LINKS = {"link": "page", "deep/up": "../one", "nowhere": "no/such/file", "absolu
 LONG_AGO_NS = 1_234_567_890_123_456_789
 
 
-class Skipped(Exception):
-    """This check cannot be made here; the text says why."""
+Skipped = harness.Skipped
 
 
 def needs(*programs: str) -> None:

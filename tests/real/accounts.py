@@ -10,6 +10,9 @@ import sys
 import harness
 from harness import Cluster, expect, program, run, wait_until
 
+COVERS = ["apps/dfs_auth.c", "apps/cli/cmd_login.c", "apps/common/auth_control.*", "apps/common/password.*",
+          "apps/common/ask*"]
+
 
 def auth(cluster, *words):
     return run(program("dfs-auth"), *words, "--config", cluster.path("auth.json"))

@@ -10,6 +10,8 @@ import threading
 import harness
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
+COVERS = ["apps/cli/cmd_meta.c", "apps/common/restore.*", "apps/common/tar.*"]
+
 
 def put(cluster, names):
     """Stores random files; their digests by path."""

@@ -13,6 +13,9 @@ import sys
 import harness
 from harness import EVICTS, NEVER_EVICTS, Cluster, expect, wait_until
 
+COVERS = ["apps/dfs_*.c", "apps/common/daemon.*", "apps/common/log*", "apps/common/http.*", "apps/common/notify.*",
+          "apps/common/address*", "net_real/names.*"]
+
 
 def start(cluster, name, *options, **streams):
     """One daemon by its own command, with standard files of our choice."""

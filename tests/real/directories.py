@@ -12,6 +12,8 @@ from collections.abc import Callable
 import harness
 from harness import NEVER_EVICTS, Cluster, expect, program
 
+COVERS = ["apps/common/data_dir.*", "apps/common/daemon.*", "net_real/disk*"]
+
 SERVERS = ("auth", "meta", "d1")
 
 # The contents of the directory, the exit code of every server, and the message of each.

@@ -10,6 +10,8 @@ import harness
 from etcd_rig import Etcd, encoded, is_installed, issue, make_certificates
 from harness import expect, wait_until
 
+COVERS = ["net_real/etcd/*", "tests/real/log_verbs.c"]
+
 TOOL = os.path.join(os.path.dirname(harness.BIN), "tests", "real", "log_verbs")
 CLUSTER = "6fa459ea-ee8a-4ca4-894e-db77e160355e"
 SERVERS = ("00000000-0000-4000-8000-000000000001", "00000000-0000-4000-8000-000000000002")
@@ -269,4 +271,4 @@ def test_plain():
 
 
 if __name__ == "__main__":
-    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else 0)
+    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else harness.SKIPPED)

@@ -1,7 +1,7 @@
 """Shared by the tests with real daemons: a cluster in a temporary directory, commands and their outcome, expectations.
 
 A test is a script: its functions named test_* run in the order of the file, each line of output names one; the exit code is 0 when
-all held. DFS_BIN says where the programs are. Nothing is left running, whatever happens.
+all held, and 77 when all were skipped. DFS_BIN says where the programs are. Nothing is left running, whatever happens.
 """
 
 import hashlib
@@ -19,7 +19,13 @@ import traceback
 import urllib.error
 import urllib.request
 
-BIN = os.path.abspath(os.environ.get("DFS_BIN", os.path.join(os.environ.get("BUILD_RELEASE", "build/release"), "bin")))
+BIN = os.path.abspath(os.environ.get("DFS_BIN", os.path.join(os.environ.get("BUILD_RELEASE", "build/ci/release"), "bin")))
+
+# ci/setup unpacks etcd there.
+os.environ["PATH"] += os.pathsep + os.path.abspath(os.path.join(__file__, "..", "..", "..", "build", "tools", "usr", "bin"))
+
+# The exit code of a script that could not test anything.
+SKIPPED = 77
 
 # Time limits only end tests that hang; no test fails because the machine is slow or busy. This is the limit of a command that usually takes seconds.
 COMMAND_S = 600
@@ -39,6 +45,10 @@ NEVER_EVICTS = "heartbeat_interval=10s"
 
 class Failed(Exception):
     pass
+
+
+class Skipped(Exception):
+    """The machine lacks something that the test needs."""
 
 
 def expect(condition, words):
@@ -296,7 +306,10 @@ def main(module):
     """Runs the tests of a script; arguments choose some by name."""
     end_in_order()
     chosen = sys.argv[1:]
-    failures = 0
+    unknown = [name for name in chosen if not callable(getattr(module, name, None))]
+    if unknown:
+        sys.exit(f"no such test: {' '.join(unknown)}")
+    failures = passes = 0
     for name, function in list(vars(module).items()):
         if not name.startswith("test_") or not callable(function) or (chosen and name not in chosen):
             continue
@@ -304,6 +317,9 @@ def main(module):
         try:
             function()
             outcome = "ok"
+            passes += 1
+        except Skipped as reason:
+            outcome = f"skipped: {reason}"
         except Failed as error:
             outcome = f"FAILED: {error}"
             failures += 1
@@ -311,4 +327,4 @@ def main(module):
             outcome = "FAILED: " + traceback.format_exc()
             failures += 1
         print(f"{name[5:]:40} {time.monotonic() - started:6.1f} s  {outcome}", flush=True)
-    return 1 if failures else 0
+    return 1 if failures else 0 if passes else SKIPPED

@@ -10,6 +10,8 @@ import time
 import harness
 from harness import Cluster, expect, wait_until
 
+COVERS = ["net_real/net*", "apps/common/http.*"]
+
 CONFIG = ("request_timeout=5s", "hop_timeout=2s", "connect_timeout=3s")
 
 # A handshake may take 10 s, an idle stream request_timeout.

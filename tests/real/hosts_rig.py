@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import glob
 import os
+import platform
 import re
 import shutil
 import signal
@@ -16,7 +17,7 @@ from collections.abc import Iterator
 
 from harness import COMMAND_S, Failed, expect
 
-RELEASE = "bookworm"  # debian:12
+RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")  # the packages need the libraries of this one
 
 # Takes the place of systemd, which cannot run here: starts what ExecStart says, as the user of the unit, and waits until the daemon says READY=1 (Type=notify).
 SYSTEMCTL = r"""#!/bin/sh

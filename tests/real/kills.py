@@ -12,6 +12,8 @@ import time
 import harness
 from harness import EVICTS, NEVER_EVICTS, Cluster, expect, wait_for_handler, wait_until
 
+COVERS = ["net_real/real.*", "net_real/disk*"]
+
 TIMEOUTS = ("request_timeout=10s", "hop_timeout=2s", "connect_timeout=2s")
 CONFIG = (EVICTS, "repair_grace=0s") + TIMEOUTS
 

@@ -11,6 +11,8 @@ import sys
 import harness
 from harness import Cluster, expect, run
 
+COVERS = ["apps/lib/*", "tests/real/library/*"]
+
 BUILD = os.path.dirname(harness.BIN)
 HERE = os.path.dirname(os.path.abspath(__file__))
 EXAMPLES = os.path.join(HERE, "..", "..", "apps", "lib", "examples")

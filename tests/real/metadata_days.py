@@ -15,9 +15,11 @@ import time
 from collections.abc import Callable
 
 from etcd_rig import Etcd, is_installed
-from harness import EVICTS, Cluster, Failed, end_in_order, http_status, wait_until
+from harness import EVICTS, SKIPPED, Cluster, Failed, end_in_order, http_status, wait_until
 from model import Client, Model, at_work, check_everything
 from second_metadata import add_second, start
+
+COVERS = ["net_real/etcd/*"]
 
 CLIENTS = 3
 QUIET_S = 4  # between two troubles: the server that was lost follows again
@@ -133,7 +135,7 @@ def main() -> int:
     options = parser.parse_args()
     end_in_order()
     if not is_installed():
-        return 0
+        return SKIPPED
     broken = run(options.seed, options.seconds)
     for words in broken:
         print(f"FAILED: {words}")

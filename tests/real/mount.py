@@ -19,6 +19,9 @@ import harness
 from harness import Cluster, expect, program, run, wait_until
 from mount_rig import Mount, is_mounted, skip_without_fuse, unmounts
 
+COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "apps/lib/account.*", "apps/lib/keeper.c", "core/files/*",
+          "tests/mounted/*"]
+
 # The checks of tests/mounted that find most in a second. ci/soak makes all of them.
 PROGRAMS = ("cp_a", "mv", "tar", "git", "sqlite_rollback", "sqlite_wal", "editor", "sed", "append", "append_together", "seek_and_write", "mmap",
             "attributes", "group_folder")
@@ -337,13 +340,12 @@ umount "$3"
 def test_fstab() -> None:
     """mount(8) mounts a line of fstab, with options for itself, for systemd and for us."""
     if os.geteuid() != 0 or run("unshare", "-m", "true")[0] != 0:
-        print("    skipped: only root has mount(8)")
-        return
+        raise harness.Skipped("only root has mount(8)")
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         cluster.good("put", "-", "albums/x", stdin=b"1")
         place = str(cluster.file("a place"))
         os.makedirs(place)
-        options = f"rw,_netdev,nofail,x-systemd.automount,noatime,nodiratime,uid=1234,profile={cluster.path('profile.json')},cache={cluster.file('cache')}"
+        options = f"rw,_netdev,nofail,x-systemd.automount,atime,noatime,nodiratime,uid=1234,profile={cluster.path('profile.json')},cache={cluster.file('cache')}"
         written = place.replace(" ", "\\040")
         write(cluster.file("fstab"), f"dfs:/albums {written} dfs {options} 0 0\n".encode())
         code, out, err = run("unshare", "-m", "sh", "-c", FSTAB, "sh", shutil.which("mount.dfs", path=harness.BIN), cluster.file("fstab"), place)

@@ -22,10 +22,10 @@ def skip_without_fuse() -> None:
     """Ends the script, and says why, where nothing can be mounted."""
     if not os.path.exists("/dev/fuse"):
         print("skipped: there is no /dev/fuse")
-        sys.exit(0)
+        sys.exit(harness.SKIPPED)
     if not os.path.exists(program("mount.dfs")):
         print("skipped: mount.dfs was not built, because libfuse3 is missing")
-        sys.exit(0)
+        sys.exit(harness.SKIPPED)
 
 
 def is_mounted(path: str) -> bool:

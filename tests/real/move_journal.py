@@ -12,6 +12,8 @@ import harness
 from etcd_rig import Etcd, is_installed
 from harness import Cluster, expect, program, run, wait_until
 
+COVERS = ["apps/dfs_meta.c", "apps/common/journal_check.*", "net_real/etcd/*"]
+
 
 def files_of(cluster: Cluster) -> dict[str, str]:
     """Each file with the digest of what `dfs get` gives."""
@@ -132,4 +134,4 @@ def test_etcd_is_lost() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else 0)
+    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else harness.SKIPPED)

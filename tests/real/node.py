@@ -9,6 +9,8 @@ import sys
 import harness
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
+COVERS = ["apps/cli/cmd_node.c", "apps/cli/cmd_rebalance.c", "apps/cli/servers.*"]
+
 
 def restart_as(cluster, name, called):
     """The data server starts again with another name in its configuration."""

@@ -14,6 +14,8 @@ import two_metadata
 from etcd_rig import is_installed
 from harness import NEVER_EVICTS, Cluster, expect, program, run, wait_until
 
+COVERS = ["apps/cli/cluster_secret.*", "apps/common/secrets.*", "net_real/net_clear*"]
+
 SEALED = (NEVER_EVICTS, "data_transport=sealed")
 
 
@@ -149,7 +151,7 @@ def test_secrets_change_while_a_client_stores() -> None:
 def test_two_metadata_servers_take_a_new_secret() -> None:
     """They are restarted one after the other, the one that leads last, as the manual says. Files are stored between these steps, and either server opens all."""
     if not is_installed():
-        return
+        raise harness.Skipped("it needs etcd")
     with Cluster(data=3, metadata=2, config=SEALED) as cluster:
         first = two_metadata.leader(cluster)
         second = next(name for name in two_metadata.SERVERS if name != first)

@@ -13,6 +13,8 @@ from etcd_rig import Etcd, free_ports, is_installed
 from harness import Cluster, expect, program, run, wait_until
 from move_journal import files_of, share_journal
 
+COVERS = ["apps/cli/cluster_metadata.*", "apps/cli/cluster_files.*"]
+
 
 def add(cluster: Cluster, name: str) -> str:
     """Makes the files of another metadata server. Its address."""
@@ -74,4 +76,4 @@ def test_second_server_takes_over() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else 0)
+    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else harness.SKIPPED)

@@ -17,6 +17,10 @@ from typing import Any
 import harness
 from harness import COMMAND_S, expect, program, run, wait_until
 
+COVERS = ["apps/cli/cmd_cluster.c", "apps/cli/cmd_join.c", "apps/cli/cmd_ca.c", "apps/cli/join_token.*",
+          "apps/cli/making.*", "apps/cli/service.*", "apps/common/authority.*", "apps/common/renewal.*",
+          "apps/common/owner.*", "net_real/ca.*"]
+
 
 class Site:
     """The folders and processes of some hosts on this machine. Each server of the cluster has its own configuration folder, as on a host of its own."""

@@ -24,6 +24,8 @@ from typing import Callable, NamedTuple
 import harness
 from harness import Cluster, Failed, expect, wait_until
 
+COVERS = ["apps/cli/cmd_health.c"]
+
 Mend = Callable[[], object]
 
 SERVERS = ("d1", "d2", "d3")

@@ -11,6 +11,8 @@ import harness
 from harness import expect, program, run, wait_until
 from setup import Site
 
+COVERS = ["apps/cli/cluster_auth.*", "apps/dfs_auth.c"]
+
 
 class Pair(Site):
     """A cluster with a second auth server, whose configuration folder is `second`."""

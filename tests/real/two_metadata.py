@@ -9,6 +9,8 @@ import harness
 from etcd_rig import is_installed
 from harness import Cluster, expect, wait_until
 
+COVERS = ["apps/cli/local*", "apps/cli/cmd_local.c", "apps/dfs_meta.c"]
+
 SERVERS = ("meta", "meta2")
 
 
@@ -134,4 +136,4 @@ def test_the_active_one_is_lost():
 
 
 if __name__ == "__main__":
-    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else 0)
+    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else harness.SKIPPED)

@@ -21,8 +21,10 @@ import time
 import etcd_rig
 import move_journal
 from bad_days import has_ended
-from harness import BIN, NEVER_EVICTS, Cluster, Failed, digest, end_in_order, expect, tree, wait_until
+from harness import BIN, NEVER_EVICTS, SKIPPED, Cluster, Failed, digest, end_in_order, expect, tree, wait_until
 from model import Client, Model, at_work, check_everything
+
+COVERS = ["core/wire/version.*", "core/meta/journal/record.*"]
 
 FIRST = "80d0c8f8b8f829e278ee5615f6d7b50f9891aaab"
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -54,8 +56,9 @@ def old_programs() -> str | None:
     if not os.path.exists(os.path.join(build, "complete")):
         with subprocess.Popen(["git", "-C", ROOT, "archive", FIRST], stdout=subprocess.PIPE) as archive:
             subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
-        for command in (["cmake", "-S", source, "-B", build, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Release", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF"],
-                        ["cmake", "--build", build, "-j", "2"]):
+        for command in (["cmake", "-S", source, "-B", build, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O0",
+                         "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF"],
+                        ["cmake", "--build", build]):
             done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             expect(done.returncode == 0, f"{' '.join(command)}:\n{done.stdout[-4000:]}")
         with open(os.path.join(build, "complete"), "w", encoding="ascii"):
@@ -242,7 +245,7 @@ def main() -> int:
     old = old_programs()
     if old is None:
         print(f"skipped: this clone lacks commit {FIRST[:7]}, whose programs are upgraded; git fetch --unshallow brings it")
-        return 0
+        return SKIPPED
     versions_meet(old)
     old_clients_meet_sealed_files(old)
     old_data_servers_hold_sealed_files(old)

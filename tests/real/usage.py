@@ -10,6 +10,8 @@ import tempfile
 import harness
 from harness import expect, program, run
 
+COVERS = ["apps/cli/*", "apps/options/*", "apps/common/config.*", "core/conf/*"]
+
 # Command line -> the line.
 USAGE = (
     ("dfs", "dfs: which command? see dfs --help"),

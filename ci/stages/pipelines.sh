@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# The Debian packages in fresh Debians. dfs-sim installs with what it depends on, brings its files, and runs the pipelines of ci/github, ci/gitlab and ci/make. Meanwhile
-# dfs-server and dfs-client make a cluster of six hosts.
+# The package dfs-sim installs in a fresh Debian, and runs the pipelines of ci/github, ci/gitlab and ci/make there.
 set -euo pipefail
-release=bookworm # debian:12
+# The packages depend on the libraries of the system that built them.
+release=$(. /etc/os-release && [ "$ID" = debian ] && echo "$VERSION_CODENAME") || { echo "skipped: this is not Debian"; exit 77; }
+[ "$(id -u)" -eq 0 ] || unshare --user --map-auto true 2>/dev/null || { echo "skipped: a fresh Debian needs root or user namespaces"; exit 77; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 chmod 755 "$work"
@@ -13,20 +14,6 @@ mkdir -p "$team/tools" "$team/scenarios"
 (cd "$BUILD_RELEASE" && cpack -G DEB -B "$work/packages") >"$work/cpack.log" 2>&1 || { cat "$work/cpack.log"; exit 1; }
 mv "$work"/packages/dfs-sim_*.deb "$team/tools"
 
-# Tries what hosts of the test need: a network of their own, and a layer over one installed system.
-can_make_hosts() {
-    [ "$(id -u)" -eq 0 ] && mkdir "$work"/{lower,upper,layer,whole} || return 1
-    ip netns add dfs-probe-$$ && ip netns delete dfs-probe-$$ &&
-        unshare --mount mount -t overlay overlay -o "lowerdir=$work/lower,upperdir=$work/upper,workdir=$work/layer" "$work/whole"
-}
-
-hosts=
-if can_make_hosts 2>/dev/null; then
-    DFS_PACKAGES=$work/packages DFS_BIN=$BUILD_RELEASE/bin timeout 2100 python3 tests/real/hosts.py >"$work/hosts.log" 2>&1 &
-    hosts=$!
-else
-    echo "skipped: the cluster of six hosts needs root, network namespaces and overlay mounts"
-fi
 "$BUILD_RELEASE/bin/dfs-sim" init "$team/scenarios/first.json" >/dev/null
 mv "$team/scenarios/dfs-scenario.schema.json" "$team"
 sed -n 's/^      - run: //p' ci/github/workflow.yml >"$team/github.sh"
@@ -58,8 +45,3 @@ mmdebstrap --quiet --variant=apt --format=null --customize-hook="copy-in $team /
     >"$work/log" 2>&1 </dev/null || { tail -n 40 "$work/log"; exit 1; }
 grep -E '^(100 seeds|first, seed|crash-one-node, seed)' "$work/log"
 dpkg-deb -f "$team"/tools/*.deb Package Version Depends
-if [ -n "$hosts" ]; then
-    wait "$hosts" || bad=1
-    cat "$work/hosts.log"
-fi
-exit ${bad:-0}

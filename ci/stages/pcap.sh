@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Captures are read by tshark with the dissector made from the schema: nothing malformed, no wrong checksum, the messages that the trace has, each field of each as our decoder reads it.
 set -euo pipefail
-command -v tshark >/dev/null || { echo "no tshark: ci/setup installs it"; exit 1; }
 sim=$BUILD_RELEASE/bin/dfs-sim
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy 14 on the product, and on the tests that were added after the release 74427e82.
+
+A file that has passed is not checked again until it, a header that it includes, its flags or .clang-tidy change.
+"""
+
+from __future__ import annotations
+
+import argparse
+import concurrent.futures
+import functools
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+from runner import change
+
+PRODUCT = ("core/", "net_real/", "net_sim/", "apps/", "sim/")
+
+
+def find_tool() -> str | None:
+    """Other versions have other checks, and .clang-tidy enables whole families."""
+    for tool in ("clang-tidy-14", "clang-tidy"):
+        if shutil.which(tool) and "version 14." in subprocess.check_output([tool, "--version"], text=True):
+            return tool
+    return None
+
+
+@functools.cache
+def content(path: str) -> bytes:
+    with open(path, "rb") as file:
+        return file.read()
+
+
+@functools.cache
+def includes(path: str) -> set[str]:
+    """The project's headers that this file includes directly."""
+    return set(filter(os.path.isfile, map(os.fsdecode, re.findall(rb'^#include "(.+)"', content(path), re.M))))
+
+
+def closure(path: str) -> set[str]:
+    found, todo = {path}, [path]
+    while todo:
+        todo += (new := includes(todo.pop()) - found)
+        found |= new
+    return found
+
+
+def affected(sources: list[str], changed: set[str]) -> list[str]:
+    """Changed sources, those that include a changed header directly, and one source for each other changed header."""
+    chosen = [path for path in sources if ({path} | includes(path)) & changed]
+    for header in sorted(path for path in changed if path.endswith((".h", ".def"))):
+        if not any(header in closure(path) for path in chosen):
+            chosen += [path for path in sources if header in closure(path)][:1]
+    return chosen
+
+
+def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
+    """The findings; "": none. The static analyzer takes nine tenths of the time, and starts only in the file itself."""
+    inputs = [".clang-tidy", *sorted(closure(path))]
+    digest = hashlib.sha256(f"{analyze} {command}".encode() + b"".join(map(content, inputs)))
+    stamp = os.path.join(build, "tidy", digest.hexdigest())
+    if os.path.exists(stamp):
+        return ""
+    # _FORTIFY_SOURCE would hide the string functions behind macros.
+    done = subprocess.run([tool, "-p", build, "--quiet", "--extra-arg=-U_FORTIFY_SOURCE", path,
+                           *([] if analyze else ["--checks=-clang-analyzer-*"])],
+                          capture_output=True, text=True, errors="replace", check=False)
+    if done.returncode != 0:
+        return done.stdout or f"{path}: exit {done.returncode}: {done.stderr}"
+    os.makedirs(os.path.dirname(stamp), exist_ok=True)
+    with open(stamp, "wb"):
+        return ""
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--since", metavar="COMMIT", help="only what has changed since then, committed or not")
+    parser.add_argument("--build", default="build/ci/release", help="a built tree (default: %(default)s)")
+    parser.add_argument("--root", default=change.ROOT, help="another checkout")
+    parser.add_argument("--exempt", default=change.EXEMPT_RELEASE, metavar="COMMIT", help="another exempt commit")
+    options = parser.parse_args()
+    os.chdir(options.root)
+    tool = find_tool()
+    if tool is None:
+        print("skipped: clang-tidy 14 is not installed")
+        return change.SKIPPED
+    database = os.path.join(options.build, "compile_commands.json")
+    if not os.path.exists(database):
+        parser.error(f"{database} does not exist; run ci/build release")
+    if options.since and not change.commit_of(options.since, "."):
+        parser.error(f"no such commit: {options.since}")
+    commands = {os.path.relpath(os.path.realpath(entry["file"])): entry["command"]
+                for entry in json.loads(content(database))}
+    added = change.added(options.exempt, ".")
+    if added is None:
+        print(f"skipped: the tests, because this checkout lacks commit {options.exempt}")
+    sources = sorted(path for path in commands if path.startswith(PRODUCT) or path in (added or ()))
+    changed = change.changed(options.since, ".") if options.since else set(sources)
+    if ".clang-tidy" in changed:
+        changed = set(sources)
+    sources = affected(sources, changed)
+    failed = 0
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        checks = pool.map(functools.partial(check, tool, options.build), sources, [commands[path] for path in sources],
+                          [path in changed for path in sources])
+        for findings in filter(None, checks):
+            print(findings, flush=True)
+            failed += 1
+    print(f"clang-tidy: {len(sources) - failed} of {len(sources)} files pass")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,66 @@
+"""What has changed, according to git."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+DAY_S = 24 * 3600
+
+# Files that this release already had are exempt from the linters that came after it.
+EXEMPT_RELEASE = "74427e82"
+
+# The exit code of a test that could not run.
+SKIPPED = 77
+
+
+def git(*words: str, root: str = ROOT) -> str:
+    """The command's output; "" if it fails."""
+    done = subprocess.run(["git", *words], cwd=root, capture_output=True, check=False)
+    return os.fsdecode(done.stdout).rstrip("\n") if done.returncode == 0 else ""
+
+
+def paths(*words: str, root: str = ROOT) -> set[str]:
+    return set(git(words[0], "-z", *words[1:], root=root).split("\0")) - {""}
+
+
+def commit_of(name: str, root: str = ROOT) -> str:
+    return git("rev-parse", "--quiet", "--verify", f"{name}^{{commit}}", root=root)
+
+
+def day_before(root: str) -> str:
+    """The newest commit that is a day older than HEAD, or the oldest one that the checkout has."""
+    before = int(git("log", "-1", "--format=%ct", root=root)) - DAY_S
+    return (git("rev-list", "-1", "--first-parent", f"--min-age={before}", "HEAD", root=root) or
+            git("rev-list", "--first-parent", "HEAD", root=root).split()[-1])
+
+
+def base(given: str | None, otherwise: str, root: str = ROOT) -> str:
+    """The commit at which the change starts; "": this is not a git checkout.
+
+    `given` is a commit or "day". `otherwise` is used on main without a remote, where there is no merge base.
+    """
+    if not commit_of("HEAD", root):
+        return ""
+    mains = ["origin/HEAD", "origin/main", *(["main"] if git("branch", "--show-current", root=root) != "main" else [])]
+    bases = (git("merge-base", "HEAD", main, root=root) for main in mains)
+    name = given or os.environ.get("CI_BASE") or next(filter(None, bases), otherwise)
+    return day_before(root) if name == "day" else commit_of(name, root) or sys.exit(f"no such commit: {name}")
+
+
+def untracked(root: str = ROOT) -> set[str]:
+    return paths("ls-files", "--others", "--exclude-standard", root=root)
+
+
+def changed(since: str, root: str = ROOT) -> set[str]:
+    """Files that differ from that commit, committed or not; removed ones too."""
+    return paths("diff", "--name-only", "--no-renames", since, root=root) | untracked(root)
+
+
+def added(since: str = EXEMPT_RELEASE, root: str = ROOT) -> set[str] | None:
+    """Files that are new since that commit; renamed ones are not. None: the checkout lacks the commit."""
+    if not commit_of(since, root):
+        return None
+    return paths("diff", "--name-only", "--find-renames", "--diff-filter=A", since, root=root) | untracked(root)

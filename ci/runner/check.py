@@ -1,0 +1,125 @@
+"""Builds and tests what the change can affect. The change is everything since the merge base, committed or not."""
+
+from __future__ import annotations
+
+import argparse
+import ast
+import os
+import re
+import sys
+import time
+
+import change
+import same
+import schedule
+import suite
+from schedule import Test
+
+CORE = ("story", "sim/quick", "sim/paths", "lint/pure", "lint/calls")
+CORE_UNITS = tuple(f"unit/{area}" for area in "base env wire conf auth client data meta files".split())
+SIMULATOR = ("story", "sim/quick/scenarios", "sim/language", "sim/junit", "sim/outputs")
+ALWAYS = tuple(f"lint/{name}" for name in "layers text format width flake8 mypy shellcheck mutants".split())
+
+# The first row that matches a changed path names its tests. A path that matches none needs all of ci/test.
+# Real tests are added by their COVERS, and clang-tidy for any C file.
+ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
+    (r"sim/scenarios/README\.md", ("sim/language",)),
+    (r".*\.md|LICENSE|docs/.*|\.gitignore|\.flake8|\.clang-format|ci/bench.*", ()),
+    (r"core/(base|env|wire|conf|setup)/.*\.(c|h|def)", (*CORE, *CORE_UNITS)),
+    (r"core/client/.*\.[ch]", (*CORE, "unit/client", "unit/files")),
+    (r"core/(\w+)/.*\.[ch]", (*CORE, r"unit/\1")),
+    (r"sim/scenarios/explore/.*", ("sim/explore",)),
+    (r"sim/scenarios/.*|coverage/path.*", ("sim/quick", "sim/paths", "sim/language")),
+    (r"sim/search/.*", ("unit/sim/search", "sim/why", "sim/explore/copy-losses")),
+    (r"sim/real/.*|tests/real/scenarios/.*", ("real/scenarios",)),
+    (r"sim/report/.*", ("unit/sim/[!s]*", "sim/page", "sim/pcap", "sim/perfetto", "sim/junit")),
+    (r"sim/.*\.(c|h|json)", (*SIMULATOR, "unit/sim", "sim/quick/swarm")),
+    (r"net_sim/.*\.[ch]", (*SIMULATOR, "unit/net_sim", "sim/quick/swarm")),
+    (r"net_real/etcd/.*\.(c|h|proto)", ("unit/etcd",)),
+    (r"net_real/.*\.[ch]", ("unit/net_real",)),
+    (r"apps/packages/.*|tests/packages\.py", ("packages/contents",)),
+    (r"apps/.*\.(c|h|map|in)", ("unit/apps",)),
+    (r"tests/((?:unit/.*|story)/)test_(\w+)\.c", (r"\1\2",)),
+    (r"tests/(unit/\w+|story)/.*", (r"\1",)),
+    (r"tests/support/.*", ("unit", "story")),
+    (r"tests/real/hosts.*", ("packages/hosts",)),
+    (r"tests/real/library_sanitized\.py", ("real-asan/library",)),
+    (r"tests/real/.*|tests/mounted/.*", ()),
+    (r"tests/scenarios-broken/.*", ("sim/language",)),
+    (r"tests/(why|page)/.*", (r"sim/\1",)),
+    (r"tests/mutants/.*", ("mutants",)),
+    (r"tests/ci/.*|ci/check_.*|ci/setup|ci/packages", ("self-test",)),
+    (r"ci/stages/(determinism|explore|language|why|junit|outputs|pcap|perfetto)\.sh", (r"sim/\1",)),
+)
+
+
+def quick_tests(base: str) -> list[Test]:
+    """The tests of ci/test, but with unit tests from the release tree, and fewer seeds for coverage/paths."""
+    units = [suite.unit(name, "release") for name in suite.unit_names()]
+    runs = [suite.sweep("quick/scenarios", "sim/scenarios/*.json sim/scenarios/*/*.json --seeds 1", 50),
+            suite.sweep("quick/swarm", "--seeds 1..200", 40)]
+    return list({test.name: test for test in [*suite.everything(base), *units, *runs,
+                                              suite.paths(units + runs)]}.values())
+
+
+def imports(script: str) -> set[str]:
+    """This script of tests/real, and all of that directory that it imports."""
+    found, todo = set(), [script]
+    while todo:
+        name = todo.pop()
+        if name not in found and os.path.exists(os.path.join(change.ROOT, "tests", "real", f"{name}.py")):
+            found.add(name)
+            for node in suite.syntax(name).body:
+                todo += [alias.name for alias in node.names] if isinstance(node, ast.Import) else []
+                todo += [node.module] if isinstance(node, ast.ImportFrom) and node.module else []
+    return {f"tests/real/{name}.py" for name in found}
+
+
+def patterns_for(changed: set[str]) -> tuple[set[str], list[str]]:
+    """The tests for these paths, and the paths that no row matches."""
+    patterns, unknown = set(ALWAYS), []
+    covers = {script: [*globs, *imports(script)] for script, globs in suite.real_scripts().items()}
+    for path in sorted(changed):
+        for expression, names in ROWS:
+            if found := re.fullmatch(expression, path):
+                patterns |= {found.expand(name) for name in names}
+                break
+        else:
+            unknown.append(path)
+        if not path.endswith(".md"):
+            patterns |= {f"real/{script}" for script, globs in covers.items() if suite.matches(path, globs)}
+        if path.endswith((".c", ".h", ".def")):
+            patterns.add("lint/tidy")
+    return patterns, unknown
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="ci/check", description=__doc__)
+    parser.add_argument("--base", metavar="COMMIT", help="where the change starts, instead of the merge base")
+    parser.add_argument("--list", action="store_true", help="print the chosen tests instead of running them")
+    parser.add_argument("--same", action="store_true",
+                        help="instead, show that every scenario and 200 swarm seeds have the base's trace hashes")
+    options = parser.parse_args()
+    started = time.monotonic()
+    base = change.base(options.base, "HEAD") or sys.exit("ci/check needs a git checkout; run ci/test instead")
+    if options.same:
+        return same.compare(base)
+    changed = change.changed(base)
+    if not changed:
+        print(f"nothing has changed since {base[:8]}; to check earlier commits, use --base COMMIT")
+        return 0
+    patterns, unknown = patterns_for(changed)
+    if unknown:
+        print(f"{unknown[0]} can affect anything, so this is ci/test", file=sys.stderr, flush=True)
+        os.execv("ci/test", ["ci/test", "--base", base, *(["--list"] if options.list else [])])
+    known = quick_tests(base)
+    tests = schedule.with_needs(schedule.matching(known, patterns), suite.builds() + known)
+    if options.list:
+        print(*(test.name for test in tests), sep="\n")
+        return 0
+    print(f"{len(changed)} files changed since {base[:8]}: {len(tests)} tests")
+    return 0 if schedule.summarize(schedule.run(tests), started, slowest=3) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,172 @@
+"""Runs a set of tests through ctest, and reports the outcome."""
+
+from __future__ import annotations
+
+import dataclasses
+import fcntl
+import fnmatch
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import time
+from collections.abc import Iterable
+from xml.etree import ElementTree
+
+from change import ROOT, SKIPPED
+
+WORK = os.path.join(ROOT, "build", "ci")
+PATHS = "build/ci/paths"  # for coverage/paths: the transitions that the tests of this run took
+CORES = len(os.sched_getaffinity(0))
+CLUSTERS_PER_CORE = 3  # a test with real daemons uses about a third of a core
+HANG_S = 2400  # ten times what the slowest test takes
+FAILURE_LINES = 60
+
+
+@dataclasses.dataclass(frozen=True)
+class Test:
+    name: str
+    command: str  # for bash, in the project's root; exit code 77 means skipped
+    needs: tuple[str, ...] = ()  # tests that must pass first
+    cost: int = 1  # rough seconds; the highest starts first
+    waits: bool = False  # mostly idle, so it runs beside those that compute
+    tools: tuple[str, ...] = ()  # it is skipped without these programs
+    limit_s: int = HANG_S
+
+
+@dataclasses.dataclass(frozen=True)
+class Result:
+    name: str
+    outcome: str  # passed, failed, skipped, or blocked by a test that it needs
+    seconds: float
+
+    def log(self) -> list[str]:
+        with open(log_of(self.name), encoding="utf-8", errors="replace") as file:
+            return file.read().splitlines()
+
+
+def log_of(name: str) -> str:
+    return os.path.join(WORK, "log", f"{name}.log")
+
+
+def matching(tests: Iterable[Test], patterns: Iterable[str]) -> list[Test]:
+    """A pattern is a name, a directory of names, or a glob."""
+    globs = [glob for pattern in patterns for glob in (pattern, pattern.rstrip("/") + "/*")]
+    return [test for test in tests if any(fnmatch.fnmatchcase(test.name, glob) for glob in globs)]
+
+
+def with_needs(chosen: Iterable[Test], known: Iterable[Test]) -> list[Test]:
+    by_name = {test.name: test for test in known}
+    found: dict[str, Test] = {}
+
+    def add(test: Test) -> None:
+        if test.name not in found:
+            for name in test.needs:
+                add(by_name[name])
+            found[test.name] = test
+
+    for test in chosen:
+        add(test)
+    return list(found.values())
+
+
+def write_project(folder: str, tests: list[Test]) -> None:
+    def quoted(*words: object) -> str:
+        return " ".join(f"[==[{word}]==]" for word in words)
+
+    with open(os.path.join(folder, "CTestTestfile.cmake"), "w", encoding="utf-8") as file:
+        for test in tests:
+            # Real clusters depend on timely heartbeats, so they get the processor first.
+            command = [*([] if test.waits else ["nice"]), "bash", "-o", "pipefail", "-c", test.command]
+            file.write("add_test({})\nset_tests_properties({} PROPERTIES {})\n".format(
+                quoted(test.name, os.path.join(ROOT, "ci/runner/one.sh"), log_of(test.name), test.limit_s,
+                       " ".join(test.tools), *command),
+                quoted(test.name),
+                quoted("WORKING_DIRECTORY", ROOT, "COST", test.cost, "SKIP_RETURN_CODE", SKIPPED,
+                       "TIMEOUT", test.limit_s + 120, "FIXTURES_SETUP", test.name,
+                       "FIXTURES_REQUIRED", ";".join(test.needs),
+                       "RESOURCE_GROUPS", "clusters:1" if test.waits else "cores:1")))
+    slots = {"cores": CORES, "clusters": CLUSTERS_PER_CORE * CORES}
+    with open(os.path.join(folder, "resources.json"), "w", encoding="utf-8") as file:
+        json.dump({"version": {"major": 1, "minor": 0},
+                   "local": [{kind: [{"id": "0", "slots": count}] for kind, count in slots.items()}]}, file)
+
+
+def read_results(report: str) -> list[Result]:
+    results = []
+    for case in ElementTree.parse(report).iter("testcase"):
+        skip = case.find("skipped")
+        outcome = "passed" if case.get("status") == "run" else "failed"
+        if skip is not None:
+            outcome = "skipped" if "SKIP_RETURN_CODE" in skip.get("message", "") else "blocked"
+        results.append(Result(case.get("name", ""), outcome, float(case.get("time", "0"))))
+    return results
+
+
+def run(tests: list[Test]) -> list[Result]:
+    """`tests` includes everything that they need. Leaves build/ci/junit.xml and a log for each test."""
+    folder, report = os.path.join(WORK, "ctest"), os.path.join(WORK, "junit.xml")
+    os.makedirs(WORK, exist_ok=True)
+    with open(os.path.join(WORK, "lock"), "w", encoding="ascii") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            print("waiting for another run in this checkout to finish", flush=True)
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        for fresh in (folder, os.path.join(ROOT, PATHS)):
+            shutil.rmtree(fresh, ignore_errors=True)
+            os.makedirs(fresh)
+        if os.path.exists(report):
+            os.remove(report)
+        write_project(folder, tests)
+        environment = {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin:{ROOT}/build/tools/usr/bin",
+                       **{f"BUILD_{tree.upper()}": f"{WORK}/{tree}" for tree in ("release", "asan", "clang", "o0")}}
+        command = ["ctest", "--test-dir", folder, "-j", str(CORES * (1 + CLUSTERS_PER_CORE)), "--output-junit", report,
+                   "--resource-spec-file", os.path.join(folder, "resources.json")]
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True) as ctest:
+            others = []
+            for line in ctest.stdout or ():
+                if re.match(r" *\d+/\d+ Test ", line):
+                    print(re.sub(r"Test +#\d+: ", "", line), end="", flush=True)
+                else:
+                    others.append(line)
+        results = read_results(report) if os.path.exists(report) else []
+        if len(results) != len(tests):
+            sys.exit(f"{shlex.join(command)} ran {len(results)} of {len(tests)} tests:\n{''.join(others[-20:])}")
+        return results
+
+
+def skips(result: Result) -> list[str]:
+    """What a test says that it left out."""
+    lines = result.log() if result.outcome in ("passed", "skipped") else []
+    return [" ".join(line.split()) for line in lines if re.search(r"\bskipped: |^\[  SKIPPED \] \d+ test", line)]
+
+
+def summarize(results: list[Result], started: float, slowest: int = 10) -> bool:
+    """Prints the failures' logs, the slowest tests, the skips and the totals. Returns whether none failed."""
+    def having(outcome: str) -> list[Result]:
+        return [result for result in results if result.outcome == outcome]
+
+    for result in having("failed"):
+        print(f"\n==== {result.name}", *result.log()[-FAILURE_LINES:], sep="\n")
+    if slowest:
+        print("\nslowest:")
+        for result in sorted(results, key=lambda result: -result.seconds)[:slowest]:
+            print(f"  {result.seconds:6.0f} s  {result.name}")
+    print()
+    for result in results:
+        for line in skips(result):
+            print(f"{'skipped' if result.outcome == 'skipped' else 'partly skipped'}: {result.name}: "
+                  f"{line.removeprefix('skipped: ')}")
+    for result in having("failed"):
+        print(f"FAILED: {result.name} ({os.path.relpath(log_of(result.name), ROOT)})")
+    if having("blocked"):
+        print(f"{len(having('blocked'))} tests did not run, because one that they need failed; they count as failed")
+    failed = len(having("failed") + having("blocked"))
+    print("{} min {:02} s".format(*divmod(round(time.monotonic() - started), 60)))
+    print(f"{len(having('passed'))} passed, {failed} failed, {len(having('skipped'))} skipped")
+    return failed == 0

@@ -1,0 +1,168 @@
+"""Runs the long tests, one part after another, and records in build/ci/soak.json at which commit each passed."""
+
+from __future__ import annotations
+
+import argparse
+import dataclasses
+import datetime
+import hashlib
+import json
+import os
+import re
+import sys
+import time
+
+import change
+import schedule
+import suite
+from schedule import Test
+from suite import REGRESSIONS, RELEASE, SCENARIOS, SIM
+
+RECORD = os.path.join(schedule.WORK, "soak.json")
+PART_HANG_S = 6 * 3600  # beyond its share of TIME
+
+DEEP_SCOPES = ("one-put.json", "one-overwrite.json --from 10s", "one-repair.json --from 24.9s --until 26s",
+               "one-checkpoint.json --from 4s", "one-takeover.json --from 20.01s")
+DEEP_FAULTS = ("--crashes 2 --losses 0", "--losses 2 --crashes 0 --fault-overtakes 1", "--fault-overtakes 1",
+               "--losses 0 --fault-overtakes 2", "--late --losses 0", "--timeouts 1")
+LARGE_SCOPES = {"overwrite": "one-overwrite --from 10s --disks fast",
+                "failover": "one-takeover --from 20.01s --overtakes 0 --hosts meta",
+                "repair": f"one-repair --from 24.9s --until 26s --crashes 0 {suite.ANY_ORDER}"}
+THREADED = ("unit/net_real/*", "unit/apps/*", "unit/etcd/*")
+
+
+def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
+    """Description and tests of each part. `seconds` is TIME; new seeds come from the time of day."""
+    now = int(time.time())
+    seeds = f"--seeds {now * 1000}..{now * 1000 + 10**9}"
+    units = suite.unit_names()
+
+    def one(name: str, command: str, needs: tuple[str, ...] = RELEASE, tools: tuple[str, ...] = ()) -> list[Test]:
+        return [Test(f"soak/{name}", f"set -x; {command}", needs, tools=tools)]
+
+    def real(name: str, words: str) -> list[Test]:
+        return [dataclasses.replace(test, waits=True) for test in one(name, f"python3 tests/real/{words}")]
+
+    return {
+        "tidy": ("clang-tidy on every file", one("tidy", "ci/check_tidy.py")),
+        "unit": ("unit tests with gcc -O2, and the slowest with sanitizers",
+                 [suite.unit(name, "asan" if suite.matches(name, suite.UNSANITIZED) else "release", "soak/")
+                  for name in units]),
+        "determinism": ("gcc -O0 gives the same traces",
+                        one("determinism", f"tests/perturbed {SIM} $BUILD_O0/bin/dfs-sim {SCENARIOS} swarm",
+                            (*RELEASE, "build/o0"))),
+        "clang": ("everything builds with clang -O2", one("clang", "ci/build clang all", ())),
+        "scenarios": ("seeds 5 to 20", one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20")),
+        "scenarios-sealed": ("the same with sealed blocks",
+                             one("scenarios-sealed", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20 --sealed")),
+        "fuzz": ("each fuzz target for a tenth of TIME", one("fuzz", f"ci/fuzz {seconds // 10 + 1}", ())),
+        "mutants": ("all mutants", one("mutants", "tests/mutants/run")),
+        "mutants-sealed": ("those that a sweep finds, with sealed blocks",
+                           one("mutants-sealed", "tests/mutants/run --sealed")),
+        "shrink": ("failures of five mutants shrink", one("shrink", "tests/mutants/shrink")),
+        "merging": ("exploring loses no state by merging equal ones", one("merging", "ci/stages/merging.sh")),
+        "scopes": ("larger scopes, explored completely",
+                   [test for name, scope in LARGE_SCOPES.items()
+                    for test in one(f"scopes/{name}", f"ci/stages/explore.sh {scope}")]),
+        "explore": ("deeper scopes, for TIME in all",
+                    [test for i, scope in enumerate(DEEP_SCOPES) for k, faults in enumerate(DEEP_FAULTS) for test in
+                     one(f"explore/{i}-{k}", f"{SIM} explore sim/scenarios/explore/{scope} {faults} "
+                         f"--time {seconds // 30 + 1}s --schedule build/ci/log/soak/explore/{i}-{k}.schedule.json")]),
+        "porcupine": ("an independent checker finds histories linearizable",
+                      one("porcupine", f"tests/history/porcupine {SIM}")),
+        "tsan": ("threads of the daemons, the mount and libdfs under ThreadSanitizer",
+                 [*(suite.unit(name, "tsan", "soak/tsan/") for name in units if suite.matches(name, THREADED)),
+                  *(test for script in ("round_trip", "move_journal", "mount")
+                    for test in suite.real(script, "tsan", "soak/tsan/")),
+                  suite.library("tsan", "thread", "soak/tsan/library")]),
+        "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", (), ("gcovr",))),
+        "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
+        "upgrade": ("upgrades in every order",
+                    real("upgrade", "upgrade.py --order mixed data-first metadata-first auth-first")),
+        "mount": ("every program in the mount", suite.real("mount_soak", prefix="soak/")),
+        "packages": ("the packages in fresh Debian systems", suite.fresh_systems()),
+        "hosts": ("an operator's year on six hosts", [suite.hosts("soak/hosts", "hosts_daily")]),
+        "chaos": ("faults of real daemons, for TIME", real("chaos", f"chaos.py --seconds {seconds}")),
+        "metadata-days": ("faults of two metadata servers and etcd, for TIME",
+                          real("metadata-days", f"metadata_days.py --seconds {seconds} --seed {now}")),
+        "files": ("open files on two hosts, five new seeds for each second of TIME",
+                  [test for name in ("random", "crowd") for test in
+                   one(f"files/{name}", f"DFS_FILES_SEEDS={now}..{now + seconds * 5} "
+                       f"build/ci/release/tests/unit/files/tests {name}", ("build/unit/files",))]),
+        "sweep": ("new seeds of the swarm, for TIME",
+                  one("sweep", f"{SIM} sweep {seeds} --time {seconds * 2 // 3 + 1}s; first=$?; "
+                      f"{SIM} sweep {seeds} --time {seconds // 3 + 1}s --metadata 2 && exit $first")),
+    }
+
+
+def version() -> str:
+    """The commit, with a digest of what is not committed."""
+    difference = change.git("diff", "HEAD") + change.git("hash-object", "--", *sorted(change.untracked()))
+    suffix = "+" + hashlib.sha256(os.fsencode(difference)).hexdigest()[:6] if difference else ""
+    return (change.commit_of("HEAD")[:8] or "unknown") + suffix
+
+
+def read_record() -> dict[str, dict[str, str]]:
+    """For each part that has run: outcome, version, date and time of its last run."""
+    try:
+        with open(RECORD, encoding="utf-8") as file:
+            return dict(json.load(file))
+    except (FileNotFoundError, ValueError):
+        return {}
+
+
+def status_line() -> str:
+    known = parts(1)
+    passed = [last for part, last in read_record().items() if part in known and last["outcome"] == "passed"]
+    oldest = min(passed, key=lambda last: last["date"], default=None)
+    return (f"ci/soak: {len(passed)} of {len(known)} parts have passed in this checkout" +
+            (f", the oldest on {oldest['date']} at {oldest['version']}" if oldest else "") + "; see ci/soak --list")
+
+
+def run_part(part: str, tests: list[Test], duration: str, seconds: int) -> list[schedule.Result]:
+    print(f"== {part}", flush=True)
+    tests = [dataclasses.replace(test, limit_s=PART_HANG_S + 10 * seconds) for test in tests]
+    at = version()
+    results = schedule.run(schedule.with_needs(tests, suite.builds()))
+    outcomes = {result.outcome for result in results}
+    outcome = "failed" if outcomes & {"failed", "blocked"} else "skipped" if "skipped" in outcomes else "passed"
+    record = read_record()
+    record[part] = {"outcome": outcome, "version": at, "date": datetime.date.today().isoformat(), "time": duration}
+    with open(f"{RECORD}.new", "w", encoding="utf-8") as file:
+        json.dump(record, file, indent=2)
+    os.rename(f"{RECORD}.new", RECORD)
+    return [result for result in results if result.outcome != "passed" or not result.name.startswith("build/")]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="ci/soak", description=__doc__, usage="%(prog)s [TIME] [PART...] [options]")
+    parser.add_argument("words", nargs="*", metavar="TIME, PART",
+                        help="TIME is as 90s, 20m or 8h (default 10m); without PART, all parts run")
+    parser.add_argument("--list", action="store_true", help="print the parts and their last outcomes")
+    parser.add_argument("--resume", action="store_true", help="leave out what has passed with these sources and TIME")
+    options = parser.parse_intermixed_args()
+    started = time.monotonic()
+    duration = options.words.pop(0) if options.words and options.words[0][:1].isdigit() else "10m"
+    if not re.fullmatch(r"[1-9][0-9]*[smh]", duration):
+        parser.error(f"invalid TIME: {duration}; write a number with s, m or h")
+    seconds = int(duration[:-1]) * {"s": 1, "m": 60, "h": 3600}[duration[-1]]
+    known, record = parts(seconds), read_record()
+    for word in options.words:
+        if word not in known:
+            parser.error(f"no such part: {word}; see ci/soak --list")
+    results = []
+    for part in options.words or known:
+        last = record.get(part, {})
+        if options.list:
+            status = "{outcome} {date} {version}".format(**last) if last else "never run"
+            print(f"{part:17} {status:35} {known[part][0]}")
+        elif options.resume and [last.get(key) for key in ("outcome", "version", "time")] == \
+                ["passed", version(), duration]:
+            print(f"== {part}: passed on {last['date']}")
+        else:
+            results += run_part(part, known[part][1], duration, seconds)
+    return 0 if options.list or schedule.summarize(results, started) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

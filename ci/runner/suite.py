@@ -1,0 +1,215 @@
+"""The tests of ci/test. ci/check and ci/soak choose from them, and add their own."""
+
+from __future__ import annotations
+
+import ast
+import fnmatch
+import glob
+import os
+import re
+import sys
+from collections.abc import Iterable
+
+from change import ROOT
+from schedule import PATHS, Test
+
+SIM = "build/ci/release/bin/dfs-sim"
+SCENARIOS = "sim/scenarios/*.json"
+REGRESSIONS = "sim/scenarios/regressions/*.json"
+RELEASE = ("build/release",)
+
+# The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
+SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
+
+# These expect something that holds only with one metadata server, or only with three.
+FIXED_METADATA = "bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers"
+
+# Tests of the simulator's own tools that take a minute each under sanitizers. ci/soak runs them that way.
+UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition")
+
+# The unit tests whose transitions coverage/paths counts.
+PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "story/*")
+
+# Scripts of tests/real that have no COVERS, because they are run in another way.
+REAL_ELSEWHERE = ("hosts", "hosts_daily", "library_sanitized", "mount_soak")
+
+# A change to one of these adds the tests in fresh Debian systems, which download them.
+PACKAGING = ("CMakeLists.txt", "apps/*CMakeLists.txt", "sim/CMakeLists.txt", "apps/packages/*", "ci/github/*",
+             "ci/gitlab/*", "ci/make/*", "ci/stages/pipelines.sh", "tests/real/hosts*")
+
+# Small scopes, enumerated completely. If the round with faults tries every order, one without would repeat part of it.
+ANY_ORDER = "--overtakes 0 --fault-overtakes all"
+SCOPES = {
+    "put": "one-put --disks fast",
+    "put-overtakes": "one-put --overtakes 2 --losses 0",
+    "put-losses": "one-put --overtakes 0 --crashes 0 --fault-overtakes 1",
+    "overwrite": "one-overwrite --from 10s --disks fast --losses 0",
+    "overwrite-slow-disks": "one-overwrite --from 10s --disks slow --overtakes 0 --losses 0",
+    "overwrite-losses": "one-overwrite --from 10s --disks fast --overtakes 0 --crashes 0 --fault-overtakes 1",
+    "checkpoint": "one-checkpoint --from 4s",
+    "checkpoint-crashes": "one-checkpoint --from 4s --overtakes 0 --losses 0 --fault-overtakes 1",
+    "checkpoint-any-order": f"one-checkpoint --from 4s --disks fast --losses 0 {ANY_ORDER}",
+    "renames": "two-renames --from 10s",
+    "failover-losses": "one-takeover --from 20.01s --crashes 0 --overtakes 1",
+    "failover-crashes": "one-takeover --from 20.01s --disks fast --losses 0 --overtakes 1",
+    "copy-losses": f"one-copy --disks fast --crashes 0 {ANY_ORDER}",
+    "copy-crashes": f"one-copy --disks fast --losses 0 {ANY_ORDER}",
+    "repair": "one-repair --from 24.9s --until 26s",
+    "repair-any-order": f"one-repair --from 24.9s --until 26s --disks fast --crashes 0 {ANY_ORDER}",
+}
+
+
+def matches(path: str, patterns: Iterable[str]) -> bool:
+    return any(fnmatch.fnmatchcase(path, pattern) for pattern in patterns)
+
+
+def files(pattern: str) -> list[str]:
+    return sorted(glob.glob(pattern, root_dir=ROOT, recursive=True))
+
+
+def unit_names() -> list[str]:
+    """tests/unit/base/test_heap.c is unit/base/heap."""
+    return [re.sub(r"^tests/(.*/)test_(.*)\.c$", r"\1\2", path)
+            for path in files("tests/unit/**/test_*.c") + files("tests/story/test_*.c")]
+
+
+def builds() -> list[Test]:
+    folders = sorted({os.path.dirname(name) for name in unit_names()})
+    return [
+        Test("build/release", "ci/build release programs decode log_verbs", cost=1000),
+        Test("build/asan", "ci/build asan programs test-programs", cost=900),
+        Test("build/clang", "ci/build clang dfs-sim", cost=300),
+        Test("build/o0", "ci/build o0 dfs-sim", cost=300),
+        Test("build/tsan", "ci/build tsan programs test-programs", cost=900),
+        *(Test(f"build/{folder}", f"ci/build release tests/{folder}/tests", RELEASE, cost=200) for folder in folders),
+    ]
+
+
+def gates(base: str) -> list[Test]:
+    """`base`: where the change starts; "": unknown."""
+    return [
+        Test("lint/layers", "ci/check_layers.py"),
+        Test("lint/text", "ci/check_text.sh"),
+        Test("lint/format", "ci/check_format.sh", cost=10),
+        *(Test(f"lint/{linter}", f"ci/check_lint.py {linter}") for linter in ("width", "flake8", "mypy", "shellcheck")),
+        Test("lint/mutants", "tests/mutants/run --check", cost=5),
+        Test("lint/tidy", "ci/check_tidy.py" + (f" --since {base}" if base else ""), RELEASE, cost=100, limit_s=14400),
+        Test("lint/pure", "ci/check_pure.sh build/ci/release", RELEASE),
+        Test("lint/calls", "ci/check_layers.py --calls build/ci/release", RELEASE),
+    ]
+
+
+def self_tests() -> list[Test]:
+    """Each gate plants violations and must report them. tests/ci does the same for the other scripts."""
+    return [*(Test(f"self-test/{gate.split('.')[0]}", f"ci/check_{gate} --self-test")
+              for gate in ("layers.py", "text.sh", "format.sh", "pure.sh")),
+            *(Test(f"self-test/{os.path.basename(path)[5:-3]}", f"python3 {path}", cost=5)
+              for path in files("tests/ci/test_*.py"))]
+
+
+def unit(name: str, tree: str, prefix: str = "") -> Test:
+    folder, noun = os.path.split(name)
+    command = f"{'' if tree == 'release' else SANITIZED} build/ci/{tree}/tests/{folder}/tests {noun}"
+    if matches(name, PATH_TESTS):
+        command = f"DFS_PATHS_FILE=$PWD/{PATHS}/{'stories' if folder == 'story' else 'units'}.paths {command}"
+    return Test(prefix + name, command, (f"build/{folder if tree == 'release' else tree}",),
+                cost=10 if matches(name, ("unit/sim/*", "unit/net_*", "unit/files/*")) else 2)
+
+
+def sweep(name: str, words: str, cost: int) -> Test:
+    return Test(f"sim/{name}", f"{SIM} sweep {words} --coverage {PATHS}/{name.replace('/', '-')}.paths", RELEASE, cost)
+
+
+def paths(sources: list[Test]) -> Test:
+    """No transition of coverage/paths.baseline is missing from those that `sources` took, and none is undeclared."""
+    return Test("sim/paths", f"coverage/paths --build build/ci/release --from {PATHS}",
+                tuple(test.name for test in sources if PATHS in test.command))
+
+
+def stage(name: str, cost: int, needs: tuple[str, ...] = RELEASE, tools: tuple[str, ...] = ()) -> Test:
+    return Test(f"sim/{name}", f"ci/stages/{name}.sh", needs, cost, tools=tools)
+
+
+def simulator() -> list[Test]:
+    return [
+        sweep("scenarios/plain", f"{SCENARIOS} --seeds 1..4", 200),
+        sweep("scenarios/two-metadata",
+              f"$(ls {SCENARIOS} | grep -vE '/({FIXED_METADATA})[.]json') --seeds 1 --metadata 2", 60),
+        sweep("scenarios/sealed", f"{SCENARIOS} --seeds 1 --sealed", 60),
+        sweep("scenarios/regressions", f"{REGRESSIONS} --seeds own", 20),
+        sweep("scenarios/others", f"{REGRESSIONS} sim/scenarios/explore/*.json --seeds 1", 20),
+        sweep("swarm/plain", "--seeds 1..600", 100),
+        sweep("swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),
+        sweep("swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
+        Test("sim/swarm/sanitized", f"{SANITIZED} $BUILD_ASAN/bin/dfs-sim sweep --seeds 601..612", ("build/asan",), 20),
+        *(Test(f"sim/explore/{name}", f"ci/stages/explore.sh {scope}", RELEASE, 15) for name, scope in SCOPES.items()),
+        stage("determinism", 100, (*RELEASE, "build/clang", "build/asan")),
+        stage("language", 20),
+        stage("why", 20),
+        stage("junit", 2, tools=("xmllint",)),
+        stage("outputs", 30),
+        stage("pcap", 50, tools=("tshark",)),
+        stage("perfetto", 3),
+        Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30, tools=("chromium",)),
+    ]
+
+
+def syntax(script: str) -> ast.Module:
+    with open(os.path.join(ROOT, "tests", "real", f"{script}.py"), encoding="utf-8") as file:
+        return ast.parse(file.read())
+
+
+def real_scripts() -> dict[str, list[str]]:
+    """The scripts of tests/real that ci/test runs, each with its COVERS: globs of the sources that it exercises."""
+    found = {}
+    for script in (os.path.basename(path)[:-3] for path in files("tests/real/*.py")):
+        body = syntax(script).body
+        for node in body:
+            if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "COVERS":
+                found[script] = ast.literal_eval(node.value)
+        if script not in (*found, *REAL_ELSEWHERE) and any(isinstance(node, ast.If) for node in body):
+            sys.exit(f"tests/real/{script}.py would never run: give it COVERS = [...] (see tests/README.md)")
+    return found
+
+
+def real(script: str, tree: str = "release", prefix: str = "real/") -> list[Test]:
+    """A test for each function test_NAME of the script, or one for all of a script without them."""
+    command = f"DFS_BIN=build/ci/{tree}/bin {'' if tree == 'release' else SANITIZED} python3 tests/real/{script}.py"
+    functions = [node.name for node in syntax(script).body
+                 if isinstance(node, ast.FunctionDef) and node.name.startswith("test_")]
+    return [Test(f"{prefix}{script}/{name[5:]}".rstrip("/"), f"{command} {name}", (f"build/{tree}",),
+                 cost=20 if name else 400, waits=True) for name in functions or [""]]
+
+
+def library(tree: str, sanitizers: str, name: str) -> Test:
+    return Test(name, f"BUILD_ASAN=build/ci/{tree} SANITIZERS={sanitizers} python3 tests/real/library_sanitized.py",
+                (*RELEASE, f"build/{tree}"), 10, waits=True)
+
+
+def real_clusters() -> list[Test]:
+    return [
+        *(test for script in real_scripts() for test in real(script)),
+        Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True),
+        *(test for script in ("round_trip", "move_journal", "mount") for test in real(script, "asan", "real-asan/")),
+        library("asan", "address,undefined", "real-asan/library"),
+    ]
+
+
+def hosts(name: str, script: str) -> Test:
+    return Test(name, f"ci/stages/hosts.sh {script}", RELEASE, 400, waits=True, tools=("mmdebstrap", "ip", "dpkg"))
+
+
+def fresh_systems() -> list[Test]:
+    return [Test("packages/pipelines", "ci/stages/pipelines.sh", RELEASE, 400, True, ("mmdebstrap", "dpkg")),
+            hosts("packages/hosts", "hosts")]
+
+
+def everything(base: str) -> list[Test]:
+    units = [unit(name, "release" if matches(name, UNSANITIZED) else "asan") for name in unit_names()]
+    runs = simulator()
+    return [
+        *gates(base), *self_tests(), *units, *runs, paths(units + runs), *real_clusters(), *fresh_systems(),
+        Test("packages/contents", "python3 tests/packages.py", RELEASE, 10, tools=("dpkg-deb",)),
+        Test("fuzz", "ci/fuzz --quick", ("build/asan",), 30),
+        Test("mutants", "tests/mutants/run --most 20" + (f" --changed {base} --sample 4" if base else ""), RELEASE, 80),
+    ]

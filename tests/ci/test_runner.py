@@ -1,0 +1,108 @@
+"""ci/runner: where a change starts, which tests it selects, and how outcomes are counted."""
+
+import contextlib
+import io
+import time
+import unittest
+from unittest import mock
+
+from rig import Checkout
+
+import change
+import check
+import schedule
+import soak
+import suite
+from schedule import Test
+
+
+class Base(Checkout):
+    def test_a_branch_starts_at_its_merge_base(self) -> None:
+        base = self.commit()
+        self.git("switch", "--quiet", "--create", "topic")
+        for day in range(2, 7):
+            self.write(f"file{day}", "")
+            self.commit(day)
+        self.write("not committed", "")
+        self.assertEqual(change.base(None, "day", str(self.top)), base)
+        self.assertEqual(len(change.changed(base, str(self.top))), 6)
+
+    def test_main_starts_where_it_was_published_or_a_day_ago(self) -> None:
+        commits = [self.commit(day) for day in (1, 2, 5, 5, 5, 5)]
+        self.assertEqual(change.base(None, "HEAD", str(self.top)), commits[-1])
+        self.assertEqual(change.base(None, "day", str(self.top)), commits[1])
+        self.git("update-ref", "refs/remotes/origin/main", commits[2])
+        self.assertEqual(change.base(None, "day", str(self.top)), commits[2])
+        self.assertEqual(change.base("day", "HEAD", str(self.top)), commits[1])
+
+
+class Selection(unittest.TestCase):
+    def test_a_change_selects_its_area(self) -> None:
+        for path, wanted, unwanted in (("core/meta/meta.c", "unit/meta", "unit/data"),
+                                       ("core/base/map.h", "unit/data", "real/mount"),
+                                       ("apps/mount/loop.c", "real/mount", "story"),
+                                       ("tests/unit/base/test_heap.c", "unit/base/heap", "unit/base"),
+                                       ("tests/real/etcd_rig.py", "real/move_journal", "real/names"),
+                                       ("apps/mount/README.md", "lint/text", "real/mount")):
+            patterns, unknown = check.patterns_for({path})
+            self.assertEqual((wanted in patterns, unwanted in patterns, unknown), (True, False, []), path)
+        self.assertEqual(check.patterns_for({"CMakeLists.txt"})[1], ["CMakeLists.txt"])
+
+    def test_every_name_and_glob_matches_something(self) -> None:
+        known = check.quick_tests("")
+        for name in {name for _, names in check.ROWS for name in names if "\\" not in name} | set(check.ALWAYS):
+            self.assertTrue(schedule.matching(known, [name]), name)
+        sources = [path for top in ("apps", "core", "net_real", "tests") for path in suite.files(f"{top}/**/*")]
+        for script, globs in suite.real_scripts().items():
+            for glob in globs:
+                self.assertTrue(any(suite.matches(path, [glob]) for path in sources), f"{script}: {glob}")
+        for _, tests in soak.parts(1).values():
+            self.assertTrue(schedule.with_needs(tests, suite.builds()))
+
+
+class Outcomes(Checkout):
+    def setUp(self) -> None:
+        super().setUp()
+        self.output = io.StringIO()
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        stack.enter_context(contextlib.redirect_stdout(self.output))
+        stack.enter_context(mock.patch.multiple(schedule, WORK=str(self.top), PATHS=str(self.top / "paths")))
+        stack.enter_context(mock.patch.object(soak, "RECORD", str(self.top / "soak.json")))
+
+    def test_each_outcome_is_counted_as_what_it_is(self) -> None:
+        results = schedule.run([
+            Test("passes", "echo 'part: skipped: no disk'"),
+            Test("fails", "echo the reason; false | true"),
+            Test("blocked", "true", ("fails",)),
+            Test("skips", "echo 'skipped: no device'; exit 77"),
+            Test("lacks-a-tool", "true", tools=("no-such-tool",)),
+            Test("hangs", "sleep 600", limit_s=1),
+            Test("daemon-reports", f"echo overflow >{schedule.log_of('daemon-reports')}.sanitizer.123")])
+        self.assertEqual({result.name: result.outcome for result in results}, {
+            "passes": "passed", "fails": "failed", "blocked": "blocked", "skips": "skipped",
+            "lacks-a-tool": "skipped", "hangs": "failed", "daemon-reports": "failed"})
+        self.assertFalse(schedule.summarize(results, time.monotonic()))
+        for words in ("the reason", "overflow", "skipped: skips: no device", "partly skipped: passes"):
+            self.assertIn(words, self.output.getvalue())
+        self.assertTrue(self.output.getvalue().endswith("\n1 passed, 4 failed, 2 skipped\n"))
+
+    def test_soak_resumes_with_what_has_not_passed(self) -> None:
+        def runs(*words: str, version: str = "a") -> list[str]:
+            self.write("ran", "")
+            parts = {name: ("", [Test(name, f"echo {name} >>{self.top}/ran; exit {code}")])
+                     for name, code in (("good", 0), ("bad", 1), ("skips", 77))}
+            with mock.patch.multiple(soak, parts=lambda _: parts, version=lambda: version), \
+                    mock.patch("sys.argv", ["soak", *words]):
+                soak.main()
+            return (self.top / "ran").read_text().split()
+
+        self.assertEqual(runs("5s", "good"), ["good"])
+        self.assertEqual(runs("--list"), [])
+        self.assertEqual(runs("5s", "--resume"), ["bad", "skips"])
+        self.assertEqual(runs("5s", "--resume"), ["bad", "skips"])
+        self.assertEqual(runs("5s", "--resume", "good", version="b"), ["good"])
+
+
+if __name__ == "__main__":
+    unittest.main()

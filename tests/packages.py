@@ -1,0 +1,68 @@
+"""The Debian packages, unpacked but not installed: the programs are hardened, and the units say what they must."""
+
+import glob
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "real"))
+import harness  # noqa: E402
+from harness import expect  # noqa: E402
+
+SCRATCH = tempfile.TemporaryDirectory()
+TOP = pathlib.Path(SCRATCH.name)
+UNITS = TOP / "root/usr/lib/systemd/system"
+
+
+def output(*command: object, **environment: str) -> str:
+    return subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, text=True, check=True,
+                          env={**os.environ, "LC_ALL": "C", **environment}).stdout
+
+
+def settings(unit: str, key: str) -> list[str]:
+    return " ".join(re.findall(rf"^{key}=(.*)", (UNITS / unit).read_text(), re.M)).split()
+
+
+def test_programs_are_hardened() -> None:
+    programs = [*TOP.glob("root/usr/*bin/*"), *TOP.glob("root/usr/**/libdfs.so.0")]
+    expect(len(programs) >= 6, f"the packages have only {programs}")
+    for program in programs:
+        facts = output("readelf", "--wide", "--file-header", "--program-headers", "--dynamic", "--dyn-syms", program)
+        for mark in ("__stack_chk_fail", "printf_chk", "BIND_NOW", "GNU_RELRO", r"Type: +DYN", r"GNU_STACK .* RW "):
+            expect(re.search(mark, facts), f"{program.name} lacks {mark}")
+
+
+def test_the_server_package_brings_kill() -> None:
+    depends = output("dpkg-deb", "--field", *TOP.glob("dfs-server_*.deb"), "Depends")
+    expect(settings("dfs-meta.service", "ExecReload")[0] == "kill" and "procps" in depends, f"Depends: {depends}")
+
+
+def test_data_servers_cannot_see_the_secrets_of_their_host() -> None:
+    """Every file that dfs cluster init creates is hidden, except certificates."""
+    TOP.chmod(0o755)  # as root, the command becomes the user dfs if there is one
+    output(harness.program("dfs"), "cluster", "init", "--address", "127.0.0.1", "--config-dir", TOP / "etc",
+           "--data-dir", TOP / "var")
+    hidden = settings("dfs-data@.service", "InaccessiblePaths")
+    made = [f"-/etc/dfs/{path.name}" for path in TOP.glob("etc/*") if path.suffix != ".pem"]
+    made += [f"-/var/lib/dfs/{path.name}" for path in TOP.glob("var/*")]
+    expect("-/etc/dfs/ca.key" in made and set(made) <= set(hidden), f"not hidden: {set(made) - set(hidden)}")
+
+
+def test_the_mount_unit() -> None:
+    unit = "dfs-mount@.service"
+    if not (UNITS / unit).exists():
+        raise harness.Skipped("mount.dfs was not built")
+    expect("remote-fs.target" in settings(unit, "Before"), "services that need remote files do not wait for the mount")
+    expect(not settings(unit, "EnvironmentFile") and "--env-file" in settings(unit, "ExecStart"),
+           "root's mount reads a file without checking its owner")
+
+
+if __name__ == "__main__":
+    output("cpack", "--config", os.path.join(os.path.dirname(harness.BIN), "CPackConfig.cmake"), "-B", TOP,
+           "-D", "CPACK_DEBIAN_PACKAGE_SHLIBDEPS=OFF")  # which takes half a minute
+    for package in glob.glob(f"{TOP}/*.deb"):
+        output("dpkg-deb", "--extract", package, TOP / "root")
+    sys.exit(harness.main(sys.modules[__name__]))
