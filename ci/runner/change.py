@@ -46,7 +46,7 @@ def base(given: str | None, otherwise: str, root: str = ROOT) -> str:
         return ""
     mains = ["origin/HEAD", "origin/main", *(["main"] if git("branch", "--show-current", root=root) != "main" else [])]
     bases = (git("merge-base", "HEAD", main, root=root) for main in mains)
-    name = given or os.environ.get("CI_BASE") or next(filter(None, bases), otherwise)
+    name = given or os.environ.get("CI_BASE") or next((found for found in bases if found), "") or otherwise
     return day_before(root) if name == "day" else commit_of(name, root) or sys.exit(f"no such commit: {name}")
 
 

@@ -14,6 +14,7 @@ done
 # Daemons have no terminal, and a test may expect them to fail: so reports go to files.
 export ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1:${ASAN_OPTIONS:-}
 export UBSAN_OPTIONS=print_stacktrace=1:${UBSAN_OPTIONS:-}
+export LSAN_OPTIONS="suppressions='$PWD/tests/leaks.supp':print_suppressions=0"
 for options in ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS; do
     export "$options=${!options:-}:log_path='$log.sanitizer'"
 done

@@ -123,7 +123,7 @@ def run(tests: list[Test]) -> list[Result]:
             os.remove(report)
         write_project(folder, tests)
         environment = {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin:{ROOT}/build/tools/usr/bin",
-                       **{f"BUILD_{tree.upper()}": f"{WORK}/{tree}" for tree in ("release", "asan", "clang", "o0")}}
+                       **{f"BUILD_{tree.upper()}": f"{WORK}/{tree}" for tree in ("release", "asan")}}
         command = ["ctest", "--test-dir", folder, "-j", str(CORES * (1 + CLUSTERS_PER_CORE)), "--output-junit", report,
                    "--resource-spec-file", os.path.join(folder, "resources.json")]
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -143,7 +143,8 @@ def run(tests: list[Test]) -> list[Result]:
 def skips(result: Result) -> list[str]:
     """What a test says that it left out."""
     lines = result.log() if result.outcome in ("passed", "skipped") else []
-    return [" ".join(line.split()) for line in lines if re.search(r"\bskipped: |^\[  SKIPPED \] \d+ test", line)]
+    found = (line.removeprefix("[  SKIPPED ]") for line in lines if re.search(r"\bskipped: |^\[  SKIPPED \] \D", line))
+    return list(dict.fromkeys(" ".join(line.split()) for line in found))
 
 
 def summarize(results: list[Result], started: float, slowest: int = 10) -> bool:

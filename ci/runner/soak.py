@@ -48,10 +48,10 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "unit": ("unit tests with gcc -O2, and the slowest with sanitizers",
                  [suite.unit(name, "asan" if suite.matches(name, suite.UNSANITIZED) else "release", "soak/")
                   for name in units]),
-        "determinism": ("gcc -O0 gives the same traces",
-                        one("determinism", f"tests/perturbed {SIM} $BUILD_O0/bin/dfs-sim {SCENARIOS} swarm",
-                            (*RELEASE, "build/o0"))),
-        "clang": ("everything builds with clang -O2", one("clang", "ci/build clang all", ())),
+        "compilers": ("gcc -O0 and clang -O2 give the same traces as gcc -O2",
+                      [test for tree in ("o0", "clang") for test in
+                       one(f"compilers/{tree}", f"tests/perturbed {SIM} build/ci/{tree}/bin/dfs-sim {SCENARIOS} "
+                           f"{REGRESSIONS} swarm", (*RELEASE, f"build/{tree}"))]),
         "scenarios": ("seeds 5 to 20", one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20")),
         "scenarios-sealed": ("the same with sealed blocks",
                              one("scenarios-sealed", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20 --sealed")),

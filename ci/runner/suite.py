@@ -25,7 +25,8 @@ SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 FIXED_METADATA = "bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers"
 
 # Tests of the simulator's own tools that take a minute each under sanitizers. ci/soak runs them that way.
-UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition")
+UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition",
+               "unit/net_sim/chaos")
 
 # The unit tests whose transitions coverage/paths counts.
 PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "story/*")
@@ -78,7 +79,7 @@ def builds() -> list[Test]:
     return [
         Test("build/release", "ci/build release programs decode log_verbs", cost=1000),
         Test("build/asan", "ci/build asan programs test-programs", cost=900),
-        Test("build/clang", "ci/build clang dfs-sim", cost=300),
+        Test("build/clang", "ci/build clang all", cost=300),
         Test("build/o0", "ci/build o0 dfs-sim", cost=300),
         Test("build/tsan", "ci/build tsan programs test-programs", cost=900),
         *(Test(f"build/{folder}", f"ci/build release tests/{folder}/tests", RELEASE, cost=200) for folder in folders),
@@ -143,7 +144,7 @@ def simulator() -> list[Test]:
         sweep("swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
         Test("sim/swarm/sanitized", f"{SANITIZED} $BUILD_ASAN/bin/dfs-sim sweep --seeds 601..612", ("build/asan",), 20),
         *(Test(f"sim/explore/{name}", f"ci/stages/explore.sh {scope}", RELEASE, 15) for name, scope in SCOPES.items()),
-        stage("determinism", 100, (*RELEASE, "build/clang", "build/asan")),
+        stage("determinism", 100, (*RELEASE, "build/asan")),
         stage("language", 20),
         stage("why", 20),
         stage("junit", 2, tools=("xmllint",)),

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Same seed, same trace hash: from gcc -O2, clang -O2 and the sanitizers' build, with and without address randomisation, with another environment,
+# Same seed, same trace hash: from gcc -O2 and from clang with sanitizers, with and without address randomisation, with another environment,
 # another fill of fresh memory, and in a second process. A difference ends with 5, as dfs-sim --twice does.
 set -euo pipefail
 scenario=sim/scenarios/crash-one-node.json
@@ -23,17 +23,16 @@ compare "gcc -O2" "$BUILD_RELEASE/bin/dfs-sim"
 compare "gcc -O2, again" "$BUILD_RELEASE/bin/dfs-sim"
 compare "gcc -O2, addresses not randomised" "${unrandomised[@]}" "$BUILD_RELEASE/bin/dfs-sim"
 compare "gcc -O2, another environment" env -i PATH="$PATH" FILLER="$(printf '%4000s' x)" "$BUILD_RELEASE/bin/dfs-sim"
-compare "clang -O2" "$BUILD_CLANG/bin/dfs-sim"
-compare "clang -O2, fresh memory filled with 0x5a" env MALLOC_PERTURB_=165 "$BUILD_CLANG/bin/dfs-sim"
-compare "sanitizers" "${unrandomised[@]}" "$BUILD_ASAN/bin/dfs-sim"
+compare "gcc -O2, fresh memory filled with 0x5a" env MALLOC_PERTURB_=165 "$BUILD_RELEASE/bin/dfs-sim"
+compare "clang, sanitizers" "${unrandomised[@]}" "$BUILD_ASAN/bin/dfs-sim"
 
-# Every scenario once more: without and with random addresses, another compiler, fresh memory filled, another environment and stack.
-tests/perturbed "$BUILD_RELEASE/bin/dfs-sim" "$BUILD_CLANG/bin/dfs-sim" sim/scenarios/*.json sim/scenarios/regressions/*.json || failed=5
+# Every scenario once more: without and with random addresses, fresh memory filled, another environment and stack. ci/soak changes the compiler too.
+tests/perturbed "$BUILD_RELEASE/bin/dfs-sim" "$BUILD_RELEASE/bin/dfs-sim" sim/scenarios/*.json sim/scenarios/regressions/*.json || failed=5
 
 # The same for a few draws of the swarm: odd settings, other paths.
 for seed in 11 12 13; do
-    hashes=$(for build in "$BUILD_RELEASE" "$BUILD_CLANG"; do
-        "$build/bin/dfs-sim" run swarm --seed "$seed" --json | sed -nE 's/.*"trace_hash": *"([0-9a-f]+)".*/\1/p'
+    hashes=$(for build in "$BUILD_RELEASE" "$BUILD_ASAN"; do
+        "${unrandomised[@]}" "$build/bin/dfs-sim" run swarm --seed "$seed" --json | sed -nE 's/.*"trace_hash": *"([0-9a-f]+)".*/\1/p'
     done | sort -u)
     printf 'swarm, seed %-32s %s\n' "$seed" "$(echo $hashes)"
     [ "$(wc -l <<<"$hashes")" -eq 1 ] && [ -n "$hashes" ] || failed=5
@@ -41,7 +40,7 @@ done
 
 # diverge finds no difference between two builds. It finds a line that a changed program prints, with exit code 5.
 sim=$BUILD_RELEASE/bin/dfs-sim
-"$sim" diverge swarm --seed 11 --against "$BUILD_CLANG/bin/dfs-sim" || failed=5
+"${unrandomised[@]}" "$sim" diverge swarm --seed 11 --against "$BUILD_ASAN/bin/dfs-sim" || failed=5
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cat >"$work/other" <<END

@@ -261,7 +261,9 @@ def out_of_reach(cluster):
     cluster.kill("meta")
     files = [cluster.file(f"many/{i}") for i in range(40)]
     code, _, err = cluster.dfs("put", *files, "many/", profile=cluster.path("hasty.json"))
-    expect(code == 3 and b"so 32 files were not begun" in err and b"0 stored, 40 not: 8 failed, 32 not begun" in err,
+    # Eight run at a time, and each of the first seven failures may start another before the eighth arrives.
+    failed = err.count(b": UNREACHABLE: ")
+    expect(code == 3 and 8 <= failed <= 15 and b"0 stored, 40 not: %d failed, %d not begun" % (failed, 40 - failed) in err,
            f"without metadata: {code}: {err.decode()}")
     cluster.bad(3, "UNREACHABLE", "put", "-r", cluster.file("many"), "many", profile=cluster.path("hasty.json"))
 
