@@ -20,8 +20,8 @@ PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "mount
 
 def skip_without_fuse() -> None:
     """Ends the script, and says why, where nothing can be mounted."""
-    if not os.path.exists("/dev/fuse"):
-        print("skipped: there is no /dev/fuse")
+    if not os.access("/dev/fuse", os.R_OK | os.W_OK):
+        print("skipped: /dev/fuse is missing, or this user may not open it")
         sys.exit(harness.SKIPPED)
     if not os.path.exists(program("mount.dfs")):
         print("skipped: mount.dfs was not built, because libfuse3 is missing")
