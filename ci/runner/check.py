@@ -117,7 +117,7 @@ def main() -> int:
     if options.list:
         print(*(test.name for test in tests), sep="\n")
         return 0
-    print(f"{len(changed)} files changed since {base[:8]}: {len(tests)} tests")
+    print(f"{len(changed)} files changed since {base[:8]}: {len(tests)} tests", flush=True)
     return 0 if schedule.summarize(schedule.run(tests), started, slowest=3) else 1
 
 

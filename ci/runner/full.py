@@ -34,7 +34,8 @@ def main() -> int:
     if options.list:
         print(*(test.name for test in tests), sep="\n")
         return 0
-    print(f"{len(tests)} tests on {schedule.CORES} cores; the change starts at {base[:8] or 'an unknown commit'}")
+    print(f"{len(tests)} tests on {schedule.CORES} cores; the change starts at {base[:8] or 'an unknown commit'}",
+          flush=True)
     results = schedule.run(tests)
     if not options.names:
         print(f"\n{soak.status_line()}")

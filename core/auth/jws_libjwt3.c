@@ -51,7 +51,7 @@ static jwk_set_t *key_set_new(const char *pem, bool is_private)
     dfs_wipe(json, sizeof json);
     EVP_PKEY_free(key);
     BIO_free(bio);
-    if (set != NULL && (jwks_error_any(set) != 0 || jwks_item_get(set, 0) == NULL)) {
+    if (set != NULL && (jwks_item_get(set, 0) == NULL || jwks_item_error(jwks_item_get(set, 0)) != 0)) {
         jwks_free(set);
         return NULL;
     }

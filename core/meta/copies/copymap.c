@@ -111,7 +111,7 @@ void meta_copy_is_bad(struct dfs_meta *meta, struct meta_node *node, meta_block_
              (META_COPY_BAD | unread))
         return;
     meta_blockmap_flags(meta->map, copy, META_COPY_BAD | unread,
-                        META_COPY_DOUBTED | META_COPY_VERIFIED | (META_COPY_UNREAD & ~unread));
+                        META_COPY_DOUBTED | META_COPY_VERIFIED | (META_COPY_UNREAD ^ unread));
     meta->counters.copies_bad++;
     meta_block_id(meta, block, &trace.block);
     dfs_trace_put(&meta->env, &trace);
