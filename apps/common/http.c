@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 /* The loop's thread must answer within this time, otherwise the answer is 503. */
 #define ANSWER_MS 2000
@@ -76,34 +77,59 @@ static enum MHD_Result on_request(void *ctx, struct MHD_Connection *connection, 
     return result;
 }
 
-enum dfs_status dfs_http_open(const struct dfs_addr *addr, struct dfs_real *real, dfs_ask_start make_answer, void *ctx,
-                              struct dfs_http **ret_http, struct dfs_why *ret_why)
+/* Returns a listening socket, or -1 with errno. libmicrohttpd could open it, but does not keep errno. */
+static int listen_at(const struct dfs_addr *addr)
 {
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     const bool v4 = memcmp(addr->ip, mapped, sizeof mapped) == 0;
     struct sockaddr_in in = {.sin_family = AF_INET, .sin_port = htons(addr->port)};
     struct sockaddr_in6 in6 = {.sin6_family = AF_INET6, .sin6_port = htons(addr->port)};
-    struct dfs_http *http = dfs_alloc_zero(sizeof *http);
     const void *bound = v4 ? (const void *)&in : (const void *)&in6;
+    const int fd = socket(v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
+    if (fd < 0)
+        return -1;
     memcpy(&in.sin_addr, addr->ip + 12, 4);
     memcpy(&in6.sin6_addr, addr->ip, 16);
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    if (!v4)
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
+    if (bind(fd, (const struct sockaddr *)bound, v4 ? sizeof in : sizeof in6) == 0 && listen(fd, SOMAXCONN) == 0)
+        return fd;
+    const int error = errno;
+
+    (void)close(fd);
+    errno = error;
+    return -1;
+}
+
+enum dfs_status dfs_http_open(const struct dfs_addr *addr, struct dfs_real *real, dfs_ask_start make_answer, void *ctx,
+                              struct dfs_http **ret_http, struct dfs_why *ret_why)
+{
+    const int fd = listen_at(addr);
+
+    if (fd < 0) {
+        const bool in_use = errno == EADDRINUSE;
+
+        dfs_why_set(ret_why, "%s%s", strerror(errno),
+                    in_use ? "; end the process that has it, or choose another port" : "");
+        return in_use ? DFS_UNAVAILABLE : DFS_BAD_CONFIG;
+    }
+    struct dfs_http *http = dfs_alloc_zero(sizeof *http);
+
     http->real = real;
     http->make_answer = make_answer;
     http->ctx = ctx;
-    /* "Auto" takes epoll or poll: select() knows no descriptor above 1,023. */
+    /* "Auto" takes epoll or poll: select() knows no descriptor above 1,023. The daemon owns the socket. */
     http->daemon =
-        MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD | (v4 ? 0u : (unsigned)MHD_USE_DUAL_STACK), addr->port, NULL,
-                         NULL, on_request, http, MHD_OPTION_SOCK_ADDR, bound, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-                         (size_t)DFS_HTTP_MEMORY_BYTES, MHD_OPTION_CONNECTION_LIMIT, (unsigned)DFS_HTTP_CONNECTIONS_MAX,
-                         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)DFS_HTTP_TIMEOUT_S, MHD_OPTION_END);
+        MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD, 0, NULL, NULL, on_request, http, MHD_OPTION_LISTEN_SOCKET, fd,
+                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)DFS_HTTP_MEMORY_BYTES, MHD_OPTION_CONNECTION_LIMIT,
+                         (unsigned)DFS_HTTP_CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
+                         (unsigned)DFS_HTTP_TIMEOUT_S, MHD_OPTION_END);
     if (http->daemon == NULL) {
-        const bool in_use = errno == EADDRINUSE;
-
-        dfs_why_set(ret_why, "%s%s", errno != 0 ? strerror(errno) : "cannot be bound",
-                    in_use ? "; end the process that has it, or choose another port" : "");
+        dfs_why_set(ret_why, "cannot start the HTTP server; check the limits on threads and open files");
         dfs_free(http);
-        return in_use ? DFS_UNAVAILABLE : DFS_BAD_CONFIG;
+        return DFS_UNAVAILABLE;
     }
     *ret_http = http;
     return DFS_OK;

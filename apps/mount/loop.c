@@ -311,6 +311,11 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
     return 0;
 }
 
+static dfs_time_ns step(void *machine, const struct dfs_event *event)
+{
+    return dfs_files_step(machine, event);
+}
+
 /* Starts the machine, which knows all it needs of the account then. */
 static int start(struct mount *mount)
 {
@@ -326,7 +331,7 @@ static int start(struct mount *mount)
     if (rc == 0)
         rc = make_machine(mount, account);
     if (rc == 0) {
-        dfs_real_start(mount->real, (dfs_real_step)dfs_files_step, mount->files);
+        dfs_real_start(mount->real, step, mount->files);
         mount_login_open(&mount->login, account, mount->options->profile, mount->real, &mount->numbers);
     }
     lib_account_close(account);

@@ -62,7 +62,8 @@ def issue(folder, user, name="node"):
 
 def make_certificates(folder, user):
     """A CA, and what it issues."""
-    openssl("req", "-x509", *KEY, "-keyout", f"{folder}/ca.key", "-out", f"{folder}/ca.pem", "-subj", "/CN=test CA", "-days", 2)
+    openssl("req", "-x509", *KEY, "-keyout", f"{folder}/ca.key", "-out", f"{folder}/ca.pem", "-subj", "/CN=test CA",
+            "-addext", "keyUsage=critical,keyCertSign", "-days", 2)
     issue(folder, user)
 
 

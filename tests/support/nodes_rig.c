@@ -16,7 +16,7 @@
 #define REQUEST_OTHER 5
 #define TICK (NRIG_INTERVAL / 8)
 
-static dfs_time_ns step(void *machine, const struct dfs_event *event)
+dfs_time_ns nrig_step(void *machine, const struct dfs_event *event)
 {
     return dfs_meta_step(machine, event);
 }
@@ -100,7 +100,7 @@ void nrig_init(struct nodes_rig *r)
 void nrig_start(struct nodes_rig *r)
 {
     r->meta = dfs_meta_new(&r->config, &r->f.env);
-    fake_attach(&r->f, r->meta, step);
+    fake_attach(&r->f, r->meta, nrig_step);
     fake_start(&r->f);
     fake_pass(&r->f, DFS_MILLISECONDS);
     assert_true(dfs_meta_is_ready(r->meta));

@@ -141,4 +141,7 @@ void nrig_assert_sound(const struct nodes_rig *r);
 /* Also checks that nothing is under way. */
 void nrig_assert_quiet(const struct nodes_rig *r);
 
+/* dfs_meta_step, with the type that fake_attach needs. */
+dfs_time_ns nrig_step(void *machine, const struct dfs_event *event);
+
 #endif

@@ -209,7 +209,7 @@ static void without_a_valid_checkpoint_and_its_journal_metadata_does_not_start(v
     fake_disk_file(&r.n.f, "checkpoint-0000000003")->bytes[70] ^= 1;
     dfs_meta_free(r.n.meta);
     r.n.meta = dfs_meta_new(&r.n.config, &r.n.f.env);
-    fake_attach(&r.n.f, r.n.meta, (dfs_time_ns(*)(void *, const struct dfs_event *))(void (*)(void))dfs_meta_step);
+    fake_attach(&r.n.f, r.n.meta, nrig_step);
     fake_start(&r.n.f);
     assert_int_equal(dfs_meta_failure(r.n.meta, NULL), DFS_IO);
     assert_false(dfs_meta_is_ready(r.n.meta));

@@ -117,7 +117,7 @@ static void start_over(const struct disk *disk)
         fake_disk_put(&r.n.f, disk->name[i], disk->bytes[i], disk->count[i]);
     r.n.config.fresh_store = fresh_store;
     r.n.meta = dfs_meta_new(&r.n.config, &r.n.f.env);
-    fake_attach(&r.n.f, r.n.meta, (dfs_time_ns(*)(void *, const struct dfs_event *))(void (*)(void))dfs_meta_step);
+    fake_attach(&r.n.f, r.n.meta, nrig_step);
     fake_start(&r.n.f);
     fake_disk_run(&r.n.f);
 }
@@ -430,7 +430,7 @@ static void a_journal_of_another_cluster_is_refused(void **state)
     fake_disk_put(&r.n.f, disk.name[0], disk.bytes[0], disk.count[0]);
     fake_disk_put(&r.n.f, "checkpoint-0000000002.tmp", "x", 1);
     r.n.meta = dfs_meta_new(&r.n.config, &r.n.f.env);
-    fake_attach(&r.n.f, r.n.meta, (dfs_time_ns(*)(void *, const struct dfs_event *))(void (*)(void))dfs_meta_step);
+    fake_attach(&r.n.f, r.n.meta, nrig_step);
     fake_start(&r.n.f);
     assert_int_equal(dfs_meta_failure(r.n.meta, NULL), DFS_WRONG_CLUSTER);
     assert_non_null(fake_disk_file(&r.n.f, "checkpoint-0000000002.tmp")); /* a refused start removes no file */

@@ -485,7 +485,7 @@ static void nothing_is_served_before_the_journal_is_read(void **state)
     tear_down(state);
     crig_init(&r);
     r.n.meta = dfs_meta_new(&r.n.config, &r.n.f.env);
-    fake_attach(&r.n.f, r.n.meta, (dfs_time_ns(*)(void *, const struct dfs_event *))(void (*)(void))dfs_meta_step);
+    fake_attach(&r.n.f, r.n.meta, nrig_step);
     fake_step(&r.n.f, &event);
     crig_auth(&r);
     ann = crig_connect(&r, 1);
