@@ -19,9 +19,7 @@ def test_threads():
         libraries = [flag for flag in good("pkg-config", "--static", "--libs-only-l", os.path.join(BUILD, "apps", "lib", "dfs.pc")).split() if flag != "-ldfs"]
         write_names(cluster, os.path.join(header, "dfs.h"))
         good("clang", "-g", f"-fsanitize={SANITIZERS}", "-I", header, "-I", cluster.top, CALLS, "-o", program, os.path.join(BUILD, "lib", "libdfs.a"), *libraries)
-        # libdfs.a is one relinked object, whose globals a newer clang registers once for each source.
-        options = os.environ.get("ASAN_OPTIONS", "") + ":detect_odr_violation=0"
-        good("setarch", "-R", program, "all", THREADS, env={"DFS_PROFILE": cluster.path("profile.json"), "ASAN_OPTIONS": options})
+        good("setarch", "-R", program, "all", THREADS, env={"DFS_PROFILE": cluster.path("profile.json")})
 
 
 if __name__ == "__main__":
