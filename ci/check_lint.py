@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -22,7 +23,7 @@ def language(path: str) -> str:
         first = file.readline(200).rstrip()
     if path.endswith(".py") or first.startswith(b"#!") and b"python" in first:
         return "python"
-    return "shell" if path.endswith(".sh") or first.startswith(b"#!") and first.endswith(b"sh") else ""
+    return "shell" if path.endswith(".sh") or re.match(rb"#!.*\b(ba|da)?sh\b", first) else ""
 
 
 def width(paths: list[str]) -> bool:

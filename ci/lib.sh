@@ -4,7 +4,7 @@
 project_files() { # ROOT
     (
         cd "$1" || exit 2
-        git ls-files --cached --others --exclude-standard 2>/dev/null ||
+        git -c core.quotePath=false ls-files --cached --others --exclude-standard 2>/dev/null ||
             find . -type f -not -path './build/*' -not -path './reports/*' -not -path './.git/*' | sed 's|^\./||'
     ) | sort -u | while IFS= read -r file; do
         [ -f "$1/$file" ] && [ ! -L "$1/$file" ] && printf '%s\n' "$file"

@@ -3,13 +3,16 @@
 #include "apps/common/file.h"
 #include "core/base/mem.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Far more than the longest list of options. */
 #define FILE_BYTES_MAX 65536
 
 #define BLANKS " \t\r"
+#define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
 /*
  * Cuts off the text before the first unquoted character of `ends`, removes quotes and backslashes from it in place, and
@@ -45,13 +48,20 @@ static enum dfs_status set_variables(const char *path, char *at, struct dfs_why 
 {
     while (*(at += strspn(at, BLANKS "\n")) != '\0') {
         const size_t line_bytes = strcspn(at, "\n");
+        const size_t name_bytes = strspn(at, NAME_CHARS);
+        const bool is_comment = *at == '#' || *at == ';';
 
-        if (*at == '#' || *at == ';' || memchr(at, '=', line_bytes) == NULL) { /* as systemd does */
+        if (is_comment || at[name_bytes + strspn(at + name_bytes, BLANKS)] != '=') {
+            if (!is_comment) /* systemd ignored such a line too, so it must not stop a mount that worked */
+                (void)fprintf(stderr, "dfs: mount: %s: ignoring \"%s\": expected NAME=VALUE\n", path,
+                              dfs_quote(at, line_bytes).text);
             at += line_bytes;
             continue;
         }
         const char *name = cut(&at, "=", false);
 
+        if (strcmp(name, "OPTIONS") != 0 && strncasecmp(name, "OPT", 3) == 0)
+            (void)fprintf(stderr, "dfs: mount: %s: %s has no effect; did you mean OPTIONS?\n", path, name);
         at += strspn(at, BLANKS);
         const char *value = cut(&at, "\n", *at == '"' || *at == '\'');
 

@@ -182,15 +182,20 @@ static int run(const struct mount_options *options)
 /* Reads the options again, with those of the file. They then point into `line`. Returns -1, or the exit code. */
 static int add_env_file(struct mount_options *options, int argc, char **argv, struct mount_command_line *line)
 {
+    const char *path = options->env_file; /* points into argv */
     struct dfs_why why;
 
     dfs_file_trust_root_only();
-    if (mount_env_file_read(options->env_file, argc, argv, line, &why) != DFS_OK) {
+    if (mount_env_file_read(path, argc, argv, line, &why) != DFS_OK) {
         (void)fprintf(stderr, "dfs: mount: %s\n", why.text);
         return dfs_status_exit_code(DFS_BAD_CONFIG);
     }
     mount_options_close(options);
-    return mount_options_read(options, line->argc, line->argv);
+    const int rc = mount_options_read(options, line->argc, line->argv);
+
+    if (rc > 0)
+        (void)fprintf(stderr, "dfs: mount: check OPTIONS in %s\n", path);
+    return rc;
 }
 
 int main(int argc, char **argv)

@@ -58,7 +58,7 @@ static const struct dfs_option list[] = {
     [FOREGROUND] = {"foreground", 0, NULL, "stays in the terminal, and logs to it"},
     [KERNEL] = {"options", 'o', "LIST", "as mount(8) takes them, such as ro,uid=1000,allow_other"},
     [ENV_FILE] = {"env-file", 0, "FILE",
-                  "for dfs-mount@.service: reads OPTIONS=... from FILE if it exists,\n"
+                  "for dfs-mount@.service: reads OPTIONS= and DFS_PROFILE= from FILE if it exists,\n"
                   "and refuses every file that a user other than root can change"},
     [HELP] = {"help", 'h', NULL, "this text"},
     [VERSION] = {"version", 0, NULL, "the version"},

@@ -46,7 +46,9 @@ def base(given: str | None, otherwise: str, root: str = ROOT) -> str:
         return ""
     mains = ["origin/HEAD", "origin/main", *(["main"] if git("branch", "--show-current", root=root) != "main" else [])]
     bases = (git("merge-base", "HEAD", main, root=root) for main in mains)
-    name = given or os.environ.get("CI_BASE") or next((found for found in bases if found), "") or otherwise
+    named = os.environ.get("CI_BASE", "")  # CI services give zeros for a new branch
+    usual: str = next((found for found in bases if found), otherwise)
+    name = given or (named if named.strip("0") else usual)
     return day_before(root) if name == "day" else commit_of(name, root) or sys.exit(f"no such commit: {name}")
 
 

@@ -44,7 +44,10 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"tests/support/.*", ("unit", "story")),
     (r"tests/real/hosts.*", ("packages/hosts",)),
     (r"tests/real/library_sanitized\.py", ("real-asan/library",)),
-    (r"tests/real/.*|tests/mounted/.*", ()),
+    (r"tests/real/.*|tests/mounted/.*|tests/golden/.*store.*", ("self-test/runner",)),
+    (r"tests/golden/.*", ("unit/wire", "unit/sim")),
+    (r"tests/fuzz/.*", ("fuzz",)),
+    (r"ci/pure_allow\.txt", ("lint/pure",)),
     (r"tests/scenarios-broken/.*", ("sim/language",)),
     (r"tests/(why|page)/.*", (r"sim/\1",)),
     (r"tests/mutants/.*", ("mutants",)),
@@ -63,12 +66,13 @@ def quick_tests(base: str) -> list[Test]:
 
 
 def imports(script: str) -> set[str]:
-    """This script of tests/real, and all of that directory that it imports."""
+    """This script of tests/real, and the files of that directory that it would import."""
     found, todo = set(), [script]
     while todo:
         name = todo.pop()
-        if name not in found and os.path.exists(os.path.join(change.ROOT, "tests", "real", f"{name}.py")):
-            found.add(name)
+        is_new = name not in found
+        found.add(name)  # also one that has been removed
+        if is_new and os.path.exists(os.path.join(change.ROOT, "tests", "real", f"{name}.py")):
             for node in suite.syntax(name).body:
                 todo += [alias.name for alias in node.names] if isinstance(node, ast.Import) else []
                 todo += [node.module] if isinstance(node, ast.ImportFrom) and node.module else []
@@ -96,9 +100,10 @@ def patterns_for(changed: set[str]) -> tuple[set[str], list[str]]:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="ci/check", description=__doc__)
     parser.add_argument("--base", metavar="COMMIT", help="where the change starts, instead of the merge base")
-    parser.add_argument("--list", action="store_true", help="print the chosen tests instead of running them")
-    parser.add_argument("--same", action="store_true",
-                        help="instead, show that every scenario and 200 swarm seeds have the base's trace hashes")
+    instead = parser.add_mutually_exclusive_group()
+    instead.add_argument("--list", action="store_true", help="print the chosen tests instead of running them")
+    instead.add_argument("--same", action="store_true",
+                         help="instead, show that every scenario and 200 swarm seeds have the base's trace hashes")
     options = parser.parse_args()
     started = time.monotonic()
     base = change.base(options.base, "HEAD") or sys.exit("ci/check needs a git checkout; run ci/test instead")
@@ -109,6 +114,11 @@ def main() -> int:
         print(f"nothing has changed since {base[:8]}; to check earlier commits, use --base COMMIT")
         return 0
     patterns, unknown = patterns_for(changed)
+    for path in sorted(set(unknown) & change.untracked()):
+        print(f"ignoring {path}: git does not track it, and no test is known for it", file=sys.stderr)
+        unknown.remove(path)
+    if "tests/real/mount_soak.py" in changed:
+        print("tests/real/mount_soak.py is run only by: ci/soak mount", file=sys.stderr)
     if unknown:
         print(f"{unknown[0]} can affect anything, so this is ci/test", file=sys.stderr, flush=True)
         os.execv("ci/test", ["ci/test", "--base", base, *(["--list"] if options.list else [])])

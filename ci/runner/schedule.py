@@ -106,6 +106,23 @@ def read_results(report: str) -> list[Result]:
     return results
 
 
+def show_progress(command: list[str], environment: dict[str, str]) -> list[str]:
+    """Runs ctest, and prints a line for each test that ends. Returns the rest of its output."""
+    others = []
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True) as ctest:
+        try:
+            for line in ctest.stdout or ():
+                if re.match(r" *\d+/\d+ Test ", line):
+                    print(re.sub(r"Test +#\d+: ", "", line), end="", flush=True)
+                else:
+                    others.append(line)
+        except KeyboardInterrupt:
+            print("\ninterrupted", file=sys.stderr)
+            sys.exit(130)
+    return others
+
+
 def run(tests: list[Test]) -> list[Result]:
     """`tests` includes everything that they need. Leaves build/ci/junit.xml and a log for each test."""
     folder, report = os.path.join(WORK, "ctest"), os.path.join(WORK, "junit.xml")
@@ -126,14 +143,7 @@ def run(tests: list[Test]) -> list[Result]:
                        **{f"BUILD_{tree.upper()}": f"{WORK}/{tree}" for tree in ("release", "asan")}}
         command = ["ctest", "--test-dir", folder, "-j", str(CORES * (1 + CLUSTERS_PER_CORE)), "--output-junit", report,
                    "--resource-spec-file", os.path.join(folder, "resources.json")]
-        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True) as ctest:
-            others = []
-            for line in ctest.stdout or ():
-                if re.match(r" *\d+/\d+ Test ", line):
-                    print(re.sub(r"Test +#\d+: ", "", line), end="", flush=True)
-                else:
-                    others.append(line)
+        others = show_progress(command, environment)
         results = read_results(report) if os.path.exists(report) else []
         if len(results) != len(tests):
             sys.exit(f"{shlex.join(command)} ran {len(results)} of {len(tests)} tests:\n{''.join(others[-20:])}")

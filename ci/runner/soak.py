@@ -142,9 +142,10 @@ def main() -> int:
     parser.add_argument("--resume", action="store_true", help="leave out what has passed with these sources and TIME")
     options = parser.parse_intermixed_args()
     started = time.monotonic()
-    duration = options.words.pop(0) if options.words and options.words[0][:1].isdigit() else "10m"
+    duration = next((word for word in options.words if word[:1].isdigit()), "10m")
+    options.words = [word for word in options.words if word != duration]
     if not re.fullmatch(r"[1-9][0-9]*[smh]", duration):
-        parser.error(f"invalid TIME: {duration}; write a number with s, m or h")
+        parser.error(f"invalid TIME: {duration}; write a whole number above 0 with s, m or h")
     seconds = int(duration[:-1]) * {"s": 1, "m": 60, "h": 3600}[duration[-1]]
     known, record = parts(seconds), read_record()
     for word in options.words:

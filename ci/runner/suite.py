@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import fnmatch
+import functools
 import glob
 import os
 import re
@@ -155,31 +156,45 @@ def simulator() -> list[Test]:
     ]
 
 
+@functools.cache
 def syntax(script: str) -> ast.Module:
-    with open(os.path.join(ROOT, "tests", "real", f"{script}.py"), encoding="utf-8") as file:
-        return ast.parse(file.read())
+    path = f"tests/real/{script}.py"
+    with open(os.path.join(ROOT, path), encoding="utf-8") as file:
+        try:
+            return ast.parse(file.read())
+        except SyntaxError as error:
+            sys.exit(f"{path}:{error.lineno}: {error.msg}")
+
+
+def functions(script: str) -> list[str]:
+    return [node.name for node in syntax(script).body
+            if isinstance(node, ast.FunctionDef) and node.name.startswith("test_")]
 
 
 def real_scripts() -> dict[str, list[str]]:
     """The scripts of tests/real that ci/test runs, each with its COVERS: globs of the sources that it exercises."""
     found = {}
-    for script in (os.path.basename(path)[:-3] for path in files("tests/real/*.py")):
+    for path in files("tests/real/*.py"):
+        script = os.path.basename(path)[:-3]
         body = syntax(script).body
         for node in body:
             if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "COVERS":
-                found[script] = ast.literal_eval(node.value)
-        if script not in (*found, *REAL_ELSEWHERE) and any(isinstance(node, ast.If) for node in body):
-            sys.exit(f"tests/real/{script}.py would never run: give it COVERS = [...] (see tests/README.md)")
+                try:
+                    found[script] = ast.literal_eval(node.value)
+                except ValueError:
+                    sys.exit(f"{path}:{node.lineno}: COVERS must be a plain list of strings")
+        has_main = any(isinstance(node, ast.If) and "__main__" in ast.unparse(node.test) for node in body)
+        is_listed = script in (*found, *REAL_ELSEWHERE)
+        if (has_main or is_listed or functions(script)) and not (has_main and is_listed):
+            sys.exit(f"{path} would never run: it needs both COVERS and a __main__ block (see tests/README.md)")
     return found
 
 
 def real(script: str, tree: str = "release", prefix: str = "real/") -> list[Test]:
     """A test for each function test_NAME of the script, or one for all of a script without them."""
     command = f"DFS_BIN=build/ci/{tree}/bin {'' if tree == 'release' else SANITIZED} python3 tests/real/{script}.py"
-    functions = [node.name for node in syntax(script).body
-                 if isinstance(node, ast.FunctionDef) and node.name.startswith("test_")]
     return [Test(f"{prefix}{script}/{name[5:]}".rstrip("/"), f"{command} {name}", (f"build/{tree}",),
-                 cost=20 if name else 400, waits=True) for name in functions or [""]]
+                 cost=20 if name else 400, waits=True) for name in functions(script) or [""]]
 
 
 def library(tree: str, sanitizers: str, name: str) -> Test:

@@ -20,7 +20,7 @@ PLANTED = (
     ("mypy", "ci/a.py", "def f(x: int) -> int:\n    return x\n", "def f(x):\n    return x\n"),
     ("mypy", "ci/typed", "#!/usr/bin/env python3\nx: int = 1\n", "#!/usr/bin/env python3\nx: int = ''\n"),
     ("shellcheck", "ci/a.sh", "#!/bin/sh\nls \"$1\"\n", "#!/bin/sh\nls $1\n"),
-    ("shellcheck", "ci/script", "#!/usr/bin/env bash\ncd a || exit\n", "#!/usr/bin/env bash\ncd a\n"),
+    ("shellcheck", "ci/script", "#!/usr/bin/env bash\ncd a || exit\n", "#!/bin/bash -u\ncd a\n"),
 )
 
 

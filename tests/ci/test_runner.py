@@ -1,5 +1,6 @@
 """ci/runner: where a change starts, which tests it selects, and how outcomes are counted."""
 
+import ast
 import contextlib
 import io
 import time
@@ -47,6 +48,12 @@ class Selection(unittest.TestCase):
             patterns, unknown = check.patterns_for({path})
             self.assertEqual((wanted in patterns, unwanted in patterns, unknown), (True, False, []), path)
         self.assertEqual(check.patterns_for({"CMakeLists.txt"})[1], ["CMakeLists.txt"])
+
+    def test_a_real_test_that_would_never_run_is_refused(self) -> None:
+        main = "if __name__ == '__main__':\n    pass\n"
+        for text in ("def test_x(): pass\n", "COVERS = []\ndef test_x(): pass\n", main):
+            with mock.patch.multiple(suite, files=lambda _: ["tests/real/new.py"], syntax=lambda _: ast.parse(text)):
+                self.assertRaisesRegex(SystemExit, "would never run", suite.real_scripts)
 
     def test_every_name_and_glob_matches_something(self) -> None:
         known = check.quick_tests("")

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 from typing import Any, NamedTuple
 
-from table import ROOT, Mutant
+from table import ROOT, Mistake, Mutant
 
 HANG_S = 1800  # a sweep or unit test that takes longer has hung
 
@@ -42,7 +42,9 @@ def call(*command: str) -> tuple[int, str]:
 
 def results(*command: str) -> list[dict[str, Any]]:
     """The results of runs that a command of dfs-sim prints."""
-    text = call(*command, "--json")[1]
+    code, text = call(*command, "--json")
+    if code == 2:
+        raise Mistake(f"cannot run: {text.strip()}")
     found = []
     for start in re.finditer(r"^\{", text, re.M):
         with contextlib.suppress(ValueError):
@@ -97,8 +99,6 @@ def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool) -> Out
     how, _, rest = mutant.run.partition(" ")
     if how == "unit":
         code, output = call(program, os.path.basename(rest))
-        if output.startswith("usage:"):
-            return Outcome(False, "-", f"there is no unit test {rest}")
         failed = re.findall(r"(?:FAILED|ERROR) +\] (\w*[a-z]\w*)", output)
         return Outcome(code != 0, "-", "survived" if code == 0 else f"fails {failed[0] if failed else 'by crashing'}")
     if how == "twice":

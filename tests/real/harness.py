@@ -298,8 +298,14 @@ class Cluster:
 
 
 def end_in_order():
-    """SIGTERM, with which a time limit ends a test, ends its cluster too."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))
+    """Ctrl-C, and SIGTERM of a time limit, end the test's cluster too. A second signal does not interrupt that."""
+    def end(number, _):
+        for each in (signal.SIGTERM, signal.SIGINT):
+            signal.signal(each, lambda *_: None)
+        sys.exit(f"ended by {signal.Signals(number).name}")
+
+    signal.signal(signal.SIGTERM, end)
+    signal.signal(signal.SIGINT, end)
 
 
 def main(module):

@@ -14,7 +14,7 @@ from harness import Cluster, expect, program, run
 from mount_rig import Mount, skip_without_fuse
 
 COVERS = ["apps/mount/env_file.*", "apps/mount/main.c", "apps/mount/options.*", "apps/common/file.*",
-          "apps/common/password.*", "apps/lib/profile.*"]
+          "apps/common/password.*", "apps/lib/profile.*", "apps/packages/dfs-mount@.service"]
 
 OTHER_USER = 1234
 
@@ -48,6 +48,9 @@ def test_options_are_read_as_systemd_reads_them() -> None:
             with Mount(cluster, "--env-file", etc / "mount.env", profile="/nonexistent") as mount:
                 seen = os.listdir(mount.path), os.stat(mount.path).st_uid
                 expect(seen == (["x"], 77), f"{text}: the mount shows {seen}")
+        (etc / "mount.env").write_text("export OPTIONS=-r\nOPTION=-r\n")
+        with Mount(cluster, "--env-file", etc / "mount.env", profile=str(etc / "profile.json")) as mount:
+            expect("ignoring" in mount.log() and "did you mean" in mount.log(), f"no warnings: {mount.log()}")
         with Mount(cluster, "--env-file", etc / "missing.env", profile=str(etc / "profile.json")) as mount:
             expect(os.listdir(mount.path) == ["my albums"], "without the file, all of the cluster is mounted")
 
@@ -82,6 +85,8 @@ def test_files_of_other_users_are_refused() -> None:
             elsewhere.rename(path)
         (etc / "mount.env").write_text('OPTIONS=--path "albums\n')
         refused(etc / "mount.env", "with an open quote")
+        (etc / "mount.env").write_text("OPTIONS=--nope\n")
+        refused(etc / "mount.env", "with an unknown option")
 
 
 if __name__ == "__main__":
