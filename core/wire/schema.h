@@ -789,16 +789,20 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U64(NUM, S, first_offset) LIST(S, plan, plan_block, DFS_PLACEMENT_PAGE_MAX) PART(S, item, item) \
     LIST(S, seals, seal, DFS_PLACEMENT_PAGE_MAX)
 
-/* How much there is and can still be stored, with the copies that are wanted. For anybody. */
+/* How much there is and can still be stored, with the copies that are wanted. For anybody.
+ * seals: clients get keys to encrypt new files; 0: they do not, or the metadata server is too old to report it. */
 #define DFS_FIELDS_M_SPACE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_SPACE_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, usable_bytes) DFS_U64(NUM, S, files)
+    DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, usable_bytes) DFS_U64(NUM, S, files) DFS_BOOL(NUM, S, seals)
 
 /* What was noted of a version of a file; version 0: the current one. */
 #define DFS_FIELDS_M_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version)
+/* has_sealing: the metadata server fills the fields after it. secrets: the numbers of the data secrets under which
+ * blocks of the version are sealed, ascending. lost_secrets: those among them that were declared lost. */
 #define DFS_FIELDS_M_PROPERTIES_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    LIST(S, properties, property, DFS_PROPERTIES_MAX)
+    LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, has_sealing) DFS_U32(NUM, S, unsealed_blocks) \
+    LIST(S, secrets, number, 255) LIST(S, lost_secrets, number, 255)
 /* Notes these of the current version, beside what is noted already. An empty value removes the name. Answered by MADE. */
 #define DFS_FIELDS_M_SET_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX)
