@@ -254,10 +254,12 @@ struct files_node *dfs_files_asked(struct files_request *request, const struct f
         return NULL;
     }
     node = dfs_files_node_seen(&files->nodes, name, result->item, request->turn, request->asked_at);
-    if (node == NULL)
+    if (node == NULL) {
         *ret_status = DFS_UNAVAILABLE;
-    else
-        node->told_at = files->clock.now;
+        return NULL;
+    }
+    node->told_at = files->clock.now;
+    node->is_async = ((const struct dfs_m_looked *)result->message)->is_async != 0;
     return node;
 }
 

@@ -53,6 +53,7 @@ struct files_node {
 
     bool is_spoilt;            /* what programs have read of it is not right any more, so no name leads here */
     bool is_synced;            /* this version is on stable storage for certain */
+    bool is_async;             /* metadata says that it was stored with durability "async" */
     struct files_draft *draft; /* what is being written; NULL: nothing */
     bool is_ahead;             /* metadata does not have all that was written */
     uint32_t moving;           /* its name is being changed at metadata, so nothing is stored there now */

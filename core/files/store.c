@@ -44,6 +44,9 @@ static void fail(struct files_draft *draft, enum dfs_status status, const char *
 
 bool dfs_files_store_is_safe(const struct dfs_files *files, const struct files_node *node)
 {
+    /* Storing it again creates a version, which a host that only reads must not do. */
+    if (node->is_async && node->writers > 0)
+        return node->is_synced;
     return node->is_synced || (!files->stores_async && files->config.durability != DFS_DURABILITY_ASYNC);
 }
 

@@ -498,6 +498,7 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
 /* Changes first, first+1, ..., without gaps within an incarnation. The request id is 0 and there is no answer.
  * BAD: the copy is damaged or gone. It stays on the list until metadata orders its removal and REMOVED follows. With
  * length_bytes 0 it was never in the inventory. With crc32c DFS_IO no checksum was wrong, but the copy cannot be read.
+ * With crc32c DFS_BLOCK_LOST the copy is intact as far as the server can tell, but metadata has rejected it (POSITION).
  * A bad copy that is written again or can be read again is reported as REMOVED and ADDED. */
 #define DFS_FIELDS_M_BLOCK_EVENTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, first) LIST(S, changes, change, DFS_EVENTS_PAGE_MAX)
@@ -592,9 +593,12 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
     DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, auth_away_ms)
 /* metadata -> data: the newest synced position, when the next heartbeat would bring it too late. That is so after the
  * first change of an epoch, and when metadata or the data server stops. Also sent when wall_ms and
- * auth_away_ms, as in JOINED_2, are not what the data server reckons. Not answered. */
+ * auth_away_ms, as in JOINED_2, are not what the data server reckons. Not answered.
+ * rejected: a reader could not decrypt this replica. The data server records that on its disk and reports it in
+ * BLOCK_EVENTS, also after each inventory. It keeps serving the replica until it is overwritten or removed. */
 #define DFS_FIELDS_M_POSITION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, journal) DFS_U64(NUM, S, mark) DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, auth_away_ms)
+    DFS_U64(NUM, S, journal) DFS_U64(NUM, S, mark) DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, auth_away_ms) \
+    LIST(S, rejected, block, 1)
 /* As REMOVE_BLOCK. heartbeat: the newest of this data server that metadata had when it decided. If the data server has
  * sent two newer ones, it refuses the removals that are left. */
 #define DFS_FIELDS_M_REMOVE_BLOCK_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -716,7 +720,9 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* What is at a path; "" is the root. Answered by LOOKED. */
 #define DFS_FIELDS_M_LOOK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST)
-#define DFS_FIELDS_M_LOOKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) PART(S, item, item)
+/* is_async: the file has blocks, and was stored with durability "async". */
+#define DFS_FIELDS_M_LOOKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, item, item) DFS_BOOL(NUM, S, is_async)
 /* What lies in a folder, behind the name `after`; that of a folder ends in '/'. */
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX)

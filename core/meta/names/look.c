@@ -18,7 +18,7 @@
 void meta_on_look(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_look *body)
 {
     const struct meta_found found = meta_find(meta, body->path, (enum dfs_kind)body->kind);
-    struct dfs_m_looked looked;
+    struct dfs_m_looked looked = {.is_async = 0};
 
     if (found.folder != NULL ? !meta_may_pass(meta, peer, request, body->path)
                              : !meta_claims_allow(meta, peer, request, 'r', body->path.at, body->path.count))
@@ -28,6 +28,7 @@ void meta_on_look(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         return;
     }
     meta_item_of(meta, &found, &looked.item);
+    looked.is_async = looked.item.blocks > 0 && found.version->file.durability == DFS_DURABILITY_ASYNC;
     meta_reply(meta, peer, request, DFS_MSG_LOOKED, &looked);
 }
 
