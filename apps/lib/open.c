@@ -25,6 +25,7 @@ struct dfs_file {
     uint64_t node;
     uint64_t handle;
     bool writes;
+    bool appends;
     struct dfs_list link; /* dfs->files_open */
 };
 
@@ -110,8 +111,7 @@ static bool go_on(struct lib_call *call)
                                                         .mode = open->mode,
                                                         .uid = getuid(),
                                                         .gid = getgid(),
-                                                        .exclusive = (open->how & DFS_OPEN_EXCLUSIVE) != 0,
-                                                        .appends = (open->how & DFS_OPEN_APPEND) != 0};
+                                                        .exclusive = (open->how & DFS_OPEN_EXCLUSIVE) != 0};
     return true;
 }
 
@@ -130,8 +130,7 @@ static bool looked_up(struct lib_call *call, const struct dfs_files_result *from
         call->code = DFS_FILES_OPEN;
         call->argument.files_open = (struct dfs_files_open){.node = open->node,
                                                             .writes = (open->how & DFS_OPEN_WRITE) != 0,
-                                                            .truncates = (open->how & DFS_OPEN_TRUNCATE) != 0,
-                                                            .appends = (open->how & DFS_OPEN_APPEND) != 0};
+                                                            .truncates = (open->how & DFS_OPEN_TRUNCATE) != 0};
         return true;
     }
     if (from->attributes.kind != DFS_KIND_FOLDER)
@@ -151,7 +150,8 @@ static bool opened(struct lib_call *call, const struct dfs_files_result *from)
     *file = (struct dfs_file){.dfs = call->dfs,
                               .node = from->attributes.node,
                               .handle = from->handle,
-                              .writes = (call->open.how & DFS_OPEN_WRITE) != 0};
+                              .writes = (call->open.how & DFS_OPEN_WRITE) != 0,
+                              .appends = (call->open.how & DFS_OPEN_APPEND) != 0};
     dfs_list_push(&call->dfs->files_open, &file->link);
     call->result.file = file;
     return false;
@@ -256,8 +256,11 @@ static void write_next(struct lib_call *call)
     call->buf = bytes > 0 ? dfs_buf_new(&call->dfs->written, bytes) : NULL;
     if (bytes > 0)
         memcpy(call->buf->bytes, call->source_bytes + call->result.count, bytes);
-    call->argument.files_write = (struct dfs_files_write){
-        .handle = call->file->handle, .offset = call->offset + call->result.count, .buf = call->buf, .bytes = bytes};
+    call->argument.files_write = (struct dfs_files_write){.handle = call->file->handle,
+                                                          .offset = call->offset + call->result.count,
+                                                          .buf = call->buf,
+                                                          .bytes = bytes,
+                                                          .appends = call->file->appends};
 }
 
 static bool on_written(struct lib_call *call, const struct dfs_files_result *from)

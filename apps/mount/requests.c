@@ -559,19 +559,18 @@ static bool writes(const struct fuse_file_info *file)
     return (file->flags & O_ACCMODE) != O_RDONLY;
 }
 
-/* With a writeback cache the kernel says where the end is. */
+/* Decided for each write: fcntl can change O_APPEND, and the kernel writes mapped pages back through any open handle.
+ * With a writeback cache the kernel says where the end is. */
 static bool appends(const struct mount_call *call, const struct fuse_file_info *file)
 {
-    return (file->flags & O_APPEND) != 0 && !call->mount->options->writeback;
+    return (file->flags & O_APPEND) != 0 && !file->writepage && !call->mount->options->writeback;
 }
 
 static void on_open(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file)
 {
     struct mount_call *call = new_call(request, reply_open);
-    const struct dfs_files_open argument = {.node = node,
-                                            .writes = writes(file),
-                                            .truncates = (file->flags & O_TRUNC) != 0,
-                                            .appends = appends(call, file)};
+    const struct dfs_files_open argument = {
+        .node = node, .writes = writes(file), .truncates = (file->flags & O_TRUNC) != 0};
 
     call->file = *file;
     call->file.noflush = !writes(file) && (file->flags & O_TRUNC) == 0;
@@ -585,7 +584,6 @@ static void on_create(fuse_req_t request, fuse_ino_t parent, const char *name, m
 
     argument.is_absent = true; /* the kernel never remembers that a name is not there */
     argument.exclusive = (file->flags & O_EXCL) != 0;
-    argument.appends = appends(call, file);
     call->file = *file;
     mount_call_start(call, DFS_FILES_CREATE, &argument);
 }
@@ -612,7 +610,8 @@ static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, siz
                                              .buf = copy != NULL ? copy : received,
                                              .buf_offset =
                                                  copy != NULL ? 0 : (size_t)((const uint8_t *)bytes - received->bytes),
-                                             .bytes = count};
+                                             .bytes = count,
+                                             .appends = appends(call, file)};
 
     (void)node;
     mount_call_start(call, DFS_FILES_WRITE, &argument);

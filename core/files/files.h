@@ -96,7 +96,6 @@ struct dfs_files_make {
     uint32_t gid;
     const char *target; /* of a link */
     bool exclusive;     /* CREATE: the first close ends with EXISTS if another host has made it meanwhile */
-    bool appends;       /* CREATE: as in dfs_files_open */
     /* CREATE: a LOOKUP for the same call of the program has just found nothing, so metadata need not be asked again. */
     bool is_absent;
 };
@@ -119,7 +118,6 @@ struct dfs_files_open {
     uint64_t node;
     bool writes;
     bool truncates;
-    bool appends; /* each write goes to the end, also behind what other hosts have appended meanwhile */
 };
 struct dfs_files_read {
     uint64_t handle;
@@ -132,6 +130,7 @@ struct dfs_files_write {
     struct dfs_buf *buf; /* referenced for as long as it is needed; nobody changes it meanwhile */
     size_t buf_offset;
     size_t bytes;
+    bool appends; /* ignore `offset` and write at the end, also behind what other hosts have appended meanwhile */
 };
 struct dfs_files_read_folder {
     uint64_t handle;

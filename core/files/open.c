@@ -36,7 +36,7 @@ static bool may_open(struct files_request *request)
 }
 
 /* Answers with the new handle, and frees the request, which may open a file. */
-static void opened(struct files_request *request, struct files_node *node, bool writes, bool appends, bool looks)
+static void opened(struct files_request *request, struct files_node *node, bool writes, bool looks)
 {
     struct dfs_files *files = request->files;
     struct files_handle *handle = dfs_files_handle_new(files, node);
@@ -45,7 +45,6 @@ static void opened(struct files_request *request, struct files_node *node, bool 
     DFS_ASSERT(handle != NULL);
     handle->change = request->change;
     handle->writes = writes;
-    handle->appends = appends;
     node->writers += writes;
     node->looks += looks;
     dfs_files_attributes(files, node, &result.attributes);
@@ -60,7 +59,6 @@ struct create {
     struct files_name name;
     struct dfs_w_attributes attributes;
     bool exclusive;
-    bool appends;
 };
 
 static void create_now(struct create *create)
@@ -84,7 +82,7 @@ static void create_now(struct create *create)
     dfs_files_draft_set(draft, DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID, &create->attributes);
     draft->sets |= DFS_SETS_MODIFIED;
     create->base.change = draft->change;
-    opened(&create->base, node, true, create->appends, true);
+    opened(&create->base, node, true, true);
     dfs_files_node_leave(&files->nodes, node);
 }
 
@@ -127,7 +125,6 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
     create->name = name;
     create->attributes = dfs_files_attributes_new(name.parent, wanted, false);
     create->exclusive = wanted->exclusive;
-    create->appends = wanted->appends;
     if ((known == NULL && wanted->is_absent) || dfs_files_absent_is(files, &name))
         create_now(create);
     else
@@ -160,7 +157,7 @@ static void open_go(struct files_request *request, enum dfs_status status, const
         dfs_files_draft_cut(draft, 0);
         request->change = draft->change;
     }
-    opened(request, node, wanted.writes || wanted.truncates, wanted.appends, false);
+    opened(request, node, wanted.writes || wanted.truncates, false);
 }
 
 void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_files_open *wanted)
@@ -202,6 +199,7 @@ struct write {
     uint64_t offset;
     size_t bytes;
     size_t buf_offset;
+    bool appends;
 };
 
 static void on_written(struct files_join *join)
@@ -223,7 +221,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     struct write *write = dfs_container_of(request, struct write, base);
     struct files_handle *handle = request->handle;
     struct files_draft *draft = dfs_files_draft_of(request->files, request->node);
-    const uint64_t offset = handle->appends ? draft->size_bytes : write->offset;
+    const uint64_t offset = write->appends ? draft->size_bytes : write->offset;
 
     if (status == DFS_OK && offset > SIZE_MAX_BYTES - write->bytes)
         status = DFS_TOO_LARGE;
@@ -243,7 +241,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
         dfs_files_room_wait(request);
         return;
     }
-    if (handle->appends)
+    if (write->appends)
         draft->appended = draft->change;
     else
         dfs_files_draft_placed(draft);
@@ -273,6 +271,7 @@ void dfs_files_on_write(struct dfs_files *files, uint64_t id, const struct dfs_f
     write->offset = wanted->offset;
     write->bytes = wanted->bytes;
     write->buf_offset = wanted->buf_offset;
+    write->appends = wanted->appends;
     write_go(&write->base, DFS_OK, NULL);
 }
 

@@ -19,7 +19,6 @@ struct files_handle {
     struct files_node *node;
     uint32_t uses; /* by requests */
     bool writes;
-    bool appends;
     uint64_t change; /* of the draft: the last that this handle has made */
     struct files_reader *reader;
     struct files_listing *listing; /* of a folder */

@@ -248,8 +248,7 @@ static void open_file(struct sim_kernel *kernel, struct sim_call *call)
     if (node != 0) {
         const struct dfs_files_open open = {.node = node,
                                             .writes = (call->how & SIM_OPEN_WRITES) != 0,
-                                            .truncates = (call->how & SIM_OPEN_TRUNCATES) != 0,
-                                            .appends = (call->how & SIM_OPEN_APPENDS) != 0};
+                                            .truncates = (call->how & SIM_OPEN_TRUNCATES) != 0};
 
         if ((call->how & SIM_OPEN_EXCLUSIVE) != 0) {
             finish(call, DFS_EXISTS);
@@ -263,8 +262,7 @@ static void open_file(struct sim_kernel *kernel, struct sim_call *call)
         const struct dfs_files_make make = {.parent = call->parent,
                                             .name = call->name,
                                             .mode = 0644,
-                                            .exclusive = (call->how & SIM_OPEN_EXCLUSIVE) != 0,
-                                            .appends = (call->how & SIM_OPEN_APPENDS) != 0};
+                                            .exclusive = (call->how & SIM_OPEN_EXCLUSIVE) != 0};
 
         send(kernel, call, DFS_FILES_CREATE, &make, sizeof make);
     }
@@ -308,8 +306,11 @@ static void write_file(struct sim_kernel *kernel, struct sim_call *call)
     call->buf->count = bytes;
     if (call->file.appends)
         call->offset = inode->size_bytes;
-    const struct dfs_files_write write = {
-        .handle = call->file.handle, .offset = call->offset, .buf = call->buf, .bytes = bytes};
+    const struct dfs_files_write write = {.handle = call->file.handle,
+                                          .offset = call->offset,
+                                          .buf = call->buf,
+                                          .bytes = bytes,
+                                          .appends = call->file.appends};
 
     send(kernel, call, DFS_FILES_WRITE, &write, sizeof write);
 }

@@ -419,6 +419,31 @@ def check_truncate(directory: pathlib.Path) -> None:
     expect_content(path, b"", "O_TRUNC and nothing written")
 
 
+def check_append_flag(directory: pathlib.Path) -> None:
+    """O_APPEND applies to write() while the flag is set, and never to a shared mapping."""
+    path = directory / "file"
+    wanted = bytearray(8192)
+    with open(path, "a+b", buffering=0) as file:
+        file.truncate(len(wanted))
+        with mmap.mmap(file.fileno(), 0) as memory:
+            memory[:5] = wanted[:5] = b"first"
+            memory.flush()
+    expect_content(path, bytes(wanted), "a mapping of a file that is open with O_APPEND")
+    with open(path, "r+b", buffering=0) as file, mmap.mmap(file.fileno(), 0) as memory:
+        with open(path, "a+b", buffering=0) as other, mmap.mmap(other.fileno(), 0):
+            memory[4096:4102] = wanted[4096:4102] = b"second"
+            memory.flush()
+    expect_content(path, bytes(wanted), "a mapping while another handle has O_APPEND")
+    with open(path, "ab", buffering=0) as file:
+        flags = fcntl.fcntl(file, fcntl.F_GETFL)
+        fcntl.fcntl(file, fcntl.F_SETFL, flags & ~os.O_APPEND)
+        os.pwrite(file.fileno(), b"third", 100)
+        fcntl.fcntl(file, fcntl.F_SETFL, flags)
+        os.write(file.fileno(), b"last")
+    wanted[100:105] = b"third"
+    expect_content(path, bytes(wanted) + b"last", "writes after fcntl has cleared and set O_APPEND")
+
+
 def check_mmap(directory: pathlib.Path) -> None:
     """A shared mapping: other handles see what is written through it, and it sees what they write."""
     path = directory / "file"

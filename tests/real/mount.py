@@ -24,7 +24,7 @@ COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "apps/lib/account.*", "apps/li
 
 # The checks of tests/mounted that find most in a second. ci/soak makes all of them.
 PROGRAMS = ("cp_a", "mv", "tar", "git", "sqlite_rollback", "sqlite_wal", "editor", "sed", "append", "append_together", "seek_and_write", "mmap",
-            "attributes", "group_folder")
+            "append_flag", "attributes", "group_folder")
 
 # A client that gives up soon, so that the test need not wait for half a minute.
 HASTY = {"connect_timeout": "200ms", "request_timeout": "500ms"}

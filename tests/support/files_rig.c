@@ -376,7 +376,8 @@ struct host_ask *host_begin_write(struct rig_host *host, uint64_t handle, uint64
     assert_non_null(buf);
     memcpy(buf->bytes, bytes, count);
     buf->count = count;
-    const struct dfs_files_write write = {.handle = handle, .offset = offset, .buf = buf, .bytes = count};
+    const struct dfs_files_write write = {
+        .handle = handle, .offset = offset, .buf = buf, .bytes = count, .appends = offset == RIG_AT_END};
 
     ask = host_begin(host, DFS_FILES_WRITE, &write, sizeof write);
     ask->buf = buf;
@@ -487,10 +488,8 @@ static enum dfs_status create(struct rig_host *host, const struct place *place, 
 
 static enum dfs_status open_node(struct rig_host *host, uint64_t node, unsigned how, struct host_file *ret_file)
 {
-    const struct dfs_files_open open = {.node = node,
-                                        .writes = (how & RIG_WRITES) != 0,
-                                        .truncates = (how & RIG_TRUNCATES) != 0,
-                                        .appends = (how & RIG_APPENDS) != 0};
+    const struct dfs_files_open open = {
+        .node = node, .writes = (how & RIG_WRITES) != 0, .truncates = (how & RIG_TRUNCATES) != 0};
     struct host_ask *ask = ask_now(host, DFS_FILES_OPEN, &open, sizeof open);
 
     *ret_file = (struct host_file){.host = host, .node = node, .handle = ask->handle};
@@ -534,6 +533,7 @@ enum dfs_status host_open(struct rig_host *host, const char *path, unsigned how,
     if (status != DFS_OK)
         return status;
     status = open_at(host, &place, how, ret_file);
+    ret_file->appends = (how & RIG_APPENDS) != 0;
     forget(host, place.parent);
     return status;
 }
@@ -544,8 +544,8 @@ enum dfs_status host_write(const struct host_file *file, uint64_t offset, const 
 
     do {
         const size_t part = count - done < WRITE_BYTES ? count - done : WRITE_BYTES;
-        struct host_ask *ask =
-            host_begin_write(file->host, file->handle, offset + done, (const uint8_t *)bytes + done, part);
+        struct host_ask *ask = host_begin_write(file->host, file->handle, file->appends ? RIG_AT_END : offset + done,
+                                                (const uint8_t *)bytes + done, part);
         enum dfs_status status;
 
         host_wait(ask);

@@ -106,6 +106,7 @@ void host_drop(struct host_ask *ask); /* frees the answer, which must have come 
 enum dfs_status host_end(struct host_ask *ask);
 struct host_ask *host_begin_write(struct rig_host *host, uint64_t handle, uint64_t offset, const void *bytes,
                                   size_t count);
+#define RIG_AT_END UINT64_MAX /* as that offset: the write appends */
 
 /* What programs do --------------------------------------------------------------------------------------------------- */
 
@@ -115,6 +116,7 @@ struct host_file {
     struct rig_host *host;
     uint64_t node;
     uint64_t handle;
+    bool appends; /* host_write ignores its offset */
 };
 
 enum dfs_status host_open(struct rig_host *host, const char *path, unsigned how, struct host_file *ret_file);

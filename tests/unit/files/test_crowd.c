@@ -83,17 +83,16 @@ static void begin_flush(struct program *program)
     program->ask = host_begin(program->host, DFS_FILES_FLUSH, &handle, sizeof handle);
 }
 
-static void begin_create(struct program *program, bool appends)
+static void begin_create(struct program *program)
 {
-    const struct dfs_files_make make = {
-        .parent = DFS_NODE_ROOT, .name = program->name, .mode = 0644, .appends = appends};
+    const struct dfs_files_make make = {.parent = DFS_NODE_ROOT, .name = program->name, .mode = 0644};
 
     program->ask = host_begin(program->host, DFS_FILES_CREATE, &make, sizeof make);
 }
 
-static void begin_open(struct program *program, bool appends)
+static void begin_open(struct program *program, bool writes)
 {
-    const struct dfs_files_open open = {.node = program->node, .writes = appends, .appends = appends};
+    const struct dfs_files_open open = {.node = program->node, .writes = writes};
 
     program->ask = host_begin(program->host, DFS_FILES_OPEN, &open, sizeof open);
 }
@@ -143,7 +142,7 @@ static bool replace(struct program *program, const struct host_ask *answer)
         (void)snprintf(program->name, sizeof program->name, "new%u", program->number);
         name_any(program->to_name);
         program->tag = 1 + (unsigned)draw(255);
-        begin_create(program, false);
+        begin_create(program);
         return true;
     case 1:
         opened(program, answer);
@@ -243,7 +242,7 @@ static void begin_record(struct program *program)
     char record[RECORD_BYTES + 1];
 
     (void)snprintf(record, sizeof record, "%07u\n", records++);
-    program->ask = host_begin_write(program->host, program->handle, 0, record, RECORD_BYTES);
+    program->ask = host_begin_write(program->host, program->handle, RIG_AT_END, record, RECORD_BYTES);
 }
 
 static bool append(struct program *program, const struct host_ask *answer)
@@ -256,7 +255,7 @@ static bool append(struct program *program, const struct host_ask *answer)
         return true;
     case 1:
         if (answer->status == DFS_NOT_FOUND) {
-            begin_create(program, true);
+            begin_create(program);
             return true;
         }
         assert_answered(answer);

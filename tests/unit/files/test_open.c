@@ -342,6 +342,20 @@ static void a_handle_for_reading_writes_nothing(void **state)
     assert_string_equal(host_get(bob, "rules"), "fixed");
 }
 
+static void one_handle_appends_and_writes_in_place(void **state)
+{
+    struct host_file file;
+
+    (void)state;
+    assert_ok(host_put(ann, "a", "....."));
+    assert_ok(host_open(ann, "a", RIG_WRITES, &file));
+    assert_ok(host_end(host_begin_write(ann, file.handle, RIG_AT_END, "end", 3)));
+    assert_ok(host_write(&file, 1, "in", 2));
+    assert_ok(host_end(host_begin_write(ann, file.handle, RIG_AT_END, "!", 1)));
+    assert_ok(host_close(&file));
+    assert_string_equal(host_get(bob, "a"), ".in..end!");
+}
+
 static void a_closed_handle_is_refused(void **state)
 {
     struct host_file file;
@@ -378,6 +392,7 @@ int main(void)
         test_unstarted(many_open_files_leave_memory_for_others),
         test(reads_behind_the_end_have_no_bytes),
         test(a_handle_for_reading_writes_nothing),
+        test(one_handle_appends_and_writes_in_place),
         test(a_closed_handle_is_refused),
     };
 

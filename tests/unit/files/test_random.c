@@ -355,7 +355,7 @@ static void do_open(struct rig_host *host)
     assert_ok(status);
     open->is_used = true;
     open->writes = writes;
-    open->appends = is_there && (how & RIG_APPENDS) != 0;
+    open->appends = (how & RIG_APPENDS) != 0;
     open->node = node_opened(host, open->file.node, folder, name);
     open->node->opens++;
     open->node->writers += writes;
@@ -731,7 +731,8 @@ static void begin_one(struct open *open, struct begun *begun)
             begun->count = begun->offset < FILE_BYTES ? FILE_BYTES - begun->offset : 0;
         bytes_make(bytes, begun->count, (uint32_t)drawn);
         note("  writes %zu bytes at %zu", begun->count, begun->offset);
-        begun->ask = host_begin_write(host, open->file.handle, begun->offset, bytes, begun->count);
+        begun->ask =
+            host_begin_write(host, open->file.handle, open->appends ? RIG_AT_END : begun->offset, bytes, begun->count);
         if (begun->count > 0) {
             node_written(open->node, open, open->appends);
             content_write(content, begun->offset, bytes, begun->count);

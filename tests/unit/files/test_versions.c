@@ -495,7 +495,7 @@ static void what_two_hosts_append_is_there_once(void **state)
 
 static void two_hosts_may_begin_a_log_at_once(void **state)
 {
-    const struct dfs_files_make make = {.parent = DFS_NODE_ROOT, .name = "log", .mode = 0644, .appends = true};
+    const struct dfs_files_make make = {.parent = DFS_NODE_ROOT, .name = "log", .mode = 0644};
     struct host_file files[RIG_HOSTS];
 
     (void)state;
@@ -504,7 +504,8 @@ static void two_hosts_may_begin_a_log_at_once(void **state)
 
         host_wait(ask);
         assert_ok(ask->status);
-        files[i] = (struct host_file){.host = &r.hosts[i], .node = ask->attributes.node, .handle = ask->handle};
+        files[i] = (struct host_file){
+            .host = &r.hosts[i], .node = ask->attributes.node, .handle = ask->handle, .appends = true};
         host_drop(ask);
     }
     assert_ok(host_write(&files[0], 0, "ann ", 4));
