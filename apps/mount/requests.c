@@ -20,6 +20,9 @@
 /* A reply with more pieces is put together first: the kernel takes 1,024. */
 #define PIECES_MAX 256
 
+/* Both f_frsize and f_bsize of statfs: many programs multiply the counts by the latter. */
+#define SPACE_UNIT_BYTES 4096
+
 /* Statuses and attributes -------------------------------------------------------------------------------------------- */
 
 /* The program learns an errno only, so the log says why, unless the status is part of every day. */
@@ -299,10 +302,10 @@ static void reply_pieces(struct mount_call *call, const struct dfs_files_result 
 
 static void reply_space(struct mount_call *call, const struct dfs_files_result *result)
 {
-    const fsblkcnt_t free = result->usable_bytes / 4096;
-    const struct statvfs space = {.f_bsize = MOUNT_TRANSFER_BYTES,
-                                  .f_frsize = 4096,
-                                  .f_blocks = result->capacity_bytes / 4096,
+    const fsblkcnt_t free = result->usable_bytes / SPACE_UNIT_BYTES;
+    const struct statvfs space = {.f_bsize = SPACE_UNIT_BYTES,
+                                  .f_frsize = SPACE_UNIT_BYTES,
+                                  .f_blocks = result->capacity_bytes / SPACE_UNIT_BYTES,
                                   .f_bfree = free,
                                   .f_bavail = free,
                                   .f_files = result->files + free,

@@ -69,8 +69,8 @@ enum dfs_files_command {
     DFS_FILES_RELEASE, /* dfs_files_handle: after the last close; no answer */
     DFS_FILES_OPEN_FOLDER, /* dfs_files_node -> handle */
     DFS_FILES_READ_FOLDER, /* dfs_files_read_folder -> entries; none: the end */
-    DFS_FILES_SPACE, /* no argument -> space. Only the first one waits for metadata, and TIMEOUT ends it after 2 s */
-    DFS_FILES_INTERRUPT, /* dfs_files_interrupt: that command ends soon, with ABORTED or as it would; no answer */
+    DFS_FILES_SPACE,       /* no argument -> space. After 2 s without an answer: the last known figures, or TIMEOUT */
+    DFS_FILES_INTERRUPT,   /* dfs_files_interrupt: that command ends soon, with ABORTED or as it would; no answer */
     DFS_FILES_STOP /* stores what was written, and closes everything; then answered. New commands end with ABORTED */
 };
 

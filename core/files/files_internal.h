@@ -58,7 +58,7 @@ struct files_space {
     uint64_t capacity_bytes;
     uint64_t usable_bytes;
     uint64_t files;
-    struct dfs_list waiting; /* requests, for the first answer */
+    struct dfs_list waiting; /* requests, for the answer to `call` */
 };
 
 struct dfs_files {

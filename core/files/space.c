@@ -1,10 +1,10 @@
 #include "core/files/space.h"
 
-/* Only the first question waits for metadata, and not for longer than this. */
-#define FIRST_NS (2 * DFS_SECONDS)
+/* df must not hang on a cluster that is down: after this time it gets the last known figures. */
+#define WAIT_NS (2 * DFS_SECONDS)
 
-/* What is older is asked for again. */
-#define KEEP_NS (5 * DFS_SECONDS)
+/* Older figures are fetched again. */
+#define KEEP_NS DFS_SECONDS
 
 void dfs_files_space_init(struct files_space *space)
 {
@@ -15,8 +15,8 @@ void dfs_files_space_init(struct files_space *space)
 static void known(struct files_request *request, enum dfs_status status, const char *words)
 {
     const struct files_space *space = &request->files->space;
-    struct dfs_files_result result = {.status = status,
-                                      .words = words,
+    struct dfs_files_result result = {.status = space->is_known ? DFS_OK : status,
+                                      .words = space->is_known ? NULL : words,
                                       .capacity_bytes = space->capacity_bytes,
                                       .usable_bytes = space->usable_bytes,
                                       .files = space->files};
@@ -42,7 +42,7 @@ static void on_late(struct client_timer *timer)
 {
     struct files_request *request = dfs_container_of(timer, struct files_request, patience);
 
-    dfs_files_end_status(request, DFS_TIMEOUT, "metadata has not said yet how much room there is; ask again later");
+    known(request, DFS_TIMEOUT, "metadata has not said yet how much room there is; ask again later");
 }
 
 void dfs_files_on_space(struct dfs_files *files, uint64_t id)
@@ -55,11 +55,13 @@ void dfs_files_on_space(struct dfs_files *files, uint64_t id)
         space->asked_at = files->clock.now;
         dfs_files_call_start(&files->host, &space->call, DFS_CLIENT_SPACE, NULL, on_answer);
     }
-    if (space->is_known) {
+    const dfs_duration_ns waited_ns = space->is_known ? files->clock.now - space->asked_at : 0;
+
+    if (!dfs_files_call_runs(&space->call) || waited_ns >= WAIT_NS) {
         known(request, DFS_OK, NULL);
         return;
     }
     dfs_list_push(&space->waiting, &request->waits);
     dfs_client_timer_init(&request->patience, &files->clock, on_late);
-    dfs_client_timer_set_after(&request->patience, FIRST_NS);
+    dfs_client_timer_set_after(&request->patience, WAIT_NS - waited_ns);
 }

@@ -98,6 +98,8 @@ def test_programs() -> None:
         left = cluster.good("ls", "-r")
         expect(left == b"", f"programs removed all that they had made, and the cluster still has: {left.decode()}")
         what_is_refused(mount)
+        space = os.statvfs(mount.path)
+        expect(space.f_bsize == space.f_frsize, f"statfs: f_bsize is {space.f_bsize}, and f_frsize {space.f_frsize}")
 
 
 def what_is_refused(mount: Mount) -> None:

@@ -361,12 +361,31 @@ static void the_space_of_the_cluster_is_known_while_metadata_is_away(void **stat
     host_is_cut_off(ann, 100 * DFS_SECONDS);
     files_rig_pass(&r, 50 * DFS_SECONDS);
     after = host_begin(ann, DFS_FILES_SPACE, NULL, 0);
+    files_rig_pass(&r, 3 * DFS_SECONDS);
+    assert_int_equal(after->answers, 1);
+    assert_int_equal(after->capacity_bytes, before->capacity_bytes);
+    assert_ok(host_end(after));
+    after = host_begin(ann, DFS_FILES_SPACE, NULL, 0); /* only the first one has waited */
     (void)sim_world_run(r.world, sim_world_now(r.world));
     assert_int_equal(after->answers, 1);
     assert_int_equal(after->status, DFS_OK);
     assert_int_equal(after->capacity_bytes, before->capacity_bytes);
     host_drop(before);
     host_drop(after);
+}
+
+static void the_space_is_current_after_a_pause(void **state)
+{
+    struct host_ask *after;
+
+    (void)state;
+    assert_ok(host_end(host_begin(ann, DFS_FILES_SPACE, NULL, 0)));
+    assert_ok(host_put(bob, "new", "text"));
+    files_rig_pass(&r, 2 * DFS_SECONDS);
+    after = host_begin(ann, DFS_FILES_SPACE, NULL, 0);
+    host_wait(after);
+    assert_int_equal(after->files, 1);
+    assert_ok(host_end(after));
 }
 
 static void the_first_question_for_space_does_not_wait_long(void **state)
@@ -396,6 +415,7 @@ int main(void)
         test_unstarted(only_so_many_files_are_open),
         test_unstarted(only_so_many_files_are_known),
         test(the_space_of_the_cluster_is_known_while_metadata_is_away),
+        test(the_space_is_current_after_a_pause),
         test(the_first_question_for_space_does_not_wait_long),
     };
 
