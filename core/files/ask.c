@@ -33,6 +33,27 @@ bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, co
     return true;
 }
 
+bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
+                           struct files_name *ret_name)
+{
+    if (!dfs_files_name_of(files, id, parent, text, ret_name))
+        return false;
+    if (ret_name->is_beside)
+        dfs_files_answer_status(files, id, DFS_BAD_REQUEST, "a name cannot contain a newline");
+    return !ret_name->is_beside;
+}
+
+bool dfs_files_name_of_old(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
+                           struct files_name *ret_name)
+{
+    if (!dfs_files_name_of(files, id, parent, text, ret_name))
+        return false;
+    if (!ret_name->is_beside || dfs_files_node_at(&files->nodes, ret_name) != NULL)
+        return true;
+    dfs_files_answer_status(files, id, DFS_PRECONDITION_FAILED, "no file is known by this name; look it up again");
+    return false;
+}
+
 struct dfs_w_attributes dfs_files_attributes_new(const struct files_node *folder, const struct dfs_files_make *wanted,
                                                  bool is_folder)
 {
@@ -111,7 +132,7 @@ bool dfs_files_is_fresh(const struct dfs_files *files, struct files_node *node)
 
 static uint64_t hash_of(const struct dfs_files *files, const struct files_name *name)
 {
-    return dfs_hash64(files->seed, name->text, strlen(name->text));
+    return dfs_hash64(files->seed, name->text, strlen(name->text)) + name->is_beside;
 }
 
 void dfs_files_absent_note(struct dfs_files *files, const struct files_name *name)

@@ -9,6 +9,12 @@
 /* Finds the folder and checks the name. false: the command was answered. */
 bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
                        struct files_name *ret_name);
+/* The same for a name that is to be created, and for one that is to be removed or renamed. A name with a newline at its
+ * end (nodes.h) is never new, and is old only after a LOOKUP has found it. */
+bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
+                           struct files_name *ret_name);
+bool dfs_files_name_of_old(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
+                           struct files_name *ret_name);
 /* The attributes of something new in a folder. In a folder of a group, whose mode has the bit 02000, it belongs to that group, and a folder hands this on. */
 struct dfs_w_attributes dfs_files_attributes_new(const struct files_node *folder, const struct dfs_files_make *wanted,
                                                  bool is_folder);

@@ -24,6 +24,19 @@ static void looked_up(struct files_call *call, const struct dfs_client_result *r
         dfs_files_end_status(&lookup->base, status, result->status != DFS_OK ? result->words : NULL);
 }
 
+/* A name with a newline at its end leads to a file only if the name without it is a folder. */
+static void folder_looked_up(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct lookup *lookup = dfs_container_of(call, struct lookup, base.call);
+    const struct dfs_client_result absent = {.status = DFS_NOT_FOUND};
+
+    lookup->name.is_beside = true;
+    if (result->status == DFS_OK && result->item->kind == DFS_KIND_FOLDER)
+        dfs_files_ask(&lookup->base, &lookup->name, looked_up);
+    else
+        looked_up(call, result->status == DFS_OK ? &absent : result);
+}
+
 void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_files_name *wanted)
 {
     struct files_name name;
@@ -37,7 +50,8 @@ void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_
     lookup->name = name;
     node = dfs_files_node_at(&files->nodes, &name);
     if (node == NULL || !node->is_ahead) {
-        dfs_files_ask(&lookup->base, &lookup->name, looked_up);
+        lookup->name.is_beside = false;
+        dfs_files_ask(&lookup->base, &lookup->name, name.is_beside ? folder_looked_up : looked_up);
         return;
     }
     dfs_files_retry_looked(files, &name, node);
@@ -277,7 +291,7 @@ void dfs_files_on_make(struct dfs_files *files, uint64_t id, uint32_t code, cons
     struct lookup *making;
     enum dfs_status status;
 
-    if (!dfs_files_name_of(files, id, wanted->parent, wanted->name, &name))
+    if (!dfs_files_name_of_new(files, id, wanted->parent, wanted->name, &name))
         return;
     known = dfs_files_node_at(&files->nodes, &name);
     status = known != NULL && known->is_ahead ? DFS_EXISTS : dfs_files_path_of_name(&files->nodes, &name, path);
@@ -425,7 +439,7 @@ void dfs_files_on_remove(struct dfs_files *files, uint64_t id, uint32_t code, co
     struct files_name name;
     struct change *change;
 
-    if (!dfs_files_name_of(files, id, wanted->parent, wanted->name, &name))
+    if (!dfs_files_name_of_old(files, id, wanted->parent, wanted->name, &name))
         return;
     change = dfs_files_request_new(files, id, code, sizeof *change);
     change->folder = dfs_files_node_use(name.parent);
@@ -527,8 +541,8 @@ void dfs_files_on_rename(struct dfs_files *files, uint64_t id, const struct dfs_
     struct files_name to;
     struct change *change;
 
-    if (!dfs_files_name_of(files, id, wanted->parent, wanted->name, &name) ||
-        !dfs_files_name_of(files, id, wanted->to_parent, wanted->to_name, &to))
+    if (!dfs_files_name_of_old(files, id, wanted->parent, wanted->name, &name) ||
+        !dfs_files_name_of_new(files, id, wanted->to_parent, wanted->to_name, &to))
         return;
     change = dfs_files_request_new(files, id, DFS_FILES_RENAME, sizeof *change);
     change->folder = dfs_files_node_use(name.parent);

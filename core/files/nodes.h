@@ -4,7 +4,8 @@
  * A node is a folder, a link, or one version of a file. It lies in its parent under a name, so that a folder that moves takes along all that is in it. What this
  * machine writes stays in the same node; a version that another host has stored is another node, which takes the name and the `entry` from the one before.
  *
- * A file may lie beside a folder of the same name. Then it is shown with a newline behind its name, which no name has.
+ * A file may lie beside a folder of the same name. Then it is shown with a newline behind its name, which no name has. That spelling finds
+ * the file only while the folder exists, and nothing can be created under it.
  */
 #ifndef DFS_CORE_FILES_NODES_H
 #define DFS_CORE_FILES_NODES_H

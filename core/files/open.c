@@ -111,7 +111,7 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
     struct files_name name;
     struct files_node *known;
 
-    if (!dfs_files_name_of(files, id, wanted->parent, wanted->name, &name))
+    if (!dfs_files_name_of_new(files, id, wanted->parent, wanted->name, &name))
         return;
     known = dfs_files_node_at(&files->nodes, &name);
     if (known != NULL && dfs_files_is_fresh(files, known)) {

@@ -125,6 +125,7 @@ def test_two_hosts() -> None:
         expect(read(two.file("x")) == b"new", "the same file, opened again")
         append(one, two)
         command_line(cluster, one)
+        newlines(cluster, one)
 
 
 def append(one: Mount, two: Mount) -> None:
@@ -152,6 +153,23 @@ def command_line(cluster: Any, mount: Mount) -> None:
     expect(cluster.good("get", "folder/from the mount", "-") == b"2" * 200_000, "dfs get of a file of the mount")
     cluster.good("mv", "folder/from dfs", "folder/moved")
     wait_until(lambda: sorted(os.listdir(mount.file("folder"))) == ["from the mount", "moved"], 1, "the mount shows that dfs renamed a file")
+
+
+def newlines(cluster: Any, mount: Mount) -> None:
+    """NAME with a newline is the file beside the directory NAME, and nothing else."""
+    for path in ("n/plain", "n/both", "n/both/in", "n/gone", "n/gone/in"):
+        cluster.good("put", "-", path, stdin=path.encode())
+    plain, both = mount.file("n", "plain"), mount.file("n", "both")
+    expect_error(errno.EILSEQ, lambda: write(plain + "\n", b""), "creating a name with a newline")
+    expect_error(errno.EILSEQ, lambda: os.rename(both + "\n", plain + "\n"), "renaming to a name with a newline")
+    expect_error(errno.ENOENT, lambda: os.unlink(plain + "\n"), "removing a name with a newline")
+    expect(read(both + "\n") == b"n/both", "the file beside a directory")
+    write(both + "\n", b"new")
+    os.rename(both + "\n", mount.file("n", "moved"))
+    os.unlink(mount.file("n", "gone\n"))
+    left = {path: cluster.good("get", path, "-") for path in cluster.good("ls", "-r", "n").decode().split()}
+    expect(left == {"n/plain": b"n/plain", "n/moved": b"new", "n/both/in": b"n/both/in", "n/gone/in": b"n/gone/in"},
+           f"after changes through names with a newline: {left}")
 
 
 def test_servers_go() -> None:

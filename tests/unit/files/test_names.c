@@ -373,6 +373,22 @@ static void a_listing_goes_back_to_where_it_was(void **state)
     }
 }
 
+static void a_newline_does_not_lead_to_the_name_without_it(void **state)
+{
+    (void)state;
+    assert_ok(host_put(ann, "a", "precious"));
+    assert_ok(host_put(ann, "b", "other"));
+    assert_string_equal(host_get(ann, "a\n"), "[NOT_FOUND]");
+    assert_status(host_put(ann, "a\n", "new"), DFS_BAD_REQUEST);
+    assert_status(host_put(ann, "c\n", "new"), DFS_BAD_REQUEST);
+    assert_status(host_make_folder(ann, "c\n"), DFS_BAD_REQUEST);
+    assert_status(host_rename(ann, "b", "a\n"), DFS_BAD_REQUEST);
+    assert_status(host_rename(ann, "a\n", "c"), DFS_PRECONDITION_FAILED);
+    assert_status(host_remove(ann, "a\n"), DFS_PRECONDITION_FAILED);
+    assert_string_equal(list(bob, ""), "a b ");
+    assert_string_equal(host_get(bob, "a"), "precious");
+}
+
 static void attributes_of_an_open_file_ride_with_its_close(void **state)
 {
     struct dfs_files_attributes seen;
@@ -519,6 +535,7 @@ int main(void)
         test(a_listing_has_each_name_that_stays_once_while_others_come_and_go),
         test(a_listing_brings_no_name_back_that_was_removed_since),
         test(a_listing_goes_back_to_where_it_was),
+        test(a_newline_does_not_lead_to_the_name_without_it),
         test(attributes_of_an_open_file_ride_with_its_close),
         test(a_new_file_changes_the_time_of_its_folder),
         test(another_mode_of_a_file_that_is_written_holds_everywhere_at_once),
