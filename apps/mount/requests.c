@@ -569,11 +569,15 @@ static bool appends(const struct mount_call *call, const struct fuse_file_info *
     return (file->flags & O_APPEND) != 0 && !file->writepage && !call->mount->options->writeback;
 }
 
+/* The kernel clears set-ID bits on writes and on truncate(2), but leaves O_TRUNC to the file system. libfuse does not
+ * pass CAP_FSETID on, so root stands for it. */
 static void on_open(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file)
 {
     struct mount_call *call = new_call(request, reply_open);
-    const struct dfs_files_open argument = {
-        .node = node, .writes = writes(file), .truncates = (file->flags & O_TRUNC) != 0};
+    const struct dfs_files_open argument = {.node = node,
+                                            .writes = writes(file),
+                                            .truncates = (file->flags & O_TRUNC) != 0,
+                                            .is_unprivileged = fuse_req_ctx(request)->uid != 0};
 
     call->file = *file;
     call->file.noflush = !writes(file) && (file->flags & O_TRUNC) == 0;

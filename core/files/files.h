@@ -118,6 +118,7 @@ struct dfs_files_open {
     uint64_t node;
     bool writes;
     bool truncates;
+    bool is_unprivileged; /* truncating clears set-user-ID, and set-group-ID if the group may execute the file */
 };
 struct dfs_files_read {
     uint64_t handle;

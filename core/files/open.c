@@ -11,6 +11,11 @@
 /* Offsets of programs are signed. */
 #define SIZE_MAX_BYTES ((uint64_t)INT64_MAX)
 
+/* S_ISUID, S_ISGID and S_IXGRP. */
+#define SET_USER 04000u
+#define SET_GROUP 02000u
+#define GROUP_EXECUTES 010u
+
 /* NULL: the command was answered. */
 static struct files_handle *handle_of(struct dfs_files *files, uint64_t id, uint64_t number)
 {
@@ -138,6 +143,17 @@ struct open {
     struct dfs_files_open wanted;
 };
 
+/* The new mode is stored together with the new content. */
+static void set_id_clear(struct files_draft *draft)
+{
+    const uint32_t mode = draft->node->attributes.mode;
+    const struct dfs_w_attributes cleared = {.mode =
+                                                 mode & ~(SET_USER | ((mode & GROUP_EXECUTES) != 0 ? SET_GROUP : 0))};
+
+    if (cleared.mode != mode)
+        dfs_files_draft_set(draft, DFS_SETS_MODE, &cleared);
+}
+
 static void open_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     const struct open *open = dfs_container_of(request, struct open, base);
@@ -154,6 +170,8 @@ static void open_go(struct files_request *request, enum dfs_status status, const
         struct files_draft *draft = dfs_files_draft_of(request->files, node);
 
         dfs_files_store_before(draft, 0, true);
+        if (wanted.is_unprivileged)
+            set_id_clear(draft);
         dfs_files_draft_cut(draft, 0);
         request->change = draft->change;
     }

@@ -112,6 +112,22 @@ def what_is_refused(mount: Mount) -> None:
     os.unlink(mount.file("a"))
 
 
+def test_set_id() -> None:
+    """When another user changes a file, it loses its set-ID bits, here and in the cluster. Root keeps them."""
+    if os.geteuid() != 0:
+        raise harness.Skipped("only root can act as another user")
+    changes = {"emptied": ": > {}", "replaced": "echo x > {}", "appended": "echo x >> {}", "cut": "truncate -s 1 {}"}
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
+        for user, before, after in ((65534, 0o6777, 0o777), (0, 0o6777, 0o6777)):
+            for name, change in changes.items():
+                write(mount.file(name), b"program")
+                os.chmod(mount.file(name), before)
+                subprocess.run(["sh", "-c", change.format(name)], cwd=mount.path, user=user, group=user,
+                               extra_groups=[], check=True, timeout=harness.COMMAND_S)
+                modes = os.stat(mount.file(name)).st_mode & 0o7777, int(cluster.json("stat", name)["mode"], 8)
+                expect(modes == (after, after), f"{name} by user {user}: modes {modes} instead of {after}")
+
+
 def test_two_hosts() -> None:
     """A file that one host has closed is there at the next open on the other. An open file stays as it was."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as one, Mount(cluster, name="other") as two:
