@@ -92,12 +92,20 @@ int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *r
 {
     struct tm tm = {.tm_isdst = -1};
     const char *end = strptime(cli->options.value, "%Y-%m-%d %H:%M:%S", &tm);
+    uint64_t ms = 0;
+
+    if (end != NULL && *end == '.' && end[1] != '\0') {
+        end++;
+        for (uint64_t unit = 100; unit > 0 && *end >= '0' && *end <= '9'; unit /= 10)
+            ms += unit * (uint64_t)(*end++ - '0');
+    }
     const time_t seconds = end != NULL && *end == '\0' ? mktime(&tm) : -1;
 
     if (seconds < 0)
-        return cli_bad_usage(cli, "--%s: \"%s\" is no time such as \"2026-03-01 12:00:00\"", option,
-                             dfs_quote_text(cli->options.value).text);
-    *ret_ms = (uint64_t)seconds * 1000;
+        return cli_bad_usage(cli,
+                             "--%s: \"%s\" is no time such as \"2026-03-01 12:00:00\" or \"2026-03-01 12:00:00.250\"",
+                             option, dfs_quote_text(cli->options.value).text);
+    *ret_ms = (uint64_t)seconds * 1000 + ms;
     return -1;
 }
 
@@ -404,6 +412,15 @@ const char *cli_time(uint64_t ms, char ret_text[CLI_TIME_BYTES])
     if (ms == 0 || localtime_r(&seconds, &tm) == NULL ||
         strftime(ret_text, CLI_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &tm) == 0)
         (void)snprintf(ret_text, CLI_TIME_BYTES, "-");
+    return ret_text;
+}
+
+const char *cli_time_exact(uint64_t ms, char ret_text[CLI_TIME_BYTES])
+{
+    const size_t bytes = strlen(cli_time(ms, ret_text));
+
+    if (ret_text[0] != '-')
+        (void)snprintf(ret_text + bytes, CLI_TIME_BYTES - bytes, ".%03u", (unsigned)(ms % 1000));
     return ret_text;
 }
 

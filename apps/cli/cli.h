@@ -238,6 +238,7 @@ const char *cli_size(uint64_t bytes, char ret_text[CLI_SIZE_BYTES]);
 /* "2026-03-01 12:00:00" in local time; "-" for 0. */
 #define CLI_TIME_BYTES 24
 const char *cli_time(uint64_t ms, char ret_text[CLI_TIME_BYTES]);
+const char *cli_time_exact(uint64_t ms, char ret_text[CLI_TIME_BYTES]); /* with milliseconds */
 
 /* Shows progress on standard error if that is a terminal, otherwise nothing. */
 struct cli_progress {
