@@ -60,6 +60,7 @@
 #define DFS_WORDS_BYTES_MAX 256 /* the sentence that explains a status */
 #define DFS_CHECK_NAME_BYTES_MAX 32  /* the name of a health check, such as LOST_BLOCKS */
 #define DFS_ZONE_BYTES_MAX 64        /* a zone's name */
+#define DFS_HOST_NAME_BYTES_MAX 64   /* the name of a data server's host */
 #define DFS_SERVER_NAME_BYTES_MAX 64 /* a data server's name: by default that of its host, which Linux limits to 64 */
 #define DFS_FILE_NAME_BYTES_MAX 96   /* a name on a dfs_disk: "uuid-index-generation.tmp-attempt" is 64 */
 

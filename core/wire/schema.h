@@ -447,6 +447,8 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
 /* The file `prefix`, and all files below the folder `prefix`. */
 #define DFS_FIELDS_M_FSCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, prefix, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX)
+/* paths: the damaged files, and with status OK those that are whole but have misplaced replicas. With `more`, a last entry
+ * with status OK only says where the next page begins. */
 #define DFS_FIELDS_M_FSCK_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) \
     DFS_U64(NUM, S, files) \
@@ -576,13 +578,16 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
 
 /* As JOIN. journal_seen: the newest position that metadata ever told this data server. mark_seen: the mark of the epoch
  * of that position; 0: none. accept: follow this journal even if it is older (--accept-older-journal). name: what people
- * call this server; empty in older programs. Answered by JOINED_2 or by STATUS; of these only SUPERSEDED ends the data server. */
+ * call this server; empty in older programs. host: its failure domain below the zone; empty: the IP address of `addr`.
+ * filesystem: equal for data servers that report the same free space; 0: its space is its own, or that is not known.
+ * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED ends the data server. */
 #define DFS_FIELDS_M_JOIN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, least, uint16_t, 2, 1, UINT16_MAX) NUM(S, most, uint16_t, 2, 1, UINT16_MAX) DFS_U64(NUM, S, features) \
     ID(S, cluster) ID(S, node) ID(S, boot) ADDR(S, addr) TEXT(S, zone, DFS_ZONE_BYTES_MAX) \
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes) DFS_U64(NUM, S, journal_seen) DFS_U64(NUM, S, mark_seen) \
     DFS_BOOL(NUM, S, store_lost) DFS_BOOL(NUM, S, accept) \
-    DFS_U64(NUM, S, incarnation) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
+    DFS_U64(NUM, S, incarnation) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) \
+    TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem)
 /* journal: the newest synced position; 0 as long as this epoch has changed no file. wall_ms: metadata's wall clock, by
  * which tokens are judged (core/base/token_clock.h); 0: an older metadata server does not tell it. auth_away_ms: for how
  * long auth has not answered metadata; 0: it answers. */
@@ -608,7 +613,9 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
  * new enough to fill what follows. checks: what is wrong; none: all is well. Of the disks of all members: capacity_bytes,
  * own_bytes of blocks, free_bytes; usable_bytes: how much can still be stored, with the copies that are wanted.
  * rebalances: blocks are being moved, rebalance_bytes: so many are left. metadata: all servers, if several share a journal. That has journal_bytes of
- * journal_room_bytes, and engine_members, of which engine_present answer; 0: not known. */
+ * journal_room_bytes, and engine_members, of which engine_present answer; 0: not known.
+ * hosts, zones: how many have data servers that keep replicas; 0: none, or not known. host_losses, zone_losses: how many of them
+ * every block survives. misplaced: blocks that could be spread over more of them. */
 #define DFS_FIELDS_M_HEALTH_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_HEALTH_2_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, health, DFS_WORDS_BYTES_MAX) LIST(S, nodes, number, DFS_NODE_STATE_COUNT) \
@@ -618,7 +625,9 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
     DFS_BOOL(NUM, S, checked) LIST(S, checks, check, 48) DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, own_bytes) \
     DFS_U64(NUM, S, free_bytes) DFS_U64(NUM, S, usable_bytes) DFS_BOOL(NUM, S, rebalances) DFS_U64(NUM, S, rebalance_bytes) \
     LIST(S, metadata, metadata_server, DFS_METADATA_MAX) DFS_U64(NUM, S, journal_bytes) DFS_U64(NUM, S, journal_room_bytes) \
-    DFS_U32(NUM, S, engine_members) DFS_U32(NUM, S, engine_present)
+    DFS_U32(NUM, S, engine_members) DFS_U32(NUM, S, engine_present) \
+    DFS_U32(NUM, S, hosts) DFS_U32(NUM, S, zones) DFS_U32(NUM, S, host_losses) DFS_U32(NUM, S, zone_losses) \
+    DFS_U64(NUM, S, misplaced)
 
 /* Lists the blocks that belong to no file, with one group for each epoch. Needs mode 'a' on the whole cluster. */
 #define DFS_FIELDS_M_LOST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, after)

@@ -111,6 +111,7 @@ static bool may_accept(const struct data_control *control)
 
 static void send_join(struct data_control *control)
 {
+    const bool has_quota = control->store->room.capacity_bytes == control->server->config.capacity_bytes;
     union dfs_any_message old;
     const struct dfs_m_join_2 message = {
         .least = DFS_PROTOCOL_LEAST,
@@ -128,6 +129,8 @@ static void send_join(struct data_control *control)
         .accept = may_accept(control),
         .incarnation = control->server->incarnation,
         .name = dfs_text_of(control->server->config.name),
+        .host = dfs_text_of(control->server->config.host),
+        .filesystem = has_quota ? 0 : control->server->config.filesystem,
     };
 
     control->server->counters.joins++;
