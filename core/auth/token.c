@@ -295,6 +295,33 @@ bool dfs_scope_leads_through(const char *scope, const char *path, size_t path_by
     return false;
 }
 
+bool dfs_scope_gains_by_move(const char *scope, const char *path, size_t path_bytes, const char *to_path,
+                             size_t to_path_bytes, bool is_directory)
+{
+    char source[DFS_PATH_BYTES_MAX + DFS_SCOPE_BYTES_MAX];
+    const char *at = scope;
+    struct scope_item item;
+
+    if (dfs_scope_allows(scope, 'r', path, path_bytes))
+        return false;
+    if (dfs_scope_allows(scope, 'r', to_path, to_path_bytes))
+        return true;
+    /* A readable prefix below the new path exposes the same place below the old one. */
+    while (is_directory && scope_next(&at, &item)) {
+        if (memchr(item.modes, 'r', item.modes_count) == NULL || item.prefix_count <= to_path_bytes ||
+            item.prefix[to_path_bytes] != '/' || memcmp(item.prefix, to_path, to_path_bytes) != 0)
+            continue;
+        const size_t rest_bytes = item.prefix_count - to_path_bytes;
+
+        DFS_ASSERT(path_bytes + rest_bytes <= sizeof source);
+        memcpy(source, path, path_bytes);
+        memcpy(source + path_bytes, item.prefix + to_path_bytes, rest_bytes);
+        if (!dfs_scope_allows(scope, 'r', source, path_bytes + rest_bytes))
+            return true;
+    }
+    return false;
+}
+
 /* The reason why a prefix (without its leading '/') is no path; NULL when it is one. */
 static const char *prefix_fault(const char *prefix, size_t count)
 {

@@ -78,6 +78,10 @@ uint64_t dfs_token_life_s(const char *token);
 bool dfs_scope_allows(const char *scope, char mode, const char *path, size_t path_bytes);
 /* Something that the scope allows to read or write lies below this folder; "" is the root. */
 bool dfs_scope_leads_through(const char *scope, const char *path, size_t path_bytes);
+/* Whether moving `path` to `to_path` would let this scope read something that it cannot read now. Everything below a
+ * directory moves with it. Only the paths count, not what exists there. */
+bool dfs_scope_gains_by_move(const char *scope, const char *path, size_t path_bytes, const char *to_path,
+                             size_t to_path_bytes, bool is_directory);
 
 /* The scope of a join token: it admits data servers to the cluster, and gives no right to files. */
 #define DFS_SCOPE_JOIN "j:/"

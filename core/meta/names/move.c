@@ -39,6 +39,12 @@ void meta_on_move(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         meta_change_refused(meta, peer, request, &body->operation, DFS_OK, source->version, NULL);
         return;
     }
+    const char *forbidden = meta_claims_forbid_move(meta, peer, body->path, body->to_path, false);
+
+    if (forbidden != NULL) {
+        meta_change_refused(meta, peer, request, &body->operation, DFS_DENIED, 0, forbidden);
+        return;
+    }
     meta_audit(meta, peer, "file renamed", body->path.at, body->path.count);
     number = meta_version_move(meta, source, target, body->path, body->to_path);
     meta_change_outcome(meta, &body->operation, number);

@@ -104,6 +104,10 @@ void meta_on_rename(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
                        : source.folder != NULL ? DFS_KIND_FOLDER
                                                : DFS_KIND_FILE);
     status = refusal(meta, body, &source, &target, &words);
+    if (status == DFS_OK) {
+        words = meta_claims_forbid_move(meta, peer, body->path, body->to_path, source.folder != NULL);
+        status = words != NULL ? DFS_DENIED : DFS_OK;
+    }
     if (status != DFS_OK) {
         meta_made_refused(meta, peer, request, &body->operation, status, words);
         return;

@@ -426,6 +426,15 @@ bool meta_claims_allow(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     return true;
 }
 
+const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                    struct dfs_text to_path, bool is_directory)
+{
+    if (!dfs_scope_gains_by_move(peer->claims.scope, path.at, path.count, to_path.at, to_path.count, is_directory))
+        return NULL;
+    meta->counters.denied++;
+    return "your account may not read the source, and could read it at the new path; ask for read access to the source";
+}
+
 /* Audit -------------------------------------------------------------------------------------------------- */
 
 void meta_audit(struct dfs_meta *meta, const struct meta_peer *peer, const char *what, const char *object,

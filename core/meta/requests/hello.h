@@ -50,6 +50,11 @@ bool meta_claims_hold(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
 bool meta_claims_allow(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, char mode, const char *path,
                        size_t path_bytes);
 
+/* Why the peer may not move a file or directory between two paths that it may write, or NULL. The refusal is counted,
+ * and the caller answers it with DENIED. */
+const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                    struct dfs_text to_path, bool is_directory);
+
 /* Logs what the client has done, with its user and address. `object` need not be terminated. */
 void meta_audit(struct dfs_meta *meta, const struct meta_peer *peer, const char *what, const char *object,
                 size_t object_bytes);
