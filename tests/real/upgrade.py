@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """A cluster of the programs that were released first is upgraded server by server, while old and new clients work. Before that, the command line of either release
-is used with the servers of the other.
+is used with the servers of the other. So is a sealed cluster of the second release, with two metadata servers on etcd.
 
     tests/real/upgrade.py [--order NAME...]     the orders are below; default: mixed
 
-The old programs are built from this repository's own history and kept in build/. A clone without that commit skips the test.
+The old programs are built from this repository's own history and kept in build/. A clone without those commits skips the test.
 No acknowledged file is lost, and operations fail only while a server restarts, with what such a restart brings.
 """
 
@@ -13,6 +13,7 @@ from __future__ import annotations
 import argparse
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -27,6 +28,7 @@ from model import Client, Model, at_work, check_everything
 COVERS = ["core/wire/version.*", "core/meta/journal/record.*"]
 
 FIRST = "80d0c8f8b8f829e278ee5615f6d7b50f9891aaab"
+SECOND = "74427e82310da5aace8e1dc3b5b0da89500cab9d"
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 # "-d1": this server goes back to the old program. Metadata does not, once a newer one has written its journal.
@@ -37,6 +39,9 @@ ORDERS = {
     "auth-first": ("auth", "-auth", "auth", "d1", "d2", "d3", "d4", "meta"),
 }
 
+# For the second release. Of several metadata servers, the leader is restarted last.
+SECOND_ORDER = ("d1", "standby", "auth", "d2", "leader", "-d1")
+
 # Operations that a client of either program does between two restarts.
 QUIET_OPERATIONS = 6
 
@@ -46,19 +51,20 @@ OF_A_RESTART = ("UPLOAD_LOST", "UNREACHABLE", "UNAVAILABLE", "TIMEOUT", "NOT_ENO
 CONFIG = (NEVER_EVICTS, "repair_grace=0s", "trash_keep=5s")
 
 
-def old_programs() -> str | None:
-    """The folder with the programs of the first release, built when they are not there yet; None: this clone lacks the commit."""
-    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{FIRST}^{{commit}}"], stderr=subprocess.DEVNULL, check=False).returncode != 0:
+def old_programs(commit: str) -> str | None:
+    """The folder with the programs of a release, built when they are not there yet; None: this clone lacks the commit."""
+    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{commit}^{{commit}}"], stderr=subprocess.DEVNULL, check=False).returncode != 0:
         return None
-    top = os.path.join(ROOT, "build", "released", FIRST[:7])
+    top = os.path.join(ROOT, "build", "released", commit[:7])
     source, build = os.path.join(top, "source"), os.path.join(top, "build")
     os.makedirs(source, exist_ok=True)
     if not os.path.exists(os.path.join(build, "complete")):
-        with subprocess.Popen(["git", "-C", ROOT, "archive", FIRST], stdout=subprocess.PIPE) as archive:
+        with subprocess.Popen(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE) as archive:
             subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
         for command in (["cmake", "-S", source, "-B", build, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O0",
-                         "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF"],
-                        ["cmake", "--build", build]):
+                         "-DDFS_WERROR=OFF", "-DDFS_BUILD_TESTS=OFF", "-DDFS_BUILD_SIM=OFF",
+                         f"-DCMAKE_C_COMPILER_LAUNCHER={shutil.which('ccache') or ''}"],
+                        ["cmake", "--build", build, "--target", "dfs", "dfs-auth", "dfs-data", "dfs-meta"]):
             done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             expect(done.returncode == 0, f"{' '.join(command)}:\n{done.stdout[-4000:]}")
         with open(os.path.join(build, "complete"), "w", encoding="ascii"):
@@ -87,18 +93,29 @@ def work_quietly(model: Model, clients: list[Client]) -> None:
     wait_until(lambda: model.broken or all(client.steps >= goal for client, goal in goals.items()), 30, "clients do some operations")
 
 
-def upgrade(order: str, old: str) -> list[str]:
+def server_of(cluster: Cluster, step: str) -> str:
+    """The daemon that a step of an order means."""
+    if step not in ("leader", "standby"):
+        return step.lstrip("-")
+    names = {daemon["node"]: name for name, daemon in cluster.daemons().items() if daemon["role"] == "meta"}
+    if len(names) == 1:
+        return "meta"
+    leader = next(server["node"] for server in cluster.status()["metadata"] if server["leads"])
+    return next(name for node, name in names.items() if (node == leader) == (step == "leader"))
+
+
+def upgrade(order: str, steps: tuple[str, ...], old: str, config: tuple[str, ...] = CONFIG, metadata: int = 1) -> list[str]:
     """Everything that went wrong."""
     model = Model()
     restarts: list[tuple[float, float]] = []
-    with Cluster(data=4, config=CONFIG, folder=old) as cluster:
+    with Cluster(data=4, config=config, folder=old, metadata=metadata) as cluster:
         clients = [Client(cluster, model, number, number, folder) for number, folder in enumerate((old, BIN), 1)]
         try:
             with at_work(clients):
                 work_quietly(model, clients)
-                for step in ORDERS[order]:
+                for step in steps:
                     begin = time.monotonic()
-                    replace(cluster, step.lstrip("-"), old if step.startswith("-") else BIN)
+                    replace(cluster, server_of(cluster, step), old if step.startswith("-") else BIN)
                     restarts.append((begin, time.monotonic()))
                     work_quietly(model, clients)
         except Failed as error:
@@ -112,7 +129,7 @@ def upgrade(order: str, old: str) -> list[str]:
             wait_until(lambda: cluster.dfs("fsck")[0] == 0, 30, "dfs fsck finds all copies")
             check_everything(cluster, model)
     print(f"{order}: {model}")
-    return model.broken
+    return [f"{order}: {words}" for words in model.broken]
 
 
 def use_files(cluster: Cluster, folder: str, local: str) -> None:
@@ -242,15 +259,16 @@ def main() -> int:
     parser.add_argument("--order", nargs="+", choices=ORDERS, default=["mixed"])
     options = parser.parse_args()
     end_in_order()
-    old = old_programs()
-    if old is None:
-        print(f"skipped: this clone lacks commit {FIRST[:7]}, whose programs are upgraded; git fetch --unshallow brings it")
+    old, second = old_programs(FIRST), old_programs(SECOND)
+    if old is None or second is None:
+        print(f"skipped: this clone lacks commit {FIRST[:7]} or {SECOND[:7]}, whose programs are upgraded; git fetch --unshallow brings them")
         return SKIPPED
+    broken = upgrade("second release", SECOND_ORDER, second, (*CONFIG, "data_transport=sealed"), 2 if etcd_rig.is_installed() else 1)
     versions_meet(old)
     old_clients_meet_sealed_files(old)
     old_data_servers_hold_sealed_files(old)
     old_journal_moves(old)
-    broken = [f"{order}: {words}" for order in options.order for words in upgrade(order, old)]
+    broken += [words for order in options.order for words in upgrade(order, ORDERS[order], old)]
     for words in broken:
         print(f"FAILED: {words}")
     return 1 if broken else 0
