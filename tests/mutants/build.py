@@ -35,9 +35,10 @@ class Builder:
 
     @functools.cached_property
     def inputs(self) -> dict[str, set[str]]:
-        """For each object, its source and all headers that it includes."""
+        """For each object, its source and all headers that it includes. With ccache's base_dir, paths are relative."""
         records = self.call(["ninja", "-t", "deps"]).strip().split("\n\n")
-        return {record.split(":")[0]: {line.strip() for line in record.splitlines()[1:]} for record in records}
+        return {record.split(":")[0]: {os.path.normpath(os.path.join(self.folder, line.strip()))
+                                       for line in record.splitlines()[1:]} for record in records}
 
     def compile(self, command: str, changed: dict[str, str], out: str) -> tuple[str, str] | None:
         """(the tree's object, its replacement), or None if the mutant does not affect this command."""
