@@ -68,6 +68,8 @@ void dfs_client_put_commit_start(struct client_put *put)
     put->digest = digest_of(put);
     put->committed = 0;
     put->commit.weight = CLIENT_REQUEST_PAGE_WEIGHT;
+    if (put->commit.least == 0)
+        put->commit.least = 1; /* its form depends on the version, which a new connection does not know at first */
     /* While `resume` runs, its answer starts the commit. It is not stopped, because the session aborts an upload whose plan comes unasked. */
     if (!dfs_client_request_is_running(&put->resume))
         dfs_client_request_start(&put->commit);

@@ -11,7 +11,8 @@
 
 #include "core/wire/message.h"
 
-/* The words of the OK with which metadata answers HELLO. A client that knows HELLO_2 then connects again with that. Older clients ignore them. */
+/* The words of the OK with which metadata answers HELLO. A client that knows HELLO_2 then connects again with that, and
+ * a data server sends JOIN_2. Older programs ignore them. */
 #define DFS_WORDS_KNOWS_HELLO_2 "metadata knows HELLO_2"
 
 /* The message of version 1 with the same meaning, or `number` itself. */

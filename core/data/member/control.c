@@ -4,6 +4,7 @@
 #include "core/wire/version.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* How often a server looks whether its disk has finished what the last metadata server ordered. */
 #define REMOVALS_LOOK_NS (10 * DFS_MILLISECONDS)
@@ -109,7 +110,7 @@ static bool may_accept(const struct data_control *control)
     return control->server->config.accept_older_journal && !control->accepted;
 }
 
-static void send_join(struct data_control *control)
+static void send_join(struct data_control *control, bool is_old)
 {
     const bool has_quota = control->store->room.capacity_bytes == control->server->config.capacity_bytes;
     union dfs_any_message old;
@@ -136,7 +137,7 @@ static void send_join(struct data_control *control)
     control->server->counters.joins++;
     control->join_sent = control->server->now;
     control->request = dfs_link_request(&control->peer->link);
-    if (!control->join_old) {
+    if (!is_old) {
         dfs_link_send(&control->peer->link, control->request, DFS_MSG_JOIN_2, &message);
         return;
     }
@@ -145,6 +146,17 @@ static void send_join(struct data_control *control)
     if (may_accept(control))
         old.join.journal_seen = 0;
     dfs_link_send(&control->peer->link, control->request, DFS_MSG_JOIN, &old.join);
+}
+
+/* A metadata server that restarts closes the connection at JOIN_2, as one of version 1 does. Its answer to HELLO tells
+ * them apart, and JOIN follows on the same connection, so the version is that of the process that answered. */
+static void ask_version(struct data_control *control)
+{
+    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_VERSION, .token = dfs_text_of("")};
+
+    control->request = 0;
+    control->hello_request = dfs_link_request(&control->peer->link);
+    dfs_link_send(&control->peer->link, control->hello_request, DFS_MSG_HELLO, &hello);
 }
 
 static void send_resume(struct data_control *control)
@@ -177,12 +189,16 @@ static void connect_now(struct data_control *control, const char *why)
     control->peer->opened = control_alive;
     control->peer->ended = on_ended;
     control->connection++;
+    control->hello_request = 0;
     if (resumes(control)) {
         control_enter(control, DATA_NODE_RESUMING, why);
         send_resume(control);
     } else {
         control_enter(control, DATA_NODE_JOINING, why);
-        send_join(control);
+        if (control->may_be_old)
+            ask_version(control);
+        else
+            send_join(control, false);
     }
 }
 
@@ -320,11 +336,11 @@ static void on_ended(void *owner, struct data_peer *peer)
     control->peer = NULL;
     if (control->phase == DATA_NODE_STOPPED || control->phase == DATA_NODE_LEFT)
         return;
-    /* Closed without an answer: perhaps metadata does not know JOIN_2. The next try is of the other version, unless metadata has told a mark once: its journal is
-     * nothing for a program of version 1, and JOIN of version 1 would let any copy of it win that has reached higher numbers. */
-    control->join_old = control->phase == DATA_NODE_JOINING && !control->join_old && peer->was_open &&
-                        seen->newest.mark == 0 && seen->mark == 0 &&
-                        !dfs_finder_has_others(&control->finder); /* where there are several, all know it */
+    /* Closed without an answer: perhaps metadata does not know JOIN_2. Not if it has ever sent a mark: version 1 cannot
+     * read such a journal, and the old JOIN would let any copy of it win that has reached higher numbers. */
+    control->may_be_old = control->phase == DATA_NODE_JOINING && !control->may_be_old && peer->was_open &&
+                          seen->newest.mark == 0 && seen->mark == 0 &&
+                          !dfs_finder_has_others(&control->finder); /* where there are several, all know it */
     if (control->phase == DATA_NODE_JOINING || control->phase == DATA_NODE_RESUMING)
         cannot_join(control, peer->lost_status == DFS_OK ? DFS_UNREACHABLE : peer->lost_status,
                     peer->was_open ? "it closes the connection without an answer" : peer->lost_words);
@@ -488,6 +504,18 @@ static void refused(struct data_control *control, enum dfs_status status, const 
     data_control_again(control, control->phase == DATA_NODE_JOINING && control->resume, why);
 }
 
+static void version_answered(struct data_control *control, enum dfs_status status, const char *words)
+{
+    control->hello_request = 0;
+    if (status != DFS_OK) {
+        control->may_be_old = false;
+        refused(control, status, words, "status");
+        return;
+    }
+    control_alive(control);
+    send_join(control, strcmp(words, DFS_WORDS_KNOWS_HELLO_2) != 0);
+}
+
 void data_on_status(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in)
 {
     const struct dfs_m_status *message = in->body;
@@ -505,7 +533,9 @@ void data_on_status(struct data_control *control, struct data_peer *peer, const 
     switch (control->phase) {
     case DATA_NODE_JOINING:
     case DATA_NODE_RESUMING:
-        if (in->request == control->request || in->request == 0)
+        if (in->request != 0 && in->request == control->hello_request)
+            version_answered(control, status, words);
+        else if (in->request == control->request || in->request == 0)
             refused(control, status, words, "status");
         return;
     case DATA_NODE_REPORTING:
@@ -543,8 +573,8 @@ struct joined {
 static bool is_expected(struct data_control *control, struct data_peer *peer, uint32_t request,
                         const struct joined *joined)
 {
-    if (control->phase == DATA_NODE_JOINING && request == control->request && joined->incarnation != 0 &&
-        joined->grant_keys_count > 0 && joined->interval_ns <= DFS_NEVER / 64)
+    if (control->phase == DATA_NODE_JOINING && control->hello_request == 0 && request == control->request &&
+        joined->incarnation != 0 && joined->grant_keys_count > 0 && joined->interval_ns <= DFS_NEVER / 64)
         return true;
     control->server->counters.peers_bad++;
     data_peer_close(peer, DFS_BAD_REQUEST);
@@ -605,7 +635,6 @@ void data_on_joined(struct data_control *control, struct data_peer *peer, const 
         refused(control, DFS_OLDER_JOURNAL, dfs_status_words(DFS_OLDER_JOURNAL), "joined");
         return;
     }
-    control->version = 1;
     data_token_clock_set(&control->keys, 0, 0);
     data_seen_follow(&control->store->seen, message->journal);
     join_done(control, &joined);
@@ -626,7 +655,7 @@ void data_on_joined_2(struct data_control *control, struct data_peer *peer, cons
 
     if (!is_expected(control, peer, in->request, &joined))
         return;
-    control->version = message->version;
+    control->may_be_old = false;
     control->store->seen.mark = message->mark;
     data_seen_told(&control->store->seen, message->journal);
     data_token_clock_set(&control->keys, message->wall_ms, message->auth_away_ms);

@@ -50,8 +50,8 @@ struct data_control {
     dfs_time_ns told_at;            /* when the last such message left */
 
     struct dfs_id boot;         /* drawn by this process */
-    uint16_t version;           /* of the protocol, as agreed with metadata */
-    bool join_old;              /* the next JOIN is one of version 1: metadata closed the connection at JOIN_2 */
+    bool may_be_old;            /* metadata closed the connection at JOIN_2, so the next one begins with HELLO */
+    uint32_t hello_request;     /* of that HELLO; 0: none waits for its answer */
     bool accepted;              /* --accept-older-journal has been used up */
     uint64_t epoch;             /* of the metadata server that was joined */
     struct dfs_trouble trouble; /* why this server is no member */

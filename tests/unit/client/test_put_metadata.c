@@ -332,6 +332,40 @@ static void a_commit_that_metadata_has_taken_is_a_success(void **state)
     assert_int_equal(r->asked[DFS_MSG_PUT_OPEN], 1);
 }
 
+/* Speaks the newest version, and closes the connection at the first commit. `story` counts the commits. */
+static bool lose_first_commit(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
+{
+    const struct dfs_m_welcome welcome = {.version = DFS_PROTOCOL_MOST};
+
+    (void)node;
+    if (m->newest_number == DFS_MSG_HELLO_2) {
+        fake_receive(&r->f, conn, m->request, DFS_MSG_WELCOME, &welcome, NULL, 0);
+        return true;
+    }
+    if (m->number != DFS_MSG_PUT_COMMIT)
+        return false;
+    assert_int_equal(m->newest_number, DFS_MSG_PUT_COMMIT_2);
+    if (r->story++ > 0)
+        return false;
+    fake_closed(&r->f, conn, DFS_UNREACHABLE);
+    return true;
+}
+
+/* Only the newer commit can say that the source cannot be read again. */
+static void a_commit_keeps_its_version_on_a_new_connection(void **state)
+{
+    struct client_rig *r = *state;
+    struct dfs_client_put put = client_rig_put_of(r, "a/one", 100000);
+
+    r->on_message = lose_first_commit;
+    r->source_bytes = 100000;
+    put.rereadable = false;
+    client_rig_do(r, 1, DFS_CLIENT_PUT, &put);
+    client_rig_pass(r, DFS_SECONDS);
+    assert_ok(r, 1);
+    assert_int_equal(r->story, 2);
+}
+
 static bool lose_answer_then_lease(struct client_rig *r, dfs_conn conn, struct rig_node *node,
                                    const struct fake_message *m)
 {
@@ -766,6 +800,7 @@ int main(void)
         STORY(a_lost_upload_of_a_pipe_fails_with_advice),
         STORY(a_metadata_that_loses_every_upload_is_given_up),
         STORY(a_commit_that_metadata_has_taken_is_a_success),
+        STORY(a_commit_keeps_its_version_on_a_new_connection),
         STORY(a_commit_that_may_have_been_taken_is_not_done_twice),
         STORY(a_token_that_ends_during_the_commit_leaves_it_open),
         STORY(a_block_may_not_be_placed_again),

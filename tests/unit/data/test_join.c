@@ -1,4 +1,5 @@
 /* The connection to metadata: JOIN, RESUME, INVENTORY, BLOCK_EVENTS, LEAVE. */
+#include "core/wire/version.h"
 #include "tests/support/data_rig.h"
 
 #include <setjmp.h>
@@ -295,24 +296,55 @@ static void test_a_known_mark_is_never_left_out(void **state)
         fake_closed(&r.f, r.control, DFS_UNREACHABLE);
         reconnect(&r);
         fake_open(&r.f, r.control);
-        assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).newest_number,
-                         marked == 1 ? DFS_MSG_JOIN_2 : DFS_MSG_JOIN);
+        assert_int_equal(fake_sent(&r.f, r.control).newest_number, marked == 1 ? DFS_MSG_JOIN_2 : DFS_MSG_HELLO);
         rig_close(&r);
     }
 }
 
-/* Metadata may have been upgraded, or was only restarted when it closed the connection at JOIN_2. */
+/* Metadata closes the connection at the first JOIN_2, and answers HELLO on the next one like this. */
+static void close_and_answer_hello(struct data_rig *r, enum dfs_status status, const char *words)
+{
+    const struct dfs_m_status answer = {.status = (uint8_t)status, .words = dfs_text_of(words)};
+
+    rig_init(r);
+    rig_start(r);
+    fake_open(&r->f, r->control);
+    fake_closed(&r->f, r->control, DFS_UNREACHABLE);
+    reconnect(r);
+    fake_open(&r->f, r->control);
+    const uint32_t request = fake_expect(&r->f, r->control, DFS_MSG_HELLO).request;
+
+    assert_int_equal(fake_sent(&r->f, r->control).number, 0);
+    fake_receive(&r->f, r->control, request, DFS_MSG_STATUS, &answer, NULL, 0);
+}
+
+static void test_only_old_metadata_gets_the_old_join(void **state)
+{
+    struct data_rig r;
+
+    (void)state;
+    close_and_answer_hello(&r, DFS_OK, DFS_WORDS_KNOWS_HELLO_2);
+    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).newest_number, DFS_MSG_JOIN_2);
+    rig_close(&r);
+
+    close_and_answer_hello(&r, DFS_OK, "");
+    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).newest_number, DFS_MSG_JOIN);
+    rig_close(&r);
+
+    close_and_answer_hello(&r, DFS_UNAVAILABLE, "this metadata server is a standby");
+    reconnect(&r);
+    fake_open(&r.f, r.control);
+    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).newest_number, DFS_MSG_JOIN_2);
+    rig_close(&r);
+}
+
+/* Metadata may have been upgraded. */
 static void test_the_join_after_an_old_one_is_join_2(void **state)
 {
     struct data_rig r;
 
     (void)state;
-    rig_init(&r);
-    rig_start(&r);
-    fake_open(&r.f, r.control);
-    fake_closed(&r.f, r.control, DFS_UNREACHABLE);
-    reconnect(&r);
-    fake_open(&r.f, r.control);
+    close_and_answer_hello(&r, DFS_OK, "");
     rig_joined(&r, r.incarnations[0]);
     fake_closed(&r.f, r.control, DFS_UNREACHABLE);
     reconnect(&r);
@@ -763,6 +795,7 @@ int main(void)
         cmocka_unit_test(test_older_journal_is_accepted_on_an_operators_order),
         cmocka_unit_test(test_a_journal_without_changes_is_not_remembered),
         cmocka_unit_test(test_a_known_mark_is_never_left_out),
+        cmocka_unit_test(test_only_old_metadata_gets_the_old_join),
         cmocka_unit_test(test_the_join_after_an_old_one_is_join_2),
         cmocka_unit_test(test_inventory_has_a_limited_number_of_unanswered_pages),
         cmocka_unit_test(test_changes_during_the_inventory_are_sent_after_it),
