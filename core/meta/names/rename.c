@@ -10,12 +10,6 @@
 
 #include <string.h>
 
-/* No path that begins with the folder's becomes too long, when the folder's has so many bytes. */
-static bool fits(const struct meta_folder *folder, size_t bytes)
-{
-    return bytes + 1u + folder->longest <= DFS_PATH_BYTES_MAX;
-}
-
 /* The new path lies in the folder that is to be moved. */
 static bool is_inside(struct dfs_text path, struct dfs_text folder)
 {
@@ -48,9 +42,9 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_r
     status = body->in_folder != 0 ? meta_folder_around(meta, body->to_path, &around) : DFS_OK;
     if (status != DFS_OK)
         return status;
-    if (source->folder != NULL &&
-        (!fits(source->folder, body->to_path.count) ||
-         (there != NULL && there->names > 0 && !fits(there, body->to_path.count + META_ASIDE_BYTES)))) {
+    if (source->folder != NULL && (!meta_folder_fits(meta->ns, source->folder, body->to_path.count) ||
+                                   (there != NULL && there->names > 0 &&
+                                    !meta_folder_fits(meta->ns, there, body->to_path.count + META_ASIDE_BYTES)))) {
         *ret_words = "paths in the folder, or of files that were removed there, would become longer than 1024 bytes";
         return DFS_TOO_LARGE;
     }

@@ -250,15 +250,46 @@ size_t meta_path_write(const struct meta_namespace *ns, const struct meta_path *
     return bytes;
 }
 
+/* The length of a path as seen from `top`; 0: it is not below it. */
+static size_t bytes_below(const struct meta_namespace *ns, const struct meta_path *path, meta_folder_no top)
+{
+    size_t bytes = (size_t)path->text_bytes + path->is_folder;
+
+    while (path->folder != top) {
+        const struct meta_folder *around = meta_folder_at(&ns->folders, path->folder);
+
+        if (around->path == 0)
+            return 0;
+        path = meta_path_at(&ns->paths, around->path);
+        bytes += path->text_bytes + 1u;
+    }
+    return bytes;
+}
+
+bool meta_folder_fits(const struct meta_namespace *ns, const struct meta_folder *folder, size_t path_bytes)
+{
+    meta_path_no at = 0;
+    meta_path_no number;
+
+    if (path_bytes + 1u + folder->longest <= DFS_PATH_BYTES_MAX)
+        return true;
+    /* The bound does not shrink when paths go. The folder's order lacks those in the trash, so look at all. */
+    while ((number = meta_paths_each(&ns->paths, &at)) != 0) {
+        if (path_bytes + 1u + bytes_below(ns, meta_path_at(&ns->paths, number), folder->no) > DFS_PATH_BYTES_MAX)
+            return false;
+    }
+    return true;
+}
+
 /* Attributes --------------------------------------------------------------------------------------------- */
 
 struct meta_attributes meta_version_attributes(const struct meta_namespace *ns, const struct meta_version *version)
 {
-    struct meta_attributes attributes = {
-        .modified_ns = version->modified_ns != 0 ? version->modified_ns : version->created_ms * DFS_MILLISECONDS,
-        .mode = META_MODE_FILE,
-        .uid = META_NOBODY,
-        .gid = META_NOBODY};
+    struct meta_attributes attributes = {.modified_ns = version->owner != 0 ? version->modified_ns
+                                                                            : version->created_ms * DFS_MILLISECONDS,
+                                         .mode = META_MODE_FILE,
+                                         .uid = META_NOBODY,
+                                         .gid = META_NOBODY};
 
     if (version->owner != 0) {
         const struct meta_owner *owner = meta_owner_at(&ns->owners, version->owner);
@@ -287,6 +318,8 @@ static void folders_stretch(struct meta_namespace *ns, meta_folder_no no, size_t
         struct meta_folder *folder = meta_folder_at(&ns->folders, no);
         const struct meta_path *path = folder->path == 0 ? NULL : meta_path_at(&ns->paths, folder->path);
 
+        if (bytes > DFS_PATH_BYTES_MAX) /* only the bound of a moved folder is, never a path */
+            bytes = DFS_PATH_BYTES_MAX;
         if (folder->longest >= bytes)
             return; /* and those above it know */
         folder->longest = (uint16_t)bytes;

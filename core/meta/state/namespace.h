@@ -182,6 +182,10 @@ void meta_namespace_expiring(struct meta_namespace *ns, struct meta_version *ver
 size_t meta_path_write(const struct meta_namespace *ns, const struct meta_path *path,
                        char ret_text[DFS_PATH_BYTES_MAX]);
 
+/* Whether all paths below the folder, those in the trash too, stay valid if its own path gets this length. O(1), but
+ * O(all paths) if a path that would be too long has ever been there. Not during a replay. */
+bool meta_folder_fits(const struct meta_namespace *ns, const struct meta_folder *folder, size_t path_bytes);
+
 /* The attributes that programs have set, and the usual ones where none has. */
 struct meta_attributes meta_version_attributes(const struct meta_namespace *ns, const struct meta_version *version);
 uint64_t meta_version_changed_ns(const struct meta_version *version);

@@ -354,6 +354,45 @@ static void a_folder_is_not_moved_where_its_paths_get_too_long(void **state)
                      DFS_TOO_LARGE); /* the trash counts too */
 }
 
+static void a_long_path_that_is_gone_does_not_forbid_a_move(void **state)
+{
+    char deep[DFS_PATH_BYTES_MAX + 1] = {0};
+
+    (void)state;
+    memset(deep, 'x', DFS_PATH_BYTES_MAX);
+    deep[1] = deep[3] = '/';
+    const struct dfs_m_purge purge = {.operation = crig_operation(&r), .path = dfs_text_of(deep)};
+
+    put("x/x/stays");
+    put(deep);
+    assert_int_equal(crig_remove(&r, ann, deep, 0), DFS_OK);
+    assert_int_equal(crig_rename(&r, ann, "x", "xx"), DFS_TOO_LARGE);
+    (void)crig_ask(&r, ann, DFS_MSG_PURGE, &purge);
+    assert_int_equal(r.status, DFS_OK);
+    assert_int_equal(crig_rename(&r, ann, "x", "xx"), DFS_OK);
+    put(deep);
+    assert_int_equal(crig_move(&r, ann, deep, "short", false), DFS_OK);
+    put("x/stays");
+    put("y/stays");
+    assert_int_equal(crig_rename(&r, ann, "x", "y/longer"), DFS_OK);
+    assert_int_equal(crig_rename(&r, ann, "y", "yy"), DFS_OK);
+    restart();
+    assert_string_equal(crig_list(&r, ann, "", "", true, 9), "short xx/x/stays yy/longer/stays yy/stays");
+}
+
+static void the_first_moment_of_1970_is_a_time_like_any_other(void **state)
+{
+    const struct dfs_m_set_attributes ask = {
+        .operation = crig_operation(&r), .path = dfs_text_of("file"), .kind = DFS_KIND_FILE, .sets = DFS_SETS_MODIFIED};
+
+    (void)state;
+    put("file");
+    (void)crig_ask(&r, ann, DFS_MSG_SET_ATTRIBUTES, &ask);
+    assert_attributes("file", 0644, DFS_NOBODY, DFS_NOBODY, 0);
+    restart();
+    assert_attributes("file", 0644, DFS_NOBODY, DFS_NOBODY, 0);
+}
+
 /* A list shows it with a '/' behind. */
 static void a_folder_has_a_path_that_lists_can_show(void **state)
 {
@@ -609,6 +648,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rename_is_done_or_refused_as_programs_expect, set_up, tear_down),
         cmocka_unit_test_setup_teardown(everything_in_a_folder_moves_with_it, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_trash_of_a_replaced_folder_is_kept_beside_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_long_path_that_is_gone_does_not_forbid_a_move, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_first_moment_of_1970_is_a_time_like_any_other, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_folder_is_not_moved_where_its_paths_get_too_long, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_folder_has_a_path_that_lists_can_show, set_up, tear_down),
         cmocka_unit_test_setup_teardown(no_name_is_added_when_metadata_has_no_numbers_left, set_up, tear_down),
