@@ -1,11 +1,15 @@
 #include "core/meta/persist/seal.h"
 
 #include "core/base/assert.h"
+#include "core/base/cursor.h"
 #include "core/meta/journal/record.h"
 #include "core/meta/persist/apply.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* The bytes of a file id before its MAC: the epoch's stem, version and variant, and 34 random bits. */
+#define ID_DRAWN_BYTES 9
 
 void meta_seal_init(struct dfs_meta *meta)
 {
@@ -94,6 +98,33 @@ void meta_seal_file_key(const struct dfs_meta *meta, uint32_t secret, const stru
 
     DFS_ASSERT(from != NULL);
     dfs_seal_file_key(&from->key, &meta->config.cluster, file, ret_key);
+}
+
+void meta_seal_bind_id(const struct dfs_meta *meta, const struct meta_seal_uploader *uploader, struct dfs_id *file)
+{
+    static const char purpose[] = "dfs uploader of a sealed file";
+    const struct dfs_data_secret *from = find(meta, uploader->secret & DFS_DATA_SECRET_MAX);
+    uint8_t info[sizeof purpose + ID_DRAWN_BYTES + DFS_ID_BYTES + DFS_USER_BYTES_MAX];
+    struct dfs_wr w = dfs_wr_make(info, sizeof info);
+    struct dfs_key mac;
+
+    dfs_wr_bytes(&w, purpose, sizeof purpose);
+    dfs_wr_bytes(&w, file->bytes, ID_DRAWN_BYTES);
+    dfs_wr_bytes(&w, uploader->operation.bytes, DFS_ID_BYTES);
+    dfs_wr_bytes(&w, uploader->account, strlen(uploader->account));
+    DFS_ASSERT(from != NULL && !w.bad);
+    dfs_key_derive(&from->key, sizeof from->key, info, dfs_wr_count(&w), &mac);
+    memcpy(file->bytes + ID_DRAWN_BYTES, mac.bytes, DFS_ID_BYTES - ID_DRAWN_BYTES);
+}
+
+bool meta_seal_id_is_bound(const struct dfs_meta *meta, const struct meta_seal_uploader *uploader,
+                           const struct dfs_id *file)
+{
+    struct dfs_id expected = *file;
+
+    /* Timing reveals nothing of use: the id is given, and each other operation id has an unrelated MAC. */
+    meta_seal_bind_id(meta, uploader, &expected);
+    return dfs_id_equal(&expected, file);
 }
 
 void meta_seal_block_key(const struct dfs_meta *meta, struct meta_seal_keys *keys, const struct meta_block *block,

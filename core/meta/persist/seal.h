@@ -34,6 +34,20 @@ uint32_t meta_seal_format(const struct dfs_meta *meta);
 void meta_seal_file_key(const struct dfs_meta *meta, uint32_t secret, const struct dfs_id *file,
                         struct dfs_key *ret_key);
 
+/*
+ * Whoever stores a file gets the key that belongs to its id, and open uploads are forgotten at a restart. So the id of
+ * a sealed file itself records who began the upload: its last 56 bits are a MAC, under the data secret, of the other
+ * bits, the account and the operation id. The server must have the secret.
+ */
+struct meta_seal_uploader {
+    uint32_t secret;
+    const char *account;
+    struct dfs_id operation;
+};
+void meta_seal_bind_id(const struct dfs_meta *meta, const struct meta_seal_uploader *uploader, struct dfs_id *file);
+bool meta_seal_id_is_bound(const struct dfs_meta *meta, const struct meta_seal_uploader *uploader,
+                           const struct dfs_id *file);
+
 /* The key of the file whose blocks are being asked for, so that it is derived once. */
 struct meta_seal_keys {
     const struct meta_file *file; /* NULL: none yet */

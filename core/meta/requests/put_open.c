@@ -82,13 +82,22 @@ static uint64_t size_said(const struct dfs_m_put_open_2 *body)
     return body->composed != 0 ? DFS_SIZE_UNKNOWN : body->size_bytes;
 }
 
+/* Only the account that began a sealed upload gets its key, and only with the same operation id. */
+static bool may_have_key(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open_2 *body,
+                         uint32_t secret, const struct dfs_id *file)
+{
+    const struct meta_seal_uploader uploader = {secret, peer->claims.subject, body->operation};
+
+    return secret == 0 || meta_seal_id_is_bound(meta, &uploader, file);
+}
+
 /* The same operation again: the plan was lost on the way. */
 static void open_again(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_upload *upload,
                        const struct dfs_m_put_open_2 *body)
 {
     if (memcmp(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer) != 0 ||
         upload->path_bytes != body->path.count || memcmp(upload->path, body->path.at, body->path.count) != 0 ||
-        upload->size_bytes != size_said(body)) {
+        upload->size_bytes != size_said(body) || !may_have_key(meta, peer, body, upload->secret, &upload->file)) {
         meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "this operation id was used for another upload");
         return;
     }
@@ -114,16 +123,23 @@ static enum dfs_status precondition_now(const struct dfs_meta *meta, const struc
     return DFS_OK;
 }
 
-bool meta_file_id_draw(struct dfs_meta *meta, struct dfs_id *ret_file)
+static bool file_id_draw(struct dfs_meta *meta, const struct meta_seal_uploader *uploader, struct dfs_id *ret_file)
 {
     for (uint32_t i = 0; i < FILE_ID_DRAWS; i++) {
         meta->env.rng->random(meta->env.ctx, DFS_RNG_ID, ret_file->bytes, sizeof ret_file->bytes);
         dfs_id_make_random(ret_file);
         meta_epochs_sign_file(meta->mark, ret_file);
+        if (uploader->secret != 0)
+            meta_seal_bind_id(meta, uploader, ret_file);
         if (meta_namespace_file(meta->ns, ret_file) == NULL && meta_uploads_find(meta->uploads, ret_file) == NULL)
             return true;
     }
     return false;
+}
+
+bool meta_file_id_draw(struct dfs_meta *meta, struct dfs_id *ret_file)
+{
+    return file_id_draw(meta, &(struct meta_seal_uploader){.secret = 0}, ret_file);
 }
 
 static bool goes_on(const struct dfs_m_put_open_2 *body)
@@ -131,13 +147,25 @@ static bool goes_on(const struct dfs_m_put_open_2 *body)
     return !dfs_id_is_zero(&body->file);
 }
 
-/* OK or INTERNAL. */
-static enum dfs_status file_id_choose(struct dfs_meta *meta, const struct dfs_m_put_open_2 *body,
-                                      struct dfs_id *ret_file, const char **ret_words)
+/* The data secret of the upload; 0: it is not sealed. */
+static uint32_t secret_for(const struct dfs_meta *meta, const struct meta_peer *peer,
+                           const struct dfs_m_put_open_2 *body)
 {
+    if (goes_on(body))
+        return body->secret;
+    return peer->version >= 4 ? meta_seal_newest(meta) : 0;
+}
+
+/* OK or INTERNAL. */
+static enum dfs_status file_id_choose(struct dfs_meta *meta, const struct meta_peer *peer,
+                                      const struct dfs_m_put_open_2 *body, struct dfs_id *ret_file,
+                                      const char **ret_words)
+{
+    const struct meta_seal_uploader uploader = {secret_for(meta, peer, body), peer->claims.subject, body->operation};
+
     *ret_file = body->file;
     *ret_words = "the random source repeats itself";
-    return goes_on(body) || meta_file_id_draw(meta, ret_file) ? DFS_OK : DFS_INTERNAL;
+    return goes_on(body) || file_id_draw(meta, &uploader, ret_file) ? DFS_OK : DFS_INTERNAL;
 }
 
 static uint32_t clamp(uint32_t value, uint32_t low, uint32_t high)
@@ -196,10 +224,7 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->placed_before = upload->resumed ? body->placed : 0;
     /* Blocks of a resumed upload may be days old. What their receipts say is compared with what data servers have. */
     upload->key_oldest = upload->resumed ? 1 : meta_nodes_key_oldest(meta);
-    if (upload->resumed)
-        upload->secret = body->secret;
-    else if (peer->version >= 4)
-        upload->secret = meta_seal_newest(meta);
+    upload->secret = secret_for(meta, peer, body);
     cut(&meta->config, upload, body->block_size_bytes);
     meta_uploads_add(meta->uploads, upload, meta->fair, meta->config.upload_lease_ns);
     return upload;
@@ -258,13 +283,18 @@ static bool may_pass(enum dfs_status status)
 
 /* The same for an upload that is to go on. Whether it can is tested first: it may be stored already, and the client has not heard of that. Then the file
  * itself is at the path. A refusal is final: the same request, sent before over a connection that stalled, may still come, and a commit behind it. */
-static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct dfs_m_put_open_2 *body,
-                                        const char **ret_words)
+static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct meta_peer *peer,
+                                        const struct dfs_m_put_open_2 *body, const char **ret_words)
 {
     enum dfs_status status;
 
     if (body->secret != 0 && !meta_seal_has(meta, body->secret)) {
         *ret_words = "metadata no longer has the data secret under which this upload is sealed";
+        return DFS_UPLOAD_LOST;
+    }
+    if (!may_have_key(meta, peer, body, body->secret, &body->file)) {
+        *ret_words = "cannot resume this encrypted upload: another account began it, or the metadata server was "
+                     "upgraded meanwhile";
         return DFS_UPLOAD_LOST;
     }
     if (!meta_unfinished_may_go_on(meta, &body->file)) {
@@ -291,9 +321,9 @@ void meta_on_put_open_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t 
         open_again(meta, peer, request, upload, body);
         return;
     }
-    status = goes_on(body) ? refusal_to_go_on(meta, body, &words) : refusal(meta, body, &words);
+    status = goes_on(body) ? refusal_to_go_on(meta, peer, body, &words) : refusal(meta, body, &words);
     if (status == DFS_OK)
-        status = file_id_choose(meta, body, &file, &words);
+        status = file_id_choose(meta, peer, body, &file, &words);
     if (status != DFS_OK) {
         meta_reply_status(meta, peer, request, status, words);
         return;

@@ -268,6 +268,42 @@ static void a_length_that_no_sealed_block_has_is_refused(void **state)
     assert_int_equal(crig_commit(&r, ann, NULL), DFS_BAD_REQUEST);
 }
 
+/* Begins an upload and restarts the metadata server. Returns the request with which the client resumes it. */
+static struct dfs_m_put_open_2 interrupted_upload(void)
+{
+    struct dfs_m_put_open_2 open = {
+        .operation = crig_operation(&r), .path = dfs_text_of("a/one"), .size_bytes = 4 * BLOCK_BYTES};
+
+    r.n.config.lost_keep_ns = 3600 * DFS_SECONDS;
+    open_sealed(&open);
+    open.file = plan.file;
+    open.secret = plan.secret;
+    crig_restart(&r, 4);
+    ann = sealing_client(1);
+    return open;
+}
+
+static void assert_gets_no_key(dfs_conn conn, const struct dfs_m_put_open_2 *open)
+{
+    assert_int_equal(crig_ask(&r, conn, DFS_MSG_PUT_OPEN_2, open).newest_number, DFS_MSG_STATUS);
+    assert_int_equal(r.status, DFS_UPLOAD_LOST);
+    assert_null(meta_uploads_find(r.n.meta->uploads, &open->file));
+}
+
+static void only_the_account_that_began_an_upload_resumes_it(void **state)
+{
+    const struct dfs_m_put_open_2 open = interrupted_upload();
+    const struct dfs_m_put_plan_2 first = plan;
+    struct dfs_m_put_open_2 other = open;
+
+    (void)state;
+    assert_gets_no_key(sealing_client(2), &open);
+    other.operation = crig_operation(&r);
+    assert_gets_no_key(ann, &other);
+    open_sealed(&open); /* the refusals have not ended it */
+    assert_memory_equal(plan.key, first.key, sizeof plan.key);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_sealed, tear_down)
@@ -280,6 +316,7 @@ int main(void)
         TEST(a_copy_that_does_not_open_is_read_last_and_stays),
         TEST(metadata_does_not_serve_without_a_secret_that_files_need),
         TEST(a_length_that_no_sealed_block_has_is_refused),
+        TEST(only_the_account_that_began_an_upload_resumes_it),
     };
 #undef TEST
 
