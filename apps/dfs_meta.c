@@ -16,6 +16,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .auth = start->auth.addr,
                                      .auth_others = start->auth.others,
                                      .data_secrets_count = start->data_secrets.count,
+                                     .lost_secrets_count = start->data_secrets.lost_count,
                                      .fresh_store = start->fresh_store};
     void *machine;
 
@@ -26,6 +27,8 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     (void)snprintf(config.auth_name, sizeof config.auth_name, "%s", start->auth.name);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);
     memcpy(config.data_secrets, start->data_secrets.list, sizeof config.data_secrets);
+    for (uint32_t i = 0; i < config.lost_secrets_count; i++)
+        config.lost_secrets[i].number = start->data_secrets.lost[i];
     machine = dfs_meta_new(&config, env);
     dfs_wipe(&config, sizeof config);
     return machine;

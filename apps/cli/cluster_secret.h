@@ -4,7 +4,8 @@
 
 #include "apps/cli/cli.h"
 
-/* Adds it to the file that meta.json in config_dir names. Returns the exit code. */
-int cluster_secret(const struct cli_options *cli, const char *config_dir);
+/* Adds it to the file that meta.json in config_dir names. With `lost`, the value of --lost, it declares that secret
+ * lost instead. Returns the exit code. */
+int cluster_secret(const struct cli_options *cli, const char *config_dir, const char *lost);
 
 #endif

@@ -31,6 +31,7 @@ enum {
     CLUSTER_CA_KEY,
     CLUSTER_EXPIRES,
     CLUSTER_OUT,
+    CLUSTER_LOST,
     CLUSTER_OPTIONS
 };
 
@@ -47,6 +48,8 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "init: the key of the first certificate in --ca"},
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "the join token is good for this long; default " TOKEN_LIFE},
     [CLUSTER_OUT] = {"out", 0, "DIR", "metadata, auth: the new directory for the files of another server"},
+    [CLUSTER_LOST] = {"lost", 0, "NUMBER",
+                      "secret: declare this data secret lost, so that dfs-meta starts without its files"},
     CLI_OPTIONS,
 };
 
@@ -389,6 +392,8 @@ int cli_cluster(int argc, char **argv)
     plan.config_dir = option_or(plan.given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
     plan.data_dir = option_or(plan.given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR);
     verb = cli.options.arguments[0];
+    if (plan.given[CLUSTER_LOST] != NULL && strcmp(verb, "secret") != 0)
+        return cli_bad_usage(&cli, "--lost belongs to dfs cluster secret");
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {
         if (cli.options.arguments_count != 2 || plan.given[CLUSTER_OUT] == NULL)
             return cli_bad_usage(&cli, "%s: name the host, and a new directory with --out DIR", verb);
@@ -410,7 +415,7 @@ int cli_cluster(int argc, char **argv)
     if (strcmp(verb, "token") == 0)
         return token(&plan);
     if (strcmp(verb, "secret") == 0)
-        return cluster_secret(&cli, plan.config_dir);
+        return cluster_secret(&cli, plan.config_dir, plan.given[CLUSTER_LOST]);
     return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
                          dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
 }

@@ -34,8 +34,7 @@ static bool key_read(const char *text, size_t count, struct dfs_key *ret_key)
     return good;
 }
 
-/* Reads 1 to DFS_DATA_SECRET_MAX. */
-static bool number_read(const char *text, size_t count, uint32_t *ret_number)
+bool dfs_data_secret_number_read(const char *text, size_t count, uint32_t *ret_number)
 {
     uint32_t number = 0;
 
@@ -88,27 +87,28 @@ enum dfs_status dfs_root_secret_read(const char *file, struct dfs_key *ret_key, 
 
 struct reader {
     struct dfs_data_secrets *secrets;
-    uint32_t lines[DFS_DATA_SECRETS_MAX]; /* where each stands */
+    uint32_t lines[DFS_DATA_SECRET_MAX + 1]; /* by number; 0: not read yet */
     uint32_t line;
     struct dfs_why why; /* what is wrong with this line */
 };
 
-static bool refuse_twice(struct reader *reader, const struct dfs_data_secret *secret)
+static bool refuse_twice(struct reader *reader, const struct dfs_data_secret *secret, bool is_lost)
 {
-    for (uint32_t i = 0; i < reader->secrets->count; i++) {
+    if (reader->lines[secret->number] != 0) {
+        dfs_why_set(&reader->why,
+                    "number %u is in line %u already; give a new secret a higher number than all others, and remove "
+                    "the \"" DFS_SECRET_LOST "\" line of one that was found again",
+                    secret->number, reader->lines[secret->number]);
+        return true;
+    }
+    for (uint32_t i = 0; i < reader->secrets->count && !is_lost; i++) {
         const struct dfs_data_secret *other = &reader->secrets->list[i];
 
-        if (other->number == secret->number) {
-            dfs_why_set(&reader->why,
-                        "number %u is in line %u already; give a new secret a higher number than all others",
-                        secret->number, reader->lines[i]);
-            return true;
-        }
         if (memcmp(&other->key, &secret->key, sizeof secret->key) == 0) {
             dfs_why_set(
                 &reader->why,
                 "is the secret of line %u again; remove this line, and make a new secret with: dfs cluster secret",
-                reader->lines[i]);
+                reader->lines[other->number]);
             return true;
         }
     }
@@ -129,21 +129,26 @@ static bool line_read(struct reader *reader, const char *line, size_t count)
     for (at = number_bytes; at < count && is_blank(line[at]); at++) {
         /* skip blanks */
     }
-    if (!key_read(line + at, count - at, &secret.key))
+    const bool is_lost = count - at == strlen(DFS_SECRET_LOST) && memcmp(line + at, DFS_SECRET_LOST, count - at) == 0;
+
+    if (!is_lost && !key_read(line + at, count - at, &secret.key))
         dfs_why_set(&reader->why,
                     "must be a number, a space and 64 hex digits; make such a line with: dfs cluster secret");
-    else if (!number_read(line, number_bytes, &secret.number))
+    else if (!dfs_data_secret_number_read(line, number_bytes, &secret.number))
         dfs_why_set(&reader->why, "the number must be a whole one from 1 to %d", DFS_DATA_SECRET_MAX);
-    else if (secrets->count == DFS_DATA_SECRETS_MAX)
+    else if (secrets->count + secrets->lost_count == DFS_DATA_SECRETS_MAX)
         dfs_why_set(
             &reader->why,
             "there are at most %d secrets; remove one that no file needs: without one that is needed, dfs-meta says so",
             DFS_DATA_SECRETS_MAX);
     else
-        good = !refuse_twice(reader, &secret);
+        good = !refuse_twice(reader, &secret, is_lost);
     if (good) {
-        reader->lines[secrets->count] = reader->line;
-        secrets->list[secrets->count++] = secret;
+        reader->lines[secret.number] = reader->line;
+        if (is_lost)
+            secrets->lost[secrets->lost_count++] = secret.number;
+        else
+            secrets->list[secrets->count++] = secret;
     }
     dfs_wipe(&secret, sizeof secret);
     return good;
@@ -188,5 +193,8 @@ uint32_t dfs_data_secrets_next(const struct dfs_data_secrets *secrets)
 
     for (uint32_t i = 0; i < secrets->count; i++)
         highest = secrets->list[i].number > highest ? secrets->list[i].number : highest;
-    return highest < DFS_DATA_SECRET_MAX && secrets->count < DFS_DATA_SECRETS_MAX ? highest + 1 : 0;
+    for (uint32_t i = 0; i < secrets->lost_count; i++)
+        highest = secrets->lost[i] > highest ? secrets->lost[i] : highest;
+    return highest < DFS_DATA_SECRET_MAX && secrets->count + secrets->lost_count < DFS_DATA_SECRETS_MAX ? highest + 1
+                                                                                                        : 0;
 }

@@ -80,6 +80,9 @@ struct dfs_meta_config {
      * new ones use the one with the highest number. */
     struct dfs_data_secret data_secrets[DFS_DATA_SECRETS_MAX];
     uint32_t data_secrets_count;
+    /* Secrets that an operator has declared lost: numbers without keys. Their files cannot be read. */
+    struct dfs_data_secret lost_secrets[DFS_DATA_SECRETS_MAX];
+    uint32_t lost_secrets_count;
     bool seals; /* data_transport is "sealed": clients that can seal new files do so. There is a data secret then */
     uint32_t remove_page; /* blocks of a REMOVE_BLOCK */
     uint32_t conns_max;

@@ -7,6 +7,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/persist/replay.h"
+#include "core/meta/persist/seal.h"
 #include "core/meta/persist/standby.h"
 
 #include <stdio.h>
@@ -319,7 +320,7 @@ static void shared_begin(struct dfs_meta *meta)
                   "this directory has a journal of its own; move it to the shared one: dfs-meta --move-journal");
         return;
     }
-    if (boot->loaded == 0 && !is_own_directory(meta))
+    if ((boot->loaded == 0 && !is_own_directory(meta)) || !meta_seal_check(meta))
         return;
     for (size_t i = 0; i < boot->unfinished_count; i++)
         remove_file(meta, boot->unfinished[i]);
@@ -558,6 +559,8 @@ static void boot_open(struct dfs_meta *meta)
             "(dfs-meta --move-journal)");
         return;
     }
+    if (!meta_seal_check(meta)) /* before the first write, at which --check-config stops */
+        return;
     for (size_t i = 0; i < boot->unfinished_count; i++)
         remove_file(meta, boot->unfinished[i]);
     if (scan->epoch_seen > meta->epoch)

@@ -71,6 +71,7 @@ bool meta_replay_end(struct dfs_meta *meta)
     }
     if (!meta_seal_check(meta))
         return false;
+    meta_seal_log_unreadable(meta);
     meta_trash_replayed(meta);
     return true;
 }

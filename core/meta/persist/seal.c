@@ -4,12 +4,16 @@
 #include "core/base/cursor.h"
 #include "core/meta/journal/record.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/sharing.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* The bytes of a file id before its MAC: the epoch's stem, version and variant, and 34 random bits. */
 #define ID_DRAWN_BYTES 9
+
+/* The log names so many unreadable files at a start. */
+#define UNREADABLE_LOGGED_MAX 100
 
 void meta_seal_init(struct dfs_meta *meta)
 {
@@ -24,6 +28,8 @@ void meta_seal_init(struct dfs_meta *meta)
                        (uint32_t)check.bytes[2] << 24;
     }
     dfs_wipe(&check, sizeof check);
+    for (uint32_t i = 0; i < meta->config.lost_secrets_count; i++)
+        meta->config.lost_secrets[i].name = meta->config.lost_secrets[i].number;
 }
 
 static const struct dfs_data_secret *find(const struct dfs_meta *meta, uint32_t number)
@@ -34,9 +40,32 @@ static const struct dfs_data_secret *find(const struct dfs_meta *meta, uint32_t 
     return NULL;
 }
 
+/* The index in lost_secrets, or their count. */
+static uint32_t lost_index(const struct dfs_meta *meta, uint32_t number)
+{
+    uint32_t i = 0;
+
+    while (i < meta->config.lost_secrets_count && meta->config.lost_secrets[i].number != number)
+        i++;
+    return i;
+}
+
+bool meta_seal_is_lost(const struct dfs_meta *meta, uint32_t number)
+{
+    return lost_index(meta, number) < meta->config.lost_secrets_count;
+}
+
+uint32_t meta_seal_number(const struct meta_block *block)
+{
+    const struct meta_version *version = dfs_container_of(block->file, struct meta_version, file);
+
+    return version->secret;
+}
+
 uint32_t meta_seal_name(const struct dfs_meta *meta, uint32_t number)
 {
-    const struct dfs_data_secret *secret = find(meta, number);
+    const struct dfs_data_secret *secret =
+        meta_seal_is_lost(meta, number) ? &meta->config.lost_secrets[lost_index(meta, number)] : find(meta, number);
 
     return secret != NULL ? secret->name : number;
 }
@@ -65,7 +94,10 @@ void meta_seal_note(struct dfs_meta *meta, struct meta_version *version, uint32_
     version->secret = secret & DFS_DATA_SECRET_MAX;
     version->file.flags |= META_FILE_SEALED;
     meta->records->seals = true;
-    if (!meta_seal_has(meta, secret))
+    /* Checkpoints keep the name of a lost secret, so that it is accepted if it is found again. */
+    if (meta_seal_is_lost(meta, version->secret))
+        meta->config.lost_secrets[lost_index(meta, version->secret)].name = secret;
+    else if (!meta_seal_has(meta, secret))
         meta->records->secret_missing = secret;
 }
 
@@ -77,13 +109,51 @@ bool meta_seal_check(struct dfs_meta *meta)
     if (meta->records->secret_missing == 0)
         return true;
     number = meta->records->secret_missing & DFS_DATA_SECRET_MAX;
-    (void)snprintf(
-        words, sizeof words,
-        "files are sealed under %sdata secret %u, which this metadata server was not given: put its line into "
-        "the file that \"data_secrets\" names, from another metadata server or from where you keep it",
-        find(meta, number) != NULL ? "another " : "", (unsigned)number);
+    (void)snprintf(words, sizeof words,
+                   "files are sealed under %sdata secret %u, which this metadata server was not given: put its line "
+                   "back into the \"data_secrets\" file. If no copy is left, start without these files: "
+                   "dfs cluster secret --lost %u",
+                   find(meta, number) != NULL ? "another " : "", (unsigned)number, (unsigned)number);
     meta_fail(meta, DFS_BAD_CONFIG, words);
     return false;
+}
+
+/* The number of a lost secret that the version needs; 0: none. */
+static uint32_t lost_secret_of(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    for (uint32_t i = 0; i < meta_version_blocks(meta, version); i++) {
+        const uint32_t number = meta_seal_number(meta_blockmap_block(meta->map, meta_version_block(meta, version, i)));
+
+        if (meta_seal_is_lost(meta, number))
+            return number;
+    }
+    return 0;
+}
+
+void meta_seal_log_unreadable(struct dfs_meta *meta)
+{
+    char words[DFS_PATH_BYTES_MAX + 64];
+    char path[DFS_PATH_BYTES_MAX];
+    const struct meta_version *version;
+    meta_version_no next = 1;
+    unsigned long long count = 0;
+
+    while (meta->config.lost_secrets_count > 0 && (version = meta_namespace_each(meta->ns, &next)) != NULL) {
+        const uint32_t number = version->path != 0 && version->trash == 0 ? lost_secret_of(meta, version) : 0;
+
+        if (number == 0 || ++count > UNREADABLE_LOGGED_MAX)
+            continue;
+        const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, version), path);
+
+        (void)snprintf(words, sizeof words, "unreadable without data secret %u: %.*s", (unsigned)number, (int)bytes,
+                       path);
+        dfs_trace_note(&meta->env, DFS_DATA_LOST, words);
+    }
+    if (count == 0)
+        return;
+    (void)snprintf(words, sizeof words, "files that are unreadable because of lost data secrets: %llu; see dfs fsck",
+                   count);
+    dfs_trace_note(&meta->env, DFS_DATA_LOST, words);
 }
 
 uint32_t meta_seal_format(const struct dfs_meta *meta)

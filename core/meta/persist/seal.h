@@ -24,8 +24,16 @@ bool meta_seal_has(const struct dfs_meta *meta, uint32_t secret);
 /* A record says under which secret this file was stored; 0: it is not sealed. */
 void meta_seal_note(struct dfs_meta *meta, struct meta_version *version, uint32_t secret);
 
-/* Before metadata serves, and while it follows. false: it lacks a secret that the journal names, and has failed for that reason: readers would get no keys. */
+/* Before the server writes or serves, and while it follows. false: it has failed, because the journal names a secret
+ * that is neither given nor declared lost. */
 bool meta_seal_check(struct dfs_meta *meta);
+
+/* The number of the data secret of a block; 0: it is not sealed. */
+uint32_t meta_seal_number(const struct meta_block *block);
+/* Whether the secret with this number was declared lost. No key can be derived from it. */
+bool meta_seal_is_lost(const struct dfs_meta *meta, uint32_t number);
+/* Logs the current files that cannot be read because of lost secrets. Not during a replay. */
+void meta_seal_log_unreadable(struct dfs_meta *meta);
 
 /* The least format that a reader of the journal must know. */
 uint32_t meta_seal_format(const struct dfs_meta *meta);
@@ -54,7 +62,7 @@ struct meta_seal_keys {
     struct dfs_key key;
 };
 
-/* For a reader of the block; zeros: it is not sealed. */
+/* For a reader of the block; zeros: it is not sealed. Its secret must not be lost. */
 void meta_seal_block_key(const struct dfs_meta *meta, struct meta_seal_keys *keys, const struct meta_block *block,
                          uint8_t ret_key[DFS_KEY_BYTES]);
 

@@ -4,6 +4,7 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/read.h"
@@ -54,6 +55,11 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
         const bool bad = meta_blockmap_block(meta->map, number)->copies_bad > 0 || closed > 0;
 
         page->blocks++;
+        if (meta_seal_is_lost(meta, meta_seal_number(meta_blockmap_block(meta->map, number)))) {
+            page->missing++; /* no replica is of any use */
+            verdict.lost = true;
+            continue;
+        }
         page->corrupt += bad;
         page->whole += live >= wanted;
         page->under += live < wanted && !gone;

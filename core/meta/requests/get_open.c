@@ -13,7 +13,21 @@
 #include "core/meta/server/reply.h"
 #include "core/wire/version.h"
 
-/* false: it was answered that its copies are not reported yet. `is_first`: the reader has not tried any copy yet. */
+#include <stdio.h>
+
+static void refuse_without_secret(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t secret)
+{
+    char words[DFS_WORDS_BYTES_MAX];
+
+    (void)snprintf(words, sizeof words,
+                   "the file is encrypted under data secret %u, which was declared lost; store the file again, or put "
+                   "the secret back on the metadata servers",
+                   (unsigned)secret);
+    meta_reply_status(meta, peer, request, DFS_DATA_LOST, words);
+}
+
+/* false: it was answered that its secret is lost, or that its copies are not reported yet.
+ * `is_first`: the reader has not tried any copy yet. */
 static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, meta_block_no number,
                        bool is_first, struct dfs_w_plan_block *ret_plan)
 {
@@ -22,6 +36,10 @@ static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     uint32_t count = meta_block_readable(meta, number, nodes);
     struct dfs_block_id id;
 
+    if (meta_seal_is_lost(meta, meta_seal_number(block))) {
+        refuse_without_secret(meta, peer, request, meta_seal_number(block));
+        return false;
+    }
     if (count == 0 && !meta_nodes_have_reported(meta)) {
         meta_reply_status(meta, peer, request, DFS_UNAVAILABLE, "not all data servers have told yet what they have");
         return false;
