@@ -226,6 +226,8 @@ static void verb_trace(void *ctx, const struct dfs_trace *trace)
 
     if (real->config.trace != NULL)
         real->config.trace(real->config.ctx, trace);
+    else if (trace->kind == DFS_TRACE_NOTE)
+        dfs_real_log(real, trace->status == DFS_OK ? DFS_REAL_INFO : DFS_REAL_WARNING, "%s", trace->text);
 }
 
 static const struct dfs_net_ops net_ops = {

@@ -100,7 +100,8 @@ struct dfs_real_config {
     /* Called on the loop's thread with `ctx`; any may be NULL. `log` never gets a secret. */
     void *ctx;
     void (*log)(void *ctx, enum dfs_real_level level, const char *text);
-    void (*trace)(void *ctx, const struct dfs_trace *trace); /* called during a step */
+    /* called during a step; if NULL, the notes of the machine go to `log` */
+    void (*trace)(void *ctx, const struct dfs_trace *trace);
     /* called during a step, for the env's local.answer */
     void (*answer)(void *ctx, uint64_t command, const void *result);
     /* called during a step, when a local sink has every byte and is about to take its name: the last moment for dfs_local_sink_attributes */

@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A login needs only the auth server, so it does not wait longer for the metadata server. */
+#define METADATA_WAIT_MS 5000
+
 /* dfs login -------------------------------------------------------------------------------------------------------- */
 
 enum { LOGIN_PASSWORD_FILE, LOGIN_AUTH, LOGIN_METADATA, LOGIN_CA, LOGIN_CLUSTER, LOGIN_FINGERPRINT, LOGIN_OPTIONS };
@@ -122,6 +125,51 @@ static uint64_t login_end_ms(const struct dfs_profile *profile)
     return (dot != NULL ? strtoull(dot + 1, NULL, 10) : (uint64_t)profile->token_expires_s) * 1000;
 }
 
+static void take_seals(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_space_done *space = result->message;
+    bool *seals = ctx;
+
+    *seals = result->status == DFS_OK && result->number == DFS_MSG_SPACE_DONE && space->seals != 0;
+}
+
+/* Asks the metadata server whether it has files encrypted. false: it did not answer. */
+static bool ask_seals(struct cli_session *session, bool *ret_seals)
+{
+    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), METADATA_WAIT_MS * DFS_MILLISECONDS);
+    struct cli_job job;
+
+    session->quiet = true;
+    cli_session_start(session, &job, DFS_CLIENT_SPACE, NULL, take_seals, ret_seals);
+    while (!job.is_done && session->interrupts == 0 && dfs_real_mono() < until)
+        cli_session_poll(session, METADATA_WAIT_MS / 20);
+    if (!job.is_done)
+        dfs_cancel(session->dfs, job.id);
+    cli_session_wait(session, &job);
+    session->quiet = false;
+    /* REFUSED: it is too old to seal files. */
+    return job.result.fault.status == DFS_OK || job.result.fault.status == DFS_REFUSED;
+}
+
+/* Sets "require_sealed" in a sealed cluster. An existing value is never changed: false is the user's choice, and true
+ * must outlast a metadata server that has lost its setting. */
+static int require_sealed(struct cli_session *session, const char *what)
+{
+    struct dfs_why why;
+    bool seals = false;
+
+    if (session->profile.has_require_sealed)
+        return 0;
+    if (!ask_seals(session, &seals))
+        (void)fprintf(stderr,
+                      "dfs: warning: could not ask the metadata server whether files are encrypted; if they must be, "
+                      "log in again later, or set \"require_sealed\": true in %s\n",
+                      session->profile.file);
+    if (seals && dfs_profile_change(session->profile.file, json_pack("{s:b}", "require_sealed", 1), &why) != DFS_OK)
+        return cli_fail(what, DFS_IO, why.text);
+    return 0;
+}
+
 int cli_login(int argc, char **argv)
 {
     const char *given[LOGIN_OPTIONS] = {NULL};
@@ -172,8 +220,10 @@ int cli_login(int argc, char **argv)
     }
     rc = cli_session_login(&session, user, password, what);
     dfs_wipe(password, sizeof password);
-    if (rc == 0)
+    if (rc == 0) {
         cli_session_keep_login(&session);
+        rc = require_sealed(&session, what);
+    }
     if (rc == 0 && cli.json)
         cli_print_json(
             json_pack("{s:s, s:I}", "user", user, "expires_ms", (json_int_t)session.profile.token_expires_s * 1000));

@@ -42,21 +42,47 @@ static void take_known(void *ctx, struct dfs_result *result)
         known->job.result.entry.target = known->target;
 }
 
-/* Adds what was noted of the file. Older metadata knows nothing of that. */
-static void add_properties(struct cli_session *session, const struct dfs_client_path *path, json_t *stat)
+static json_t *numbers_json(const struct dfs_w_number *numbers, uint32_t count)
 {
-    struct cli_job job = {.is_done = false};
-    json_t *object = json_object();
+    json_t *list = json_array();
 
-    job.id = dfs_start_get_properties(session->dfs, path->path, path->version, cli_job_done, &job);
-    cli_session_wait(session, &job);
-    for (size_t i = 0; job.result.properties != NULL && i < job.result.properties->count; i++) {
-        const struct dfs_property *property = &job.result.properties->all[i];
+    for (uint32_t i = 0; i < count; i++)
+        (void)json_array_append_new(list, cli_json_number(numbers[i].value));
+    return list;
+}
 
-        (void)json_object_set_new(object, property->name, json_string(property->value));
+static void take_properties(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_properties_done *done = result->message;
+    json_t *stat = ctx;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_PROPERTIES_DONE)
+        return;
+    for (uint32_t i = 0; i < done->properties_count; i++) {
+        const struct dfs_w_property *property = &done->properties[i];
+        char name[DFS_PROPERTY_NAME_BYTES_MAX + 1];
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)property->name.count, property->name.at);
+        (void)json_object_set_new(json_object_get(stat, "properties"), name, cli_json_text(&property->value));
     }
-    dfs_properties_free(job.result.properties);
-    (void)json_object_set_new(stat, "properties", object);
+    if (done->has_sealing == 0)
+        return;
+    (void)json_object_set_new(stat, "sealed", json_boolean(done->secrets_count > 0 && done->unsealed_blocks == 0));
+    (void)json_object_set_new(stat, "unsealed_blocks", cli_json_number(done->unsealed_blocks));
+    (void)json_object_set_new(stat, "data_secrets", numbers_json(done->secrets, done->secrets_count));
+    (void)json_object_set_new(stat, "lost_data_secrets", numbers_json(done->lost_secrets, done->lost_secrets_count));
+}
+
+/* Adds the properties and the encryption of the version that `stat` describes. An older server reports neither. */
+static void add_properties(struct cli_session *session, const char *path, json_t *stat)
+{
+    const struct dfs_client_path version = {.path = path, .version = cli_number_of(stat, "version")};
+    struct cli_job job;
+
+    (void)json_object_set_new(stat, "properties", json_object());
+    (void)json_object_set_new(stat, "sealed", json_null());
+    cli_session_start(session, &job, DFS_CLIENT_PROPERTIES, &version, take_properties, stat);
+    cli_session_wait(session, &job);
 }
 
 static json_t *block_json(const struct dfs_w_stat_block *block)
@@ -120,6 +146,29 @@ static void print_properties(json_t *stat)
     }
 }
 
+static void print_numbers(const char *label, json_t *numbers)
+{
+    for (size_t i = 0; i < json_array_size(numbers); i++)
+        (void)printf("%s%lld", i == 0 ? label : ", ", (long long)json_integer_value(json_array_get(numbers, i)));
+}
+
+static void print_sealing(json_t *stat)
+{
+    json_t *sealed = json_object_get(stat, "sealed");
+    json_t *secrets = json_object_get(stat, "data_secrets");
+
+    if (json_is_null(sealed))
+        (void)printf("  sealed   unknown: the metadata server did not report it");
+    else if (json_is_true(sealed) || json_array_size(secrets) == 0)
+        (void)printf("  sealed   %s", json_is_true(sealed) ? "yes" : "no");
+    else
+        (void)printf("  sealed   partly (unencrypted blocks: %llu)",
+                     (unsigned long long)cli_number_of(stat, "unsealed_blocks"));
+    print_numbers(json_array_size(secrets) > 1 ? ", data secrets " : ", data secret ", secrets);
+    print_numbers("; lost: ", json_object_get(stat, "lost_data_secrets"));
+    (void)printf("\n");
+}
+
 static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *servers)
 {
     char size[CLI_SIZE_BYTES];
@@ -133,6 +182,7 @@ static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *serv
                  (unsigned long long)cli_number_of(stat, "version"), cli_time(cli_number_of(stat, "created_ms"), when),
                  (unsigned long long)cli_number_of(stat, "size"), cli_size(cli_number_of(stat, "size"), size),
                  (unsigned long long)cli_number_of(stat, "copies_wanted"), cli_text_of(stat, "ack"));
+    print_sealing(stat);
     print_attributes(entry);
     print_properties(stat);
     json_array_foreach(json_object_get(stat, "blocks"), i, block)
@@ -168,7 +218,7 @@ static int stat_file(struct cli_session *session, const struct cli_options *cli,
         return rc;
     }
     entry_add_attributes(of.json, entry);
-    add_properties(session, &path, of.json);
+    add_properties(session, path.path, of.json);
     if (cli->json) {
         cli_print_json(of.json);
         return 0;

@@ -467,6 +467,12 @@ enum dfs_status local_configure(const struct local_cluster *cluster, const char 
     all = dfs_settings_export(&settings);
     status =
         set_everywhere(cluster, row->roles != 0 ? row->roles : DFS_FOR_ALL, key, json_object_get(all, key), ret_why);
+    if (status == DFS_OK && strcmp(key, "data_transport") == 0) {
+        const bool is_sealed = settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED;
+
+        status =
+            set_everywhere(cluster, DFS_FOR_CLIENT, "require_sealed", is_sealed ? json_true() : json_null(), ret_why);
+    }
     json_decref(all);
     return status;
 }

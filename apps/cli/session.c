@@ -146,9 +146,18 @@ static void say_trouble(struct cli_session *session)
         (void)fprintf(stderr, "dfs: %s (trying again)\n", trouble);
 }
 
+static void poll_and_warn(const struct cli_session *session, int wait_ms)
+{
+    const char *warned = dfs_client_warning(session->dfs->client);
+
+    lib_poll(session->dfs, wait_ms);
+    if (dfs_client_warning(session->dfs->client) != warned)
+        (void)fprintf(stderr, "dfs: warning: %s\n", dfs_client_warning(session->dfs->client));
+}
+
 void cli_session_poll(struct cli_session *session, int wait_ms)
 {
-    lib_poll(session->dfs, wait_ms);
+    poll_and_warn(session, wait_ms);
     say_trouble(session);
     if (session->interrupts > 0 && !session->cancelled) {
         const dfs_time_ns until = dfs_time_add(dfs_real_mono(), CANCEL_MS * DFS_MILLISECONDS);
@@ -164,7 +173,7 @@ void cli_session_poll(struct cli_session *session, int wait_ms)
 void cli_session_leave(struct cli_session *session, struct cli_job *job)
 {
     /* The `done` of a call may just have begun another one, which the library only now takes up. */
-    lib_poll(session->dfs, 0);
+    poll_and_warn(session, 0);
     if (job->is_done)
         return;
     lib_leave(session->dfs, job->id);

@@ -183,6 +183,8 @@ enum dfs_status lib_account_client(const struct lib_account *account, struct dfs
         ret_client->parallel = account->options.parallel;
     if (account->options.give_up_after_ms > 0)
         ret_client->give_up_after_ns = account->options.give_up_after_ms * DFS_MILLISECONDS;
+    if (account->profile.require_sealed || account->options.require_sealed)
+        ret_client->unsealed = DFS_UNSEALED_REFUSE;
     ret_client->unreached_after_ns = account->unreached_ns;
     return take_addresses(account, real, ret_client, ret_fault);
 }

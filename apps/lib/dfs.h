@@ -173,6 +173,9 @@ struct dfs_connect_options {
     /* The library makes a folder of its own in this one, for data that you have written to open files and that is not stored yet, when there is more of it than
      * memory should hold. NULL: TMPDIR, otherwise /var/tmp. If it cannot make one, all such data has to fit into memory. */
     const char *cache;
+
+    /* Fail with DFS_DENIED instead of storing a file unencrypted. false: as "require_sealed" in the profile says. */
+    bool require_sealed;
 };
 
 /*

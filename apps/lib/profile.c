@@ -63,6 +63,12 @@ static const struct dfs_conf_key rows[] = {
      AT(token_expires_s),
      .default_text = "0",
      .help = "Seconds since 1970."},
+    {.name = "require_sealed",
+     .type = DFS_KEY_FLAG,
+     AT(require_sealed),
+     .seen = DFS_KEY_SEEN_AT(struct dfs_profile, has_require_sealed),
+     .default_text = "false",
+     .help = "Refuse to store files unencrypted; dfs login sets it in a sealed cluster."},
     {.name = "names", .type = DFS_KEY_CUSTOM, AT(names), .read = read_names, .help = "Names of nodes, for people."},
 };
 

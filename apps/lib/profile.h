@@ -6,6 +6,7 @@
  *
  * "auth" and "metadata" may name several servers: "meta1:7401,meta2:7401". When the token has expired, dfs logs in again
  * with "login", a credential that dfs login writes, or with "password_file".
+ * With "require_sealed": true the client refuses to store a file unencrypted.
  * Other keys are "names" (names of nodes by their ids), and the client's settings. Relative paths count from the profile's
  * directory. The PEM text itself may be given instead of a path.
  */
@@ -33,7 +34,9 @@ struct dfs_profile {
     char token[DFS_TOKEN_BYTES_MAX + 1];
     int64_t token_expires_s;
     char login[DFS_CREDENTIAL_BYTES_MAX + 1]; /* logs in again without the password; "": none */
-    json_t *names;                            /* object: node id -> name; NULL: none */
+    bool require_sealed;
+    bool has_require_sealed; /* the key is in the file, true or false */
+    json_t *names;           /* object: node id -> name; NULL: none */
 };
 
 /* --profile, then DFS_PROFILE, then ~/.config/dfs/profile.json. To be freed with dfs_free. */

@@ -12,6 +12,9 @@
 #include "core/env/others.h"
 #include "core/wire/message.h"
 
+/* What a PUT does when the metadata server provides no key for the file. */
+enum dfs_client_unsealed { DFS_UNSEALED_STORE, DFS_UNSEALED_WARN, DFS_UNSEALED_REFUSE };
+
 struct dfs_client_config {
     struct dfs_addr auth;
     struct dfs_addr meta;
@@ -29,6 +32,7 @@ struct dfs_client_config {
     dfs_duration_ns
         give_up_after_ns; /* a command without progress for this time fails with its last error; sooner if it never reached metadata */
     dfs_duration_ns unreached_after_ns; /* that is then; 0: 30 s */
+    enum dfs_client_unsealed unsealed;
     struct dfs_client_bounds bounds;
 };
 
@@ -282,6 +286,10 @@ const char *dfs_client_token(const struct dfs_client *client, uint64_t *ret_expi
 
 /* Why auth or metadata has never answered, for people who wait. NULL: nothing is known, or it has. */
 const char *dfs_client_trouble(const struct dfs_client *client);
+
+/* With DFS_UNSEALED_WARN: the warning, once any file was sent unencrypted; otherwise NULL. It is also traced as a note,
+ * each time that encryption stops. */
+const char *dfs_client_warning(const struct dfs_client *client);
 
 /* Commands that run now. */
 size_t dfs_client_running(const struct dfs_client *client);

@@ -34,6 +34,8 @@ struct dfs_client {
     struct client_session session;
     struct client_nodes nodes;
     struct dfs_tagger tagger;
+    const char *warning;  /* static text; NULL: none so far */
+    bool stores_unsealed; /* the newest PUT got no key, and the warning was traced */
 };
 
 #endif

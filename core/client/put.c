@@ -42,7 +42,7 @@ static const struct dfs_path paths[] = {
      TO(FAILED)},
     {CLIENT_PUT_WRITING,
      "NOT_ENOUGH_NODES NO_SPACE IO BLOCK_CORRUPT RECEIPT_INVALID LEASE_EXPIRED UPLOAD_LOST BAD_REQUEST "
-     "TOKEN_EXPIRED UNREACHABLE TIMEOUT UNAVAILABLE ABORTED",
+     "DENIED TOKEN_EXPIRED UNREACHABLE TIMEOUT UNAVAILABLE ABORTED",
      TO(FAILED)},
     {CLIENT_PUT_COMMITTING,
      "LEASE_EXPIRED UPLOAD_LOST BLOCK_LOST EXISTS PRECONDITION_FAILED DENIED BAD_REQUEST "
@@ -577,6 +577,33 @@ static void take_key(struct client_put *put, const struct dfs_incoming *in)
         memcpy(put->seal_key.bytes, m->key, sizeof put->seal_key.bytes);
 }
 
+/* The metadata server decides about encryption, and after a failover another one does. false: the PUT has ended. */
+static bool check_sealing(struct client_put *put)
+{
+    struct dfs_client *client = put->client;
+    const bool warns = put->secret == 0 && client->config.unsealed == DFS_UNSEALED_WARN;
+
+    if (put->secret == 0 && client->config.unsealed == DFS_UNSEALED_REFUSE) {
+        dfs_client_put_fail(put, DFS_DENIED,
+                            "not stored: \"require_sealed\" is set, but the metadata server provides no encryption "
+                            "key; set \"data_transport\": \"sealed\" on every metadata server");
+        return false;
+    }
+    if (warns && !client->stores_unsealed) {
+        client->warning = "files are stored unencrypted although the profile says \"sealed\": the metadata server "
+                          "provides no key. Set \"data_transport\": \"sealed\" on every metadata server; "
+                          "\"require_sealed\": true in the profile refuses such files";
+        dfs_trace_note(&client->env, DFS_BAD_CONFIG, client->warning);
+    }
+    client->stores_unsealed = warns;
+    return true;
+}
+
+const char *dfs_client_warning(const struct dfs_client *client)
+{
+    return client->warning;
+}
+
 static void open_answered(struct client_request *request, const struct dfs_incoming *in)
 {
     struct client_put *put = dfs_container_of(request, struct client_put, open);
@@ -612,6 +639,8 @@ static void open_answered(struct client_request *request, const struct dfs_incom
     put->durability = (enum dfs_durability)m->durability;
     put->lacks_since = DFS_NEVER;
     dfs_client_put_enter(put, CLIENT_PUT_WRITING, "put_plan");
+    if (!check_sealing(put))
+        return;
     if (!dfs_client_placements(in, &placed) || !take_page(put, &placed)) {
         dfs_client_put_fail(put, DFS_BAD_REQUEST,
                             "metadata's plan names blocks of another file; do the versions match?");

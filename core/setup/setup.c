@@ -91,5 +91,7 @@ void dfs_setup_client(const struct dfs_settings *settings, struct dfs_client_con
     config->hedge_after_ns = (dfs_duration_ns)settings->hedge_after_ns;
     /* Long enough for a few failed requests, an eviction and the new placement after it. */
     config->give_up_after_ns = 4 * (dfs_duration_ns)settings->request_timeout_ns;
+    config->unsealed =
+        settings->data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED ? DFS_UNSEALED_WARN : DFS_UNSEALED_STORE;
     config->bounds = DFS_CLIENT_BOUNDS;
 }

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import pathlib
 import secrets
 import sys
 import threading
@@ -13,8 +14,10 @@ import harness
 import two_metadata
 from etcd_rig import is_installed
 from harness import NEVER_EVICTS, Cluster, expect, program, run, wait_until
+from mount_rig import Mount
 
-COVERS = ["apps/cli/cluster_secret.*", "apps/common/secrets.*", "net_real/net_clear*"]
+COVERS = ["apps/cli/cluster_secret.*", "apps/common/secrets.*", "net_real/net_clear*",
+          "apps/cli/cmd_login.c", "apps/cli/cmd_stat.c"]
 
 SEALED = (NEVER_EVICTS, "data_transport=sealed")
 
@@ -107,6 +110,104 @@ def test_a_secret_is_lost() -> None:
         os.rename(cluster.file("copy"), cluster.path("data.secrets"))
         start_metadata(cluster)
         expect(cluster.good("get", "file", "-") == b"under the first secret", "the file comes back")
+
+
+def sealing(cluster: Cluster, path: str) -> tuple[object, ...]:
+    stat = json.loads(cluster.good("stat", "--json", path))
+    return stat["sealed"], stat["data_secrets"], stat["lost_data_secrets"]
+
+
+def test_a_secret_is_declared_lost() -> None:
+    """The metadata server then serves all other files, and lists those that it cannot."""
+    with Cluster(data=3, config=(NEVER_EVICTS,)) as cluster:
+        declare = ("cluster", "secret", "--config-dir", cluster.dir, "--lost", "1")
+        cluster.good("put", "-", "plain", stdin=b"plain")
+        cluster.stop("meta")
+        cluster.set("meta", "data_transport", "sealed")
+        start_metadata(cluster)
+        cluster.good("put", "-", "old", stdin=b"old")
+        cluster.stop("meta")
+        cluster.bad(2, "has a data secret 1", *declare)
+        line = f"1 {secrets_of(cluster)[1]}"
+        os.remove(cluster.path("data.secrets"))
+        new_secret(cluster)
+        code, said = check(cluster)
+        expect(code == 2 and "dfs cluster secret --lost 1" in said, f"--check-config reports the loss: {said}")
+
+        cluster.good(*declare)
+        cluster.bad(2, "lost already", *declare)
+        expect(check(cluster) == (0, ""), "--check-config accepts a declared loss")
+        start_metadata(cluster)
+        wait_until(lambda: "without data secret 1: old" in cluster.log("meta"), 20, "the log lists the file")
+        cluster.good("put", "-", "new", stdin=b"new")
+        expect([cluster.good("get", path, "-") for path in ("plain", "new")] == [b"plain", b"new"], "others are read")
+        cluster.bad(3, "data secret 1, which was declared lost", "get", "old", "-")
+        code, out, _ = cluster.dfs("fsck", "--json")
+        expect(code == 1 and json.loads(out)["paths"] == [{"path": "old", "status": "DATA_LOST"}], f"fsck: {out!r}")
+        found = [sealing(cluster, path) for path in ("plain", "old", "new")]
+        expect(found == [(False, [], []), (True, [1], [1]), (True, [2], [])], f"dfs stat: {found}")
+
+        cluster.stop("meta")
+        kept = secrets_of(cluster)
+        with open(cluster.path("data.secrets"), "w", encoding="utf-8") as file:
+            file.write(f"{line}\n2 {kept[2]}\n")
+        start_metadata(cluster)
+        expect(cluster.good("get", "old", "-") == b"old", "the file is back with its secret")
+
+
+def log_in(cluster: Cluster, **keys: object) -> object:
+    """Logs in with a copy of the profile that has these keys in place of those about encryption. Its require_sealed."""
+    with open(cluster.path("profile.json"), encoding="utf-8") as file:
+        profile = json.load(file)
+    del profile["require_sealed"], profile["data_transport"]
+    with open(cluster.path("other.json"), "w", encoding="utf-8") as file:
+        json.dump({**profile, **keys}, file)
+    password = cluster.path(profile["password_file"])
+    cluster.good("login", profile["user"], "--password-file", password, profile=cluster.path("other.json"))
+    with open(cluster.path("other.json"), encoding="utf-8") as file:
+        return json.load(file).get("require_sealed")
+
+
+def test_encryption_does_not_stop_silently() -> None:
+    """The metadata server loses its setting. Clients refuse to store files, or warn."""
+    with Cluster(data=3, config=SEALED) as cluster:
+        expect(log_in(cluster) is True, "dfs login requires encryption in a sealed cluster")
+        expect(log_in(cluster, require_sealed=False) is False, "dfs login keeps the user's choice")
+        code, _, err = cluster.dfs("put", "-", "one", stdin=b"word one")
+        expect(code == 0 and b"warning" not in err, f"no warning while files are sealed: {err!r}")
+        expect(b"sealed   yes, data secret 1\n" in cluster.good("stat", "one"), "dfs stat shows the secret")
+
+        cluster.stop("meta")
+        cluster.set("meta", "data_transport", "tls")
+        start_metadata(cluster)
+        cluster.bad(3, "require_sealed", "put", cluster.random_file("two", 1000), "two")
+        expect(len(cluster.stored()) == 3, "with the profile of dfs local up, no block was sent")
+        expect(cluster.good("get", "one", "-") == b"word one", "reading still works")
+        expect(log_in(cluster, require_sealed=True) is True, "dfs login does not remove the requirement")
+        expect(log_in(cluster, data_transport="sealed") is None, "dfs login adds none in an unsealed cluster")
+        code, _, err = cluster.dfs("put", "-", "three", stdin=b"word three", profile=cluster.path("other.json"))
+        expect(code == 0 and err.count(b"warning: files are stored unencrypted") == 1, f"one warning: {err!r}")
+        expect(b"sealed   no\n" in cluster.good("stat", "three"), "dfs stat shows that the file is not sealed")
+
+
+def test_the_mount_warns_or_refuses() -> None:
+    """Its profile says "sealed", and the metadata server does not."""
+    if not os.access("/dev/fuse", os.R_OK | os.W_OK) or not os.path.exists(program("mount.dfs")):
+        raise harness.Skipped("it needs /dev/fuse and mount.dfs")
+    with Cluster(data=3, config=(NEVER_EVICTS,)) as cluster:
+        cluster.set("profile", "data_transport", "sealed")
+        with Mount(cluster, name="warns") as mount:
+            pathlib.Path(mount.file("one")).write_bytes(b"word one")
+            wait_until(lambda: "files are stored unencrypted" in mount.log(), 20, "the mount warns in its log")
+        cluster.set("profile", "require_sealed", True)
+        with Mount(cluster, name="refuses") as mount:
+            try:
+                pathlib.Path(mount.file("two")).write_bytes(b"word two")
+            except PermissionError:
+                wait_until(lambda: "require_sealed" in mount.log(), 20, "the log gives the reason")
+            else:
+                raise harness.Failed("the mount accepted a file that it cannot encrypt")
+        expect(blocks_with(cluster, b"word two") == 0, "the refused file is on no disk")
 
 
 def test_secrets_change_while_a_client_stores() -> None:

@@ -187,7 +187,7 @@ def old_clients_meet_sealed_files(old: str) -> None:
     with Cluster(data=3, config=(NEVER_EVICTS, "data_transport=sealed")) as cluster:
         with open(cluster.path("profile.json"), encoding="utf-8") as file:
             profile = json.load(file)
-        del profile["data_transport"]  # a key that it does not know
+        del profile["data_transport"], profile["require_sealed"]  # keys that it does not know
         with open(cluster.path("old.json"), "w", encoding="utf-8") as file:
             json.dump(profile, file)
         cluster.good("put", "-", "old", stdin=b"from an old client", folder=old, profile=cluster.path("old.json"))

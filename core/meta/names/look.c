@@ -108,6 +108,7 @@ void meta_on_space(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
     struct dfs_m_space_done done = {
         .usable_bytes = meta_rooms_usable(&meta->nodes->rooms, meta->config.replication),
         .files = meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless,
+        .seals = meta->config.seals,
     };
 
     (void)body;

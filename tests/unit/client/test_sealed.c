@@ -138,6 +138,43 @@ static void a_pipe_is_sealed_and_sent_again_elsewhere(void **state)
     client_rig_check_sink(r, 0, 700001);
 }
 
+/* As after a failover to a metadata server without the setting, and back. */
+static void a_client_warns_each_time_that_encryption_stops(void **state)
+{
+    static const struct {
+        bool seals;
+        size_t notes;
+    } steps[] = {{true, 0}, {false, 1}, {false, 1}, {true, 1}, {false, 2}};
+    struct client_rig *r = *state;
+
+    r->config.unsealed = DFS_UNSEALED_WARN;
+    boot_anew(r);
+    for (uint32_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        r->seals = steps[i].seals;
+        client_rig_put(r, i + 1, "a/one", 1000);
+        assert_ok(r, i + 1);
+        assert_int_equal(fake_traces(&r->f, DFS_TRACE_NOTE), steps[i].notes);
+        assert_int_equal(dfs_client_warning(r->client) != NULL, steps[i].notes > 0);
+        client_rig_drop_copies(r);
+    }
+}
+
+static void a_client_that_requires_encryption_sends_no_plain_text(void **state)
+{
+    struct client_rig *r = *state;
+
+    r->config.unsealed = DFS_UNSEALED_REFUSE;
+    boot_anew(r);
+    client_rig_put(r, 1, "a/one", 100000);
+    assert_status(r, 1, DFS_DENIED);
+    assert_true(r->file.aborted);
+    for (uint32_t i = 0; i < r->nodes_count; i++)
+        assert_null(client_rig_copy(&r->nodes[i], &r->file.id, 0));
+    r->seals = true;
+    client_rig_put(r, 2, "a/one", 100000);
+    assert_ok(r, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +185,8 @@ int main(void)
         STORY(a_file_of_which_no_copy_opens_is_not_delivered),
         STORY(a_block_that_is_sent_again_is_the_same),
         STORY(a_pipe_is_sealed_and_sent_again_elsewhere),
+        STORY(a_client_warns_each_time_that_encryption_stops),
+        STORY(a_client_that_requires_encryption_sends_no_plain_text),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,8 +1,11 @@
 /* Sealed files: who gets which key, and what metadata does when it lacks the secret behind them. */
 #include "tests/support/clients_test.h"
 
+#include "core/base/crc32c.h"
 #include "core/base/seal.h"
+#include "core/meta/persist/checkpoint.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define BLOCK_BYTES 250000 /* of a file of 1,000,000 bytes */
@@ -304,6 +307,87 @@ static void only_the_account_that_began_an_upload_resumes_it(void **state)
     assert_memory_equal(plan.key, first.key, sizeof plan.key);
 }
 
+/* "UNSEALED BLOCKS: SECRET... lost SECRET..." */
+static const char *sealing_of(const char *path)
+{
+    const struct dfs_m_properties ask = {.path = dfs_text_of(path)};
+    const struct dfs_m_properties_done *done = &crig_ask(&r, ann, DFS_MSG_PROPERTIES, &ask).newest->properties_done;
+    static char text[64];
+    int at = snprintf(text, sizeof text, "%u:", done->unsealed_blocks);
+
+    assert_true(done->has_sealing);
+    for (uint32_t i = 0; i < done->secrets_count; i++)
+        at += snprintf(text + at, sizeof text - (size_t)at, " %u", done->secrets[i].value);
+    for (uint32_t i = 0; i < done->lost_secrets_count; i++)
+        at += snprintf(text + at, sizeof text - (size_t)at, " lost %u", done->lost_secrets[i].value);
+    return text;
+}
+
+/* a/mixed has one block of each of three versions: unsealed, under secret 1, and under secret 2. */
+static void put_mixed(void)
+{
+    struct dfs_w_run runs[] = {{.version = 1, .count = 1}, {.version = 2, .count = 1}, {.version = 3, .count = 1}};
+    const struct dfs_m_put_open_2 open = {.operation = crig_operation(&r),
+                                          .path = dfs_text_of("a/mixed"),
+                                          .block_size_bytes = BLOCK_BYTES,
+                                          .composed = 1};
+    struct dfs_m_put_commit_2 commit = {
+        .last = 1, .size_bytes = 3 * BLOCK_BYTES, .blocks = 3, .runs = runs, .runs_count = 3};
+
+    assert_int_equal(crig_put(&r, crig_client(&r, 2, "rw:/"), "a/mixed", 4 * BLOCK_BYTES), DFS_OK);
+    assert_string_equal(sealing_of("a/mixed"), "4:");
+    put_sealed("a/mixed");
+    assert_string_equal(sealing_of("a/mixed"), "0: 1");
+    give_secret(2);
+    crig_restart(&r, 4);
+    ann = sealing_client(1);
+    put_sealed("a/mixed");
+    assert_int_equal(crig_open_2(&r, ann, &open), DFS_OK);
+    commit.file = r.upload.file;
+    commit.epoch = r.upload.epoch;
+    for (uint32_t i = 0; i < 3; i++)
+        commit.digest = dfs_crc32c_combine(commit.digest, 0x1000, BLOCK_BYTES);
+    (void)crig_ask(&r, ann, DFS_MSG_PUT_COMMIT_2, &commit);
+    assert_int_equal(r.status, DFS_OK);
+}
+
+static void a_composed_version_reports_all_of_its_secrets(void **state)
+{
+    (void)state;
+    put_mixed();
+    assert_string_equal(sealing_of("a/mixed"), "1: 1 2");
+}
+
+static void a_lost_secret_locks_only_its_own_files(void **state)
+{
+    const struct dfs_m_get_open_2 open = {.path = dfs_text_of("a/mixed")};
+    const struct dfs_data_secret first = r.n.config.data_secrets[0];
+
+    (void)state;
+    put_mixed();
+    put_sealed("b/two");
+    r.n.config.data_secrets[0] = r.n.config.data_secrets[--r.n.config.data_secrets_count];
+    assert_non_null(strstr(fails_to_start(), "dfs cluster secret --lost 1"));
+    r.n.config.lost_secrets[r.n.config.lost_secrets_count++].number = 1;
+    crig_restart(&r, 4);
+    ann = sealing_client(1);
+    assert_int_equal(get("b/two").seals_count, 4);
+    (void)crig_ask(&r, ann, DFS_MSG_GET_OPEN_2, &open);
+    assert_int_equal(r.status, DFS_DATA_LOST);
+    assert_int_equal(fsck_status(), DFS_DATA_LOST);
+    assert_string_equal(sealing_of("a/mixed"), "1: 1 2 lost 1");
+
+    /* The secret is found again, after a checkpoint that was written without it. */
+    meta_checkpoint_ask(r.n.meta);
+    nrig_live(&r.n, 2 * NRIG_INTERVAL);
+    r.n.config.lost_secrets_count = 0;
+    r.n.config.data_secrets[r.n.config.data_secrets_count++] = first;
+    crig_restart(&r, 4);
+    ann = sealing_client(1);
+    assert_int_equal(get("a/mixed").seals_count, 3);
+    assert_int_equal(fsck_status(), DFS_OK);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_sealed, tear_down)
@@ -317,6 +401,8 @@ int main(void)
         TEST(metadata_does_not_serve_without_a_secret_that_files_need),
         TEST(a_length_that_no_sealed_block_has_is_refused),
         TEST(only_the_account_that_began_an_upload_resumes_it),
+        TEST(a_composed_version_reports_all_of_its_secrets),
+        TEST(a_lost_secret_locks_only_its_own_files),
     };
 #undef TEST
 
