@@ -26,6 +26,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_orders,
     &sim_checker_sealed,
     &sim_checker_tags,
+    &sim_checker_versions,
     NULL,
 };
 

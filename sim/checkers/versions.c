@@ -1,0 +1,87 @@
+/*
+ * versions: all programs of a run speak the newest protocol, so no fault may leave two of them with version 1.
+ *
+ * A metadata server that restarts looks like one of version 1, and is then greeted with the old HELLO. But it admits no
+ * data server with the old JOINED, and no client opens or commits a file on a connection that began with that HELLO.
+ * Connections to data servers negotiate nothing: what they use is in the grant, and follows from these two.
+ */
+#include "core/base/arena.h"
+#include "sim/checkers/checkers.h"
+
+struct state {
+    struct dfs_map old; /* of uint64_t: connections to a metadata server that began with the old HELLO */
+    struct dfs_arena arena;
+};
+
+static void init(struct sim_run *run, void *arg)
+{
+    struct state *state = arg;
+
+    (void)run;
+    dfs_map_init(&state->old, 0, sizeof(uint64_t), 0);
+    dfs_arena_init(&state->arena, SIZE_MAX);
+}
+
+static void close_state(struct sim_run *run, void *arg)
+{
+    struct state *state = arg;
+
+    (void)run;
+    dfs_map_close(&state->old);
+    dfs_arena_close(&state->arena);
+}
+
+/* Hooks see a newer message under the number of the old one. */
+static bool is_old(const struct sim_seen *seen)
+{
+    return !seen->message->injected && sim_message_number(seen->message) == seen->number;
+}
+
+static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    (void)arg;
+    (void)when;
+    if (is_old(seen))
+        sim_run_violation(run, "versions", seen->message->to, "joined with version 1 of the protocol");
+}
+
+static void on_hello(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    struct state *state = arg;
+    const uint64_t conn = seen->message->conn;
+
+    (void)when;
+    if (!is_old(seen) || sim_checker_role(run, seen->message->to) != DFS_ROLE_META ||
+        dfs_map_find(&state->old, &conn) != NULL)
+        return;
+    uint64_t *kept = dfs_arena_take(&state->arena, 1, sizeof *kept);
+
+    *kept = conn;
+    dfs_map_insert(&state->old, kept);
+}
+
+static void on_request(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct state *state = arg;
+    const uint64_t conn = seen->message->conn;
+
+    (void)when;
+    if (state->old.count > 0 && !seen->message->injected && dfs_map_find(&state->old, &conn) != NULL)
+        sim_run_violation(run, "versions", seen->message->from, "sent %s with version 1 of the protocol",
+                          dfs_message_name(seen->number));
+}
+
+static const struct sim_message_hook messages[] = {
+    {.number = DFS_MSG_JOINED, .when = SIM_SENT | SIM_BLIND, .seen = on_joined},
+    {.number = DFS_MSG_HELLO, .when = SIM_SENT | SIM_BLIND, .seen = on_hello},
+    {.number = DFS_MSG_PUT_OPEN, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_PUT_COMMIT, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_GET_OPEN, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
+};
+
+const struct sim_checker sim_checker_versions = {.name = "versions",
+                                                 .state_bytes = sizeof(struct state),
+                                                 .hooks = {.init = init,
+                                                           .close = close_state,
+                                                           .messages = messages,
+                                                           .messages_count = sizeof messages / sizeof messages[0]}};
