@@ -13,14 +13,6 @@
 /* Longer names lose their end when they are set aside. */
 #define ASIDE_NAME_BYTES 200
 
-static bool may_read(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version)
-{
-    char path[DFS_PATH_BYTES_MAX];
-    const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, version), path);
-
-    return dfs_scope_allows(peer->claims.scope, 'r', path, bytes);
-}
-
 void meta_made_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                     const struct meta_found *found, const char *words)
 {
@@ -30,7 +22,7 @@ void meta_made_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     if (found != NULL && meta_found_is_any(found))
         meta_item_of(meta, found, &made.item);
     /* The target is the content of a link, and a change needs only write access. */
-    if (found != NULL && made.item.target.count > 0 && !may_read(meta, peer, found->version))
+    if (found != NULL && made.item.target.count > 0 && !meta_claims_cover(meta, peer, 'r', found->version))
         made.item.target = dfs_text_of("");
     meta_reply(meta, peer, request, DFS_MSG_MADE, &made);
 }

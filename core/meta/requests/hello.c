@@ -7,6 +7,7 @@
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/namespace.h"
 #include "core/wire/version.h"
 
 #include <stdio.h>
@@ -424,6 +425,15 @@ bool meta_claims_allow(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         return false;
     }
     return true;
+}
+
+bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
+                       const struct meta_version *version)
+{
+    char path[DFS_PATH_BYTES_MAX];
+    const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, version), path);
+
+    return dfs_scope_allows(peer->claims.scope, mode, path, bytes);
 }
 
 const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,

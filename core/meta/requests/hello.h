@@ -50,6 +50,11 @@ bool meta_claims_hold(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
 bool meta_claims_allow(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, char mode, const char *path,
                        size_t path_bytes);
 
+/* Whether the peer's scope allows `mode` at the path of a version, which must have one. Sends no answer. */
+struct meta_version;
+bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
+                       const struct meta_version *version);
+
 /* Why the peer may not move a file or directory between two paths that it may write, or NULL. The refusal is counted,
  * and the caller answers it with DENIED. */
 const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,

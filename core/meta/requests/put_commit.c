@@ -56,7 +56,9 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
               dfs_message_old_body(DFS_MSG_PUT_DONE_2, done, &old));
         return;
     }
-    if (version != NULL && version->path != 0 && version->trash == 0)
+    /* A repeated commit may name the id of any file or link. */
+    if (version != NULL && version->path != 0 && version->trash == 0 && (version->file.flags & META_FILE_LINK) == 0 &&
+        meta_claims_cover(meta, asker->peer, 'w', version))
         meta_item_of_version(meta, version, &done->item);
     reply(meta, asker->peer, asker->request, DFS_MSG_PUT_DONE_2, done);
 }

@@ -137,6 +137,27 @@ static void the_target_of_a_link_is_shown_to_readers_only(void **state)
     assert_int_equal(target_bytes_after_chown(client_with("w:/inbox"), "inbox/link"), 0);
 }
 
+static struct dfs_w_item item_after_repeated_commit(dfs_conn conn, const char *path)
+{
+    const struct dfs_m_put_commit_2 commit = {.file = crig_look(&r, ann, path)->file, .last = 1};
+
+    return crig_ask(&r, conn, DFS_MSG_PUT_COMMIT_2, &commit).newest->put_done_2.item;
+}
+
+/* A repeated commit names a file by its id alone. */
+static void a_repeated_commit_describes_only_what_the_account_could_have_stored(void **state)
+{
+    const dfs_conn bob = client_with("w:/inbox");
+
+    (void)state;
+    put("inbox/x");
+    put("private/x");
+    assert_int_equal(crig_link(&r, ann, "inbox/link", "private"), DFS_OK);
+    assert_int_equal(item_after_repeated_commit(bob, "inbox/x").size_bytes, FILE_BYTES);
+    assert_int_equal(item_after_repeated_commit(bob, "private/x").name.count, 0);
+    assert_int_equal(item_after_repeated_commit(bob, "inbox/link").target.count, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -147,6 +168,7 @@ int main(void)
         TEST(moves_that_reveal_nothing_need_only_write_access),
         TEST(a_version_number_reaches_no_other_path),
         TEST(the_target_of_a_link_is_shown_to_readers_only),
+        TEST(a_repeated_commit_describes_only_what_the_account_could_have_stored),
     };
 #undef TEST
 
