@@ -145,6 +145,12 @@
 #define DFS_ETCD_SILENCE_FIFTHS 2
 #define DFS_ETCD_APPEND_FIFTHS 5
 
+/* A member of etcd that is asked how it is counts as absent after this silence. */
+#define DFS_ETCD_MEMBER_SILENCE_NS (2 * DFS_SECONDS)
+
+/* A member's page of metrics has more than 100 KB, so it is fetched less often than its status. */
+#define DFS_ETCD_METRICS_EVERY_NS (15 * DFS_SECONDS)
+
 /* Batches that a READ asks for: few at first, since each may have DFS_LOG_BATCH_BYTES_MAX, and more while they are small.
  * 64 of the largest are 32 MiB. */
 #define DFS_ETCD_BATCHES_FIRST 2

@@ -424,8 +424,8 @@ static void choice_of_item(struct sim_item *item, struct sim_choice *choice)
         const struct sim_log_pending *pending = sim_log_pending_of(item);
 
         choice->kind = pending->is_done ? SIM_CHOICE_LOG_DONE : SIM_CHOICE_LOG;
-        choice->host = pending->is_done ? pending->host : pending->log->place;
-        choice->other = pending->is_done ? pending->log->place : pending->host;
+        choice->host = pending->is_done ? pending->host : sim_log_member_of(pending);
+        choice->other = pending->is_done ? sim_log_member_of(pending) : pending->host;
         choice->number = pending->number;
         choice->key = sim_mix(pending->host->key, pending->number << 1 | pending->is_done);
         choice->verb = dfs_log_verb_name(pending->verb);

@@ -7,14 +7,12 @@
 #include "net_sim/host_internal.h"
 #include "net_sim/log_state.h"
 
-/* How many members the log says that it has. */
-#define SIM_LOG_MEMBERS 3
-
 struct sim_log_pending {
     struct sim_item item; /* the operation on its way there, then its answer on its way back */
     struct sim_item end;  /* the server stops to wait */
     struct sim_log *log;
     struct sim_host *host;
+    uint32_t member; /* that was asked */
     uint32_t life;
     uint32_t tries;  /* while something stopped it */
     uint64_t number; /* counts the operations of the host from 1 */
@@ -38,6 +36,7 @@ struct sim_log_pending {
     size_t shown_count;
     struct sim_log_told *told; /* TELL */
     size_t told_count;
+    uint64_t revision;
     bool is_done;       /* carried out */
     bool is_dropped;    /* it never arrives */
     bool is_answered;   /* the machine has its answer, or it lies in the host's inbox */
@@ -53,12 +52,19 @@ struct sim_log_active {
 struct sim_log {
     struct sim_log *next; /* of the world */
     struct sim_world *world;
-    struct sim_host *place;
+    struct sim_host *place; /* of the first member */
+    struct sim_host *places[SIM_LOG_MEMBERS];
+    bool is_spread;
+    uint8_t *asks; /* by the index of a host: the member that it asks at present */
+    size_t asks_count;
     struct sim_log_options options;
     struct sim_log_state state;
     bool has_majority;
-    bool is_full;
-    struct sim_rules rules; /* of struct sim_log_active */
+    bool is_full;       /* by a fault */
+    bool is_over_quota; /* the alarm, which only an operator could end */
+    dfs_time_ns automatic_at;
+    uint64_t automatic_revision; /* what the automatic compaction discards then */
+    struct sim_rules rules;      /* of struct sim_log_active */
     uint64_t operations;
 };
 
@@ -66,6 +72,11 @@ static inline struct sim_log_pending *sim_log_pending_of(struct sim_item *item)
 {
     return item->kind == SIM_ITEM_LOG ? dfs_container_of(item, struct sim_log_pending, item)
                                       : dfs_container_of(item, struct sim_log_pending, end);
+}
+
+static inline struct sim_host *sim_log_member_of(const struct sim_log_pending *pending)
+{
+    return pending->log->places[pending->member];
 }
 
 /* log_faults.c: gives a new operation the fault of the first rule that hits it. */

@@ -10,6 +10,7 @@
 
 #include "core/base/mem.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* What an operation takes on a link beside its records and its batch. */
@@ -40,6 +41,8 @@ struct sim_log *sim_log_new(struct sim_world *world, const char *name, const str
     log->world = world;
     log->options = options != NULL ? *options : sim_log_options_default();
     log->place = sim_host_add(world, name, addr, &nobody);
+    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++)
+        log->places[i] = log->place;
     log->has_majority = true;
     log->next = world->logs;
     world->logs = log;
@@ -51,12 +54,83 @@ void sim_log_free(struct sim_log *log)
     log->world->logs = log->next;
     sim_rules_close(&log->rules);
     sim_log_state_close(&log->state);
+    dfs_free(log->asks);
     dfs_free(log);
 }
 
 struct sim_host *sim_log_place(const struct sim_log *log)
 {
     return log->place;
+}
+
+/* Members ---------------------------------------------------------------------------------------------------------- */
+
+void sim_log_spread(struct sim_log *log, uint32_t sites, const struct dfs_addr addrs[SIM_LOG_MEMBERS - 1])
+{
+    DFS_ASSERT(!log->is_spread && log->operations == 0 && sites > 0);
+    for (uint32_t i = 1; i < SIM_LOG_MEMBERS; i++) {
+        struct sim_host_options options = sim_host_options_default();
+        char name[32];
+
+        options.site = i % sites;
+        (void)snprintf(name, sizeof name, "%s%u", sim_host_name(log->place), i + 1);
+        log->places[i] = sim_host_add(log->world, name, &addrs[i - 1], &options);
+    }
+    log->is_spread = true;
+}
+
+static bool are_in_contact(struct sim_host *a, struct sim_host *b)
+{
+    return !sim_blocked(a, b) && !sim_blocked(b, a);
+}
+
+/* The member with which this one has a majority, one of its own site if possible; NULL: it is cut off from both. */
+static struct sim_host *peer_of(const struct sim_log *log, uint32_t member)
+{
+    struct sim_host *own = log->places[member];
+    struct sim_host *found = NULL;
+
+    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++) {
+        struct sim_host *other = log->places[i];
+
+        if (i != member && (found == NULL || other->site == own->site) && are_in_contact(own, other))
+            found = other;
+    }
+    return found;
+}
+
+static bool member_works(const struct sim_log *log, uint32_t member)
+{
+    return log->has_majority && (!log->is_spread || peer_of(log, member) != NULL);
+}
+
+static uint8_t *asked_by(struct sim_log *log, const struct sim_host *host)
+{
+    if (host->index >= log->asks_count) {
+        log->asks = dfs_realloc_array(log->asks, host->index + 1, 1);
+        memset(log->asks + log->asks_count, 0, host->index + 1 - log->asks_count);
+        log->asks_count = host->index + 1;
+    }
+    return &log->asks[host->index];
+}
+
+/* The server asks the next member from now on, unless another of its operations has changed that already. */
+static void turn_from(const struct sim_log_pending *pending)
+{
+    uint8_t *asked = asked_by(pending->log, pending->host);
+
+    if (pending->log->is_spread && *asked == pending->member)
+        *asked = (uint8_t)((*asked + 1) % SIM_LOG_MEMBERS);
+}
+
+static struct dfs_log_engine_state engine_as_seen_by(const struct sim_log *log, struct sim_host *host)
+{
+    struct dfs_log_engine_state engine = {
+        .members = SIM_LOG_MEMBERS, .bytes = sim_log_state_size(&log->state), .quota_bytes = log->options.quota_bytes};
+
+    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++)
+        engine.members_present += !log->is_spread || (member_works(log, i) && are_in_contact(host, log->places[i]));
+    return engine;
 }
 
 /* Submission ------------------------------------------------------------------------------------------------------- */
@@ -71,6 +145,7 @@ static struct sim_log_pending *pending_new(struct sim_host *host, const struct d
     pending->end = (struct sim_item){.kind = SIM_ITEM_LOG_END};
     pending->log = log;
     pending->host = host;
+    pending->member = *asked_by(log, host);
     pending->life = host->life;
     pending->number = ++host->log_number;
     pending->tries = 0;
@@ -94,6 +169,7 @@ static struct sim_log_pending *pending_new(struct sim_host *host, const struct d
     pending->shown_count = 0;
     pending->told = NULL;
     pending->told_count = 0;
+    pending->revision = 0;
     pending->is_done = false;
     pending->is_dropped = false;
     pending->is_answered = false;
@@ -168,6 +244,15 @@ static dfs_duration_ns travel(const struct sim_log_pending *pending, struct sim_
                (1 + sim_below(sim_draw(world, link->key, SIM_DRAW_LOG_RETRY, pending->number), RETRY_ROUND_TRIPS));
 }
 
+/* How long the member waits for a second one. */
+static dfs_duration_ns agreement_time(const struct sim_log_pending *pending, size_t bytes)
+{
+    struct sim_host *own = sim_log_member_of(pending);
+    struct sim_host *peer = pending->log->is_spread ? peer_of(pending->log, pending->member) : NULL;
+
+    return peer == NULL ? 0 : travel(pending, own, peer, bytes) + travel(pending, peer, own, 0);
+}
+
 static void item_push(struct sim_log_pending *pending, struct sim_item *item, dfs_time_ns at)
 {
     pending->references++;
@@ -204,7 +289,7 @@ static void log_submit(void *ctx, const struct dfs_log_op *op)
         if (verdict.fault != SIM_LOG_FINE)
             pending->fault = verdict.fault;
     }
-    way = travel(pending, host, log->place, bytes) + verdict.delay +
+    way = travel(pending, host, sim_log_member_of(pending), bytes) + agreement_time(pending, bytes) + verdict.delay +
           sim_in_range(sim_draw(world, host->key, SIM_DRAW_LOG, pending->number), log->options.latency);
     if (pending->fault == SIM_LOG_LATE)
         way += patience + sim_in_range(sim_draw(world, host->key, SIM_DRAW_LOG_LATE, pending->number),
@@ -244,6 +329,7 @@ static void tell(struct sim_log_pending *pending, const struct dfs_log_op *op)
     struct sim_log_state *state = &pending->log->state;
 
     sim_log_tell(state, op);
+    pending->revision = sim_log_state_revision(state);
     if (state->told_count == 0)
         return;
     pending->told = dfs_realloc_array(NULL, state->told_count, sizeof *pending->told);
@@ -251,12 +337,39 @@ static void tell(struct sim_log_pending *pending, const struct dfs_log_op *op)
     pending->told_count = state->told_count;
 }
 
+static enum dfs_status compact(struct sim_log *log, uint64_t revision)
+{
+    const bool is_needed = revision > log->state.compacted && revision <= sim_log_state_revision(&log->state);
+
+    if (is_needed && log->options.compaction != SIM_LOG_COMPACTION_ALLOWED)
+        return DFS_DENIED;
+    return sim_log_compact(&log->state, revision);
+}
+
+/* As etcd does with a retention: it discards what was history one period ago. */
+static void compact_automatically(struct sim_log *log)
+{
+    if (log->options.compaction != SIM_LOG_COMPACTION_AUTOMATIC || log->world->now < log->automatic_at)
+        return;
+    (void)sim_log_compact(&log->state, log->automatic_revision);
+    log->automatic_revision = sim_log_state_revision(&log->state);
+    log->automatic_at = log->world->now + SIM_LOG_AUTOMATIC_NS;
+}
+
+static bool stores_something(const struct dfs_log_op *op)
+{
+    return op->verb == DFS_LOG_APPEND || op->news.count > 0;
+}
+
 static enum dfs_status carry_out(struct sim_log_pending *pending, const struct dfs_log_op *op)
 {
     struct sim_log *log = pending->log;
 
-    if (log->is_full && op->verb != DFS_LOG_READ && op->verb != DFS_LOG_TRIM && !sim_log_is_superseded(&log->state, op))
-        return op->verb == DFS_LOG_APPEND ? DFS_NO_SPACE : DFS_UNAVAILABLE;
+    compact_automatically(log);
+    if (log->options.quota_bytes != 0 && sim_log_state_size(&log->state) > log->options.quota_bytes)
+        log->is_over_quota = true;
+    if ((log->is_full || log->is_over_quota) && stores_something(op) && !sim_log_is_superseded(&log->state, op))
+        return DFS_NO_SPACE;
     switch (op->verb) {
     case DFS_LOG_READ:
         show(pending);
@@ -272,6 +385,8 @@ static enum dfs_status carry_out(struct sim_log_pending *pending, const struct d
     case DFS_LOG_TELL:
         tell(pending, op);
         return DFS_OK;
+    case DFS_LOG_COMPACT:
+        return compact(log, op->number);
     case DFS_LOG_VERB_COUNT:
         break;
     }
@@ -330,8 +445,14 @@ static void answer(struct sim_log_pending *pending, enum dfs_status status)
     };
     struct dfs_log_told *told = NULL;
 
+    if (status == DFS_UNAVAILABLE || status == DFS_NO_SPACE)
+        event.log.words = status == DFS_NO_SPACE ? "the journal is full" : "the journal does not answer";
     if (status == DFS_UNAVAILABLE)
-        event.log.words = pending->status == DFS_UNAVAILABLE ? "the journal is full" : "the journal does not answer";
+        turn_from(pending);
+    else if (pending->verb == DFS_LOG_TELL)
+        event.log.engine = engine_as_seen_by(pending->log, host);
+    if (event.log.engine.members_present < event.log.engine.members)
+        event.log.absent_words = "a member is cut off";
     if (status == DFS_OK && pending->verb == DFS_LOG_READ) {
         event.log.term = sim_log_record_of(&pending->term);
         event.log.beat = sim_log_record_of(&pending->beat);
@@ -352,9 +473,7 @@ static void answer(struct sim_log_pending *pending, enum dfs_status status)
         }
         event.log.told = told;
         event.log.told_count = pending->told_count;
-        event.log.members = SIM_LOG_MEMBERS;
-        event.log.members_present = SIM_LOG_MEMBERS;
-        event.log.engine_bytes = pending->log->state.bytes;
+        event.log.revision = pending->revision;
     }
     if (world->observed & SIM_SEES_LOG_DONE) {
         const struct dfs_log_op op = op_of(pending);
@@ -411,13 +530,14 @@ void sim_log_on_item(struct sim_log_pending *pending)
 {
     struct sim_log *log = pending->log;
     struct sim_world *world = log->world;
+    struct sim_host *place = sim_log_member_of(pending);
 
     if (pending->is_dropped) {
         pending_unref(pending);
         return;
     }
     if (!pending->is_done) {
-        if (!log->has_majority || sim_blocked(pending->host, log->place)) {
+        if (!member_works(log, pending->member) || sim_blocked(pending->host, place)) {
             again_later(pending);
             return;
         }
@@ -426,10 +546,10 @@ void sim_log_on_item(struct sim_log_pending *pending)
             pending_unref(pending);
             return;
         }
-        sim_push(world, &pending->item, world->now + travel(pending, log->place, pending->host, shown_bytes(pending)));
+        sim_push(world, &pending->item, world->now + travel(pending, place, pending->host, shown_bytes(pending)));
         return;
     }
-    if (!pending->is_answered && sim_blocked(log->place, pending->host)) { /* an answer in the inbox has arrived */
+    if (!pending->is_answered && sim_blocked(place, pending->host)) { /* an answer in the inbox has arrived */
         again_later(pending);
         return;
     }
@@ -457,6 +577,9 @@ struct sim_log_look sim_log_look(const struct sim_log *log)
         .first = log->state.count == 0 ? 0 : log->state.first,
         .last = sim_log_state_last(&log->state),
         .bytes = log->state.bytes,
+        .revision = sim_log_state_revision(&log->state),
+        .history_bytes = log->state.history_bytes,
+        .is_over_quota = log->is_over_quota,
         .operations = log->operations,
         .told_count = log->state.told_count,
     };

@@ -1,9 +1,12 @@
 /*
  * log_sim.h - a simulated log: the journal that several metadata servers share (core/env/log.h).
  *
- * It stands for a whole engine of several members that people trust, and is one object with a place in the world. An operation travels to that place, is
- * carried out there at one moment, and its answer travels back. The place is a host without a machine. So links and partitions between it and the servers
- * count as between any two hosts; what ports share does not.
+ * It stands for a whole engine of three members that people trust, and is one object. An operation travels to a member,
+ * is carried out there at one moment, and its answer travels back. The place of a member is a host without a machine. So
+ * links and partitions between it and the servers count as between any two hosts; what ports share does not.
+ *
+ * All members share one place, unless the log is spread over sites. Then a member works only while it is in contact with
+ * another one, and each operation takes a round trip to that one. A server asks the same member until it does not answer.
  *
  * The log outlives the machines that use it. faults.h lists its faults.
  */
@@ -22,20 +25,36 @@ struct sim_world;
 struct sim_host;
 struct sim_log;
 
+#define SIM_LOG_MEMBERS 3
+
+/* Who discards the history. */
+enum sim_log_compaction {
+    SIM_LOG_COMPACTION_ALLOWED,  /* the servers */
+    SIM_LOG_COMPACTION_REFUSED,  /* nobody */
+    SIM_LOG_COMPACTION_AUTOMATIC /* the log itself, every SIM_LOG_AUTOMATIC_NS; the servers may not */
+};
+#define SIM_LOG_AUTOMATIC_NS (300 * DFS_SECONDS)
+
 struct sim_log_options {
     struct sim_range latency;           /* from the arrival of an operation until it is carried out */
     dfs_duration_ns patience_ns;        /* a server that has no answer after this time gets UNAVAILABLE */
     dfs_duration_ns append_patience_ns; /* the same for APPEND */
+    uint64_t quota_bytes; /* a log that has stored more, history included, is full from then on; 0: no limit */
+    enum sim_log_compaction compaction;
 };
 
-/* 2 ms; 500 ms and 2.5 s. */
+/* 2 ms; 500 ms and 2.5 s; no quota, and servers may compact. */
 struct sim_log_options sim_log_options_default(void);
 
 /* Makes an empty log, and a host `name` for it, on which nothing ever runs. It is freed with the world. */
 struct sim_log *sim_log_new(struct sim_world *world, const char *name, const struct dfs_addr *addr,
                             const struct sim_log_options *options);
 
-/* The host that stands for it in links and partitions. */
+/* Gives each member a place of its own: member i, from 0, is in site i mod `sites`. The new hosts are called `name`2 and
+ * so on, and have the addresses `addrs`. Before the first operation. */
+void sim_log_spread(struct sim_log *log, uint32_t sites, const struct dfs_addr addrs[SIM_LOG_MEMBERS - 1]);
+
+/* The host that stands for it, or for its first member, in links and partitions. */
 struct sim_host *sim_log_place(const struct sim_log *log);
 
 /* Faults ----------------------------------------------------------------------------------------------------------- */
@@ -43,7 +62,7 @@ struct sim_host *sim_log_place(const struct sim_log *log);
 /* Without a majority nothing is carried out. What arrives waits, and is done later or never. */
 void sim_log_majority(struct sim_log *log, bool has);
 
-/* Everything that would store something is refused: APPEND with NO_SPACE, CLAIM, BEAT and TELL with UNAVAILABLE. */
+/* Everything that would store something is refused with NO_SPACE. */
 void sim_log_full(struct sim_log *log, bool full);
 
 /* What happens to one operation. */
@@ -85,7 +104,10 @@ struct sim_log_look {
     struct dfs_log_record beat;
     uint64_t first; /* 0: the log has no batch */
     uint64_t last;
-    uint64_t bytes;      /* of all batches */
+    uint64_t bytes; /* of all batches */
+    uint64_t revision;
+    uint64_t history_bytes;
+    bool is_over_quota;
     uint64_t operations; /* carried out so far */
     size_t told_count;   /* servers that have told something */
 };

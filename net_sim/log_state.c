@@ -63,11 +63,37 @@ static void batch_add(struct sim_log_state *state, struct sim_log_batch *batch)
     state->bytes += batch->count;
 }
 
+static uint64_t stored_bytes(const struct sim_log_record *record)
+{
+    return record->count == 0 ? 0 : SIM_LOG_ENTRY_BYTES + record->count;
+}
+
+/* A write, which has replaced or removed so many bytes. */
+static void revision_add(struct sim_log_state *state, uint64_t bytes)
+{
+    if (state->history_count == state->history_capacity) {
+        state->history_capacity = state->history_capacity == 0 ? 64 : 2 * state->history_capacity;
+        state->history = dfs_realloc_array(state->history, state->history_capacity, sizeof *state->history);
+    }
+    state->history[state->history_count++] = bytes;
+    state->history_bytes += bytes;
+}
+
+uint64_t sim_log_state_size(const struct sim_log_state *state)
+{
+    uint64_t bytes = state->history_bytes + state->bytes + state->count * SIM_LOG_ENTRY_BYTES;
+
+    for (size_t i = 0; i < state->told_count; i++)
+        bytes += stored_bytes(&state->told[i].record);
+    return bytes + stored_bytes(&state->term) + stored_bytes(&state->beat);
+}
+
 void sim_log_state_close(struct sim_log_state *state)
 {
     batches_drop(state, state->count);
     dfs_free(state->batches);
     dfs_free(state->told);
+    dfs_free(state->history);
     *state = (struct sim_log_state){.count = 0};
 }
 
@@ -79,6 +105,9 @@ void sim_log_state_copy(struct sim_log_state *state, const struct sim_log_state 
     state->first = from->first;
     for (size_t i = 0; i < from->count; i++)
         batch_add(state, from->batches[i]);
+    state->compacted = from->compacted;
+    for (size_t i = 0; i < from->history_count; i++)
+        revision_add(state, from->history[i]);
     if (from->told_count == 0)
         return;
     state->told = dfs_realloc_array(NULL, from->told_count, sizeof *state->told);
@@ -126,6 +155,7 @@ enum dfs_status sim_log_claim(struct sim_log_state *state, const struct dfs_log_
         batch_add(state, empty);
         sim_log_batch_unref(empty);
     }
+    revision_add(state, stored_bytes(&state->term) + stored_bytes(&state->beat));
     sim_log_record_set(&state->term, op->claim);
     sim_log_record_set(&state->beat, op->news);
     return DFS_OK;
@@ -133,9 +163,12 @@ enum dfs_status sim_log_claim(struct sim_log_state *state, const struct dfs_log_
 
 enum dfs_status sim_log_beat(struct sim_log_state *state, const struct dfs_log_op *op)
 {
-    DFS_ASSERT(op->term.count > 0 && op->news.count > 0);
+    DFS_ASSERT(op->term.count > 0);
     if (sim_log_is_superseded(state, op))
         return DFS_SUPERSEDED;
+    if (op->news.count == 0)
+        return DFS_OK;
+    revision_add(state, stored_bytes(&state->beat));
     sim_log_record_set(&state->beat, op->news);
     return DFS_OK;
 }
@@ -150,6 +183,7 @@ enum dfs_status sim_log_append(struct sim_log_state *state, const struct dfs_log
     if (sim_log_state_batch(state, op->number - 1) == NULL)
         return DFS_NOT_FOUND;
     batch_add(state, batch);
+    revision_add(state, 0);
     return DFS_OK;
 }
 
@@ -161,8 +195,29 @@ enum dfs_status sim_log_trim(struct sim_log_state *state, const struct dfs_log_o
     DFS_ASSERT(op->term.count > 0);
     if (sim_log_is_superseded(state, op))
         return DFS_SUPERSEDED;
-    if (until > state->first)
-        batches_drop(state, (size_t)(until - state->first));
+    if (until <= state->first)
+        return DFS_OK;
+    const size_t count = (size_t)(until - state->first);
+    const uint64_t before = state->bytes;
+
+    batches_drop(state, count);
+    revision_add(state, before - state->bytes + 2 * count * SIM_LOG_ENTRY_BYTES); /* each leaves a tombstone */
+    return DFS_OK;
+}
+
+enum dfs_status sim_log_compact(struct sim_log_state *state, uint64_t revision)
+{
+    if (revision > sim_log_state_revision(state))
+        return DFS_NOT_FOUND;
+    if (revision <= state->compacted)
+        return DFS_OK;
+    const size_t count = (size_t)(revision - state->compacted);
+
+    for (size_t i = 0; i < count; i++)
+        state->history_bytes -= state->history[i];
+    state->history_count -= count;
+    state->compacted = revision;
+    memmove(state->history, state->history + count, state->history_count * sizeof *state->history);
     return DFS_OK;
 }
 
@@ -174,6 +229,8 @@ void sim_log_tell(struct sim_log_state *state, const struct dfs_log_op *op)
         place++;
     const bool is_there = place < state->told_count && dfs_id_equal(&state->told[place].server, &op->server);
 
+    if (is_there || op->news.count > 0)
+        revision_add(state, is_there ? stored_bytes(&state->told[place].record) : 0);
     if (op->news.count == 0) {
         if (is_there)
             memmove(state->told + place, state->told + place + 1, (--state->told_count - place) * sizeof *state->told);

@@ -39,6 +39,9 @@ struct sim_log_told {
     struct sim_log_record record;
 };
 
+/* What the engine stores with each value: key, revision, and index. As measured in etcd. */
+#define SIM_LOG_ENTRY_BYTES 108
+
 struct sim_log_state {
     struct sim_log_record term;
     struct sim_log_record beat;
@@ -49,6 +52,12 @@ struct sim_log_state {
     uint64_t bytes;            /* of all batches */
     struct sim_log_told *told; /* by id */
     size_t told_count;
+
+    uint64_t compacted; /* the history before this revision is gone */
+    uint64_t *history;  /* for each later revision: the bytes that it has made history */
+    size_t history_count;
+    size_t history_capacity;
+    uint64_t history_bytes; /* their sum */
 };
 
 void sim_log_state_close(struct sim_log_state *state);
@@ -62,6 +71,14 @@ static inline uint64_t sim_log_state_last(const struct sim_log_state *state)
     return state->count == 0 ? 0 : state->first + state->count - 1;
 }
 
+static inline uint64_t sim_log_state_revision(const struct sim_log_state *state)
+{
+    return state->compacted + state->history_count;
+}
+
+/* What counts against the quota. */
+uint64_t sim_log_state_size(const struct sim_log_state *state);
+
 /* NULL: there is none with this number. */
 const struct sim_log_batch *sim_log_state_batch(const struct sim_log_state *state, uint64_t number);
 
@@ -74,8 +91,9 @@ enum dfs_status sim_log_beat(struct sim_log_state *state, const struct dfs_log_o
 enum dfs_status sim_log_append(struct sim_log_state *state, const struct dfs_log_op *op, struct sim_log_batch *batch);
 enum dfs_status sim_log_trim(struct sim_log_state *state, const struct dfs_log_op *op);
 void sim_log_tell(struct sim_log_state *state, const struct dfs_log_op *op);
+enum dfs_status sim_log_compact(struct sim_log_state *state, uint64_t revision);
 
-/* Equal for two logs if no machine can tell them apart. */
+/* Equal for two logs if no machine can tell them apart, other than by their revisions and sizes. */
 uint64_t sim_log_state_fingerprint(const struct sim_log_state *state);
 
 #endif

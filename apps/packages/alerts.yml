@@ -8,12 +8,12 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "dfs: {{ $labels.name }}; dfs status says what to do"}
       - alert: DfsStoresNothing
-        expr: dfs_meta_check{name=~"NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL"} > 0
+        expr: dfs_meta_check{name=~"NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL"} > 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: {{ $labels.name }}: files cannot be stored; dfs status says what to do"}
       - alert: DfsNeedsAttention
-        expr: dfs_meta_check{name!~"LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|STARTING"} > 0
+        expr: dfs_meta_check{name!~"LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|STARTING"} > 0
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.name }}; dfs status says what to do"}

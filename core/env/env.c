@@ -25,8 +25,8 @@ const char *dfs_disk_verb_name(enum dfs_disk_verb verb)
 const char *dfs_log_verb_name(enum dfs_log_verb verb)
 {
     static const char *const names[DFS_LOG_VERB_COUNT] = {
-        [DFS_LOG_READ] = "read",     [DFS_LOG_CLAIM] = "claim", [DFS_LOG_BEAT] = "beat",
-        [DFS_LOG_APPEND] = "append", [DFS_LOG_TRIM] = "trim",   [DFS_LOG_TELL] = "tell",
+        [DFS_LOG_READ] = "read", [DFS_LOG_CLAIM] = "claim", [DFS_LOG_BEAT] = "beat",       [DFS_LOG_APPEND] = "append",
+        [DFS_LOG_TRIM] = "trim", [DFS_LOG_TELL] = "tell",   [DFS_LOG_COMPACT] = "compact",
     };
 
     return (unsigned)verb < DFS_LOG_VERB_COUNT ? names[verb] : "?";

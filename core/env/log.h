@@ -19,11 +19,19 @@
  *           room for, one after another. There are none when `number` lies before the oldest or behind the newest.
  *   CLAIM   writes a new term and its first beat, if term and beat are still those that were seen. EXISTS: they are not, and nothing has changed.
  *           A log that never had a term begins with an empty batch `number`, so that its first APPEND is `number` + 1.
- *   BEAT    writes the beat. SUPERSEDED: the term is another one.
+ *   BEAT    writes the beat. SUPERSEDED: the term is another one. Without `news` it only checks the term and writes
+ *           nothing, so it also works while the engine is full.
  *   APPEND  adds batch `number`. SUPERSEDED: the term is another one. EXISTS: there is a batch with this number. NOT_FOUND: there is none before it.
- *           NO_SPACE: the engine takes no more. It may have taken this one all the same, so the server sends it again.
  *   TRIM    removes all batches before `number`, but never the newest. SUPERSEDED: the term is another one.
  *   TELL    writes what `server` tells about itself, and shows what all servers have told. Without `news` the log forgets what it had told.
+ *           It also shows the engine's revision, and, whatever its status, the state of the engine.
+ *   COMPACT discards the history before revision `number`. OK: it is gone, whoever discarded it. DENIED: it is still
+ *           there, and this server may not discard it. NOT_FOUND: the engine has not reached that revision.
+ *
+ * Every write makes a new revision. What it replaces or removes becomes history: no operation can read that, but it
+ * counts against the engine's quota until it is compacted.
+ *
+ * NO_SPACE, from any operation: the engine has reached its quota. It may have done the operation all the same.
  *
  * When several of these refusals are true, SUPERSEDED is the answer.
  *
@@ -48,10 +56,11 @@ enum dfs_log_verb {
     DFS_LOG_APPEND,
     DFS_LOG_TRIM,
     DFS_LOG_TELL,
+    DFS_LOG_COMPACT,
     DFS_LOG_VERB_COUNT
 };
 
-/* "read" ... "tell", as scenario files write them. */
+/* "read" ... "compact", as scenario files write them. */
 const char *dfs_log_verb_name(enum dfs_log_verb verb);
 
 /* The largest term, beat, or thing told. A term has an address, an id and some numbers. */
@@ -80,7 +89,7 @@ struct dfs_log_op {
     struct dfs_log_record claim; /* CLAIM: the new term */
     struct dfs_log_record news;  /* CLAIM, BEAT: the new beat. TELL: what `server` tells */
     struct dfs_id server;        /* TELL */
-    uint64_t number;             /* READ, CLAIM, APPEND, TRIM: of a batch */
+    uint64_t number;             /* READ, CLAIM, APPEND, TRIM: of a batch. COMPACT: a revision */
     /* READ: where batches go, from its beginning on; NULL: none are wanted. APPEND: the batch. The machine keeps a reference until the answer. */
     struct dfs_buf *buf;
     size_t length; /* READ: room in buf. APPEND: bytes of the batch */
@@ -92,12 +101,21 @@ struct dfs_log_told {
     struct dfs_log_record record;
 };
 
+/* The state of the engine. 0: not known. */
+struct dfs_log_engine_state {
+    uint32_t members;
+    uint32_t members_present; /* that vote and are in contact with a majority */
+    uint64_t bytes;           /* what the largest member has stored, history included */
+    uint64_t quota_bytes;     /* the smallest of any member */
+};
+
 /* All pointers are valid during the step only. */
 struct dfs_log_done {
     enum dfs_log_verb verb;
     uint64_t token;
     enum dfs_status status;
-    const char *words; /* not OK: why, as a clause for people; NULL: the status says it */
+    const char *words;      /* not OK: why, as a clause for people; NULL: the status says it */
+    uint64_t certificate_s; /* when this server's certificate for the engine expires (wall time); 0: it has none */
 
     /* READ */
     struct dfs_log_record term;
@@ -109,9 +127,9 @@ struct dfs_log_done {
     /* TELL */
     const struct dfs_log_told *told; /* by id */
     size_t told_count;
-    uint32_t members;         /* of the engine; 0: not known */
-    uint32_t members_present; /* that answer */
-    uint64_t engine_bytes;    /* what the engine's largest member has stored */
+    uint64_t revision;
+    struct dfs_log_engine_state engine;
+    const char *absent_words; /* which member is not present, and why; NULL: all are */
 };
 
 struct dfs_log_ops {

@@ -3,6 +3,7 @@
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/fetch.h"
+#include "core/meta/persist/servers.h"
 #include "core/meta/persist/standby.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/server/handlers.h"
@@ -100,8 +101,11 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, uint3
     const struct meta_r_term *term = &meta->lead->term;
     char words[DFS_WORDS_BYTES_MAX];
     char leader[DFS_HOST_TEXT_BYTES];
+    const char *obstacle = meta_servers_obstacle(meta);
 
-    if (meta_standby_is_cut_off(meta))
+    if (obstacle != NULL)
+        (void)snprintf(words, sizeof words, "%s", obstacle);
+    else if (meta_standby_is_cut_off(meta))
         (void)snprintf(words, sizeof words, "the journal that the metadata servers share does not answer");
     else if (term->epoch == 0 || term->released != 0 || dfs_id_equal(&term->node, &meta->config.node))
         (void)snprintf(words, sizeof words, "%s, and none leads yet", why_unavailable(meta));

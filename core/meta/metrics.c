@@ -6,6 +6,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/persist/servers.h"
 #include "core/meta/requests/checks.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/layouts.h"
@@ -39,6 +40,21 @@ static void count_check(void *ctx, enum meta_check_name check, const struct dfs_
 
     (void)node, (void)words;
     counts[check]++;
+}
+
+/* What is not known is left out: a 0 would set off alerts. */
+static void emit_etcd(const struct dfs_meta *meta,
+                      void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    const struct meta_servers *servers = meta->servers;
+
+    if (servers->engine_bytes != 0)
+        emit(ctx, "dfs_meta_etcd_bytes", "Size of the largest database of a member of etcd.", servers->engine_bytes);
+    if (servers->quota_bytes != 0)
+        emit(ctx, "dfs_meta_etcd_quota_bytes", "The smallest quota of a member of etcd.", servers->quota_bytes);
+    if (servers->certificate_s != 0)
+        emit(ctx, "dfs_meta_etcd_certificate_end_seconds",
+             "When the certificate for etcd expires, in seconds since 1970.", servers->certificate_s);
 }
 
 static void emit_checks(const struct dfs_meta *meta,
@@ -169,5 +185,6 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
     emit_nodes(meta, emit, ctx);
     emit(ctx, "dfs_meta_usable_bytes", "bytes that can still be stored, with the wanted copies",
          meta_rooms_usable(&meta->nodes->rooms, meta->config.replication));
+    emit_etcd(meta, emit, ctx);
     emit_checks(meta, emit, ctx);
 }

@@ -12,7 +12,13 @@
 #include <strings.h>
 
 /* Codes of gRPC (google.golang.org/grpc/codes) that etcd uses and that mean more than "try again". */
-enum { GRPC_INVALID_ARGUMENT = 3, GRPC_PERMISSION_DENIED = 7, GRPC_RESOURCE_EXHAUSTED = 8, GRPC_UNAUTHENTICATED = 16 };
+enum {
+    GRPC_INVALID_ARGUMENT = 3,
+    GRPC_PERMISSION_DENIED = 7,
+    GRPC_RESOURCE_EXHAUSTED = 8,
+    GRPC_OUT_OF_RANGE = 11,
+    GRPC_UNAUTHENTICATED = 16
+};
 
 /* Before 8.0.0, the second request on a connection of plain HTTP/2 fails with "Error in the HTTP2 framing layer"
  * (https://github.com/curl/curl/issues/10634). */
@@ -94,7 +100,9 @@ void dfs_etcd_call_init(struct dfs_etcd_call *call, const struct dfs_curl *curl)
     call->headers = curl->slist_append(NULL, "Content-Type: application/grpc");
     call->headers = curl->slist_append(call->headers, "TE: trailers");
     call->headers = curl->slist_append(call->headers, "Expect:");
-    (void)curl->easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers);
+    /* Only journal_ca is trusted. libcurl would add the CAs of the system. */
+    (void)curl->easy_setopt(call->easy, CURLOPT_CAINFO, NULL);
+    (void)curl->easy_setopt(call->easy, CURLOPT_CAPATH, NULL);
     (void)curl->easy_setopt(call->easy, CURLOPT_PRIVATE, call);
     (void)curl->easy_setopt(call->easy, CURLOPT_ERRORBUFFER, call->curl_words);
     (void)curl->easy_setopt(call->easy, CURLOPT_NOSIGNAL, 1L);
@@ -102,7 +110,6 @@ void dfs_etcd_call_init(struct dfs_etcd_call *call, const struct dfs_curl *curl)
                             1L);                            /* do not wait for a name server when a call is given up */
     (void)curl->easy_setopt(call->easy, CURLOPT_PROXY, ""); /* also none of the environment */
     (void)curl->easy_setopt(call->easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)DFS_ETCD_UPLOAD_BYTES);
-    (void)curl->easy_setopt(call->easy, CURLOPT_POST, 1L);
     (void)curl->easy_setopt(call->easy, CURLOPT_READFUNCTION, on_send);
     (void)curl->easy_setopt(call->easy, CURLOPT_READDATA, call);
     (void)curl->easy_setopt(call->easy, CURLOPT_WRITEFUNCTION, on_body);
@@ -139,12 +146,37 @@ static void set_identity(const struct dfs_etcd_call *call, const struct dfs_etcd
     (void)call->curl->easy_setopt(call->easy, CURLOPT_SSLKEY_BLOB, &key);
 }
 
+static void set_grpc(const struct dfs_etcd_call *call, bool is_plain)
+{
+    const struct dfs_curl *curl = call->curl;
+    const bool is_single = is_plain && curl->version_info(CURLVERSION_NOW)->version_num < CURL_KEEPS_PLAIN_HTTP2;
+
+    (void)curl->easy_setopt(call->easy, CURLOPT_POST, 1L);
+    (void)curl->easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers);
+    (void)curl->easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->request->count);
+    (void)curl->easy_setopt(call->easy, CURLOPT_HTTP_VERSION,
+                            is_plain ? (long)CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : (long)CURL_HTTP_VERSION_2TLS);
+    (void)curl->easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 0L);
+    (void)curl->easy_setopt(call->easy, CURLOPT_FORBID_REUSE, is_single ? 1L : 0L);
+}
+
+/* etcd may take every connection of HTTP/2 for gRPC, so a page needs one of its own. */
+static void set_page(const struct dfs_etcd_call *call)
+{
+    const struct dfs_curl *curl = call->curl;
+
+    (void)curl->easy_setopt(call->easy, CURLOPT_HTTPGET, 1L);
+    (void)curl->easy_setopt(call->easy, CURLOPT_HTTPHEADER, NULL);
+    (void)curl->easy_setopt(call->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    (void)curl->easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 1L);
+    (void)curl->easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
+}
+
 void dfs_etcd_call_begin(struct dfs_etcd_call *call, CURLM *multi, const char *server,
                          const struct dfs_etcd_identity *identity, const struct dfs_etcd_message *request)
 {
     const struct dfs_curl *curl = call->curl;
     const bool is_plain = strncmp(server, "http://", 7) == 0;
-    const bool is_single = is_plain && curl->version_info(CURLVERSION_NOW)->version_num < CURL_KEEPS_PLAIN_HTTP2;
     char url[DFS_ETCD_URL_BYTES];
     CURLMcode code;
 
@@ -159,10 +191,10 @@ void dfs_etcd_call_begin(struct dfs_etcd_call *call, CURLM *multi, const char *s
     call->grpc_words[0] = call->curl_words[0] = '\0';
     (void)snprintf(url, sizeof url, "%s/%s", server, request->method);
     (void)curl->easy_setopt(call->easy, CURLOPT_URL, url);
-    (void)curl->easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->count);
-    (void)curl->easy_setopt(call->easy, CURLOPT_HTTP_VERSION,
-                            is_plain ? (long)CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : (long)CURL_HTTP_VERSION_2TLS);
-    (void)curl->easy_setopt(call->easy, CURLOPT_FORBID_REUSE, is_single ? 1L : 0L);
+    if (request->bytes != NULL)
+        set_grpc(call, is_plain);
+    else
+        set_page(call);
     if (!is_plain)
         set_identity(call, identity);
     code = curl->multi_add_handle(multi, call->easy);
@@ -190,6 +222,8 @@ static void explain_answer(const struct dfs_etcd_call *call, const struct dfs_et
         outcome->status = DFS_NO_SPACE;
         (void)snprintf(outcome->words, sizeof outcome->words,
                        "the database of etcd is full; compact and defragment it, then disarm its alarm (%.100s)", said);
+    } else if (call->grpc_status == GRPC_OUT_OF_RANGE && call->request->names_revision) {
+        outcome->status = strstr(said, "compacted") != NULL ? DFS_EXISTS : DFS_NOT_FOUND;
     } else if (strstr(said, "too large") != NULL || strstr(said, "larger than max") != NULL) {
         outcome->status = DFS_TOO_LARGE;
         (void)snprintf(outcome->words, sizeof outcome->words,
@@ -226,6 +260,11 @@ void dfs_etcd_call_end(struct dfs_etcd_call *call, CURLM *multi, CURLcode code,
     (void)call->curl->multi_remove_handle(multi, call->easy);
     call->running = false;
     *ret_outcome = (struct dfs_etcd_outcome){.status = DFS_OK};
+    if (code == CURLE_OK && http == 200 && call->request->bytes == NULL) {
+        ret_outcome->bytes = call->answer;
+        ret_outcome->count = call->answer_count;
+        return;
+    }
     if (code != CURLE_OK || http != 200 || call->grpc_status < 0)
         explain_silence(call, code, ret_outcome);
     else if (call->grpc_status > 0)

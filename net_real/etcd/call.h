@@ -20,11 +20,12 @@
 /* A gRPC message has its length in front: a byte without meaning for us, and four of the number. */
 #define DFS_ETCD_HEAD_BYTES 5
 
-/* A request with its head. */
+/* A request with its head. Without bytes it is a plain HTTP GET of the page `method`. */
 struct dfs_etcd_message {
     const char *method; /* "etcdserverpb.KV/Txn" */
     uint8_t *bytes;     /* to be freed */
     size_t count;
+    bool names_revision; /* only then can the outcome be EXISTS or NOT_FOUND */
 };
 
 struct dfs_etcd_call {
@@ -46,9 +47,11 @@ struct dfs_etcd_call {
 };
 
 struct dfs_etcd_outcome {
-    enum dfs_status status; /* OK, NO_SPACE, TOO_LARGE, DENIED; UNAVAILABLE: it is not known whether it was done */
-    bool not_sent;          /* UNAVAILABLE, and certainly not done: the server could not be reached */
-    const uint8_t *bytes;   /* OK: the message, valid until the next begin */
+    /* OK, NO_SPACE, TOO_LARGE, DENIED. EXISTS: the revision is compacted already. NOT_FOUND: it is a future one.
+     * UNAVAILABLE: it is not known whether the request was done. */
+    enum dfs_status status;
+    bool not_sent;        /* UNAVAILABLE, and certainly not done: the server could not be reached */
+    const uint8_t *bytes; /* OK: the message, valid until the next begin */
     size_t count;
     char words[DFS_WORDS_BYTES_MAX]; /* not OK */
 };

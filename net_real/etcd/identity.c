@@ -1,5 +1,6 @@
 #include "net_real/etcd/identity.h"
 
+#include "net_real/ca.h"
 #include "net_real/pem.h"
 
 #include <openssl/err.h>
@@ -49,6 +50,14 @@ static void name_user(X509 *certificate, char ret_user[DFS_ETCD_USER_BYTES])
         ret_user[0] = '\0';
 }
 
+static uint64_t end_of(const char *certificate)
+{
+    uint64_t begin_s;
+    uint64_t end_s;
+
+    return dfs_cert_dates(certificate, &begin_s, &end_s) == DFS_OK ? end_s : 0;
+}
+
 enum dfs_status dfs_etcd_identity_read(const struct dfs_tls_pem *ca, const struct dfs_tls_pem *certificate,
                                        const struct dfs_tls_pem *key, struct dfs_etcd_identity *ret_identity,
                                        char ret_words[DFS_WORDS_BYTES_MAX])
@@ -70,8 +79,10 @@ enum dfs_status dfs_etcd_identity_read(const struct dfs_tls_pem *ca, const struc
             refuse(ret_words, key, "the key for etcd", read.key == NULL ? "cannot be read" : "holds no private key");
     else if (X509_check_private_key(own, secret) != 1)
         status = refuse(ret_words, key, "the key for etcd", "is not the key of the certificate for etcd");
-    if (status == DFS_OK)
+    if (status == DFS_OK) {
         name_user(own, read.user);
+        read.end_s = end_of(read.certificate);
+    }
     ERR_clear_error();
     X509_free(authority);
     X509_free(own);

@@ -14,6 +14,7 @@ struct dfs_etcd_identity {
     char *certificate;
     char *key;
     char user[DFS_ETCD_USER_BYTES]; /* the certificate's common name: etcd takes it for the user's name */
+    uint64_t end_s;                 /* when the certificate expires, in seconds since 1970; 0: not known */
 };
 
 /* BAD_CONFIG: a text cannot be read or the key is not the certificate's; ret_words says which. */

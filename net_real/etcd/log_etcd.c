@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "net_real/etcd/member.h"
 #include "net_real/etcd/verbs.h"
 #include "net_real/limits.h"
 #include "net_real/log_servers.h"
@@ -17,6 +18,7 @@ enum kind { KIND_APPENDS, KIND_BEATS, KIND_READS, KIND_REST, KIND_COUNT };
 static const enum kind kind_of[DFS_LOG_VERB_COUNT] = {
     [DFS_LOG_READ] = KIND_READS,     [DFS_LOG_CLAIM] = KIND_BEATS, [DFS_LOG_BEAT] = KIND_BEATS,
     [DFS_LOG_APPEND] = KIND_APPENDS, [DFS_LOG_TRIM] = KIND_REST,   [DFS_LOG_TELL] = KIND_REST,
+    [DFS_LOG_COMPACT] = KIND_REST,
 };
 
 struct lane {
@@ -26,6 +28,12 @@ struct lane {
     struct dfs_etcd_message request;
     unsigned server;
     unsigned tries; /* servers that this request did not reach */
+};
+
+/* Asks one member how it is, for a TELL. */
+struct check {
+    struct dfs_etcd_call call;
+    struct dfs_etcd_message request;
 };
 
 struct log {
@@ -41,7 +49,8 @@ struct log {
     struct dfs_etcd_identity *identity; /* NULL: no server is asked over TLS */
     struct dfs_etcd_journal journal;
     struct lane lanes[KIND_COUNT];
-    struct dfs_etcd_call checks[DFS_LOG_SERVERS_MAX]; /* how each server is, for a TELL */
+    struct check checks[DFS_LOG_SERVERS_MAX];
+    struct dfs_etcd_member members[DFS_LOG_SERVERS_MAX];
     unsigned checks_running;
     unsigned server; /* that is asked at present */
     bool noticed;    /* the program's log says why another one is asked, and none has answered since */
@@ -60,6 +69,7 @@ struct log {
 
 static void finish(struct log *log, struct dfs_etcd_verb *verb)
 {
+    verb->done.certificate_s = log->identity != NULL ? log->identity->end_s : 0;
     pthread_mutex_lock(&log->mutex);
     dfs_list_push(&log->finished, &verb->link);
     pthread_mutex_unlock(&log->mutex);
@@ -87,19 +97,23 @@ static void begin_step(struct log *log, struct lane *lane)
     begin_call(log, lane);
 }
 
+static void begin_check(struct log *log, size_t index)
+{
+    struct check *check = &log->checks[index];
+    const char *server = log->servers.urls[index];
+
+    dfs_free(check->request.bytes);
+    check->request = dfs_etcd_member_ask(&log->members[index], &log->journal);
+    dfs_etcd_call_begin(&check->call, log->multi, server, identity_for(log, server), &check->request);
+}
+
 static void begin_checks(struct log *log)
 {
-    static uint8_t no_fields[DFS_ETCD_HEAD_BYTES];
-    static const struct dfs_etcd_message status = {
-        .method = "etcdserverpb.Maintenance/Status", .bytes = no_fields, .count = sizeof no_fields};
-
     for (unsigned i = 0; i < log->servers.count; i++) {
-        struct dfs_etcd_call *call = &log->checks[i];
-        const char *server = log->servers.urls[i];
-
-        if (call->easy == NULL)
-            dfs_etcd_call_init(call, &log->curl);
-        dfs_etcd_call_begin(call, log->multi, server, identity_for(log, server), &status);
+        if (log->checks[i].call.easy == NULL)
+            dfs_etcd_call_init(&log->checks[i].call, &log->curl);
+        dfs_etcd_member_begin(&log->members[i], log->servers.urls[i]);
+        begin_check(log, i);
         log->checks_running++;
     }
 }
@@ -112,37 +126,32 @@ static void begin_next(struct log *log, struct lane *lane)
         return;
     lane->verb = dfs_container_of(link, struct dfs_etcd_verb, link);
     begin_step(log, lane);
-    if (lane->verb->op.verb == DFS_LOG_TELL) {
-        lane->verb->done.members = log->servers.count;
+    if (lane->verb->op.verb == DFS_LOG_TELL)
         begin_checks(log);
-    }
 }
 
 static void end_verb(struct log *log, struct lane *lane)
 {
     if (lane->verb == NULL || lane->call.running || (lane->verb->op.verb == DFS_LOG_TELL && log->checks_running > 0))
         return;
+    if (lane->verb->op.verb == DFS_LOG_TELL)
+        dfs_etcd_members_report(log->members, log->servers.count, lane->verb);
     finish(log, lane->verb);
     lane->verb = NULL;
     begin_next(log, lane);
 }
 
-static void end_check(struct log *log, struct dfs_etcd_call *call, CURLcode code)
+static void end_check(struct log *log, struct check *check, CURLcode code)
 {
-    struct dfs_log_done *done = &log->lanes[KIND_REST].verb->done;
+    const size_t index = (size_t)(check - log->checks);
     struct dfs_etcd_outcome outcome;
 
-    dfs_etcd_call_end(call, log->multi, code, identity_for(log, call->server), &outcome);
-    log->checks_running--;
-    if (outcome.status == DFS_OK) {
-        Etcd__StatusResponse *status = etcd__status_response__unpack(NULL, outcome.count, outcome.bytes);
-
-        done->members_present++;
-        if (status != NULL && (uint64_t)status->db_size > done->engine_bytes)
-            done->engine_bytes = (uint64_t)status->db_size;
-        if (status != NULL)
-            etcd__status_response__free_unpacked(status, NULL);
+    dfs_etcd_call_end(&check->call, log->multi, code, identity_for(log, check->call.server), &outcome);
+    if (!dfs_etcd_member_take(&log->members[index], &outcome, dfs_os_mono())) {
+        begin_check(log, index);
+        return;
     }
+    log->checks_running--;
     end_verb(log, &log->lanes[KIND_REST]);
 }
 
@@ -186,15 +195,16 @@ static void end_any(struct log *log, struct dfs_etcd_call *call, CURLcode code)
             end_call(log, &log->lanes[kind], code);
             return;
         }
-    end_check(log, call, code);
+    end_check(log, dfs_container_of(call, struct check, call), code);
 }
 
 static dfs_time_ns silent_until(const struct log *log, const struct dfs_etcd_call *call)
 {
-    const bool is_append = call == &log->lanes[KIND_APPENDS].call || call == &log->lanes[KIND_REST].call;
-
-    return call->heard +
-           log->start.lead_timeout_ns / 5 * (is_append ? DFS_ETCD_APPEND_FIFTHS : DFS_ETCD_SILENCE_FIFTHS);
+    if (call == &log->lanes[KIND_APPENDS].call || call == &log->lanes[KIND_REST].call)
+        return call->heard + log->start.lead_timeout_ns / 5 * DFS_ETCD_APPEND_FIFTHS;
+    if (call == &log->lanes[KIND_BEATS].call || call == &log->lanes[KIND_READS].call)
+        return call->heard + log->start.lead_timeout_ns / 5 * DFS_ETCD_SILENCE_FIFTHS;
+    return call->heard + DFS_ETCD_MEMBER_SILENCE_NS;
 }
 
 /* Ends a call that has been silent for too long. Returns when the others will have been, at the earliest. */
@@ -203,7 +213,7 @@ static dfs_time_ns end_silent(struct log *log, dfs_time_ns now)
     dfs_time_ns next = DFS_NEVER;
 
     for (int i = 0; i < KIND_COUNT + DFS_LOG_SERVERS_MAX; i++) {
-        struct dfs_etcd_call *call = i < KIND_COUNT ? &log->lanes[i].call : &log->checks[i - KIND_COUNT];
+        struct dfs_etcd_call *call = i < KIND_COUNT ? &log->lanes[i].call : &log->checks[i - KIND_COUNT].call;
 
         if (call->running && silent_until(log, call) <= now)
             end_any(log, call, CURLE_OPERATION_TIMEDOUT);
@@ -227,7 +237,7 @@ static void drop_all(struct log *log)
     struct dfs_etcd_outcome ignored;
 
     for (int i = 0; i < KIND_COUNT + DFS_LOG_SERVERS_MAX; i++) {
-        struct dfs_etcd_call *call = i < KIND_COUNT ? &log->lanes[i].call : &log->checks[i - KIND_COUNT];
+        struct dfs_etcd_call *call = i < KIND_COUNT ? &log->lanes[i].call : &log->checks[i - KIND_COUNT].call;
 
         if (call->running)
             dfs_etcd_call_end(call, log->multi, CURLE_OPERATION_TIMEDOUT, log->identity, &ignored);
@@ -401,8 +411,10 @@ static void close_all(struct log *log)
         dfs_free(log->lanes[kind].request.bytes);
         dfs_etcd_call_close(&log->lanes[kind].call);
     }
-    for (unsigned i = 0; i < DFS_LOG_SERVERS_MAX; i++)
-        dfs_etcd_call_close(&log->checks[i]);
+    for (unsigned i = 0; i < DFS_LOG_SERVERS_MAX; i++) {
+        dfs_free(log->checks[i].request.bytes);
+        dfs_etcd_call_close(&log->checks[i].call);
+    }
     (void)log->curl.multi_cleanup(log->multi);
     free_identity(log->identity);
     free_identity(log->identity_next);

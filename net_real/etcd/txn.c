@@ -161,6 +161,18 @@ struct dfs_etcd_message dfs_etcd_txn_pack(const struct dfs_etcd_txn *txn)
     return dfs_etcd_pack("etcdserverpb.KV/Txn", &txn->request.base);
 }
 
+struct dfs_etcd_message dfs_etcd_get_pack(struct dfs_etcd_key key, uint64_t revision)
+{
+    Etcd__RangeRequest request = ETCD__RANGE_REQUEST__INIT;
+    struct dfs_etcd_message message;
+
+    request.key = bytes_of_key(&key);
+    request.revision = (int64_t)revision;
+    message = dfs_etcd_pack("etcdserverpb.KV/Range", &request.base);
+    message.names_revision = revision != 0;
+    return message;
+}
+
 const Etcd__RangeResponse *dfs_etcd_found(const Etcd__TxnResponse *response, size_t at)
 {
     static const Etcd__RangeResponse nothing;

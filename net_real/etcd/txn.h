@@ -72,6 +72,10 @@ void dfs_etcd_txn_range(struct dfs_etcd_txn *txn, enum dfs_etcd_branch branch, s
 /* A request for the call KV/Txn. */
 struct dfs_etcd_message dfs_etcd_txn_pack(const struct dfs_etcd_txn *txn);
 
+/* A request for the call KV/Range: a linearizable read of one key, which etcd also serves while it is full. revision:
+ * as the key was then; 0: as it is now. */
+struct dfs_etcd_message dfs_etcd_get_pack(struct dfs_etcd_key key, uint64_t revision);
+
 /* The same for another message. `method` is static. */
 struct dfs_etcd_message dfs_etcd_pack(const char *method, const ProtobufCMessage *message);
 

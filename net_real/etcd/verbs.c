@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define UNREADABLE "the answer of etcd cannot be read"
+
 /* Keys ------------------------------------------------------------------------------------------------------------------ */
 
 static struct dfs_etcd_key key_of(const struct dfs_etcd_journal *journal, const char *name)
@@ -77,7 +79,6 @@ struct dfs_etcd_verb *dfs_etcd_verb_new(const struct dfs_log_op *op)
     copy_record(&verb->op.beat, &at);
     copy_record(&verb->op.claim, &at);
     copy_record(&verb->op.news, &at);
-    verb->step = op->verb == DFS_LOG_TRIM ? DFS_ETCD_STEP_LOOK : DFS_ETCD_STEP_ONLY;
     verb->done = (struct dfs_log_done){.verb = op->verb, .token = op->token};
     return verb;
 }
@@ -164,7 +165,7 @@ static void ask_trim(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb,
     const uint64_t piece = verb->trim_at + DFS_ETCD_TRIM_BATCHES;
 
     dfs_etcd_txn_if_value(txn, key_of(journal, "term"), verb->op.term);
-    if (verb->step == DFS_ETCD_STEP_LOOK)
+    if (verb->step == DFS_ETCD_STEP_FIRST)
         dfs_etcd_txn_range(txn, DFS_ETCD_THEN, batch_key(journal, 0), batches_end(journal), DFS_ETCD_FIRST_KEY);
     else
         dfs_etcd_txn_remove(txn, batch_key(journal, 0),
@@ -187,6 +188,30 @@ static void ask_tell(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb,
     dfs_etcd_txn_range(txn, DFS_ETCD_THEN, key_of(journal, "m/"), key_of(journal, "m0"), DFS_ETCD_VALUES);
 }
 
+static struct dfs_etcd_message ask_compact(const struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
+{
+    Etcd__CompactionRequest request = ETCD__COMPACTION_REQUEST__INIT;
+    struct dfs_etcd_message message;
+
+    if (verb->step == DFS_ETCD_STEP_PROBE)
+        return dfs_etcd_get_pack(key_of(journal, "term"), verb->op.number - 1);
+    request.revision = (int64_t)verb->op.number;
+    message = dfs_etcd_pack("etcdserverpb.KV/Compact", &request.base);
+    message.names_revision = true;
+    return message;
+}
+
+/* Not a transaction with a condition alone: etcd answers that from the member's own, possibly stale, data. */
+struct dfs_etcd_message dfs_etcd_term_ask(const struct dfs_etcd_journal *journal)
+{
+    return dfs_etcd_get_pack(key_of(journal, "term"), 0);
+}
+
+static bool only_checks_term(const struct dfs_log_op *op)
+{
+    return op->verb == DFS_LOG_BEAT && op->news.count == 0;
+}
+
 struct dfs_etcd_message dfs_etcd_verb_ask(const struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
 {
     static void (*const asks[DFS_LOG_VERB_COUNT])(struct dfs_etcd_txn *, const struct dfs_etcd_verb *,
@@ -196,12 +221,10 @@ struct dfs_etcd_message dfs_etcd_verb_ask(const struct dfs_etcd_verb *verb, cons
     };
     struct dfs_etcd_txn txn;
 
-    if (verb->step == DFS_ETCD_STEP_COMPACT) {
-        Etcd__CompactionRequest request = ETCD__COMPACTION_REQUEST__INIT;
-
-        request.revision = verb->revision;
-        return dfs_etcd_pack("etcdserverpb.KV/Compact", &request.base);
-    }
+    if (verb->op.verb == DFS_LOG_COMPACT)
+        return ask_compact(verb, journal);
+    if (only_checks_term(&verb->op))
+        return dfs_etcd_term_ask(journal);
     dfs_etcd_txn_init(&txn);
     asks[verb->op.verb](&txn, verb, journal);
     return dfs_etcd_txn_pack(&txn);
@@ -211,8 +234,7 @@ struct dfs_etcd_message dfs_etcd_verb_ask(const struct dfs_etcd_verb *verb, cons
 
 static void fail(struct dfs_etcd_verb *verb, enum dfs_status status, const char *words)
 {
-    /* The others cannot say that the database is full. They try again, as if nobody had answered. */
-    verb->done.status = status == DFS_NO_SPACE && verb->op.verb != DFS_LOG_APPEND ? DFS_UNAVAILABLE : status;
+    verb->done.status = status;
     if (words != NULL) {
         (void)snprintf(verb->words, sizeof verb->words, "%s", words);
         verb->done.words = verb->words;
@@ -313,7 +335,7 @@ static bool take_trim(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal 
         fail(verb, DFS_SUPERSEDED, NULL);
         return true;
     }
-    if (verb->step == DFS_ETCD_STEP_LOOK) {
+    if (verb->step == DFS_ETCD_STEP_FIRST) {
         const Etcd__RangeResponse *found = dfs_etcd_found(response, 0);
         const uint64_t first = found->n_kvs > 0 ? batch_number(journal, found->kvs[0]) : 0;
         const uint64_t last = first + (uint64_t)found->count - 1;
@@ -326,10 +348,7 @@ static bool take_trim(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal 
         return false;
     }
     verb->trim_at += DFS_ETCD_TRIM_BATCHES;
-    verb->revision = response->header != NULL ? response->header->revision : 0;
-    if (verb->trim_at >= verb->trim_to)
-        verb->step = DFS_ETCD_STEP_COMPACT;
-    return false;
+    return verb->trim_at >= verb->trim_to;
 }
 
 static void take_tell(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
@@ -349,6 +368,36 @@ static void take_tell(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal 
         }
     }
     verb->done.told = verb->told;
+    verb->done.revision = verb->response->header != NULL ? (uint64_t)verb->response->header->revision : 0;
+}
+
+static void take_term(struct dfs_etcd_verb *verb, const struct dfs_etcd_outcome *outcome)
+{
+    Etcd__RangeResponse *found = etcd__range_response__unpack(NULL, outcome->count, outcome->bytes);
+
+    if (found == NULL) {
+        fail(verb, DFS_UNAVAILABLE, UNREADABLE);
+        return;
+    }
+    if (found->n_kvs == 0 ||
+        !dfs_log_record_equal((struct dfs_log_record){found->kvs[0]->value.data, found->kvs[0]->value.len},
+                              verb->op.term))
+        fail(verb, DFS_SUPERSEDED, NULL);
+    etcd__range_response__free_unpacked(found, NULL);
+}
+
+/* Newer releases of etcd let only root compact. false: another call follows. */
+static bool take_compact(struct dfs_etcd_verb *verb, const struct dfs_etcd_outcome *outcome)
+{
+    if (outcome->status == DFS_DENIED && verb->step == DFS_ETCD_STEP_FIRST) {
+        verb->step = DFS_ETCD_STEP_PROBE;
+        return false;
+    }
+    if (outcome->status == DFS_OK && verb->step == DFS_ETCD_STEP_PROBE)
+        fail(verb, DFS_DENIED, "etcd lets only root compact its history");
+    else if (outcome->status != DFS_OK && outcome->status != DFS_EXISTS)
+        fail(verb, outcome->status, outcome->words);
+    return true;
 }
 
 static bool take_response(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *journal)
@@ -372,6 +421,7 @@ static bool take_response(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *j
     case DFS_LOG_TELL:
         take_tell(verb, journal);
         return true;
+    case DFS_LOG_COMPACT: /* it is no transaction */
     case DFS_LOG_VERB_COUNT:
         break;
     }
@@ -381,19 +431,21 @@ static bool take_response(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *j
 bool dfs_etcd_verb_take(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *journal,
                         const struct dfs_etcd_outcome *outcome)
 {
-    /* The batches are gone. Whether their room is free now or after the next TRIM does not matter, and somebody else may have
-     * compacted meanwhile. */
-    if (verb->step == DFS_ETCD_STEP_COMPACT)
-        return true;
+    if (verb->op.verb == DFS_LOG_COMPACT)
+        return take_compact(verb, outcome);
     if (outcome->status != DFS_OK) {
         fail(verb, outcome->status, outcome->words);
+        return true;
+    }
+    if (only_checks_term(&verb->op)) {
+        take_term(verb, outcome);
         return true;
     }
     if (verb->response != NULL)
         etcd__txn_response__free_unpacked(verb->response, NULL);
     verb->response = etcd__txn_response__unpack(NULL, outcome->count, outcome->bytes);
     if (verb->response == NULL) {
-        fail(verb, DFS_UNAVAILABLE, "the answer of etcd cannot be read");
+        fail(verb, DFS_UNAVAILABLE, UNREADABLE);
         return true;
     }
     return take_response(verb, journal);

@@ -8,9 +8,8 @@
  *     j/NUMBER, 16 hex digits          the batches
  *     m/SERVER                         what each server tells about itself
  *
- * Each verb is one transaction, except that a TRIM removes batches in pieces and then lets etcd forget them (compaction), so
- * that their room in the file can be used again. Conditions compare values and never revisions: an etcd that was put back
- * from a snapshot gives revisions a second time.
+ * A verb that writes is one transaction, except that a TRIM removes batches in pieces. Conditions compare values and never
+ * revisions: an etcd that was put back from a snapshot gives revisions a second time. No verb needs history.
  */
 #ifndef DFS_NET_REAL_ETCD_VERBS_H
 #define DFS_NET_REAL_ETCD_VERBS_H
@@ -31,10 +30,9 @@ struct dfs_etcd_journal {
 };
 
 enum dfs_etcd_step {
-    DFS_ETCD_STEP_ONLY, /* of all verbs but TRIM */
-    DFS_ETCD_STEP_LOOK,
-    DFS_ETCD_STEP_REMOVE,
-    DFS_ETCD_STEP_COMPACT
+    DFS_ETCD_STEP_FIRST,
+    DFS_ETCD_STEP_REMOVE, /* TRIM, after it has found the oldest batch */
+    DFS_ETCD_STEP_PROBE   /* COMPACT, after a refusal: has etcd compacted by itself? */
 };
 
 struct dfs_etcd_verb {
@@ -42,19 +40,22 @@ struct dfs_etcd_verb {
     struct dfs_log_op op;     /* with records of its own */
     struct dfs_log_done done; /* its records lie in `response` or in `told` */
     char words[DFS_WORDS_BYTES_MAX];
+    char absent_words[DFS_WORDS_BYTES_MAX];
     char notice[DFS_WORDS_BYTES_MAX]; /* for the log; "": nothing */
     Etcd__TxnResponse *response;
     struct dfs_log_told *told;
+    enum dfs_etcd_step step;
 
     /* TRIM */
-    enum dfs_etcd_step step;
     uint64_t trim_to;
     uint64_t trim_at;  /* the oldest batch that is left */
-    int64_t revision;  /* of the last removal */
     uint8_t records[]; /* copies */
 };
 
 void dfs_etcd_journal_init(struct dfs_etcd_journal *journal, const struct dfs_id *cluster);
+
+/* A linearizable read that the user of dfs is allowed to make. */
+struct dfs_etcd_message dfs_etcd_term_ask(const struct dfs_etcd_journal *journal);
 
 /* Copies the operation with its records. */
 struct dfs_etcd_verb *dfs_etcd_verb_new(const struct dfs_log_op *op);

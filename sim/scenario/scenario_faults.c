@@ -72,10 +72,10 @@ const char *sim_event_words(enum sim_event event)
 /* ---- Triggers -------------------------------------------------------------------------------------------------------- */
 
 #define VERB_WORDS "any|create|write|sync|publish|sync_dir|read|remove|list|space"
-#define LOG_VERB_WORDS "any|read|claim|beat|append|trim|tell" /* in the order of enum dfs_log_verb */
+#define LOG_VERB_WORDS "any|read|claim|beat|append|trim|tell|compact" /* in the order of enum dfs_log_verb */
 
 /* A trigger has the words of both. "read" is a word of disks, and those behind it are of the journal alone. */
-#define TRIGGER_VERB_WORDS VERB_WORDS "|claim|beat|append|trim|tell"
+#define TRIGGER_VERB_WORDS VERB_WORDS "|claim|beat|append|trim|tell|compact"
 #define TRIGGER_CLAIM 10
 
 int sim_trigger_log_verb(int operation)
@@ -138,7 +138,7 @@ static const struct dfs_conf_key trigger_rows[] = {
      SIM_NOT_DRAWN(PLANNED),
      .words = TRIGGER_VERB_WORDS,
      .help = "For a disk_operation: create, write, sync, publish, sync_dir, read, remove, list or space. For a "
-             "journal_operation: read, claim, beat, append, trim or tell. Default any."},
+             "journal_operation: read, claim, beat, append, trim, tell or compact. Default any."},
     {.name = "nth",
      .type = DFS_KEY_COUNT,
      .offset = AT(on.nth),

@@ -3,11 +3,13 @@
 
 import json
 import os
+import shutil
 import subprocess
 import sys
+import time
 
 import harness
-from etcd_rig import Etcd, encoded, is_installed, issue, make_certificates
+from etcd_rig import Etcd, encoded, is_installed, issue, make_certificates, openssl
 from harness import expect, wait_until
 
 COVERS = ["net_real/etcd/*", "tests/real/log_verbs.c"]
@@ -39,9 +41,9 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 class Log:
     """A metadata server's side of the log: log_verbs.c, a line for each operation."""
 
-    def __init__(self, etcd, folder=None, lead_timeout_ms=10_000, before="", preload="", user="node"):
+    def __init__(self, etcd, folder=None, lead_timeout_ms=10_000, before="", preload="", user="node", wrapper=()):
         certificates = [os.path.join(folder or etcd.top, name) for name in ("ca.pem", f"{user}.pem", f"{user}.key")]
-        self.process = subprocess.Popen([TOOL, CLUSTER, str(lead_timeout_ms), before + etcd.urls, *certificates], stdin=subprocess.PIPE,
+        self.process = subprocess.Popen([*wrapper, TOOL, CLUSTER, str(lead_timeout_ms), before + etcd.urls, *certificates], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={**os.environ, "LD_PRELOAD": preload})
 
     def __enter__(self):
@@ -120,10 +122,7 @@ def test_verbs():
         expect(log.good("read", 103, FULL)["batches"] == [], "nothing lies behind the newest")
 
         log.refused("SUPERSEDED", "trim", "term1", 102)
-        old = {"key": encoded("x"), "revision": etcd.ask("kv/range", {"key": encoded("x")})["header"]["revision"]}
-        expect(etcd.ask("kv/range", old) is not None, "etcd remembers everything before a trim")
         log.good("trim", "term2", 102)
-        expect(etcd.ask("kv/range", old) is None, "and nothing after it, so that the room can be used again")
         log.good("trim", "term2", 101)
         left = log.good("read", 101, FULL)
         expect((left["first"], left["last"], left["batches"]) == (102, 102, []), left)
@@ -136,9 +135,49 @@ def test_verbs():
         log.good("tell", SERVERS[1], "two")
         told = log.good("tell", SERVERS[0], "one")
         expect(told["told"] == dict(zip(SERVERS, ("one", "two"))), told)
-        expect((told["members"], told["present"]) == (3, 3) and told["bytes"] > 0, told)
+        expect(told["members"] == 3 and told["bytes"] > 0, told)
+        wait_until(lambda: log.good("tell", SERVERS[0], "one")["present"] == 3, 20, "all members answer")
         expect(log.good("tell", SERVERS[1], "-")["told"] == {SERVERS[0]: "one"}, "a server that is forgotten")
         expect(etcd.value(f"dfs/{CLUSTER}/term") == b"term2", "the key of the term")
+
+
+def test_history():
+    """Checking the term writes nothing, but needs a majority. Compaction discards history, and no verb misses it."""
+    with Etcd() as etcd, Log(etcd, lead_timeout_ms=2500) as log:
+        log.refused("SUPERSEDED", "beat", "term1", "-")
+        begin_log(log)
+        log.good("append", "term1", 101, "a*3")
+        revision = log.good("tell", SERVERS[0], "one")["revision"]
+        for _ in range(20):
+            log.good("beat", "term1", "-")
+        log.refused("SUPERSEDED", "beat", "term0", "-")
+        expect(etcd.revision() == revision, f"revision {etcd.revision()} after checks of the term, {revision} before")
+
+        old = {"key": encoded("x"), "revision": revision - 1}
+        expect(etcd.ask("kv/range", old) is not None, "etcd has its history")
+        log.good("compact", revision)
+        expect(etcd.ask("kv/range", old) is None, "the history is gone")
+        log.good("compact", revision - 1)
+        log.refused("NOT_FOUND", "compact", revision + 1000)
+        seen = log.good("read", 101, FULL)
+        expect((seen["term"], seen["beat"], seen["batches"]) == ("term1", "beat1", ["a*3"]), seen)
+
+        etcd.kill("e2")
+        etcd.kill("e3")
+        for _ in etcd.names:
+            log.refused("UNAVAILABLE", "beat", "term1", "-")
+        told = log.ask("tell", SERVERS[0], "one")
+        expect((told["members"], told["present"]) == (3, 0), f"a member without its peers does not count: {told}")
+
+
+def test_learner():
+    """A learner answers, but cannot keep a majority."""
+    with Etcd(members=1) as etcd:
+        etcd.add_learner("e2")
+        with Log(etcd) as log:
+            told = log.good("tell", SERVERS[0], "one")
+            expect((told["members"], told["present"]) == (2, 1), told)
+            expect(etcd.clients["e2"] in told["absent"], told)
 
 
 def test_sizes():
@@ -171,8 +210,7 @@ def test_members_fail():
         begin_log(log)
         etcd.kill("e1")  # the one that was asked
         log.good("append", "term1", 101, "a*10")
-        told = log.good("tell", SERVERS[0], "one")
-        expect((told["members"], told["present"]) == (3, 2), told)
+        wait_until(lambda: log.good("tell", SERVERS[0], "one")["present"] == 2, 20, "two members answer")
         etcd.replace("e1")
         wait_until(lambda: log.good("tell", SERVERS[0], "one")["present"] == 3, 20, "a new member answers")
 
@@ -200,8 +238,13 @@ def test_full():
         while (answer := log.ask("append", "term1", last + 1, f"x*{FULL}"))["status"] == "OK":
             last += 1
         expect(answer["status"] == "NO_SPACE" and "defragment" in answer["words"], answer)
-        expect("full" in log.refused("UNAVAILABLE", "beat", "term1", "beat2"), "a beat names the reason too")
+        expect("full" in log.refused("NO_SPACE", "beat", "term1", "beat2"), "a beat names the reason too")
+        log.good("beat", "term1", "-")
+        told = log.ask("tell", SERVERS[0], "one")
+        expect((told["status"], told["present"], told["quota"]) == ("NO_SPACE", 1, etcd.quota), told)
+        expect(told["bytes"] > etcd.quota * 0.9, told)
         log.good("trim", "term1", last)
+        log.good("compact", etcd.revision())
         etcd.free_room()
         again = log.ask("append", "term1", last + 1, f"x*{FULL}")
         expect(again["status"] in ("OK", "EXISTS"), again)  # etcd may have taken the batch with which it said that it was full
@@ -220,7 +263,28 @@ def test_certificates():
                 os.replace(etcd.file(name), os.path.join(own, name))
                 os.symlink(os.path.join(own, name), etcd.file(name))
             log.ask("reload")
-            log.good("read", 1, 0)
+            days = (log.good("read", 1, 0)["certificate"] - time.time()) / 86400
+            expect(1 < days <= 2, f"the certificate expires in {days} days")
+
+
+def test_only_the_configured_ca():
+    """A CA that the system trusts is not trusted for etcd."""
+    if not os.path.isdir("/etc/ssl/certs") or harness.run("unshare", "-rm", "true")[0] != 0:
+        raise harness.Skipped("needs /etc/ssl/certs and a mount namespace")
+    with Etcd(members=1) as etcd:
+        own, system = etcd.file("own"), etcd.file("system")
+        os.mkdir(own)
+        os.mkdir(system)
+        make_certificates(own, "dfs-meta")
+        for name in ("node.pem", "node.key"):
+            shutil.copy(etcd.file(name), own)
+        shutil.copy(etcd.file("ca.pem"), system)
+        openssl("rehash", system)
+        shutil.copy(etcd.file("ca.pem"), os.path.join(system, "ca-certificates.crt"))
+        wrapper = ("unshare", "-rm", "sh", "-c", 'mount --bind "$0" /etc/ssl/certs && exec "$@"', system)
+        with Log(etcd, folder=own, wrapper=wrapper) as log:
+            refused = log.refused("UNAVAILABLE", "read", 1, 0)
+            expect("certificate" in refused, refused)
 
 
 def test_users():
@@ -238,7 +302,8 @@ def test_users():
             log.good("beat", "term1", "beat2")
             log.good("trim", "term1", 101)
             told = log.good("tell", SERVERS[0], "one")
-            expect((told["members"], told["present"]) == (1, 1) and told["bytes"] > 0, told)
+            expect((told["members"], told["present"], told["quota"]) == (1, 1, 2 << 30) and told["bytes"] > 0, told)
+            expect(log.ask("compact", told["revision"])["status"] in ("OK", "DENIED"), "newer releases refuse it")
             expect(log.good("read", 101, 100)["batches"] == ["a*10"], "the batch")
         with Log(etcd, user="stranger") as log:
             refused = log.refused("DENIED", "read", 1, 0)

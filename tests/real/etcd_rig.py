@@ -146,6 +146,18 @@ class Etcd:
         wait_until(lambda: self.ask("cluster/member/add", {"peerURLs": [self.peers[name]]}, others), 10, f"{name} is expected")
         self.start(name)
 
+    def add_learner(self, name):
+        scheme = "https" if self.tls else "http"
+        client, peer = (f"{scheme}://127.0.0.1:{port}" for port in free_ports(2))
+        wait_until(lambda: self.ask("cluster/member/add", {"peerURLs": [peer], "isLearner": True}), 10, f"{name} is expected")
+        self.names.append(name)
+        self.clients[name], self.peers[name] = client, peer
+        self.start(name)
+        wait_until(lambda: (self.ask("maintenance/status", {}, [name]) or {}).get("leader"), 10, f"{name} follows")
+
+    def revision(self):
+        return int(wait_until(lambda: self.ask("kv/range", {"key": encoded("x")}), 10, "etcd answers")["header"]["revision"])
+
     def leader(self):
         """The name of the member that leads; None: nobody does."""
         for name in self.names:

@@ -7,7 +7,7 @@
  * none. A batch is a letter and how often it stands there: "x*524288".
  *
  *     read NUMBER ROOM    claim TERM BEAT CLAIM NEWS NUMBER    beat TERM NEWS    append TERM NUMBER BATCH
- *     trim TERM NUMBER    tell SERVER NEWS                     reload            quit
+ *     trim TERM NUMBER    tell SERVER NEWS    compact REVISION    reload    quit
  */
 #include "core/base/mem.h"
 #include "net_real/etcd/log_etcd.h"
@@ -68,13 +68,15 @@ static void answer(struct tool *tool, const struct dfs_log_done *done)
         dfs_id_print(&done->told[i].server, id);
         json_object_set_new(told, id, text_of(done->told[i].record));
     }
-    line = json_pack("{s:I, s:s, s:s, s:s?, s:o, s:o, s:I, s:I, s:o, s:o, s:i, s:i, s:I}", "line",
+    line = json_pack("{s:I, s:s, s:s, s:s?, s:o, s:o, s:I, s:I, s:o, s:o, s:i, s:i, s:I, s:I, s:s?, s:I, s:I}", "line",
                      (json_int_t)done->token, "verb", dfs_log_verb_name(done->verb), "status",
                      dfs_status_name(done->status), "words", done->words, "term", text_of(done->term), "beat",
                      text_of(done->beat), "first", (json_int_t)done->first, "last", (json_int_t)done->last, "batches",
                      runs_of(buf != NULL && done->verb == DFS_LOG_READ ? buf->bytes : NULL, done->count), "told", told,
-                     "members", (int)done->members, "present", (int)done->members_present, "bytes",
-                     (json_int_t)done->engine_bytes);
+                     "members", (int)done->engine.members, "present", (int)done->engine.members_present, "bytes",
+                     (json_int_t)done->engine.bytes, "quota", (json_int_t)done->engine.quota_bytes, "absent",
+                     done->absent_words, "revision", (json_int_t)done->revision, "certificate",
+                     (json_int_t)done->certificate_s);
     json_dumpf(line, stdout, JSON_COMPACT);
     (void)putchar('\n');
     (void)fflush(stdout);
@@ -146,6 +148,9 @@ static void run_line(struct tool *tool, char *line)
         if (!dfs_id_parse(words[1], &op.server))
             exit(2);
         op.news = record_of(words[2]);
+        break;
+    case DFS_LOG_COMPACT:
+        op.number = number_of(words[1]);
         break;
     case DFS_LOG_VERB_COUNT:
         exit(2);

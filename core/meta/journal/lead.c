@@ -112,11 +112,11 @@ dfs_time_ns meta_lead_claim_at(const struct meta_lead *lead)
     dfs_duration_ns silence_ns = lead->term.timeout_ns;
 
     if (lead->term_seen.count == 0 || lead->term.released != 0)
-        return lead->now;
+        return dfs_time_max(lead->now, lead->claim_again_at);
     /* An earlier process of this very server, which has died. Two beats of it are missed first: another process may have the same identity by mistake. */
     if (dfs_id_equal(&lead->term.node, &lead->who.node) && silence_ns != DFS_NEVER)
         silence_ns = silence_ns / META_LEAD_BEATS * 2;
-    return dfs_time_add(lead->beat_at, silence_ns);
+    return dfs_time_max(dfs_time_add(lead->beat_at, silence_ns), lead->claim_again_at);
 }
 
 static void submit_claim(struct meta_lead *lead, const struct meta_r_term *term, uint64_t first)
@@ -209,21 +209,26 @@ bool meta_lead_is_cut_off(const struct meta_lead *lead)
     return lead->phase == META_LEAD_LEADING && lead->now - lead->heard_at >= lead->who.timeout_ns;
 }
 
+/* Without news the log only checks the term. */
+static void submit_beat(struct meta_lead *lead, struct dfs_log_record news)
+{
+    const struct dfs_log_op op = {.verb = DFS_LOG_BEAT,
+                                  .token = META_LOG_TOKEN(META_LOG_LEAD, meta_lead_ask(lead)),
+                                  .term = bytes_of(&lead->claim),
+                                  .news = news};
+
+    lead->beating = true;
+    lead->env->log->submit(lead->env->ctx, &op);
+}
+
 static void beat(struct meta_lead *lead)
 {
     struct meta_lead_record news;
-    const uint64_t number = meta_lead_ask(lead);
 
     record_make(&news, META_RECORD_BEAT, &(struct meta_r_beat){.draw = lead->draw, .count = ++lead->beats});
-    const struct dfs_log_op op = {.verb = DFS_LOG_BEAT,
-                                  .token = META_LOG_TOKEN(META_LOG_LEAD, number),
-                                  .term = bytes_of(&lead->claim),
-                                  .news = bytes_of(&news)};
-
-    lead->beating = true;
     lead->beat_due = dfs_time_add(lead->now, lead->who.timeout_ns / META_LEAD_BEATS);
     (void)record_keep(&lead->beat_seen, bytes_of(&news)); /* for meta_lead_release */
-    lead->env->log->submit(lead->env->ctx, &op);
+    submit_beat(lead, bytes_of(&news));
 }
 
 /* A server that cannot write must not keep others from it by signs of life. */
@@ -240,9 +245,12 @@ dfs_time_ns meta_lead_step(struct meta_lead *lead, bool waits, uint64_t asked)
 
     if (is_stuck(lead))
         return dfs_time_add(lead->now, lead->who.timeout_ns / META_LEAD_BEATS);
-    if (!is_wanted && lead->now < lead->beat_due)
+    if (lead->now >= lead->beat_due)
+        beat(lead);
+    else if (is_wanted)
+        submit_beat(lead, (struct dfs_log_record){.count = 0});
+    else
         return lead->beat_due;
-    beat(lead);
     return DFS_NEVER;
 }
 
@@ -250,12 +258,14 @@ void meta_lead_on_log(struct meta_lead *lead, const struct dfs_log_done *done)
 {
     if (done->verb == DFS_LOG_CLAIM) {
         lead->claiming = false;
+        if (done->status == DFS_NO_SPACE)
+            lead->claim_again_at = dfs_time_add(lead->now, lead->who.timeout_ns / META_LEAD_BEATS);
         if (lead->phase == META_LEAD_CLAIMING && done->status == DFS_EXISTS)
             enter(lead, META_LEAD_FOLLOWING, "log");
         return;
     }
     lead->beating = false;
-    lead->beat_lost = done->status != DFS_OK;
+    lead->beat_lost = done->status != DFS_OK && done->status != DFS_NO_SPACE;
     if (lead->beat_lost)
         lead->beat_due = dfs_time_add(lead->now, lead->who.timeout_ns / AGAIN_PART);
     meta_lead_answer(lead, META_LOG_REST(done->token), done->status);

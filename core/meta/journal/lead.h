@@ -9,7 +9,7 @@
  *
  * Clocks decide only when a server tries to take over. They decide no answer: what the leading server says leaves after an operation that the log did *under its
  * term*, and that was submitted after the answer was decided (meta_lead_has_confirmed). An append is such an operation. When nothing is to be written, it is a
- * beat, which all answers that wait share.
+ * check of the term, which writes nothing and which all answers that wait share.
  */
 #ifndef DFS_CORE_META_JOURNAL_LEAD_H
 #define DFS_CORE_META_JOURNAL_LEAD_H
@@ -59,11 +59,12 @@ struct meta_lead {
     struct meta_lead_record claim; /* what this server claimed last, or its term */
     uint64_t draw;                 /* of that claim */
     bool claiming;                 /* the log has not answered it */
+    dfs_time_ns claim_again_at;    /* after a claim that the log had no space for */
 
     bool has_led; /* this process has had the term */
     uint64_t beats;
     dfs_time_ns beat_due;
-    bool beating;   /* a beat is on its way */
+    bool beating;   /* a beat or a check of the term is on its way */
     bool beat_lost; /* the last one has no known outcome: the next one waits until it is due */
 
     /* Operations under the term, numbered as they are submitted. */
@@ -127,7 +128,7 @@ bool meta_lead_is_cut_off(const struct meta_lead *lead);
 /* true, once: the log has not answered for so long that this server gives its place up. Data servers and clients look for another one then. */
 bool meta_lead_makes_way(struct meta_lead *lead);
 
-/* At the end of a step: gives a sign of life when it is due, or when answers wait for one. `waits`: there are some, and the newest was decided when `asked`
+/* At the end of a step: writes a beat when it is due, or checks the term when answers wait. `waits`: there are some, and the newest was decided when `asked`
  * operations had been submitted. Returns when it wants to be asked again. */
 dfs_time_ns meta_lead_step(struct meta_lead *lead, bool waits, uint64_t asked);
 

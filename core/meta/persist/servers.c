@@ -4,13 +4,23 @@
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/agreement.h"
 #include "core/meta/persist/checkpoint.h"
 
+#include <stdio.h>
+
 #define TELL_EVERY_NS (2 * DFS_SECONDS)
+
+/* The journal may use this part of the engine's quota. The rest is for history and for the engine's own overhead. */
+#define QUOTA_ROOM_PART 2
+
+/* A checkpoint follows this part of the quota at the latest, so that the journal is trimmed long before it is full. */
+#define QUOTA_CHECKPOINT_PART 16
 
 void meta_servers_init(struct dfs_meta *meta)
 {
     meta->servers = dfs_alloc_zero(sizeof *meta->servers);
+    dfs_trouble_init(&meta->servers->trouble, "cannot write to", "the shared journal", &meta->config.addr);
 }
 
 void meta_servers_close(struct dfs_meta *meta)
@@ -29,15 +39,17 @@ bool meta_server_is_heard(const struct dfs_meta *meta, const struct meta_server 
 static void tell(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
-    const struct meta_r_told told = {.addr = meta->config.addr,
-                                     .applied = meta->journal->synced,
-                                     .checkpoint = meta_checkpoint_batch(meta),
-                                     .count = ++servers->tells,
-                                     .nodes = meta->nodes->states[DFS_NODE_ACTIVE],
-                                     .leads = meta->lead->phase == META_LEAD_LEADING};
+    struct meta_r_told told = {.addr = meta->config.addr,
+                               .applied = meta->journal->synced,
+                               .checkpoint = meta_checkpoint_batch(meta),
+                               .count = ++servers->tells,
+                               .nodes = meta->nodes->states[DFS_NODE_ACTIVE],
+                               .leads = meta->lead->phase == META_LEAD_LEADING,
+                               .certificate_s = servers->certificate_s};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
+    meta_agreement_print(&meta->config, told.settings);
     meta_record_encode(META_RECORD_TOLD, &told, &w);
     const struct dfs_log_op op = {.verb = DFS_LOG_TELL,
                                   .token = META_LOG_TOKEN(META_LOG_PEERS, 0),
@@ -74,9 +86,6 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
     const struct meta_servers before = *meta->servers;
     struct meta_servers *servers = meta->servers;
 
-    servers->members = done->members;
-    servers->members_present = done->members_present;
-    servers->engine_bytes = done->engine_bytes;
     servers->count = 0;
     for (size_t i = 0; i < done->told_count && servers->count < DFS_METADATA_MAX; i++) {
         const struct dfs_log_told *told = &done->told[i];
@@ -94,11 +103,67 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
     }
 }
 
+/* The engine --------------------------------------------------------------------------------------------- */
+
+void meta_servers_see(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    struct meta_servers *servers = meta->servers;
+
+    servers->certificate_s = done->certificate_s;
+    servers->is_denied = done->status == DFS_DENIED;
+    if (done->status == DFS_NO_SPACE)
+        servers->is_engine_full = true;
+    else if (done->status == DFS_OK && done->verb == DFS_LOG_TELL) /* a full engine may still be read */
+        servers->is_engine_full = false;
+}
+
+const char *meta_servers_obstacle(const struct dfs_meta *meta)
+{
+    const struct meta_servers *servers = meta->servers;
+
+    if (servers->is_engine_full)
+        return META_WORDS_ETCD_FULL "; " META_REMEDY_ETCD_FULL;
+    if (servers->is_denied)
+        return "etcd refuses the user of this metadata server; grant it readwrite on the prefix dfs/";
+    if (servers->certificate_s != 0 && servers->certificate_s <= meta->wall / DFS_SECONDS)
+        return "the certificate for etcd has expired; " META_REMEDY_ETCD_CERTIFICATE;
+    return NULL;
+}
+
+static void see_engine(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    struct meta_servers *servers = meta->servers;
+
+    if (done->engine.members == 0)
+        return;
+    servers->members = done->engine.members;
+    servers->members_present = done->engine.members_present;
+    servers->engine_bytes = done->engine.bytes;
+    servers->quota_bytes = done->engine.quota_bytes;
+    (void)snprintf(servers->absent_words, sizeof servers->absent_words, "%s",
+                   done->absent_words != NULL ? done->absent_words : "");
+}
+
 /* Room --------------------------------------------------------------------------------------------------- */
 
 static uint64_t journal_bytes(const struct dfs_meta *meta)
 {
     return meta->journal->shared.total;
+}
+
+uint64_t meta_servers_room(const struct dfs_meta *meta)
+{
+    const uint64_t share = meta->servers->quota_bytes / QUOTA_ROOM_PART;
+
+    return share != 0 && share < meta->config.journal_room_bytes ? share : meta->config.journal_room_bytes;
+}
+
+static void checkpoint_for_quota(struct dfs_meta *meta)
+{
+    const uint64_t quota = meta->servers->quota_bytes;
+
+    if (quota != 0 && meta->journal->bytes_since >= quota / QUOTA_CHECKPOINT_PART && !meta_checkpoint_is_running(meta))
+        meta_checkpoint_ask(meta);
 }
 
 static void mark_set(struct dfs_meta *meta)
@@ -107,7 +172,7 @@ static void mark_set(struct dfs_meta *meta)
     const uint64_t bytes = journal_bytes(meta);
     const uint64_t last = servers->marks_count == 0 ? 0 : servers->marks[servers->marks_count - 1].bytes;
 
-    if (servers->marks_count == META_SERVER_MARKS || bytes - last < meta->config.journal_room_bytes / META_SERVER_MARKS)
+    if (servers->marks_count == META_SERVER_MARKS || bytes - last < meta_servers_room(meta) / META_SERVER_MARKS)
         return;
     servers->marks[servers->marks_count++] = (struct meta_server_mark){.batch = meta->journal->synced, .bytes = bytes};
 }
@@ -187,20 +252,33 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
     struct meta_servers *servers = meta->servers;
 
+    if (done->verb == DFS_LOG_COMPACT) {
+        meta_history_on_log(&servers->history, &meta->env, meta->now, done);
+        return;
+    }
+    meta_servers_see(meta, done);
     if (done->verb == DFS_LOG_TRIM) {
         servers->trimming = false;
         meta_lead_answer(meta->lead, META_LOG_REST(done->token), done->status);
         if (done->status == DFS_OK) {
             servers->first = servers->first_next;
             marks_drop(servers);
+            meta_history_trimmed(&servers->history);
         }
         return;
     }
     servers->telling = false;
+    see_engine(meta, done);
+    if (done->status == DFS_NO_SPACE || (done->status != DFS_OK && meta_is_serving(meta)))
+        dfs_trouble_note(&servers->trouble, &meta->env, meta->now, done->status,
+                         done->words); /* standby.c logs the rest */
     if (done->status != DFS_OK)
         return;
+    dfs_trouble_over(&servers->trouble, &meta->env);
     hear(meta, done);
     mark_set(meta);
+    checkpoint_for_quota(meta);
+    meta_history_step(&servers->history, &meta->env, meta->now, servers->tells + meta->lead->beats, done->revision);
     trim(meta);
 }
 

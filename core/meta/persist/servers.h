@@ -8,11 +8,20 @@
 #ifndef DFS_CORE_META_PERSIST_SERVERS_H
 #define DFS_CORE_META_PERSIST_SERVERS_H
 
+#include "core/env/trouble.h"
 #include "core/meta/journal/record.h"
+#include "core/meta/persist/history.h"
 #include "core/meta/server/server.h"
 
 /* How long a server may say nothing until it counts as gone: it tells something every two seconds. */
 #define META_SERVER_SILENCE_NS (10 * DFS_SECONDS)
+
+#define META_WORDS_ETCD_FULL "the database of etcd is full"
+#define META_REMEDY_ETCD_FULL \
+    "as root in etcd, run etcdctl compact REVISION (etcdctl endpoint status -w json shows it), etcdctl defrag " \
+    "--cluster and etcdctl alarm disarm"
+#define META_REMEDY_ETCD_CERTIFICATE \
+    "have the CA of etcd issue a new journal_certificate, then run systemctl reload dfs-meta"
 
 struct meta_server {
     struct dfs_id id;
@@ -44,7 +53,14 @@ struct meta_servers {
     /* Of the engine, as it said last; 0: not known. */
     uint32_t members;
     uint32_t members_present;
+    char absent_words[DFS_WORDS_BYTES_MAX]; /* which member is not present, and why */
     uint64_t engine_bytes;
+    uint64_t quota_bytes;
+    uint64_t certificate_s; /* when this server's certificate for the engine expires */
+    bool is_engine_full;
+    bool is_denied;             /* the engine refuses this server's user */
+    struct dfs_trouble trouble; /* why this server cannot write */
+    struct meta_history history;
 };
 
 void meta_servers_init(struct dfs_meta *meta);
@@ -53,6 +69,15 @@ void meta_servers_close(struct dfs_meta *meta);
 /* Tells the others about this server, and trims. Returns when it wants to be asked again. */
 dfs_time_ns meta_servers_step(struct dfs_meta *meta);
 void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done);
+
+/* Notes what the answer to any operation shows about the engine. */
+void meta_servers_see(struct dfs_meta *meta, const struct dfs_log_done *done);
+
+/* Why the engine does not work for this server, if more is known than that it does not answer; otherwise NULL. */
+const char *meta_servers_obstacle(const struct dfs_meta *meta);
+
+/* How long the journal may grow: journal_room, or less if the engine's quota cannot hold that. */
+uint64_t meta_servers_room(const struct dfs_meta *meta);
 
 /* Bytes of journal that are kept. 0: the journal is local. */
 uint64_t meta_servers_room_used(const struct dfs_meta *meta);

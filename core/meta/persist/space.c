@@ -118,8 +118,9 @@ const char *meta_no_changes_now(const struct dfs_meta *meta)
 {
     if (meta->presence->lost)
         return META_WORDS_FILES_REMOVED;
-    if (meta->journal->shared.is_full ||
-        (!meta_lead_is_alone(meta->lead) && meta_servers_room_used(meta) >= meta->config.journal_room_bytes))
+    if (meta->journal->shared.is_full || meta->servers->is_engine_full)
+        return META_WORDS_ETCD_FULL ": changes wait until it has free space";
+    if (!meta_lead_is_alone(meta->lead) && meta_servers_room_used(meta) >= meta_servers_room(meta))
         return META_WORDS_JOURNAL_FULL;
     return meta->space->is_short ? META_WORDS_DISK_FULL : meta_following_trouble(meta);
 }

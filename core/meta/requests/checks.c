@@ -4,6 +4,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/agreement.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/presence.h"
@@ -20,6 +21,9 @@
 
 /* A disk is nearly full when less than this part of it can still be used. */
 #define NEARLY_FULL_PART 10
+
+/* Of its quota. The journal alone stays below this. */
+#define ETCD_NEARLY_FULL_PERCENT 75
 
 /* A cluster has time for its first backup, and for the next ones. */
 #define FIRST_BACKUP_MS (UINT64_C(24) * 3600 * 1000)
@@ -262,6 +266,63 @@ static void check_metadata(const struct saying *saying)
             "many data servers went at once: only blocks with a single copy are copied, and nothing is deleted");
 }
 
+static void check_etcd_certificate(const struct saying *saying, const struct dfs_addr *addr, uint64_t end_s)
+{
+    const uint64_t wall_s = saying->meta->wall / DFS_SECONDS;
+    char text[DFS_HOST_TEXT_BYTES];
+
+    if (end_s == 0 || end_s > wall_s + CERTIFICATE_LEFT_S)
+        return;
+    if (end_s <= wall_s)
+        say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
+            "the metadata server at %s: its certificate for etcd has expired, so it cannot reconnect",
+            dfs_addr_text(addr, text));
+    else
+        say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
+            "the metadata server at %s: its certificate for etcd expires in %llu days", dfs_addr_text(addr, text),
+            (unsigned long long)((end_s - wall_s) / (24 * 3600)));
+}
+
+static void check_standby(const struct saying *saying, const struct meta_server *server)
+{
+    const struct dfs_meta *meta = saying->meta;
+    char text[DFS_HOST_TEXT_BYTES];
+    char names[META_AGREEMENT_NAMES_BYTES];
+
+    (void)dfs_addr_text(&server->told.addr, text);
+    if (!meta_server_is_heard(meta, server) && !meta->servers->is_engine_full) /* nobody can write to a full one */
+        say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server at %s says nothing", text);
+    if (meta_agreement_differs(&meta->config, server->told.settings, names))
+        say(saying, META_CHECK_SETTINGS_DIFFER, NULL, "the metadata server at %s differs from the leader in %s", text,
+            names);
+    check_etcd_certificate(saying, &server->told.addr, server->told.certificate_s);
+}
+
+static void check_etcd(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_servers *servers = meta->servers;
+    const dfs_duration_ns refused_ns = meta_history_refused_for(&servers->history, meta->now);
+
+    if (meta_lead_is_cut_off(meta->lead))
+        say(saying, META_CHECK_JOURNAL_AWAY, NULL,
+            "the journal that the metadata servers share does not answer: nothing can be changed, and what this says may be old");
+    else if (servers->members_present < servers->members)
+        say(saying, META_CHECK_JOURNAL_MEMBERS, NULL, "%u of %u members of etcd answer; %s", servers->members_present,
+            servers->members, servers->absent_words);
+    if (servers->is_engine_full || meta->journal->shared.is_full)
+        say(saying, META_CHECK_ETCD_FULL, NULL, META_WORDS_ETCD_FULL ": nothing can be changed, and reads may wait");
+    else if (servers->quota_bytes != 0 &&
+             servers->engine_bytes >= servers->quota_bytes / 100 * ETCD_NEARLY_FULL_PERCENT)
+        say(saying, META_CHECK_ETCD_NEARLY_FULL, NULL, "the database of etcd uses %.1f MB of its quota of %.1f MB",
+            (double)servers->engine_bytes / 1e6, (double)servers->quota_bytes / 1e6);
+    if (refused_ns >= META_HISTORY_OVERDUE_NS)
+        say(saying, META_CHECK_ETCD_NOT_COMPACTED, NULL,
+            "etcd lets only root compact its history, and has not compacted it for %llu hours: it will fill up",
+            (unsigned long long)(refused_ns / (3600 * DFS_SECONDS)));
+    check_etcd_certificate(saying, &meta->config.addr, servers->certificate_s);
+}
+
 /* The metadata servers, and the journal that they share. */
 static void check_shared(const struct saying *saying)
 {
@@ -272,22 +333,13 @@ static void check_shared(const struct saying *saying)
     if (meta_lead_is_alone(meta->lead))
         return;
     for (uint32_t i = 0; i < servers->count; i++) {
-        const struct meta_server *server = &servers->at[i];
-        char text[DFS_HOST_TEXT_BYTES];
-
-        if (!meta_server_is_heard(meta, server) && !dfs_id_equal(&server->id, &meta->config.node))
-            say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server at %s says nothing",
-                dfs_addr_text(&server->told.addr, text));
+        if (!dfs_id_equal(&servers->at[i].id, &meta->config.node))
+            check_standby(saying, &servers->at[i]);
     }
-    if (meta_lead_is_cut_off(meta->lead))
-        say(saying, META_CHECK_JOURNAL_AWAY, NULL,
-            "the journal that the metadata servers share does not answer: nothing can be changed, and what this says may be old");
-    else if (servers->members_present < servers->members)
-        say(saying, META_CHECK_JOURNAL_MEMBERS, NULL, "%u of %u members of etcd answer", servers->members_present,
-            servers->members);
-    if (meta->journal->shared.is_full || used >= meta->config.journal_room_bytes / 2)
+    check_etcd(saying);
+    if (used >= meta_servers_room(meta) / 2)
         say(saying, META_CHECK_JOURNAL_FULL, NULL, "the shared journal keeps %llu of %llu MB",
-            (unsigned long long)(used / 1000000), (unsigned long long)(meta->config.journal_room_bytes / 1000000));
+            (unsigned long long)(used / 1000000), (unsigned long long)(meta_servers_room(meta) / 1000000));
 }
 
 static void check_auth(const struct saying *saying)

@@ -4,6 +4,7 @@
 #ifndef DFS_CORE_META_REQUESTS_CHECKS_H
 #define DFS_CORE_META_REQUESTS_CHECKS_H
 
+#include "core/meta/persist/servers.h"
 #include "core/meta/server/server.h"
 
 /* X(NAME, remedy) */
@@ -36,6 +37,14 @@
       "start the members of etcd that are gone: without more than half of them metadata answers nobody") \
     X(JOURNAL_FULL, \
       "start the metadata servers that are gone, or dfs node forget them: each needs a checkpoint before the journal can be cut") \
+    X(ETCD_FULL, META_REMEDY_ETCD_FULL) \
+    X(ETCD_NEARLY_FULL, \
+      "start etcd with " META_HISTORY_FLAG " and run etcdctl defrag --cluster, or raise its --quota-backend-bytes") \
+    X(ETCD_NOT_COMPACTED, "restart the members of etcd, one at a time, with " META_HISTORY_FLAG) \
+    X(ETCD_CERTIFICATE, META_REMEDY_ETCD_CERTIFICATE) \
+    X(SETTINGS_DIFFER, \
+      "give all metadata servers the same settings and restart those that you changed: a failover would change how the " \
+      "cluster behaves") \
     X(AUTH_AWAY, "start dfs-auth there; if it runs, look at its log, and at the network between it and metadata") \
     X(FIRST_AUTH_AWAY, "start dfs-auth there; if it never comes back, make another one the first: dfs-auth promote") \
     X(NO_BACKUP, "take one every night: dfs meta backup FILE") \

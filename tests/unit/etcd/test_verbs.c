@@ -29,6 +29,7 @@ static struct {
     size_t count;
     int64_t revision;
     int64_t compacted;
+    bool refuses_compaction;
 } etcd;
 
 /* Where the key stands, or would stand. */
@@ -122,20 +123,33 @@ static Etcd__RangeResponse *look(const Etcd__RangeRequest *request)
     return response;
 }
 
-static void carry_out(const Etcd__RequestOp *request, Etcd__ResponseOp *response)
+/* Returns whether it has changed something. */
+static bool carry_out(const Etcd__RequestOp *request, Etcd__ResponseOp *response)
 {
     size_t from;
     size_t to;
 
     if (request->request_case == ETCD__REQUEST_OP__REQUEST_REQUEST_PUT) {
         put(request->request_put);
-    } else if (request->request_case == ETCD__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE) {
+        return true;
+    }
+    if (request->request_case == ETCD__REQUEST_OP__REQUEST_REQUEST_DELETE_RANGE) {
         range_of(&request->request_delete_range->key, &request->request_delete_range->range_end, &from, &to);
         remove_range(from, to);
-    } else {
-        response->response_case = ETCD__RESPONSE_OP__RESPONSE_RESPONSE_RANGE;
-        response->response_range = look(request->request_range);
+        return to > from;
     }
+    response->response_case = ETCD__RESPONSE_OP__RESPONSE_RESPONSE_RANGE;
+    response->response_range = look(request->request_range);
+    return false;
+}
+
+static void range_free(Etcd__RangeResponse *range)
+{
+    for (size_t k = 0; range != NULL && k < range->n_kvs; k++)
+        dfs_free(range->kvs[k]);
+    if (range != NULL)
+        dfs_free(range->kvs);
+    dfs_free(range);
 }
 
 static size_t answer_txn(const Etcd__TxnRequest *request, uint8_t *ret_bytes, size_t room)
@@ -144,6 +158,7 @@ static size_t answer_txn(const Etcd__TxnRequest *request, uint8_t *ret_bytes, si
     Etcd__Header header = ETCD__HEADER__INIT;
     Etcd__ResponseOp ops[DFS_ETCD_PARTS_MAX];
     Etcd__ResponseOp *list[DFS_ETCD_PARTS_MAX];
+    bool writes = false;
 
     response.succeeded = true;
     for (size_t i = 0; i < request->n_compare; i++)
@@ -153,21 +168,15 @@ static size_t answer_txn(const Etcd__TxnRequest *request, uint8_t *ret_bytes, si
     for (size_t i = 0; i < response.n_responses; i++) {
         etcd__response_op__init(&ops[i]);
         list[i] = &ops[i];
-        carry_out(response.succeeded ? request->success[i] : request->failure[i], &ops[i]);
+        writes |= carry_out(response.succeeded ? request->success[i] : request->failure[i], &ops[i]);
     }
-    header.revision = ++etcd.revision;
+    etcd.revision += writes;
+    header.revision = etcd.revision;
     response.header = &header;
     assert_true(etcd__txn_response__get_packed_size(&response) <= room);
     room = etcd__txn_response__pack(&response, ret_bytes);
-    for (size_t i = 0; i < response.n_responses; i++) {
-        Etcd__RangeResponse *range = ops[i].response_range;
-
-        for (size_t k = 0; range != NULL && k < range->n_kvs; k++)
-            dfs_free(range->kvs[k]);
-        if (range != NULL)
-            dfs_free(range->kvs);
-        dfs_free(range);
-    }
+    for (size_t i = 0; i < response.n_responses; i++)
+        range_free(ops[i].response_range);
     return room;
 }
 
@@ -181,9 +190,22 @@ static struct dfs_etcd_outcome serve(const struct dfs_etcd_message *message)
     if (strcmp(message->method, "etcdserverpb.KV/Compact") == 0) {
         Etcd__CompactionRequest *request = etcd__compaction_request__unpack(NULL, count, body);
 
-        assert_true(request->revision > etcd.compacted && request->revision <= etcd.revision);
-        etcd.compacted = request->revision;
+        if (etcd.refuses_compaction)
+            outcome.status = DFS_DENIED;
+        else if (request->revision <= etcd.compacted || request->revision > etcd.revision)
+            outcome.status = request->revision > etcd.revision ? DFS_NOT_FOUND : DFS_EXISTS;
+        else
+            etcd.compacted = request->revision;
         etcd__compaction_request__free_unpacked(request, NULL);
+    } else if (strcmp(message->method, "etcdserverpb.KV/Range") == 0) {
+        Etcd__RangeRequest *request = etcd__range_request__unpack(NULL, count, body);
+        Etcd__RangeResponse *found = look(request);
+
+        if (request->revision != 0 && (request->revision < etcd.compacted || request->revision > etcd.revision))
+            outcome.status = request->revision > etcd.revision ? DFS_NOT_FOUND : DFS_EXISTS;
+        outcome.count = etcd__range_response__pack(found, bytes);
+        range_free(found);
+        etcd__range_request__free_unpacked(request, NULL);
     } else {
         Etcd__TxnRequest *request = etcd__txn_request__unpack(NULL, count, body);
 
@@ -219,6 +241,8 @@ static int tear_down(void **state)
 {
     (void)state;
     remove_range(0, etcd.count);
+    etcd.revision = etcd.compacted = 0;
+    etcd.refuses_compaction = false;
     sim_log_state_close(&model);
     dfs_buf_pool_close(&pool);
     return 0;
@@ -249,6 +273,8 @@ static enum dfs_status ask_model(const struct dfs_log_op *op)
         status = sim_log_beat(&model, op);
     } else if (op->verb == DFS_LOG_TRIM) {
         status = sim_log_trim(&model, op);
+    } else if (op->verb == DFS_LOG_COMPACT) {
+        status = sim_log_compact(&model, op->number);
     } else if (op->verb == DFS_LOG_TELL) {
         sim_log_tell(&model, op);
     } else if (op->verb == DFS_LOG_APPEND) {
@@ -285,6 +311,7 @@ static void check_read(const struct dfs_log_op *op, const struct dfs_log_done *d
 
 static void check_told(const struct dfs_log_done *done)
 {
+    assert_int_equal(done->revision, sim_log_state_revision(&model));
     assert_int_equal(done->told_count, model.told_count);
     for (size_t i = 0; i < model.told_count; i++) {
         assert_true(dfs_id_equal(&done->told[i].server, &model.told[i].server));
@@ -334,8 +361,10 @@ static void does_as_the_simulated_log(void **state)
         op.server.bytes[15] = (uint8_t)draw(4);
         if (op.verb == DFS_LOG_CLAIM && op.term.count > 0 && draw(4) > 0)
             op.verb = DFS_LOG_APPEND;
-        if (op.verb == DFS_LOG_TELL && draw(3) == 0)
+        if ((op.verb == DFS_LOG_TELL || op.verb == DFS_LOG_BEAT) && draw(3) == 0)
             op.news.count = 0;
+        if (op.verb == DFS_LOG_COMPACT)
+            op.number = 1 + (draw(4) == 0 ? (unsigned)etcd.revision : draw((unsigned)etcd.revision + 1));
         if (op.verb == DFS_LOG_TRIM || op.verb == DFS_LOG_READ)
             op.number = 1 + last - draw(last < 20 ? (unsigned)last + 1 : 20);
         if (op.verb == DFS_LOG_APPEND || (op.verb == DFS_LOG_READ && draw(4) > 0)) {
@@ -349,6 +378,8 @@ static void does_as_the_simulated_log(void **state)
         status = ask_model(&op);
         assert_string_equal(dfs_status_name(verb->done.status), dfs_status_name(status));
         assert_int_equal(verb->done.token, i);
+        assert_int_equal(etcd.revision, sim_log_state_revision(&model));
+        assert_int_equal(etcd.compacted, model.compacted);
         if (op.verb == DFS_LOG_READ)
             check_read(&op, &verb->done);
         if (op.verb == DFS_LOG_TELL)
@@ -363,6 +394,27 @@ static void does_as_the_simulated_log(void **state)
         assert_true(done[verb][0] > 100);
         assert_true(done[verb][1] > 100 || verb == DFS_LOG_READ || verb == DFS_LOG_TELL);
     }
+}
+
+static enum dfs_status compact_status(uint64_t revision)
+{
+    struct dfs_etcd_verb *verb = ask_etcd(0, &(struct dfs_log_op){.verb = DFS_LOG_COMPACT, .number = revision});
+    const enum dfs_status status = verb->done.status;
+
+    dfs_etcd_verb_free(verb);
+    return status;
+}
+
+static void a_refused_compaction_is_denied_until_etcd_has_compacted_by_itself(void **state)
+{
+    (void)state;
+    etcd.refuses_compaction = true;
+    etcd.revision = 100;
+    etcd.compacted = 49;
+    assert_int_equal(compact_status(50), DFS_DENIED);
+    etcd.compacted = 50;
+    assert_int_equal(compact_status(50), DFS_OK);
+    assert_int_equal(compact_status(200), DFS_NOT_FOUND);
 }
 
 /* Somebody has changed etcd by hand --------------------------------------------------------------------------------- */
@@ -430,8 +482,11 @@ static void changes_by_hand_are_noticed(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(does_as_the_simulated_log, set_up, tear_down),
-                                       cmocka_unit_test_setup_teardown(changes_by_hand_are_noticed, set_up, tear_down)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(does_as_the_simulated_log, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_refused_compaction_is_denied_until_etcd_has_compacted_by_itself, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(changes_by_hand_are_noticed, set_up, tear_down)};
 
     return cmocka_run_group_tests_name("etcd/verbs", tests, NULL, NULL);
 }

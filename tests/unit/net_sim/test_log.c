@@ -3,6 +3,7 @@
 
 #include "net_sim/explore.h"
 #include "net_sim/faults.h"
+#include "net_sim/log_state.h"
 
 #define SERVERS 3
 #define ANSWERS 64
@@ -57,14 +58,14 @@ static void on_log(struct toy *toy, const struct dfs_event *event)
     }
 }
 
-static void rig_open(struct rig *rig, uint64_t seed)
+static void rig_open_with(struct rig *rig, uint64_t seed, const struct sim_log_options *log_options)
 {
     static const char *const names[SERVERS] = {"m1", "m2", "m3"};
     const struct dfs_addr place = toy_addr(99);
 
     memset(rig, 0, sizeof *rig);
     rig->world = sim_world_new(seed, NULL);
-    rig->log = sim_log_new(rig->world, "journal", &place, NULL);
+    rig->log = sim_log_new(rig->world, "journal", &place, log_options);
     dfs_buf_pool_init(&rig->pool, (size_t)16 << 20);
     rig->from = dfs_buf_new(&rig->pool, 1024);
     for (unsigned i = 0; i < SERVERS; i++) {
@@ -79,6 +80,11 @@ static void rig_open(struct rig *rig, uint64_t seed)
         sim_host_start(rig->plans[i].host, &toy_ops, &rig->plans[i]);
     }
     (void)sim_world_run(rig->world, 1);
+}
+
+static void rig_open(struct rig *rig, uint64_t seed)
+{
+    rig_open_with(rig, seed, NULL);
 }
 
 static void rig_close(struct rig *rig)
@@ -408,8 +414,9 @@ static void test_a_full_log_refuses_all_that_needs_room(void **state)
     assert_int_equal(run_op(&rig, 0, append_op(&rig, "one", 11, 'a')), DFS_OK);
     sim_log_full(rig.log, true);
     assert_int_equal(run_op(&rig, 0, append_op(&rig, "one", 12, 'b')), DFS_NO_SPACE);
-    assert_int_equal(run_op(&rig, 0, beat_op("one", "b1")), DFS_UNAVAILABLE);
-    assert_int_equal(run_op(&rig, 1, claim_op("one", "b0", "two", 0)), DFS_UNAVAILABLE);
+    assert_int_equal(run_op(&rig, 0, beat_op("one", "b1")), DFS_NO_SPACE);
+    assert_int_equal(run_op(&rig, 0, beat_op("one", "")), DFS_OK);
+    assert_int_equal(run_op(&rig, 1, claim_op("one", "b0", "two", 0)), DFS_NO_SPACE);
     assert_int_equal(run_op(&rig, 1, append_op(&rig, "two", 12, 'b')), DFS_SUPERSEDED);
     assert_int_equal(run_op(&rig, 1, read_op(&rig, 1, 11, 64)), DFS_OK);
     assert_int_equal(run_op(&rig, 0, trim_op("one", 11)), DFS_OK);
@@ -417,6 +424,54 @@ static void test_a_full_log_refuses_all_that_needs_room(void **state)
     assert_int_equal(run_op(&rig, 0, append_op(&rig, "one", 12, 'b')), DFS_OK);
     assert_int_equal(sim_log_look(rig.log).first, 11);
     rig_close(&rig);
+}
+
+static struct dfs_log_op compact_op(uint64_t revision)
+{
+    return (struct dfs_log_op){.verb = DFS_LOG_COMPACT, .number = revision};
+}
+
+static void test_history_fills_the_quota_unless_it_is_compacted(void **state)
+{
+    struct sim_log_options options = sim_log_options_default();
+    struct rig rig;
+    unsigned beats = 0;
+
+    (void)state;
+    options.quota_bytes = 100 * SIM_LOG_ENTRY_BYTES;
+    rig_open_with(&rig, 1, &options);
+    lead(&rig);
+    for (unsigned i = 0; i < 200; i++) {
+        assert_int_equal(run_op(&rig, 0, beat_op("one", "b1")), DFS_OK);
+        assert_int_equal(run_op(&rig, 0, beat_op("one", "")), DFS_OK);
+        assert_int_equal(run_op(&rig, 0, compact_op(sim_log_look(rig.log).revision)), DFS_OK);
+    }
+    assert_int_equal(sim_log_look(rig.log).revision, 201);
+    assert_int_equal(run_op(&rig, 0, compact_op(202)), DFS_NOT_FOUND);
+    while (run_op(&rig, 0, beat_op("one", "b1")) == DFS_OK)
+        assert_true(++beats < 100);
+    assert_int_equal(run_op(&rig, 0, compact_op(sim_log_look(rig.log).revision)), DFS_OK);
+    assert_int_equal(run_op(&rig, 0, beat_op("one", "b1")), DFS_NO_SPACE); /* the alarm stays */
+    rig_close(&rig);
+}
+
+static void test_a_log_that_refuses_compaction_may_compact_by_itself(void **state)
+{
+    struct sim_log_options options = sim_log_options_default();
+    struct rig rig;
+
+    (void)state;
+    for (int automatic = 0; automatic < 2; automatic++) {
+        options.compaction = automatic ? SIM_LOG_COMPACTION_AUTOMATIC : SIM_LOG_COMPACTION_REFUSED;
+        rig_open_with(&rig, 1, &options);
+        lead(&rig);
+        for (unsigned period = 0; period < 2; period++) {
+            assert_int_equal(run_op(&rig, 0, compact_op(1)), DFS_DENIED);
+            (void)sim_world_run(rig.world, sim_world_now(rig.world) + SIM_LOG_AUTOMATIC_NS);
+        }
+        assert_int_equal(run_op(&rig, 0, compact_op(1)), automatic ? DFS_OK : DFS_DENIED);
+        rig_close(&rig);
+    }
 }
 
 static void test_a_snapshot_that_is_put_back_takes_the_log_back(void **state)
@@ -726,6 +781,8 @@ int main(void)
         cmocka_unit_test(test_a_late_operation_keeps_its_conditions),
         cmocka_unit_test(test_without_a_majority_nothing_is_done_and_nothing_is_lost),
         cmocka_unit_test(test_a_full_log_refuses_all_that_needs_room),
+        cmocka_unit_test(test_history_fills_the_quota_unless_it_is_compacted),
+        cmocka_unit_test(test_a_log_that_refuses_compaction_may_compact_by_itself),
         cmocka_unit_test(test_a_snapshot_that_is_put_back_takes_the_log_back),
         cmocka_unit_test(test_the_log_works_on_while_a_server_is_paused),
         cmocka_unit_test(test_a_restarted_server_gets_no_answers_from_before),

@@ -187,10 +187,54 @@ static void an_answer_waits_for_a_log_operation_that_began_after_it(void **state
 
     answer(r, DFS_OK);
     assert_false(meta_lead_has_confirmed(&r->lead, asked));
-    (void)meta_lead_step(&r->lead, true, asked); /* at once, though the next beat is not due */
-    (void)newest(r, DFS_LOG_BEAT);
+    (void)meta_lead_step(&r->lead, true, asked);              /* at once, though the next beat is not due */
+    assert_int_equal(newest(r, DFS_LOG_BEAT)->news.count, 0); /* it writes nothing */
     answer(r, DFS_OK);
     assert_true(meta_lead_has_confirmed(&r->lead, asked));
+}
+
+static void beats_are_written_on_time_while_answers_wait(void **state)
+{
+    struct rig *r = *state;
+    unsigned written = 0;
+
+    lead(r);
+    for (unsigned i = 0; i < 10 * META_LEAD_BEATS; i++) {
+        (void)meta_lead_step(&r->lead, true, r->lead.asked);
+        written += newest(r, DFS_LOG_BEAT)->news.count > 0;
+        answer(r, DFS_OK);
+        r->lead.now += TIMEOUT / META_LEAD_BEATS / 10;
+    }
+    assert_int_equal(written, META_LEAD_BEATS);
+}
+
+static void a_leader_stays_and_answers_while_the_log_is_full(void **state)
+{
+    struct rig *r = *state;
+
+    lead(r);
+    for (unsigned i = 0; i < 3 * META_LEAD_BEATS; i++) {
+        (void)meta_lead_step(&r->lead, false, 0);
+        answer(r, DFS_NO_SPACE);
+        const uint64_t asked = r->lead.asked;
+
+        (void)meta_lead_step(&r->lead, true, asked);
+        assert_int_equal(newest(r, DFS_LOG_BEAT)->news.count, 0);
+        answer(r, DFS_OK);
+        assert_true(meta_lead_has_confirmed(&r->lead, asked));
+        r->lead.now += TIMEOUT / META_LEAD_BEATS;
+        assert_false(meta_lead_makes_way(&r->lead));
+    }
+}
+
+static void a_claim_that_finds_the_log_full_is_retried_after_a_pause(void **state)
+{
+    struct rig *r = *state;
+
+    show(r, 2, 1, true);
+    meta_lead_claim(&r->lead, 8, 1);
+    answer(r, DFS_NO_SPACE);
+    assert_int_equal(meta_lead_claim_at(&r->lead), r->lead.now + TIMEOUT / META_LEAD_BEATS);
 }
 
 static void a_server_whose_term_was_replaced_is_deposed(void **state)
@@ -328,6 +372,9 @@ int main(void)
         TEST(a_released_term_is_claimed_at_once_and_its_own_one_after_two_beats),
         TEST(a_claim_counts_only_when_the_log_shows_it),
         TEST(an_answer_waits_for_a_log_operation_that_began_after_it),
+        TEST(beats_are_written_on_time_while_answers_wait),
+        TEST(a_leader_stays_and_answers_while_the_log_is_full),
+        TEST(a_claim_that_finds_the_log_full_is_retried_after_a_pause),
         TEST(a_server_whose_term_was_replaced_is_deposed),
         TEST(an_append_without_a_known_outcome_is_repeated_byte_for_byte),
         TEST(a_batch_that_the_log_has_already_is_compared),
