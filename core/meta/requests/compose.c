@@ -90,9 +90,14 @@ enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_upload *up
             const struct meta_block *block =
                 meta_blockmap_block(meta->map, meta_version_block(meta, version, run->first + k));
 
+            ret->has_async = ret->has_async || block->file->durability == DFS_DURABILITY_ASYNC;
             add_block(ret, meta_block_bytes(block), block->crc32c);
             add_name(ret, &room, &block->file->id, block->index);
         }
+    }
+    if (ret->has_async && upload->durability == DFS_DURABILITY_SYNC) {
+        *ret_words = "blocks of the older version were stored without a sync: store the file whole";
+        return DFS_NOT_FOUND;
     }
     return DFS_OK;
 }

@@ -86,12 +86,15 @@ static bool answer_decided(struct dfs_meta *meta, const struct asker *asker, con
         return false;
     /* Its outcome is too old to be remembered; the version itself is not. The copies were at least what
      * the rule needs. */
+    const bool is_sync = version->file.durability == DFS_DURABILITY_SYNC;
+
     done_send(meta, asker,
               &(struct dfs_m_put_done_2){
                   .file = *file,
                   .version = version->serial,
                   .blocks = meta_version_blocks(meta, version),
-                  .replicas_durable = (uint8_t)meta_copies_needed(version->file.ack, version->file.copies_wanted)});
+                  .replicas_durable =
+                      is_sync ? (uint8_t)meta_copies_needed(version->file.ack, version->file.copies_wanted) : 0});
     return true;
 }
 
@@ -550,6 +553,7 @@ static void commit_whole(struct dfs_meta *meta, const struct asker *asker, struc
     if (words != NULL) {
         meta_reply_status(meta, asker->peer, asker->request, DFS_BAD_REQUEST, words);
     } else if (!meta_change_must_wait(meta, asker->peer, asker->request)) {
+        durable = composition.has_async ? 0 : durable;
         version = commit(meta, upload, body, &composition, durable);
         done_send(meta, asker,
                   &(struct dfs_m_put_done_2){

@@ -131,6 +131,31 @@ static void a_version_has_blocks_of_the_one_before(void **state)
     assert_string_equal(plan("a/log"), "0:0 1:0 0:2 0:3");
 }
 
+/* Makes a version of nothing but the first one's blocks. Returns the durable replicas that the answer names. */
+static uint8_t compose_again(enum dfs_durability durability)
+{
+    const uint32_t blocks[4][2] = {{0, BLOCK_BYTES}, {1, BLOCK_BYTES}, {2, BLOCK_BYTES}, {3, BLOCK_BYTES}};
+    struct dfs_w_run run = {.version = crig_version(&r, ann, "a/log"), .first = 0, .count = 4};
+
+    r.n.meta->config.durability = durability;
+    store_new("a/log", 0);
+    if (compose(&run, 1, 4, 4 * BLOCK_BYTES, digest_of(blocks, 4)) != DFS_OK)
+        return UINT8_MAX;
+    return meta_outcomes_find(r.n.meta->outcomes, &r.upload.file)->replicas_durable;
+}
+
+static void blocks_that_were_not_synced_never_count_as_durable(void **state)
+{
+    (void)state;
+    r.n.meta->config.durability = DFS_DURABILITY_ASYNC;
+    assert_int_equal(crig_put(&r, ann, "a/log", 4 * BLOCK_BYTES), DFS_OK);
+    assert_int_equal(compose_again(DFS_DURABILITY_ASYNC), 0);
+    assert_int_equal(compose_again(DFS_DURABILITY_SYNC), UINT8_MAX);
+    assert_int_equal(r.status, DFS_NOT_FOUND); /* mounts of every release then store the whole file */
+    assert_int_equal(crig_put(&r, ann, "a/log", 4 * BLOCK_BYTES), DFS_OK);
+    assert_int_equal(compose_again(DFS_DURABILITY_SYNC), 3);
+}
+
 static void an_old_client_is_told_to_upgrade(void **state)
 {
     const struct dfs_m_get_open get = {.path = dfs_text_of("a/log")};
@@ -257,6 +282,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_version_has_blocks_of_the_one_before, set_up_short, tear_down),
+        cmocka_unit_test_setup_teardown(blocks_that_were_not_synced_never_count_as_durable, set_up_short, tear_down),
         cmocka_unit_test_setup_teardown(an_old_client_is_told_to_upgrade, set_up_short, tear_down),
         cmocka_unit_test_setup_teardown(blocks_outlive_the_version_that_they_were_stored_for, set_up_short, tear_down),
         cmocka_unit_test_setup_teardown(a_restart_while_a_version_expires_keeps_what_others_need, set_up_short,
