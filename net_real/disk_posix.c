@@ -47,6 +47,7 @@ struct operation {
     uint64_t length;
     bool again;
     bool never_sync;
+    enum dfs_disk_flag suspect;
     int error; /* errno of a failure */
     struct dfs_disk_entry *entries;
     char *names;
@@ -231,9 +232,10 @@ static bool renew_directory(struct dfs_disk_posix *disk)
     return renewed;
 }
 
-static int create_file(struct dfs_disk_posix *disk, const char *name)
+static int create_file(const struct operation *op)
 {
-    return openat(disk->directory, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0640);
+    return openat(op->disk->directory, op->file->name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
+                  op->never_sync ? 0640 | S_ISVTX : 0640);
 }
 
 static void run_create(struct dfs_pool_job *job)
@@ -248,9 +250,9 @@ static void run_create(struct dfs_pool_job *job)
         set_failed(op, ENOSPC);
         return;
     }
-    fd = create_file(op->disk, file->name);
+    fd = create_file(op);
     if (fd < 0 && errno == ENOENT && renew_directory(op->disk))
-        fd = create_file(op->disk, file->name);
+        fd = create_file(op);
     if (fd < 0) {
         set_failed(op, errno);
         return;
@@ -389,14 +391,6 @@ static void run_remove(struct dfs_pool_job *job)
     close_reading(op->disk, op->file);
 }
 
-static void run_forget(struct dfs_pool_job *job)
-{
-    struct operation *op = operation_of(job);
-
-    close_if_open(&op->file->write_fd);
-    op->file->lost = false;
-}
-
 static int open_for_reading(struct operation *op)
 {
     const int fd = openat(op->disk->directory, op->file->name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -406,6 +400,27 @@ static int open_for_reading(struct operation *op)
     else
         (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
     return fd;
+}
+
+static void change_flag(struct operation *op)
+{
+    const mode_t flag = op->suspect == DFS_DISK_FLAG_SET ? S_ISVTX : 0;
+    int fd = open_for_reading(op);
+    struct stat stat;
+
+    if (fd >= 0 && (fstat(fd, &stat) != 0 || fchmod(fd, (stat.st_mode & 0777) | flag) != 0))
+        set_failed(op, errno);
+    close_if_open(&fd);
+}
+
+static void run_forget(struct dfs_pool_job *job)
+{
+    struct operation *op = operation_of(job);
+
+    close_if_open(&op->file->write_fd);
+    op->file->lost = false;
+    if (op->suspect != DFS_DISK_FLAG_KEEP)
+        change_flag(op);
 }
 
 /* Returns the shared descriptor, or opens a new one and shares it. *ret_own: only this operation uses it and must close
@@ -482,7 +497,7 @@ struct listing {
     size_t capacity;
 };
 
-static void listing_add(struct listing *list, const char *name, uint64_t bytes)
+static void listing_add(struct listing *list, const char *name, const struct stat *stat)
 {
     const size_t length = strlen(name) + 1;
 
@@ -497,7 +512,8 @@ static void listing_add(struct listing *list, const char *name, uint64_t bytes)
     }
     memcpy(list->names + list->names_count, name, length);
     list->positions[list->count] = list->names_count;
-    list->entries[list->count++] = (struct dfs_disk_entry){.bytes = bytes};
+    list->entries[list->count++] =
+        (struct dfs_disk_entry){.bytes = (uint64_t)stat->st_size, .suspect = (stat->st_mode & S_ISVTX) != 0};
     list->names_count += length;
 }
 
@@ -530,7 +546,7 @@ static int list_all(DIR *dir, int directory, struct listing *list)
         if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
             continue;
         if (fstatat(directory, entry->d_name, &stat, AT_SYMLINK_NOFOLLOW) == 0)
-            listing_add(list, entry->d_name, (uint64_t)stat.st_size);
+            listing_add(list, entry->d_name, &stat);
         else if (errno != ENOENT)
             return errno;
     }
@@ -574,6 +590,17 @@ static void run_space(struct dfs_pool_job *job)
     /* Without the blocks that are reserved for root: nobody else may ever use them. */
     op->done.capacity_bytes = (uint64_t)(space.f_blocks - space.f_bfree + space.f_bavail) * space.f_frsize;
     op->done.free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
+}
+
+/* It may take seconds, so it does not share the job of the other SYNC_DIRs, for which writers wait. */
+static void run_sync_contents(struct dfs_pool_job *job)
+{
+    struct operation *op = operation_of(job);
+
+    if (syncfs(op->disk->directory) != 0) {
+        op->done.status = DFS_IO;
+        op->error = errno;
+    }
 }
 
 /* Answers all SYNC_DIRs that wait now with one fsync. They were submitted before it, so it covers their changes. */
@@ -671,9 +698,11 @@ static void submit_to_directory(struct dfs_disk_posix *disk, struct operation *o
 }
 
 static void (*const runs[DFS_DISK_VERB_COUNT])(struct dfs_pool_job *job) = {
-    [DFS_DISK_CREATE] = run_create,   [DFS_DISK_WRITE] = run_write, [DFS_DISK_SYNC] = run_sync,
-    [DFS_DISK_PUBLISH] = run_publish, [DFS_DISK_READ] = run_read,   [DFS_DISK_REMOVE] = run_remove,
-    [DFS_DISK_LIST] = run_list,       [DFS_DISK_SPACE] = run_space, [DFS_DISK_FORGET] = run_forget,
+    [DFS_DISK_CREATE] = run_create, [DFS_DISK_WRITE] = run_write,
+    [DFS_DISK_SYNC] = run_sync,     [DFS_DISK_PUBLISH] = run_publish,
+    [DFS_DISK_READ] = run_read,     [DFS_DISK_REMOVE] = run_remove,
+    [DFS_DISK_LIST] = run_list,     [DFS_DISK_SPACE] = run_space,
+    [DFS_DISK_FORGET] = run_forget, [DFS_DISK_SYNC_DIR] = run_sync_contents,
 };
 
 static bool is_brief(const struct dfs_disk_op *what)
@@ -699,8 +728,9 @@ void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op
     op->length = what->length;
     op->again = what->again;
     op->never_sync = what->never_sync;
+    op->suspect = what->suspect;
     dfs_list_init(&op->link);
-    if (what->verb == DFS_DISK_SYNC_DIR) {
+    if (what->verb == DFS_DISK_SYNC_DIR && !what->with_contents) {
         submit_to_directory(disk, op);
         return;
     }
@@ -713,7 +743,7 @@ void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op
     if (what->verb == DFS_DISK_PUBLISH)
         op->file2 = file_take(disk, what->name2);
     op->job.shared = what->verb == DFS_DISK_READ;
-    op->job.slow = what->verb == DFS_DISK_SYNC || what->verb == DFS_DISK_LIST;
+    op->job.slow = what->verb == DFS_DISK_SYNC || what->verb == DFS_DISK_SYNC_DIR || what->verb == DFS_DISK_LIST;
     op->job.brief = is_brief(what);
     op->job.run = runs[what->verb];
     op->job.done = on_done;

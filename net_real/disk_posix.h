@@ -3,7 +3,8 @@
  *
  * CREATE    openat(O_CREAT | O_EXCL | O_NOFOLLOW), then fallocate(KEEP_SIZE). It reserves the room, but the size still
  *           tells how much was written. For a small file that costs more than it saves: its WRITE finds out whether there is
- *           room. If the directory itself was removed, it is made anew first.
+ *           room. If the directory itself was removed, it is made anew first. The flag `suspect` is the sticky bit, which
+ *           has no other meaning on a regular file.
  * WRITE     pwrite. Every DFS_DISK_EARLY_BYTES, sync_file_range starts the write-back, so that the sync is short. Not for
  *           a file that will not be synced: its write-back would only slow down the writes that follow.
  * SYNC      fdatasync. It covers all that is needed to read the file back; only the times are left out. A failure is
@@ -11,11 +12,13 @@
  *           al., "Can applications recover from fsync failures?", ATC 2020). Then fstat and fstatat check that the name
  *           still belongs to this file.
  * PUBLISH   renameat2(RENAME_NOREPLACE), or link and unlink where the file system lacks it. Then close.
- * SYNC_DIR  fsync of the directory. Requests that arrive while one runs share the next one.
+ * SYNC_DIR  fsync of the directory. Requests that arrive while one runs share the next one. With contents: syncfs, which
+ *           reports failed write-backs since Linux 5.8.
  * READ      pread from a limited set of open files. A file that was removed or moved is not read through an old descriptor.
  * REMOVE    unlinkat
  * LIST      readdir and fstatat
  * SPACE     statvfs
+ * FORGET    close; fchmod for the flag
  *
  * All of these run in pool threads. The directory is locked (flock), so that two daemons cannot share it by accident.
  */

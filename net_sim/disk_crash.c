@@ -325,6 +325,7 @@ static void files_each(struct sim_disk *disk, enum sim_unsynced mode,
 void sim_disk_crash(struct sim_disk *disk, enum sim_unsynced mode)
 {
     disk->crashes++;
+    sim_disk_write_back(disk);
     pending_decide(disk, mode);
     if (mode == SIM_UNSYNCED_CACHED) {
         files_each(disk, mode, file_leave);

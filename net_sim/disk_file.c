@@ -35,8 +35,11 @@ void sim_file_rename(struct sim_disk *disk, struct sim_file *file, struct sim_na
     uint8_t pool_class;
     struct sim_change *change = sim_pool_take(&disk->world->pool, sizeof *change, &pool_class);
 
-    *change = (struct sim_change){
-        .file = file, .name = sim_name_ref(name), .number = ++disk->change_number, .pool_class = pool_class};
+    *change = (struct sim_change){.file = file,
+                                  .name = sim_name_ref(name),
+                                  .number = ++disk->change_number,
+                                  .at = disk->world->now,
+                                  .pool_class = pool_class};
     if (disk->changes == NULL)
         disk->changes = change;
     else
@@ -195,7 +198,8 @@ void sim_file_page_set(struct sim_disk *disk, struct sim_file *file, uint32_t pl
     } else {
         if (file->dirty_count == file->dirty_capacity)
             dirty_grow(disk, file);
-        file->dirty[file->dirty_count++] = (struct sim_dirty){.stored = *at, .place = place};
+        file->dirty[file->dirty_count++] = (struct sim_dirty){
+            .stored = *at, .place = place, .since_s = (uint32_t)(disk->world->now / DFS_SECONDS) & INT32_MAX};
         *mark = file->dirty_count;
         disk->unsynced_pages++;
     }
@@ -243,6 +247,61 @@ void sim_file_page_stored(struct sim_disk *disk, struct sim_file *file, uint32_t
         dirty->stored = sim_page_ref(stored);
     }
 }
+
+/* Write-back ------------------------------------------------------------------------------------------------------- */
+
+static bool is_written_back(const struct sim_disk *disk, const struct sim_dirty *dirty)
+{
+    return disk->world->now >= (dfs_time_ns)dirty->since_s * DFS_SECONDS + SIM_WRITE_BACK_NS;
+}
+
+/* Puts a dirty page on stable storage, and the size up to its end. */
+static void page_store(struct sim_disk *disk, struct sim_file *file, uint32_t dirty)
+{
+    const uint32_t place = file->dirty[dirty].place;
+    const struct sim_page *page = sim_file_pages(file)[place];
+    const uint64_t end = (uint64_t)place * SIM_PAGE_BYTES + (page == NULL ? 0 : page->count);
+
+    if (end > file->durable_bytes)
+        file->durable_bytes = end < file->bytes ? end : file->bytes;
+    if (!file->dirty[dirty].lost)
+        sim_file_dirty_remove(disk, file, dirty);
+}
+
+/* Stores the pages that are old enough, and all of closed files up to that version. */
+static void files_store(struct sim_disk *disk, uint64_t versions_until, bool by_age)
+{
+    struct dfs_list files;
+
+    /* Settling a file moves it between the disk's lists, so this loop walks a list of its own. */
+    dfs_list_init(&files);
+    while (!dfs_list_empty(&disk->active))
+        dfs_list_push(&files, dfs_list_pop(&disk->active));
+    while (!dfs_list_empty(&files)) {
+        struct sim_file *file = dfs_container_of(dfs_list_pop(&files), struct sim_file, of_disk);
+        const bool is_synced = !file->open && file->version <= versions_until;
+
+        for (uint32_t i = file->dirty_count; i-- > 0;) {
+            if (is_synced || (by_age && is_written_back(disk, &file->dirty[i])))
+                page_store(disk, file, i);
+        }
+        sim_file_settle(disk, file);
+    }
+}
+
+void sim_files_sync(struct sim_disk *disk, uint64_t versions_until)
+{
+    files_store(disk, versions_until, false);
+}
+
+void sim_disk_write_back(struct sim_disk *disk)
+{
+    while (disk->changes != NULL && disk->world->now - disk->changes->at >= SIM_WRITE_BACK_NS)
+        sim_changes_apply(disk, disk->changes->number);
+    files_store(disk, 0, true);
+}
+
+/* Writing ---------------------------------------------------------------------------------------------------------- */
 
 /* A page may be changed in place only if nothing else refers to it and it differs from stable storage. */
 static bool may_write_in_place(const struct sim_page *page, uint32_t mark, size_t end)
@@ -296,6 +355,9 @@ void sim_file_write(struct sim_disk *disk, struct sim_file *file, uint64_t offse
         const size_t at = offset % SIM_PAGE_BYTES;
         const size_t part = SIM_PAGE_BYTES - at < count ? SIM_PAGE_BYTES - at : count;
 
+        /* The old bytes of the page may have been written back, the new ones have not. */
+        if (sim_file_is_dirty(file, place) && is_written_back(disk, &file->dirty[sim_file_mark(file, place) - 1]))
+            page_store(disk, file, sim_file_mark(file, place) - 1);
         if (part == SIM_PAGE_BYTES) {
             struct sim_page *page = sim_page_intern(&world->store, bytes, part);
 

@@ -10,7 +10,8 @@
 struct sim_dirty {
     struct sim_page *stored; /* the content of the page on stable storage */
     uint32_t place;          /* of the page */
-    bool lost;               /* a failed sync marked it clean, so no later sync writes it */
+    uint32_t since_s : 31;   /* the world's second in which it became dirty */
+    bool lost : 1;           /* a failed sync marked it clean, so no later sync writes it */
 };
 
 /* A file has room for this many pages in its own struct. A block of 4 KB with its header and checksums needs two. */
@@ -34,9 +35,10 @@ struct sim_file {
     uint32_t changes;    /* changes of its name that are not durable */
     uint32_t references; /* pending syncs */
     bool open;
-    bool broken;     /* was open when the disk vanished */
-    bool settled;    /* closed and wholly on stable storage; it stays so, because no operation opens a file again */
-    bool is_outside; /* pages.outside, marks.capacity */
+    bool suspect : 1; /* the flag of core/env/env.h */
+    bool broken : 1;  /* was open when the disk vanished */
+    bool settled;     /* closed and wholly on stable storage; it stays so, because no operation opens a file again */
+    bool is_outside;  /* pages.outside, marks.capacity */
 
     uint64_t durable_bytes;
     union {
@@ -61,6 +63,7 @@ struct sim_change {
     struct sim_file *file;
     struct sim_name *name; /* NULL: removed */
     uint64_t number;
+    dfs_time_ns at;
     bool kept; /* used while a crash is decided */
     uint8_t pool_class;
 };
@@ -89,8 +92,10 @@ struct sim_disk_pending {
     struct sim_file *file; /* SYNC: the file that had the name at submission */
     struct sim_capture *captured;
     uint32_t captured_count;
-    uint64_t captured_bytes; /* its size then */
-    uint64_t changes_until;  /* SYNC_DIR: makes changes up to this number durable */
+    uint64_t captured_bytes;    /* its size then */
+    uint64_t changes_until;     /* SYNC_DIR: makes changes up to this number durable */
+    uint64_t versions_until;    /* SYNC_DIR with contents: and closed files up to this version; 0: none */
+    enum dfs_disk_flag suspect; /* CREATE, FORGET */
     bool carried_out;
     bool cancelled; /* the host went down */
     bool stale;
@@ -200,6 +205,12 @@ void sim_file_settle(struct sim_disk *disk, struct sim_file *file);
 void sim_file_close(struct sim_disk *disk, struct sim_file *file); /* frees in any state */
 
 void sim_change_free(struct sim_disk *disk, struct sim_change *change); /* and drops its name */
+
+/* Stores the dirty pages of all closed files up to that version. */
+void sim_files_sync(struct sim_disk *disk, uint64_t versions_until);
+
+/* Stores the names and pages that the host has written back by itself by now. Only a crash can tell, so it calls this. */
+void sim_disk_write_back(struct sim_disk *disk);
 
 /* Makes all changes up to that number durable. */
 void sim_changes_apply(struct sim_disk *disk, uint64_t until);

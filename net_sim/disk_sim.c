@@ -105,6 +105,7 @@ static bool clone_add(void *arg, const char *text, const struct sim_file *from)
     for (uint32_t place = 0; place < from->page_count; place++)
         sim_file_page_set(disk, file, place, sim_page_ref(sim_file_page(from, SIM_DURABLE, place)));
     file->bytes = from->durable_bytes;
+    file->suspect = from->suspect;
     if (rotted_at != DFS_NEVER)
         rotted_add(disk, file, rotted_at);
     sim_file_charge(disk, file);
@@ -484,6 +485,8 @@ static struct sim_disk_pending *pending_new(struct sim_host *host, const struct 
     pending->captured_bytes = 0;
     pending->captured_class = 0;
     pending->changes_until = disk->change_number;
+    pending->versions_until = op->with_contents ? disk->version_last : 0;
+    pending->suspect = op->never_sync ? DFS_DISK_FLAG_SET : op->suspect;
     pending->carried_out = false;
     pending->cancelled = false;
     pending->stale = false;
@@ -550,6 +553,7 @@ static enum dfs_status do_create(struct sim_disk *disk, const struct sim_disk_pe
         return DFS_NO_SPACE;
     file = sim_file_new(disk, pending->name, pending->length);
     file->open = true;
+    file->suspect = pending->suspect == DFS_DISK_FLAG_SET;
     return DFS_OK;
 }
 
@@ -631,6 +635,17 @@ static void sync_failed(struct sim_disk *disk, struct sim_disk_pending *pending)
     }
 }
 
+static enum dfs_status do_sync_dir(struct sim_disk *disk, const struct sim_disk_pending *pending)
+{
+    disk->world->counts.syncs++;
+    if (disk->gone)
+        return DFS_IO;
+    sim_changes_apply(disk, pending->changes_until);
+    if (pending->versions_until != 0)
+        sim_files_sync(disk, pending->versions_until);
+    return DFS_OK;
+}
+
 static enum dfs_status do_publish(struct sim_disk *disk, const struct sim_disk_pending *pending)
 {
     struct sim_file *file = pending->name->file;
@@ -667,6 +682,8 @@ static enum dfs_status do_forget(struct sim_disk *disk, const struct sim_disk_pe
     if (disk->gone || file == NULL)
         return DFS_NOT_FOUND;
     file->open = false;
+    if (pending->suspect != DFS_DISK_FLAG_KEEP)
+        file->suspect = pending->suspect == DFS_DISK_FLAG_SET;
     sim_file_settle(disk, file);
     return DFS_OK;
 }
@@ -778,11 +795,7 @@ void sim_disk_carry_out(struct sim_disk_pending *pending)
         pending->status = do_publish(disk, pending);
         break;
     case DFS_DISK_SYNC_DIR:
-        disk->world->counts.syncs++;
-        if (disk->gone)
-            pending->status = DFS_IO;
-        else
-            sim_changes_apply(disk, pending->changes_until);
+        pending->status = do_sync_dir(disk, pending);
         break;
     case DFS_DISK_READ:
         pending->status = do_read(disk, pending);
@@ -812,7 +825,8 @@ static bool listing_add(void *arg, const char *name, const struct sim_file *file
 {
     struct listing *listing = arg;
 
-    listing->entries[listing->count++] = (struct dfs_disk_entry){.name = name, .bytes = file->bytes};
+    listing->entries[listing->count++] =
+        (struct dfs_disk_entry){.name = name, .bytes = file->bytes, .suspect = file->suspect};
     return true;
 }
 

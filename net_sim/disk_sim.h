@@ -23,6 +23,9 @@
 /* The largest file; more is NO_SPACE. Each file has an array of all its pages, and this limits its memory. */
 #define SIM_FILE_BYTES_MAX (UINT64_C(64) << 30)
 
+/* Linux writes dirty pages back after 30 s, and looks for them every 5 s. */
+#define SIM_WRITE_BACK_NS (35 * DFS_SECONDS)
+
 struct sim_world;
 struct sim_disk;
 

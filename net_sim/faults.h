@@ -79,7 +79,8 @@
  *           rot: flip single bits of stored files;
  *           read wrongly: one page of the answer is stale (as it was stored before an unsynced write, otherwise zeros),
  *           or comes from another file (at the same offset);
- *           lose data at a crash. This concerns pending operations, and names and pages that no completed sync covers:
+ *           lose data at a crash. This concerns pending operations, and names and pages that no completed sync covers
+ *           and that are younger than SIM_WRITE_BACK_NS; the host has written older ones back by itself:
  *             lose     pending operations were not carried out; names and contents are those on stable storage
  *             keep     everything was carried out and kept
  *             torn     each pending operation was carried out or not (on one name, none after one that was not); the

@@ -142,7 +142,8 @@ struct dfs_net_ops {
  * submit() enqueues an operation. Exactly one EV_DISK follows for each, in any order, unless the machine has ended.
  * Linux and the simulated disks guarantee:
  *   CREATE    makes a new empty file, or fails with EXISTS. It reserves `length` bytes if that is not 0 (NO_SPACE).
- *             The file stays open under its name for WRITE and SYNC until PUBLISH, REMOVE or FORGET.
+ *             The file stays open under its name for WRITE and SYNC until PUBLISH, REMOVE or FORGET. With `never_sync` it
+ *             carries the flag `suspect`, which survives whenever its name does.
  *   WRITE     writes `length` bytes of `buf` from `buf_offset` to `offset` of the file. The machine keeps a reference
  * to
  *             buf until the answer. Only a SYNC submitted after this answer makes the bytes durable.
@@ -151,14 +152,16 @@ struct dfs_net_ops {
  *             NOT_FOUND: the data is stored, but another process has removed or replaced the file under this name.
  *             A restart will not find it.
  *   PUBLISH   renames `name` to `name2`, or fails with EXISTS. Closes the file. Only a later SYNC_DIR makes it durable.
- *   SYNC_DIR  makes durable all names that were published, created or removed before it was submitted.
+ *   SYNC_DIR  makes durable all names that were published, created or removed before it was submitted. With
+ *             `with_contents`, also the bytes of all closed files. After IO their content is unknown.
  *   READ      reads up to `length` bytes at `offset` of `name` into `buf` at `buf_offset`. `count` in the answer is
  *             shorter only at the end of the file. NOT_FOUND. `again` reads from the disk and not from a cache, because
  *             the bytes of an earlier read were wrong.
  *   REMOVE    removes the name (NOT_FOUND). Only a later SYNC_DIR makes it durable.
- *   LIST      answers with names and sizes, in ascending byte order; valid during that step only.
+ *   LIST      answers with names, sizes and flags, in ascending byte order; valid during that step only.
  *   SPACE     answers with capacity and free bytes.
- *   FORGET    closes an unpublished file without removing it (REMOVE removes an abandoned temporary file).
+ *   FORGET    closes an unpublished file without removing it (REMOVE removes an abandoned temporary file). `suspect`
+ *             also sets or clears that flag of a file, open or not. A crash may undo the change.
  *
  * UNAVAILABLE: the process lacked descriptors or memory. The operation was not done and may succeed a moment later;
  * disk and file are not to blame. Any operation but SYNC and SYNC_DIR may end so.
@@ -183,6 +186,8 @@ enum dfs_disk_verb {
 /* "create" ... "space", "forget", as scenario files write them. */
 const char *dfs_disk_verb_name(enum dfs_disk_verb verb);
 
+enum dfs_disk_flag { DFS_DISK_FLAG_KEEP, DFS_DISK_FLAG_SET, DFS_DISK_FLAG_CLEAR };
+
 struct dfs_disk_op {
     enum dfs_disk_verb verb;
     uint64_t token;    /* comes back in the answer: slot and generation, never a pointer */
@@ -194,11 +199,14 @@ struct dfs_disk_op {
     uint64_t length;
     bool again;      /* READ */
     bool never_sync; /* CREATE: no SYNC will follow, so the disk may keep the file in memory for as long as it likes */
+    bool with_contents;         /* SYNC_DIR */
+    enum dfs_disk_flag suspect; /* FORGET */
 };
 
 struct dfs_disk_entry {
     const char *name;
     uint64_t bytes;
+    bool suspect;
 };
 
 struct dfs_disk_done {

@@ -537,6 +537,12 @@ static enum dfs_status carry_out_publish(struct fake_env *f, const struct fake_o
     return DFS_OK;
 }
 
+static void open_file(struct fake_file *file, bool suspect)
+{
+    file->is_open = true;
+    file->suspect = suspect;
+}
+
 static void carry_out(struct fake_env *f, const struct fake_op *o, struct dfs_disk_done *done,
                       struct dfs_disk_entry *entries)
 {
@@ -552,7 +558,7 @@ static void carry_out(struct fake_env *f, const struct fake_op *o, struct dfs_di
         else if (o->op.length > f->disk_free_bytes)
             done->status = DFS_NO_SPACE;
         else
-            make_file(f, o->name)->is_open = true;
+            open_file(make_file(f, o->name), o->op.never_sync);
         break;
     case DFS_DISK_WRITE:
         if (file == NULL || !file->is_open)
@@ -583,7 +589,8 @@ static void carry_out(struct fake_env *f, const struct fake_op *o, struct dfs_di
     case DFS_DISK_LIST:
         for (size_t i = 0; i < FAKE_FILES_MAX; i++) {
             if (f->files[i].name[0] != 0)
-                entries[done->count++] = (struct dfs_disk_entry){.name = f->files[i].name, .bytes = f->files[i].count};
+                entries[done->count++] = (struct dfs_disk_entry){
+                    .name = f->files[i].name, .bytes = f->files[i].count, .suspect = f->files[i].suspect};
         }
         qsort(entries, done->count, sizeof entries[0], by_name);
         done->entries = entries;
@@ -595,6 +602,8 @@ static void carry_out(struct fake_env *f, const struct fake_op *o, struct dfs_di
     case DFS_DISK_FORGET:
         if (file != NULL)
             file->is_open = false;
+        if (file != NULL && o->op.suspect != DFS_DISK_FLAG_KEEP)
+            file->suspect = o->op.suspect == DFS_DISK_FLAG_SET;
         break;
     case DFS_DISK_VERB_COUNT:
         fail();

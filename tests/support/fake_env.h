@@ -85,6 +85,7 @@ struct fake_file {
     uint8_t *bytes;
     size_t count;
     bool is_open; /* created, not yet published or forgotten */
+    bool suspect;
 };
 
 struct fake_fault {

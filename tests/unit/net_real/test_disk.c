@@ -544,6 +544,36 @@ static void write_back_starts_early_only_before_a_sync(void **state)
     }
 }
 
+static mode_t mode_of(const char *name)
+{
+    char full[128];
+    struct stat found;
+
+    (void)snprintf(full, sizeof full, "%s/%s", path, name);
+    assert_int_equal(stat(full, &found), 0);
+    return found.st_mode;
+}
+
+static void change_flag(const char *name, enum dfs_disk_flag flag)
+{
+    assert_int_equal(carry_out(&(struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = name, .suspect = flag}), DFS_OK);
+}
+
+static void a_file_that_is_never_synced_is_flagged_until_that_is_cleared(void **state)
+{
+    (void)state;
+    assert_int_equal(verb(DFS_DISK_CREATE, "synced", NULL), DFS_OK);
+    assert_int_equal(carry_out(&(struct dfs_disk_op){.verb = DFS_DISK_CREATE, .name = "t", .never_sync = true}),
+                     DFS_OK);
+    assert_int_equal(verb(DFS_DISK_PUBLISH, "t", "a"), DFS_OK);
+    assert_int_equal(carry_out(&(struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR, .with_contents = true}), DFS_OK);
+    assert_int_equal(mode_of("a"), mode_of("synced") | S_ISVTX);
+    change_flag("a", DFS_DISK_FLAG_CLEAR);
+    assert_int_equal(mode_of("a"), mode_of("synced"));
+    change_flag("a", DFS_DISK_FLAG_SET);
+    assert_int_equal(mode_of("a"), mode_of("synced") | S_ISVTX);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -571,6 +601,7 @@ int main(void)
         TEST(another_machine_finds_the_directory_as_after_a_restart),
         TEST(closing_waits_for_running_operations),
         TEST(a_failure_names_operation_file_and_reason),
+        TEST(a_file_that_is_never_synced_is_flagged_until_that_is_cleared),
         TEST(write_back_starts_early_only_before_a_sync),
     };
 

@@ -129,6 +129,41 @@ static bool is_durable(struct rig *rig, const char *name, uint64_t salt, size_t 
 
 /* Operations ------------------------------------------------------------------------------------------------------- */
 
+static void test_the_host_writes_old_pages_and_names_back(void **state)
+{
+    struct rig rig;
+
+    (void)state;
+    rig_open(&rig, 1, NULL);
+    assert_int_equal(create(&rig, "old", 0), DFS_OK);
+    assert_int_equal(put(&rig, "old", 1, 0, 5000), DFS_OK);
+    (void)sim_world_run(rig.world, sim_world_now(rig.world) + SIM_WRITE_BACK_NS);
+    assert_int_equal(put(&rig, "old", 1, 5000, 100), DFS_OK); /* into a page that was written back */
+    assert_int_equal(create(&rig, "new", 0), DFS_OK);
+    (void)sim_world_run(rig.world, sim_world_now(rig.world) + SIM_WRITE_BACK_NS - 2 * DFS_SECONDS);
+    sim_host_crash(rig.plan.host, SIM_UNSYNCED_LOSE, SIM_STREAMS_RESET);
+    assert_true(is_durable(&rig, "old", 1, 5000));
+    assert_null(sim_disk_find(rig.disk, SIM_NOW, "new"));
+    rig_close(&rig);
+}
+
+static void test_a_sync_with_contents_covers_closed_files(void **state)
+{
+    struct rig rig;
+
+    (void)state;
+    rig_open(&rig, 1, NULL);
+    assert_int_equal(create(&rig, "open", 0), DFS_OK);
+    assert_int_equal(put(&rig, "open", 2, 0, 100), DFS_OK);
+    assert_int_equal(create(&rig, "a.tmp", 0), DFS_OK);
+    assert_int_equal(put(&rig, "a.tmp", 1, 0, 10000), DFS_OK);
+    assert_int_equal(publish(&rig, "a.tmp", "a"), DFS_OK);
+    assert_int_equal(run_op(&rig, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR, .with_contents = true}), DFS_OK);
+    assert_true(is_durable(&rig, "a", 1, 10000));
+    assert_false(is_durable(&rig, "open", 2, 100));
+    rig_close(&rig);
+}
+
 static void test_a_file_from_create_to_remove(void **state)
 {
     struct rig rig;
@@ -1073,6 +1108,8 @@ int main(void)
         cmocka_unit_test(test_a_vanished_disk),
         cmocka_unit_test(test_stale_and_misdirected_reads_change_one_page),
         cmocka_unit_test(test_bit_rot_flips_one_stored_bit),
+        cmocka_unit_test(test_the_host_writes_old_pages_and_names_back),
+        cmocka_unit_test(test_a_sync_with_contents_covers_closed_files),
         cmocka_unit_test(test_a_clone_has_what_was_synced),
         cmocka_unit_test(test_a_filter_fails_or_delays_the_nth_operation),
         cmocka_unit_test(test_the_disk_of_a_paused_host_works_on_and_answers_late),
