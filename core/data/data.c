@@ -12,6 +12,19 @@
 
 /* Messages ----------------------------------------------------------------------------------------------- */
 
+static void data_on_position_and_rejected(struct data_control *control, struct data_peer *peer,
+                                          const struct dfs_incoming *in)
+{
+    const struct dfs_m_position *message = in->body;
+
+    data_on_position(control, peer, in);
+    for (uint32_t i = 0; i < message->rejected_count; i++) {
+        const struct dfs_block_id id = data_block_id(&message->rejected[i]);
+
+        data_block_reject(&control->store->index, &id);
+    }
+}
+
 #define FROM_IN (1u << DATA_PEER_IN)
 #define FROM_OUT (1u << DATA_PEER_OUT)
 #define FROM_META (1u << DATA_PEER_CONTROL)
@@ -23,7 +36,7 @@
     X(HELLO_2, hello_2, FROM_IN, control.hello) \
     X(JOINED, joined, FROM_META, control) \
     X(JOINED_2, joined_2, FROM_META, control) \
-    X(POSITION, position, FROM_META, control) \
+    X(POSITION, position_and_rejected, FROM_META, control) \
     X(RESUMED, resumed, FROM_META, control) \
     X(COPY, copy, FROM_META, copies) \
     X(REMOVE_BLOCK, remove_block, FROM_META, removals) \
@@ -121,12 +134,19 @@ const struct dfs_gate *const dfs_data_gates[] = {&data_node_gate, &data_lease_ga
 
 /* What the store reports --------------------------------------------------------------------------------- */
 
+static void on_unsynced_verified(struct data_unsynced *unsynced)
+{
+    struct dfs_data *data = dfs_container_of(unsynced, struct dfs_data, unsynced);
+
+    data_scrub_begin(&data->scrub);
+    data_control_begin(&data->control);
+}
+
 static void on_store_ready(void *owner)
 {
     struct dfs_data *data = owner;
 
-    data_scrub_begin(&data->scrub);
-    data_control_begin(&data->control);
+    data_unsynced_verify(&data->unsynced, on_unsynced_verified);
 }
 
 static void on_store_unusable(void *owner, enum dfs_status status, const char *words)
@@ -147,6 +167,7 @@ static void on_store_back(void *owner)
 {
     struct dfs_data *data = owner;
 
+    data_unsynced_verify(&data->unsynced, NULL);
     data_scrub_hurry(&data->scrub);
     data_control_again(&data->control, false, "disk");
 }
@@ -187,6 +208,7 @@ struct dfs_data *dfs_data_new(const struct dfs_data_config *config, const struct
     data_removals_init(&data->removals, server, store, control);
     data_verifies_init(&data->verifies, server, store, &peers->sending, control, doubts);
     data_scrub_init(&data->scrub, server, store, &peers->sending, doubts);
+    data_unsynced_init(&data->unsynced, server, store, &peers->sending, doubts);
     return data;
 }
 
@@ -198,6 +220,7 @@ static void retire(struct dfs_data *data)
     data_copies_stop(&data->copies);
     data_doubts_stop(&data->doubts);
     data_scrub_stop(&data->scrub);
+    data_unsynced_stop(&data->unsynced);
     data_verifies_stop(&data->verifies);
     data_removals_stop(&data->removals);
     data_control_halt(&data->control);
@@ -315,6 +338,7 @@ dfs_time_ns dfs_data_step(struct dfs_data *data, const struct dfs_event *event)
     data_sending_feed(&data->peers.sending);
     if (server->leaving && data_leave_is_done(&data->leave))
         leave(data);
+    data_unsynced_arrange(&data->unsynced);
     data_control_flush(&data->control);
     data_peers_settle(&data->peers);
     dfs_links_resume_due(&data->peers.links);

@@ -16,6 +16,7 @@
 #include "core/data/blocks/copy.h"
 #include "core/data/blocks/remove_block.h"
 #include "core/data/blocks/scrub.h"
+#include "core/data/blocks/unsynced.h"
 #include "core/data/blocks/verify.h"
 #include "core/data/blocks/write.h"
 #include "core/data/member/leave.h"
@@ -33,6 +34,7 @@ struct dfs_data {
     struct data_removals removals;
     struct data_verifies verifies;
     struct data_scrub scrub;
+    struct data_unsynced unsynced;
 };
 
 #endif

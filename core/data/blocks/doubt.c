@@ -73,6 +73,11 @@ static void doubt_begin(struct data_doubts *doubts, struct data_block *block)
 
 static void block_is_bad(struct data_doubts *doubts, struct data_block *block)
 {
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    dfs_block_name(&block->id, name);
+    data_io_submit(doubts->server, NULL, NULL, NULL, 0, /* the next start verifies it (unsynced.h) */
+                   (struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = name, .suspect = DFS_DISK_FLAG_SET});
     block->bad = true;
     block->doubt = DATA_DOUBT_NONE;
     (void)data_change(&doubts->store->changes, DFS_CHANGE_BAD, &block->id, block->length_bytes, 0);
@@ -111,6 +116,7 @@ void data_block_proved(struct data_doubts *doubts, struct data_block *block, uin
     change = data_change(&doubts->store->changes, DFS_CHANGE_ADDED, &block->id, block->length_bytes, crc);
     if (doubts->control->phase != DATA_NODE_REPORTING) /* the inventory under way has counted it */
         block->change = change;
+    data_block_say_rejected(&doubts->store->index, block);
 }
 
 /* Read again --------------------------------------------------------------------------------------------- */

@@ -43,8 +43,9 @@ static void on_verified(struct data_check *check, enum dfs_status status)
         status = DFS_BLOCK_MISSING; /* went while we read it */
     else if (status != DFS_OK)
         status = data_block_failed(verifies->doubts, &check->block, status);
-    else if (check->footer.crc != verify->crc)
-        status = DFS_BLOCK_CORRUPT; /* whole, but not the bytes that metadata means */
+    else if (check->footer.crc !=
+             verify->crc) /* whole, but not the bytes that metadata means: a repair may overwrite it */
+        status = data_block_failed(verifies->doubts, &check->block, DFS_BLOCK_CORRUPT);
     else
         data_block_proved(verifies->doubts, block, verify->crc);
     if (status == DFS_IO)

@@ -109,5 +109,7 @@ void data_inventory_report_bad(struct data_inventory *inventory)
         if ((block->bad || block->doubt == DATA_DOUBT_TOLD) && block->length_bytes > 0 &&
             block->change <= inventory->change)
             (void)data_change(changes, DFS_CHANGE_BAD, &block->id, block->length_bytes, block->bad ? 0 : DFS_IO);
+        else if (block->change <= inventory->change)
+            data_block_say_rejected(inventory->index, block);
     }
 }

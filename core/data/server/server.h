@@ -47,6 +47,7 @@
     X(removes_refused, "removals refused") \
     X(verifies, "blocks verified on order") \
     X(blocks_bad, "copies found bad, or not to be read however often it was tried") \
+    X(unsynced_verified, "blocks verified after a start because they were unsynced or damaged") \
     X(scrub_blocks, "blocks scrubbed") \
     X(scrub_passes, "scrub passes completed") \
     X(disk_errors, "disk operations that failed with IO")

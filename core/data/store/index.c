@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/data/store/block_file.h"
+#include "core/data/store/rejected.h"
 #include "core/wire/grant.h"
 
 _Static_assert(sizeof(struct dfs_block_id) == DFS_ID_BYTES + 8, "a block id is a key: no padding");
@@ -107,14 +108,24 @@ void data_index_forget(struct data_index *index)
 
 /* Follow the disk ---------------------------------------------------------------------------------------- */
 
-void data_block_listed(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes)
+void data_block_listed(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes, bool unsynced)
 {
-    block_insert(index, id, data_length_of_file(file_bytes), file_bytes)->durable = true; /* it survived a restart */
+    block_insert(index, id, data_length_of_file(file_bytes), file_bytes)->durable = !unsynced;
+    index->has_unsynced |= unsynced;
 }
 
 void data_block_invalid(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes)
 {
     (void)block_insert(index, id, 0, file_bytes);
+}
+
+/* Its file was removed or replaced. */
+static void block_gone(struct data_index *index, struct data_block *block)
+{
+    if (block->rejected)
+        data_rejected_remove(index->server, &block->id);
+    data_room_give(index->room, block->file_bytes);
+    block_free(index, block);
 }
 
 void data_block_added(struct data_index *index, const struct dfs_block_id *id, uint32_t length_bytes, uint32_t crc,
@@ -129,11 +140,11 @@ void data_block_added(struct data_index *index, const struct dfs_block_id *id, u
     if (block != NULL) { /* the bad copy was replaced */
         if (block->length_bytes > 0)
             (void)data_change(index->changes, DFS_CHANGE_REMOVED, id, block->length_bytes, 0);
-        data_room_give(index->room, block->file_bytes);
-        block_free(index, block);
+        block_gone(index, block);
     }
     block = block_insert(index, id, length_bytes, file_bytes);
     block->durable = durable;
+    index->has_unsynced |= !durable;
     block->proved = true;
     block->change = data_change(index->changes, DFS_CHANGE_ADDED, id, length_bytes, crc);
 
@@ -152,11 +163,28 @@ void data_block_removed(struct data_index *index, struct data_block *block)
     struct dfs_trace trace = {.kind = DFS_TRACE_DELETED, .node = index->server->config.node, .block = id};
 
     DFS_ASSERT(data_block_find(index, &id) == block);
-    data_room_give(index->room, block->file_bytes);
-    block_free(index, block);
+    block_gone(index, block);
     if (length_bytes > 0) /* otherwise metadata never heard of it */
         trace.b = data_change(index->changes, DFS_CHANGE_REMOVED, &id, length_bytes, 0);
     dfs_trace_put(&index->server->env, &trace);
+}
+
+void data_block_reject(struct data_index *index, const struct dfs_block_id *id)
+{
+    struct data_block *block = data_block_find(index, id);
+
+    if (block == NULL || block->removing)
+        return;
+    if (!block->rejected)
+        data_rejected_store(index->server, id);
+    block->rejected = true;
+    data_block_say_rejected(index, block);
+}
+
+void data_block_say_rejected(struct data_index *index, const struct data_block *block)
+{
+    if (block->rejected && !block->bad)
+        (void)data_change(index->changes, DFS_CHANGE_BAD, &block->id, block->length_bytes, DFS_BLOCK_LOST);
 }
 
 void data_block_say_bad(struct data_server *server, const struct dfs_block_id *id, enum dfs_status status)

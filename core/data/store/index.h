@@ -27,11 +27,12 @@ struct data_block {
     uint64_t file_bytes;
     uint64_t change;       /* the number under which this incarnation reported it; 0: in the inventory */
     uint32_t length_bytes; /* 0: the file is invalid, no copy of the block */
-    bool durable : 1;
-    bool bad : 1;      /* its bytes were read, and do not verify: never a source */
-    bool removing : 1; /* REMOVE is under way */
-    bool proved : 1;   /* this process has written it, or read it whole: a receipt may be given */
-    uint8_t doubt;     /* enum data_doubt_state: doubt.c reads it again */
+    bool durable : 1;      /* false: its file has the flag `suspect` (blocks/unsynced.h) */
+    bool rejected : 1;     /* a reader could not decrypt it (rejected.h) */
+    bool bad : 1;          /* its bytes were read, and do not verify: never a source */
+    bool removing : 1;     /* REMOVE is under way */
+    bool proved : 1;       /* this process has written it, or read it whole: a receipt may be given */
+    uint8_t doubt;         /* enum data_doubt_state: doubt.c reads it again */
 };
 
 struct data_index {
@@ -44,7 +45,8 @@ struct data_index {
     uint64_t good_count; /* blocks that count in inventory and digest: all but the invalid ones */
     uint64_t digest;
     uint32_t invalid_count;
-    uint32_t listing; /* grows when the index is forgotten: an answer about an older listing is about other blocks */
+    bool has_unsynced; /* a block that is not durable has come since the last sync began */
+    uint32_t listing;  /* grows when the index is forgotten: an answer about an older listing is about other blocks */
 };
 
 void data_index_init(struct data_index *index, struct data_server *server, struct data_changes *changes,
@@ -62,11 +64,11 @@ struct data_block *data_block_before(const struct dfs_mark *mark); /* NULL: the 
 /* A copy to be counted on. A write of the block replaces any other. */
 static inline bool data_block_is_good(const struct data_block *block)
 {
-    return !block->bad && block->doubt == DATA_DOUBT_NONE;
+    return !block->bad && !block->rejected && block->doubt == DATA_DOUBT_NONE;
 }
 
 /* The disk has listed a file under the block's name. It is invalid if no block can have its size. */
-void data_block_listed(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes);
+void data_block_listed(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes, bool unsynced);
 
 /* A file under the block's name is no copy of it, and keeps its room until it has gone. The block is not in the index. */
 void data_block_invalid(struct data_index *index, const struct dfs_block_id *id, uint64_t file_bytes);
@@ -78,6 +80,12 @@ void data_block_added(struct data_index *index, const struct dfs_block_id *id, u
 
 /* Its file has gone. Frees the block and its room, and reports it, unless metadata never heard of it. */
 void data_block_removed(struct data_index *index, struct data_block *block);
+
+/* A reader could not decrypt the block. Stores that, and confirms it to metadata. Does nothing for an unknown block. */
+void data_block_reject(struct data_index *index, const struct dfs_block_id *id);
+
+/* Tells metadata that the block is rejected, if it is. */
+void data_block_say_rejected(struct data_index *index, const struct data_block *block);
 
 /* Counts and traces that this server has no good copy of a block that it was thought to have. */
 void data_block_say_bad(struct data_server *server, const struct dfs_block_id *id, enum dfs_status status);

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/data/store/rejected.h"
 #include "core/env/directory.h"
 
 #include <stdio.h>
@@ -32,6 +33,23 @@ static bool temp_parse(const char *name, uint64_t *ret_number)
     return true;
 }
 
+static void remove_later(struct data_listing *listing, const struct dfs_disk_entry *entry)
+{
+    (void)snprintf(listing->temporaries[listing->temporaries_count++], sizeof *listing->temporaries, "%s", entry->name);
+}
+
+/* Names are listed in ascending order, so the block is in the index by now if it exists. */
+static void take_rejected(struct data_listing *listing, const struct dfs_disk_entry *entry,
+                          const struct dfs_block_id *id)
+{
+    struct data_block *block = data_block_find(listing->index, id);
+
+    if (block != NULL)
+        block->rejected = true;
+    else
+        remove_later(listing, entry);
+}
+
 static void take_entry(struct data_listing *listing, const struct dfs_disk_entry *entry)
 {
     struct dfs_block_id block;
@@ -40,10 +58,11 @@ static void take_entry(struct data_listing *listing, const struct dfs_disk_entry
     if (temp_parse(entry->name, &number)) {
         if (number >= listing->temp_next && number < UINT64_MAX / 2)
             listing->temp_next = number + 1;
-        (void)snprintf(listing->temporaries[listing->temporaries_count++], sizeof *listing->temporaries, "%s",
-                       entry->name);
+        remove_later(listing, entry);
     } else if (dfs_block_name_parse(entry->name, &block)) {
-        data_block_listed(listing->index, &block, entry->bytes);
+        data_block_listed(listing->index, &block, entry->bytes, entry->suspect);
+    } else if (data_rejected_parse(entry->name, &block)) {
+        take_rejected(listing, entry, &block);
     } else if (!data_seen_listed(listing->seen, entry->name) && strcmp(entry->name, DATA_MARKER_NAME) != 0 &&
                strcmp(entry->name, "lost+found") != 0) {
         listing->foreign_count++;

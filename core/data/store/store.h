@@ -9,6 +9,7 @@
  *   dir_sync    names on stable storage
  *   marker      the file that says whose store it is
  *   seen        the journal that this server follows
+ *   rejected    replicas that readers cannot decrypt
  */
 #ifndef DFS_CORE_DATA_STORE_STORE_H
 #define DFS_CORE_DATA_STORE_STORE_H

@@ -1,6 +1,7 @@
 #include "core/meta/copies/copymap.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/rejected.h"
 
 void meta_copymap_init(struct dfs_meta *meta)
 {
@@ -79,7 +80,18 @@ void meta_copy_gone(struct dfs_meta *meta, meta_copy_no copy, enum meta_repair_c
     DFS_ASSERT(meta_blockmap_copy(meta->map, copy)->here);
     cursors_step_over(meta, copy);
     meta_blockmap_remove(meta->map, copy);
+    meta_rejected_update(meta, block);
     meta_repair_evaluate(meta->repair, block, cause, meta->fair);
+}
+
+/* A new copy has the bytes of its source. */
+static void inherit_rejection(struct dfs_meta *meta, meta_copy_no copy, const struct meta_copying *copying)
+{
+    const meta_copy_no source = meta_blockmap_find(meta->map, copying->block, copying->source.node);
+
+    meta_blockmap_closed(meta->map, copy, false);
+    if (source != 0 && meta_blockmap_copy(meta->map, source)->stays_closed)
+        meta_rejected_report(meta, copy);
 }
 
 void meta_copy_here(struct dfs_meta *meta, struct meta_node *node, meta_block_no block, uint8_t flags)
@@ -91,8 +103,10 @@ void meta_copy_here(struct dfs_meta *meta, struct meta_node *node, meta_block_no
     /* A bad one was written anew; one that could not be read is here all the same. */
     if (copying != NULL || (meta_blockmap_copy(meta->map, copy)->flags & META_COPY_UNREAD) != 0)
         meta_blockmap_flags(meta->map, copy, 0, META_COPY_BAD | META_COPY_UNREAD);
+    meta_blockmap_copy(meta->map, copy)->is_set_aside = false;
     if (copying != NULL)
-        meta_blockmap_copy(meta->map, copy)->stays_closed = false;
+        inherit_rejection(meta, copy, copying);
+    meta_rejected_update(meta, block);
     if (copying != NULL)
         meta_repair_finish(repair, copying, DFS_OK, meta->fair);
     else
@@ -107,11 +121,12 @@ void meta_copy_is_bad(struct dfs_meta *meta, struct meta_node *node, meta_block_
 
     if (copy == 0)
         copy = meta_blockmap_put(meta->map, block, node->index, 0);
-    else if ((meta_blockmap_copy(meta->map, copy)->flags & (META_COPY_BAD | META_COPY_UNREAD)) ==
-             (META_COPY_BAD | unread))
+    meta_blockmap_copy(meta->map, copy)->is_set_aside = false;
+    if ((meta_blockmap_copy(meta->map, copy)->flags & (META_COPY_BAD | META_COPY_UNREAD)) == (META_COPY_BAD | unread))
         return;
     meta_blockmap_flags(meta->map, copy, META_COPY_BAD | unread,
                         META_COPY_DOUBTED | META_COPY_VERIFIED | (META_COPY_UNREAD ^ unread));
+    meta_rejected_update(meta, block);
     meta->counters.copies_bad++;
     meta_block_id(meta, block, &trace.block);
     dfs_trace_put(&meta->env, &trace);

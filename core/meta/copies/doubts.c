@@ -15,6 +15,7 @@ void meta_doubts_init(struct dfs_meta *meta)
 {
     meta->doubts = dfs_alloc_zero(sizeof *meta->doubts);
     dfs_list_init(&meta->doubts->all);
+    meta_rejected_init(&meta->doubts->rejected);
 }
 
 void meta_doubts_close(struct dfs_meta *meta)
@@ -23,6 +24,7 @@ void meta_doubts_close(struct dfs_meta *meta)
 
     while ((link = dfs_list_pop(&meta->doubts->all)) != NULL)
         dfs_free(dfs_container_of(link, struct meta_doubt, link));
+    meta_rejected_close(&meta->doubts->rejected);
     dfs_free(meta->doubts);
     meta->doubts = NULL;
 }
@@ -110,6 +112,7 @@ void meta_doubts_step(struct dfs_meta *meta)
 {
     const dfs_duration_ns pause_ns = meta->config.heartbeat_interval_ns;
 
+    meta_rejected_step(meta);
     for (uint32_t left = meta->doubts->count; left > 0; left--) {
         struct meta_doubt *doubt = dfs_container_of(meta->doubts->all.next, struct meta_doubt, link);
         const struct meta_doubt asked = *doubt;
@@ -133,6 +136,8 @@ void meta_doubts_step(struct dfs_meta *meta)
 dfs_time_ns meta_doubts_deadline(const struct dfs_meta *meta)
 {
     const struct dfs_list *first = meta->doubts->all.next;
+    const dfs_time_ns due =
+        meta->doubts->count == 0 ? DFS_NEVER : dfs_container_of_const(first, struct meta_doubt, link)->due;
 
-    return meta->doubts->count == 0 ? DFS_NEVER : dfs_container_of_const(first, struct meta_doubt, link)->due;
+    return dfs_time_min(due, meta_rejected_deadline(meta));
 }

@@ -5,6 +5,7 @@
 #define DFS_CORE_META_COPIES_DOUBTS_H
 
 #include "core/base/list.h"
+#include "core/meta/copies/rejected.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/blockmap.h"
 
@@ -14,6 +15,7 @@
 struct meta_doubts {
     struct dfs_list all; /* in order of time */
     uint32_t count;
+    struct meta_rejected rejected; /* complaints that no data server can check */
 };
 
 void meta_doubts_init(struct dfs_meta *meta);

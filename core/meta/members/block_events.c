@@ -5,6 +5,7 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/copies/orphans.h"
+#include "core/meta/copies/rejected.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/upload_copies.h"
 #include "core/meta/members/inventory.h"
@@ -67,6 +68,9 @@ static void bad(struct dfs_meta *meta, struct meta_node *node, const struct repo
     if (reported->block == 0) {
         meta_upload_lost(meta, &reported->id, node->index, node->report.applied, why);
         meta_unfinished_gone(meta, node, &reported->id);
+    } else if (reported->copy != 0 && reported->change->crc32c == DFS_BLOCK_LOST) {
+        meta_rejected_confirm(meta, reported->copy);
+        meta_block_changed(meta, reported->block);
     } else if (reported->copy != 0) {
         meta_copy_is_bad(meta, node, reported->block, why);
     }

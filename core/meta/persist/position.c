@@ -37,15 +37,28 @@ void meta_position_changed(struct dfs_meta *meta)
     meta_after_sync(meta, on_first_change, &(struct meta_after){.words = {0}});
 }
 
-void meta_position_tell_clock(struct dfs_meta *meta, struct meta_peer *peer)
+static void position_send(struct dfs_meta *meta, struct meta_peer *peer, struct dfs_w_block *rejected)
 {
     const struct dfs_m_position message = {.journal = meta_position_of_journal(meta),
                                            .mark = meta->mark,
                                            .wall_ms = meta_token_wall_ms(meta),
-                                           .auth_away_ms = meta_token_away_ms(meta)};
+                                           .auth_away_ms = meta_token_away_ms(meta),
+                                           .rejected = rejected,
+                                           .rejected_count = rejected != NULL};
 
     if (peer->version >= 2)
         meta_send(meta, peer, 0, DFS_MSG_POSITION, &message);
+}
+
+void meta_position_tell_clock(struct dfs_meta *meta, struct meta_peer *peer)
+{
+    position_send(meta, peer, NULL);
+}
+
+void meta_position_tell_rejected(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_block_id *block)
+{
+    position_send(meta, peer,
+                  &(struct dfs_w_block){.file = block->file, .index = block->index, .generation = block->generation});
 }
 
 void meta_position_tell(struct dfs_meta *meta, struct meta_peer *peer)

@@ -35,4 +35,7 @@ void meta_position_tell_all(struct dfs_meta *meta);
 /* Sends a data server the clock for tokens (server/token_clock.h). The message is the same, so it brings the position too. */
 void meta_position_tell_clock(struct dfs_meta *meta, struct meta_peer *peer);
 
+/* Tells a data server that a reader could not decrypt its replica of the block (copies/rejected.h), in the same message. */
+void meta_position_tell_rejected(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_block_id *block);
+
 #endif

@@ -2,7 +2,7 @@
  * BLOCK_BAD: a reader reports a bad copy. Metadata does not rely on that alone: readers use the copy last until its
  * data server has read it again.
  *
- * A data server cannot see that a sealed copy does not open. So that report stays, whatever the server finds (`stays_closed` in state/blockmap.h).
+ * A data server cannot see that a sealed copy does not open. So that report stays, whatever the server finds (copies/rejected.h).
  */
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/doubts.h"
@@ -45,7 +45,7 @@ void meta_on_block_bad_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     copy = meta_blockmap_find(meta->map, number, node);
     if (copy != 0 && blames_copy(body->status)) {
         if (body->stays_closed != 0 && (version->file.flags & META_FILE_SEALED) != 0)
-            meta_blockmap_copy(meta->map, copy)->stays_closed = true;
+            meta_rejected_report(meta, copy);
         meta_blockmap_flags(meta->map, copy, META_COPY_DOUBTED, META_COPY_VERIFIED);
         meta_copy_doubted(meta, number, node);
         meta_block_changed(meta, number);

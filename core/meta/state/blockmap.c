@@ -199,6 +199,19 @@ void meta_blockmap_flags(struct meta_blockmap *map, meta_copy_no number, uint8_t
         block->copies_bad++;
 }
 
+void meta_blockmap_closed(struct meta_blockmap *map, meta_copy_no number, bool stays_closed)
+{
+    struct meta_copy *copy = meta_blockmap_copy(map, number);
+
+    if (copy->stays_closed == stays_closed)
+        return;
+    map->closed_count += stays_closed ? 1 : (uint64_t)-1;
+    copy->stays_closed = stays_closed;
+    copy->is_confirmed = false;
+    copy->is_set_aside = false;
+    copy->in_review = false;
+}
+
 /* The first free place of the block, or behind its extra ones. */
 static meta_copy_no place_take(struct meta_blockmap *map, meta_block_no number)
 {
@@ -284,6 +297,7 @@ void meta_blockmap_remove(struct meta_blockmap *map, meta_copy_no number)
     DFS_ASSERT(of_node->count > 0 && of_node->bytes >= block->length_bytes);
     of_node->count--;
     of_node->bytes -= block->length_bytes;
+    meta_blockmap_closed(map, number, false);
     place_give(map, number);
 }
 

@@ -46,9 +46,12 @@ struct meta_copy {
     uint16_t node;
     uint8_t flags; /* change with meta_blockmap_flags() only: the block counts the bad ones */
     bool here : 1; /* false: this place is free */
-    /* A reader could not open this sealed copy. It is read last, is no source while another copy can be, and is the first surplus one. It counts all the same,
-     * because the reader may lie. */
+    /* A reader could not decrypt this sealed copy (copies/rejected.h). It is read last, is no source while another copy
+     * can be, and is the first surplus one. Change it with meta_blockmap_closed() only. */
     bool stays_closed : 1;
+    bool is_confirmed : 1; /* beside stays_closed: its data server has stored the report */
+    bool is_set_aside : 1; /* beside stays_closed: it is BAD and UNREAD for that reason alone */
+    bool in_review : 1;    /* beside stays_closed: a review of its block is scheduled */
 };
 
 /* As many as most blocks have. */
@@ -104,7 +107,8 @@ struct meta_blockmap {
     struct meta_node_copies *nodes; /* by index of the data server */
     uint32_t nodes_room;
     uint64_t copies_count;
-    uint64_t list_bytes; /* of the files' block lists */
+    uint64_t closed_count; /* of these, with `stays_closed` */
+    uint64_t list_bytes;   /* of the files' block lists */
 };
 
 void meta_blockmap_init(struct meta_blockmap *map);
@@ -178,6 +182,8 @@ meta_copy_no meta_blockmap_find(const struct meta_blockmap *map, meta_block_no b
 /* A copy, new or known: flags are set. Returns its number. */
 meta_copy_no meta_blockmap_put(struct meta_blockmap *map, meta_block_no block, uint16_t node, uint8_t flags);
 void meta_blockmap_flags(struct meta_blockmap *map, meta_copy_no number, uint8_t set, uint8_t clear);
+/* Sets `stays_closed`, or clears it and the bits beside it. */
+void meta_blockmap_closed(struct meta_blockmap *map, meta_copy_no number, bool stays_closed);
 void meta_blockmap_remove(struct meta_blockmap *map, meta_copy_no number);
 
 /* Copies of a block that count as good: neither bad nor doubted. Whether their servers are members is not known here. */

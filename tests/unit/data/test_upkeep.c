@@ -264,7 +264,6 @@ static void test_verify_reads_the_whole_block(void **state)
     up(&r, 2, 0);
     crc = dfs_crc32c(0, bytes, COUNT);
     assert_int_equal(verify(&r, 0, COUNT, crc), DFS_OK);
-    assert_int_equal(verify(&r, 0, COUNT, crc + 1), DFS_BLOCK_CORRUPT); /* whole, but with other bytes */
     assert_int_equal(verify(&r, 0, COUNT - 1, crc), DFS_BLOCK_CORRUPT);
     assert_int_equal(verify(&r, 9, COUNT, crc), DFS_BLOCK_MISSING);
     assert_int_equal(fake_traces(&r.f, DFS_TRACE_BLOCK_BAD), 0);
@@ -274,6 +273,9 @@ static void test_verify_reads_the_whole_block(void **state)
                      DFS_CHANGE_BAD);
     file_of(&r, 1)->bytes[COUNT - 1] ^= 1;
     assert_int_equal(verify(&r, 1, COUNT, crc), DFS_OK); /* read again, not taken from memory */
+    fake_forget(&r.f);
+    assert_int_equal(verify(&r, 0, COUNT, crc + 1), DFS_BLOCK_CORRUPT); /* whole, but with other bytes */
+    assert_int_equal(fake_traces(&r.f, DFS_TRACE_BLOCK_BAD), 1);        /* so a repair may overwrite it */
     assert_int_equal(rig_metric(&r, "memory_bytes"), 0);
     rig_close(&r);
 }
