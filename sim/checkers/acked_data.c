@@ -4,7 +4,7 @@
  * The ledger checks the reads: every GET, and the audit at the end. This file checks the order. A data server may send
  * a receipt that says `durable` only when the block's file is in the durable image of its disk. Metadata may send
  * PUT_DONE only when the commit is in the durable image of the journal, unless it says that no copy is durable either, and
- * when its receipts satisfy the acknowledgement rule.
+ * when its receipts satisfy the acknowledgement rule. An answer that names durable copies covers the blocks of older versions too.
  */
 #include "core/base/mem.h"
 #include "core/data/data.h"
@@ -358,6 +358,38 @@ static void check_rule(struct sim_run *run, const struct state *state, const str
     }
 }
 
+/* Do data servers have the block, and all of them in memory only? */
+static bool is_unsynced(struct sim_run *run, const struct sim_block *block)
+{
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    bool is_stored = false;
+
+    dfs_block_name(&block->id, name);
+    for (uint32_t i = 0; i < block->holders_count; i++) {
+        const struct sim_disk *disk = sim_host_disk(sim_copies_host(run, block->holders[i].data));
+        const struct sim_file *file = sim_disk_find(disk, SIM_DURABLE, name);
+
+        if (file != NULL && sim_file_bytes(file, SIM_DURABLE) > block->length_bytes)
+            return false;
+        is_stored = is_stored || sim_disk_find(disk, SIM_NOW, name) != NULL;
+    }
+    return is_stored;
+}
+
+static void check_older_blocks(struct sim_run *run, const struct dfs_m_put_done *done)
+{
+    const struct sim_version *version = sim_copies_version_of(run->copies, &done->file);
+
+    for (uint32_t i = 0; version != NULL && i < version->blocks_count; i++) {
+        if (version->blocks[i] == NULL || !version->blocks[i]->is_async || !is_unsynced(run, version->blocks[i]))
+            continue;
+        sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
+                          "a PUT was acknowledged with %u durable copies, but its block %u is on no stable storage",
+                          done->replicas_durable, i);
+        return;
+    }
+}
+
 static void on_put_done(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct dfs_m_put_done *done = seen->body;
@@ -378,6 +410,8 @@ static void on_put_done(struct sim_run *run, void *arg, const struct sim_seen *s
                           "a commit was answered before the journal had it on stable storage");
     if (upload->planned && !upload->acknowledged && !is_removed(run, &done->file))
         check_rule(run, state, upload, done);
+    if (upload->older_blocks > 0 && (done->replicas_durable > 0 || upload->durability == DFS_DURABILITY_SYNC))
+        check_older_blocks(run, done);
     upload->acknowledged = true; /* a repeated answer describes the state at the first one */
     dfs_free(upload->blocks);    /* its receipts are not needed any more */
     dfs_free(upload->bad_copies);

@@ -62,6 +62,7 @@ struct expected {
     uint64_t floor_version;
     uint64_t gone_version;
     bool present;
+    bool is_async; /* a power failure may take back `floor_version` */
 };
 
 struct open_list {
@@ -347,7 +348,8 @@ static void asked(struct sim_run *run, void *arg, const struct sim_operation *op
 
         if (path->floor_version != 0 || path->gone_version != 0)
             list->at[list->count++] =
-                (struct expected){path, path->floor_version, path->gone_version, sim_path_must_exist(path)};
+                (struct expected){path, path->floor_version, path->gone_version, sim_path_must_exist(path),
+                                  path->floor_version > path->durable_version};
     }
 }
 
@@ -360,6 +362,10 @@ static void answered(struct sim_run *run, void *arg, const struct sim_operation 
     struct open_list *list = operation->kind == SIM_OP_LIST ? list_of(state, operation) : NULL;
 
     if (list != NULL) {
+        for (size_t i = 0; i < list->count; i++) { /* asynchronous PUTs may have been lost since it was asked */
+            if (list->at[i].is_async && operation->asked_at <= run->ledger.revoked_at)
+                list->at[i] = (struct expected){.path = list->at[i].path};
+        }
         if (done && result != NULL && result->number == DFS_MSG_LIST_PAGE)
             list_answered(run, state, operation, list, result->message);
         list_forget(state, list);

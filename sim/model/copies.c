@@ -169,6 +169,7 @@ static struct sim_block *receipt_block(struct sim_copies *copies, const struct d
 
     block->length_bytes = receipt->length_bytes;
     block->crc32c = receipt->crc32c;
+    block->is_async = block->is_async || receipt->durable == 0;
     return block;
 }
 
@@ -564,6 +565,8 @@ static void on_answered(struct sim_run *run, void *state, const struct sim_opera
         /* With its folder, the file may have moved since. */
         if (!is_told || !run->ledger.has_folders)
             replace(copies, operation->path->name, operation->version, version);
+        if (operation->path->revoked_version == operation->version && !is_told)
+            version->uncertain = true;
         return;
     case SIM_OP_REMOVE:
         if (!run->ledger.has_folders)
@@ -635,7 +638,7 @@ static void mark_all_uncertain(const struct sim_copies *copies, const struct sim
         }
     }
     for (size_t i = 0; i < ledger->paths_count; i++) {
-        if (ledger->paths[i]->changed_maybe)
+        if (ledger->paths[i]->changed_maybe || ledger->paths[i]->revoked_version > ledger->paths[i]->floor_version)
             mark_uncertain(copies, ledger->paths[i]);
     }
 }
@@ -712,15 +715,36 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
 static void on_metadata(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
 {
     struct sim_copies *copies = *(struct sim_copies **)state;
+    const dfs_time_ns now = sim_world_now(run->world);
 
     (void)host;
     if (change == SIM_HOST_STARTED)
-        copies->metadata_since = sim_world_now(run->world);
+        copies->metadata_since = now;
     if (change != SIM_HOST_CRASHED && change != SIM_HOST_STOPPED)
         return;
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         copies->active_since[i] = DFS_NEVER;
+    if (run->cluster->log == NULL) /* a shared journal has no page cache */
+        sim_ledger_revoke(&run->ledger, now > SIM_WRITE_BACK_NS ? now - SIM_WRITE_BACK_NS : 0, now);
     mark_all_uncertain(copies, &run->ledger);
+    sim_forged_metadata_stopped(run);
+}
+
+static void on_block_bad(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_block_bad_2 *report =
+        sim_message_number(seen->message) == DFS_MSG_BLOCK_BAD_2 ? sim_seen_as_sent(run, seen) : NULL;
+
+    (void)state, (void)when;
+    if (report == NULL || report->stays_closed == 0)
+        return;
+    const struct dfs_block_id id = {report->block.file, report->block.index, report->block.generation};
+    const struct sim_block *block = sim_block_find(run->copies, &id);
+    const struct sim_node *node = sim_cluster_data_by_id(run->cluster, &report->node);
+
+    if (block != NULL && node != NULL &&
+        sim_copies_active_since(run, (uint32_t)(node - run->cluster->data)) != DFS_NEVER)
+        sim_forged_reported(run, block, (uint32_t)(node - run->cluster->data));
 }
 
 /* Notes that an operator drains a server, whatever metadata does about it. */
@@ -745,6 +769,7 @@ static const struct sim_message_hook message_hooks[] = {
     {DFS_MSG_PUT_COMMIT, SIM_DELIVERED, on_commit},
     {DFS_MSG_JOINED, SIM_DELIVERED, on_joined},
     {DFS_MSG_DRAIN, SIM_DELIVERED, on_drain},
+    {DFS_MSG_BLOCK_BAD, SIM_DELIVERED, on_block_bad},
 };
 
 static const struct sim_hooks hooks = {
@@ -814,6 +839,7 @@ void sim_copies_free(struct sim_copies *copies)
     dfs_map_close(&copies->places_by_path);
     dfs_free(copies->blocks);
     dfs_free(copies->bytes);
+    sim_forged_close(&copies->forged);
     dfs_map_close(&copies->blocks_by_id);
     dfs_free(copies);
 }
@@ -942,6 +968,11 @@ dfs_time_ns sim_copies_active_since(const struct sim_run *run, uint32_t data)
     const struct sim_copies *copies = run->copies;
 
     return sim_host_is_up(copies->hosts[data]) ? copies->active_since[data] : DFS_NEVER;
+}
+
+bool sim_copies_has_forged(const struct sim_run *run)
+{
+    return run->copies->forged.files_count > 0;
 }
 
 dfs_time_ns sim_copies_changed_at(const struct sim_run *run)

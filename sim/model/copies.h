@@ -30,6 +30,8 @@ struct sim_block {
     uint32_t sound_crc32c;
     uint64_t bad_fingerprint; /* of the last file that was read and found wrong; 0: none yet */
     struct sim_holder holders_own[SIM_HOLDERS_OWN];
+    bool is_async;         /* it was committed with a receipt that was not durable */
+    bool is_forged;        /* a fault has forged a copy (forged.h) */
     bool found_bad;        /* a bad or missing copy was reported */
     uint32_t length_bytes; /* 0: no receipt was seen yet */
     uint32_t crc32c;
@@ -164,8 +166,12 @@ bool sim_copies_is_purged(const struct sim_copies *copies, const struct sim_vers
  * is still in the trash. */
 bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *version);
 
-/* Whether faults have destroyed a copy that would otherwise be good: it rotted, or its disk was taken away. */
+/* Whether faults have destroyed a copy that would otherwise be good: it rotted, its disk was taken away, or its host
+ * crashed and it was not synced. */
 bool sim_copies_was_taken(struct sim_run *run, const struct sim_block *block);
+
+/* Whether a fault has forged any copy (forged.h). */
+bool sim_copies_has_forged(const struct sim_run *run);
 
 /* Whether this data server's disk has the block now, with the right bytes. */
 bool sim_copies_has(struct sim_run *run, uint32_t data, const struct sim_block *block);

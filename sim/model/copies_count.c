@@ -60,7 +60,7 @@ bool sim_block_is_file(struct sim_copies *copies, const struct sim_block *block,
     struct sim_block *known = sim_block_find(copies, &block->id);
 
     DFS_ASSERT(known == block);
-    if (!verifies(copies, known, file))
+    if (!verifies(copies, known, file) || sim_forged_is_file(&copies->forged, block, file))
         return false;
     return block->length_bytes == 0 ||
            (known->sound_length_bytes == block->length_bytes && known->sound_crc32c == block->crc32c);
@@ -99,23 +99,27 @@ static void count_copies(struct sim_run *run, struct sim_block *block, const str
 
 /*
  * Counts wrong copies on active servers, on disks where a fault has changed bytes. No one can know of them until a
- * client, a repair or a scrub reads them. The scrub may take longer than `settle`.
+ * client, a repair or a scrub reads them. The scrub may take longer than `settle`, and never finds a forged copy. A
+ * copy that a crash has torn has no such excuse: its server knows that it was not synced.
  */
 static uint32_t count_unread(struct sim_run *run, const struct sim_block *block, const struct sim_host_set *active)
 {
     const struct sim_scenario *scenario = run->scenario;
-    char name[DFS_FILE_NAME_BYTES_MAX];
+    const bool is_found = block->found_bad || scenario->cluster.settings.scrub_interval_ns <= scenario->settle_ns;
     uint32_t count = 0;
 
-    if (block->found_bad || scenario->cluster.settings.scrub_interval_ns <= scenario->settle_ns)
-        return 0;
-    dfs_block_name(&block->id, name);
     for (uint32_t i = 0; i < block->holders_count; i++) {
         const uint32_t data = block->holders[i].data;
+        const struct sim_disk *disk = sim_host_disk(run->copies->hosts[data]);
+        const struct sim_file *file = sim_block_file(disk, SIM_NOW, block);
+        const enum sim_forged_state forged = sim_forged_state(run, block, data);
 
-        count += sim_host_set_has(active, 2 + data) && sim_nemesis_destroyed(run->nemesis, 2 + data) &&
-                 sim_disk_find(sim_host_disk(run->copies->hosts[data]), SIM_NOW, name) != NULL &&
-                 !sim_copies_has(run, data, block);
+        if (file == NULL || !sim_host_set_has(active, 2 + data))
+            continue;
+        if (forged != SIM_FORGED_NOT)
+            count += forged == SIM_FORGED_UNKNOWN;
+        else if (!is_found && sim_nemesis_destroyed(run->nemesis, 2 + data) && !sim_copies_has(run, data, block))
+            count += !block->is_async || sim_disk_rotted_at(disk, file) != DFS_NEVER;
     }
     return count;
 }

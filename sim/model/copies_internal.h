@@ -5,6 +5,7 @@
 #define DFS_SIM_MODEL_COPIES_INTERNAL_H
 
 #include "sim/model/copies.h"
+#include "sim/model/forged.h"
 
 /* The part of a file's record: its version and the first block that was seen. Most files have only one block. */
 struct sim_copies_about {
@@ -56,6 +57,7 @@ struct sim_copies {
     struct sim_host_set active;     /* as last seen */
     struct sim_host_set maintained; /* in MAINTENANCE: they have stopped and will come back */
     struct sim_missing missing;
+    struct sim_forged forged;
     uint8_t *bytes; /* room to read a block file */
     size_t bytes_room;
 };

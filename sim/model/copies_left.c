@@ -155,13 +155,15 @@ bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_dis
 
 bool sim_copies_was_taken(struct sim_run *run, const struct sim_block *block)
 {
-    /* With durability "async", a loss of power may destroy acknowledged copies. */
-    if (block->taken != 0 || run->cluster->options.settings.durability == DFS_SETTING_DURABILITY_ASYNC)
+    if (block->taken != 0 || block->is_forged)
         return true;
     for (uint32_t i = 0; i < block->holders_count; i++) {
-        const struct sim_disk *disk = sim_host_disk(run->copies->hosts[block->holders[i].data]);
+        struct sim_host *host = run->copies->hosts[block->holders[i].data];
+        const struct sim_disk *disk = sim_host_disk(host);
         const struct sim_file *file = sim_block_file(disk, SIM_NOW, block);
 
+        if (block->is_async && (!sim_host_is_up(host) || sim_host_lives(host) > 1))
+            return true;
         if (file != NULL && (sim_disk_vanished_at(disk) != DFS_NEVER || sim_disk_rotted_at(disk, file) != DFS_NEVER))
             return true;
     }

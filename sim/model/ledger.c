@@ -397,21 +397,84 @@ static void path_gone(const struct sim_ledger *ledger, struct sim_path *path, ui
         path->gone_version = version;
 }
 
+/* A read may have begun before its version was removed. */
+static bool is_news(uint64_t version, bool present, uint64_t known_version, bool known_present)
+{
+    return version > known_version || (version == known_version && (known_present || !present));
+}
+
+static void floor_raise(struct sim_path *path, uint64_t version, bool present)
+{
+    if (!is_news(version, present, path->floor_version, path->floor_present))
+        return;
+    path->floor_version = version;
+    path->floor_present = present;
+    path->removers_maybe = false;
+}
+
 /* Notes a certain change: later reads must not show older ones. A REMOVE names the version that it removed. */
 static void path_certain(const struct sim_ledger *ledger, struct sim_path *path, uint64_t version, bool present)
 {
     DFS_ASSERT(path != NULL);
-    if (ledger->has_folders || ledger->forgets)
+    if (ledger->has_folders)
         return;
     if (!present)
         path_gone(ledger, path, version);
-    if (version < path->floor_version)
+    floor_raise(path, version, present);
+    if (!is_news(version, present, path->durable_version, path->durable_present))
         return;
-    if (version == path->floor_version && present && !path->floor_present)
-        return; /* the read began before this version was removed */
-    path->floor_version = version;
-    path->floor_present = present;
-    path->removers_maybe = false;
+    path->durable_version = version;
+    path->durable_present = present;
+}
+
+/* All other answers wait for the journal's sync, also those to readers. */
+static void path_async(const struct sim_ledger *ledger, const struct sim_operation *put)
+{
+    struct sim_path *path = put->path;
+
+    if (ledger->has_folders || put->version <= path->floor_version)
+        return;
+    if (put->asked_at <= ledger->revoked_at) { /* the answer may have been on its way */
+        path->revoked_version = put->version > path->revoked_version ? put->version : path->revoked_version;
+        return;
+    }
+    path->durable_present = path->durable_present && !path->removers_maybe;
+    path->async_at = put->answered_at;
+    floor_raise(path, put->version, true);
+}
+
+void sim_ledger_revoke(struct sim_ledger *ledger, dfs_time_ns since, dfs_time_ns now)
+{
+    ledger->revoked_at = now;
+    for (size_t i = 0; i < ledger->paths_count && !ledger->has_folders; i++) {
+        struct sim_path *path = ledger->paths[i];
+
+        if (path->floor_version <= path->durable_version)
+            continue;
+        if (path->async_at < since) {
+            path->durable_version = path->floor_version;
+            path->durable_present = true;
+            continue;
+        }
+        path->revoked_version = path->floor_version;
+        path->floor_version = path->durable_version;
+        path->floor_present = path->durable_present;
+    }
+    dfs_list_each(at, &ledger->running)
+    {
+        struct sim_operation *operation = dfs_container_of(at, struct sim_operation, of_running);
+
+        if (operation->path != NULL && operation->floor_version > operation->path->floor_version) {
+            operation->floor_version = 0;
+            operation->floor_present = false;
+        }
+    }
+}
+
+bool sim_path_is_revoked(const struct sim_path *path)
+{
+    return path->revoked_version > path->floor_version && path->removers_open == 0 && !path->removers_maybe &&
+           !path->removers_lost;
 }
 
 bool sim_ledger_has_stored(const struct sim_ledger *ledger, const struct dfs_id *file)
@@ -532,8 +595,10 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
 {
     struct sim_path *removed = removed_path(operation);
 
-    if (removed != NULL)
+    if (removed != NULL) {
         removed->removers_open--;
+        removed->revoked_version = 0; /* nobody wants it there any more */
+    }
     if (operation->status != DFS_OK) {
         operation->maybe = sim_status_leaves_open(operation->status) || is_refused_later(operation);
         if (removed != NULL && operation->maybe) {
@@ -554,7 +619,10 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
     case SIM_OP_APPEND:
         open_put_forget(ledger, operation->put);
         *maker_of(ledger, &operation->file) = operation->put;
-        path_certain(ledger, operation->path, operation->version, true);
+        if (operation->is_async)
+            path_async(ledger, operation);
+        else
+            path_certain(ledger, operation->path, operation->version, true);
         ledger->put_acknowledged++;
         break;
     case SIM_OP_MOVE:

@@ -10,6 +10,9 @@
  * After a timeout or a lost connection, it is not known whether an operation has happened. It may take effect at any
  * time after its request. The ledger accepts its effects but does not demand them.
  *
+ * An asynchronous PUT is certain too, until metadata stops soon after it. Then the floor falls back to the last durable
+ * change, and the audit at the end finds out whether the file was lost.
+ *
  * sim_ledger_forget reuses the memory of an answered operation. What each PUT has stored (struct sim_put) is kept,
  * since a GET may return its bytes at any time.
  *
@@ -125,6 +128,7 @@ struct sim_operation {
     bool lost;    /* its client went down, so it will never be answered */
     bool audit;   /* requested by the simulator at the end, not by the scenario */
     bool floor_present;
+    bool is_async;                   /* a PUT that was acknowledged without a durable replica */
     struct sim_appending *appending; /* APPEND: while it runs (run/append.h); owned */
     struct sim_path *path;
     struct sim_path *to_path;   /* MOVE, RENAME; of a LINK its target */
@@ -162,16 +166,20 @@ struct sim_path {
     bool floor_present;     /* a file exists here after that change */
     uint64_t
         gone_version; /* this version and all older ones were certainly gone at some moment, so no later read may show them; 0: none */
-    uint64_t movers;         /* the number of MOVEs and RESTOREs to this path, which bring files from elsewhere */
-    uint64_t listed_by;      /* the number of the last LIST that showed it */
-    uint32_t number;         /* from 1, in the order of first use */
-    uint32_t removers_open;  /* REMOVEs and MOVEs from this path that run now */
-    uint64_t remover_newest; /* the number of the last REMOVE or MOVE from this path */
-    bool removers_maybe;     /* one failed and may have removed the file nevertheless; until the next certain change */
-    bool changed_maybe;      /* a change was lost or failed, and may have happened nevertheless */
-    bool removers_lost;      /* one ended without a clear answer, and may take effect at any time */
-    bool is_changed;         /* an operation that is no program has asked for a change here */
-    char name[];             /* not a fixed size, so that paths lie close together in memory */
+    uint64_t durable_version; /* the newest certain change that no power failure takes back */
+    bool durable_present;
+    dfs_time_ns async_at;     /* when the floor was acknowledged, if it is newer than that */
+    uint64_t revoked_version; /* an acknowledged PUT that metadata may have lost; 0: none */
+    uint64_t movers;          /* the number of MOVEs and RESTOREs to this path, which bring files from elsewhere */
+    uint64_t listed_by;       /* the number of the last LIST that showed it */
+    uint32_t number;          /* from 1, in the order of first use */
+    uint32_t removers_open;   /* REMOVEs and MOVEs from this path that run now */
+    uint64_t remover_newest;  /* the number of the last REMOVE or MOVE from this path */
+    bool removers_maybe;      /* one failed and may have removed the file nevertheless; until the next certain change */
+    bool changed_maybe;       /* a change was lost or failed, and may have happened nevertheless */
+    bool removers_lost;       /* one ended without a clear answer, and may take effect at any time */
+    bool is_changed;          /* an operation that is no program has asked for a change here */
+    char name[];              /* not a fixed size, so that paths lie close together in memory */
 };
 
 struct sim_ledger_violation {
@@ -192,8 +200,9 @@ struct sim_ledger {
     /* Folders may be moved. So a path is no register: the checker `tree` judges names and versions, and the ledger only
      * bytes. */
     bool has_folders;
-    /* With durability "async", a power cut of metadata may take back what was acknowledged: older versions show again. */
+    /* With durability "async", a power cut of metadata may take back what programs have closed. */
     bool forgets;
+    dfs_time_ns revoked_at; /* the newest sim_ledger_revoke; 0: none */
     /* Programs store files, too. The ledger does not know their bytes; sim/model/closes.h does. */
     bool has_programs;
     struct sim_files files; /* the records of all files, in which checkers have parts too */
@@ -274,6 +283,12 @@ void sim_ledger_lose(struct sim_ledger *ledger, struct sim_operation *operation)
 bool sim_ledger_answer(struct sim_ledger *ledger, struct sim_operation *operation, dfs_time_ns now,
                        enum dfs_status status, uint64_t version, const struct dfs_id *file,
                        struct sim_ledger_violation *ret_violation);
+
+/* Metadata has stopped, and its journal may lack the asynchronous PUTs that were acknowledged since `since`. */
+void sim_ledger_revoke(struct sim_ledger *ledger, dfs_time_ns since, dfs_time_ns now);
+
+/* Whether such a PUT is the last that was heard of this path. If a read does not find it, it is lost. */
+bool sim_path_is_revoked(const struct sim_path *path);
 
 /* Whether a change that failed with this status may have happened nevertheless. */
 bool sim_status_leaves_open(enum dfs_status status);

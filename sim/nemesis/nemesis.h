@@ -68,6 +68,13 @@ struct sim_nemesis_account {
 };
 struct sim_nemesis_account sim_nemesis_account(const struct sim_nemesis *nemesis, size_t index);
 
+/* The faults of all `random` entries. One is skipped when each of its hosts has a fault, or the replicas allow no more. */
+struct sim_random_account {
+    uint64_t asked;
+    uint64_t applied;
+};
+struct sim_random_account sim_nemesis_random_account(const struct sim_nemesis *nemesis);
+
 /* Adds the faults that never had an effect to the run's verdict. */
 void sim_nemesis_vacuity(struct sim_nemesis *nemesis);
 

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "net_sim/clock_sim.h"
 #include "net_sim/partition.h"
+#include "sim/model/forged.h"
 #include "sim/run/block_image.h"
 #include "sim/run/listen.h"
 #include "sim/run/others.h"
@@ -110,7 +111,7 @@ static void crash(struct sim_injection *injection, uint32_t number, struct sim_h
     }
     sim_injection_affect(injection, number);
     sim_injection_touch(injection, number);
-    if (forgets)
+    if (forgets && ((const struct sim_node *)sim_host_user(host))->role == DFS_ROLE_DATA)
         injection->plan->nemesis->touches[number].destroyed = true;
     sim_host_crash(host, unsynced, streams);
     sim_injection_effect(injection, host);
@@ -480,9 +481,13 @@ static void bit_rot(struct sim_injection *injection, uint32_t number, struct sim
 
     if (node->disk == NULL)
         return;
-    if (sim_disk_rot(node->disk, (uint64_t)injection->fault->blocks, salt,
-                     node->role == DFS_ROLE_DATA ? is_block : NULL,
-                     injection->fault->checksums ? checksums_follow : NULL, node->disk) == 0)
+    const uint64_t count = (uint64_t)injection->fault->blocks;
+    const uint64_t changed = injection->fault->undetectable
+                                 ? sim_forge(nemesis->run, node->disk, count, salt)
+                                 : sim_disk_rot(node->disk, count, salt, node->role == DFS_ROLE_DATA ? is_block : NULL,
+                                                injection->fault->checksums ? checksums_follow : NULL, node->disk);
+
+    if (changed == 0)
         return;
     nemesis->touches[number].destroyed = true;
     sim_injection_effect(injection, host);

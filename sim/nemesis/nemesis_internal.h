@@ -19,6 +19,8 @@ struct sim_planned {
     size_t index;
     uint64_t effect;       /* how often it had an effect */
     uint64_t trigger_seen; /* how many of the events for which it waits have happened */
+    uint64_t asked;        /* RANDOM: faults that its rate or count asks for */
+    uint64_t applied;      /* RANDOM: faults that began */
     uint64_t passed_over;  /* RANDOM: faults that found no host */
     bool fired;
     struct sim_log_snapshot *snapshot; /* JOURNAL, PUT_BACK; NULL: not taken yet */

@@ -214,6 +214,7 @@ static void fire_moment(void *arg, struct sim_world *world)
                 LENGTH_MIN_NS + (int64_t)draw(moment, LENGTH, (uint64_t)(LENGTH_MAX_NS - LENGTH_MIN_NS) + 1);
         fill(moment, fault);
         (void)sim_planned_fire(moment->plan, fault);
+        moment->plan->applied++;
         dfs_free(fault);
     }
     dfs_free(moment);
@@ -290,6 +291,18 @@ void sim_planned_random(struct sim_planned *plan)
 
     if (random->rate_millionths > 0)
         count = (uint64_t)((sim_u128)(to - from) * (uint64_t)random->rate_millionths / DFS_SECONDS / DFS_DECIMAL_ONE);
+    plan->asked += count;
     for (uint64_t i = 0; i < count && to > from; i++)
         moment_new(plan, i, from, to);
+}
+
+struct sim_random_account sim_nemesis_random_account(const struct sim_nemesis *nemesis)
+{
+    struct sim_random_account account = {.asked = 0};
+
+    for (size_t i = 0; i < nemesis->planned_count; i++) {
+        account.asked += nemesis->planned[i].asked;
+        account.applied += nemesis->planned[i].applied;
+    }
+    return account;
 }

@@ -183,6 +183,21 @@ static void print_expectations(FILE *out, const json_t *expectations)
     }
 }
 
+static void print_random_faults(FILE *out, const json_t *faults)
+{
+    const long long asked = integer(faults, "asked");
+    const long long applied = integer(faults, "applied");
+
+    if (asked == 0)
+        return;
+    (void)fprintf(out, "  random       %lld of %lld faults applied", applied, asked);
+    if (applied < asked)
+        (void)fprintf(
+            out, "; %lld skipped: their hosts had a fault already, or all replicas of a block could have been lost",
+            asked - applied);
+    (void)fprintf(out, "\n");
+}
+
 /* Prints how long blocks lacked copies. */
 static void print_risk(FILE *out, const json_t *risk)
 {
@@ -253,6 +268,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
                   sim_grouped((uint64_t)integer(result, "messages"), messages), text(result, "trace_hash"));
     print_operations(out, json_object_get(result, "operations"));
     sim_report_times(out, "  times        ", json_object_get(result, "operations"));
+    print_random_faults(out, json_object_get(stats, "random_faults"));
     print_evictions(out, json_object_get(result, "evictions"));
     (void)fprintf(out, "  repairs      %lld copies, %s bytes", (long long)integer(repairs, "copies"),
                   sim_grouped((uint64_t)integer(repairs, "bytes"), bytes));

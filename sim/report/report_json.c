@@ -1,5 +1,6 @@
 /* Makes the object of `run --json` from the result of a run. */
 #include "sim/model/copies.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/report/report.h"
 #include "sim/run/expect.h"
 #include "sim/run/run.h"
@@ -176,6 +177,12 @@ static json_t *stats_json(const struct sim_run *run)
                                         (json_int_t)(risk.one_ns / DFS_MILLISECONDS), "one_copy_longest_ms",
                                         (json_int_t)(risk.one_longest_ns / DFS_MILLISECONDS)));
     (void)json_object_set_new(stats, "disks", disks_json(run));
+    const struct sim_random_account random = sim_nemesis_random_account(run->nemesis);
+
+    if (random.asked > 0)
+        (void)json_object_set_new(
+            stats, "random_faults",
+            json_pack("{s:I, s:I}", "asked", (json_int_t)random.asked, "applied", (json_int_t)random.applied));
     json_t *events = json_object();
 
     for (unsigned event = 0; event < SIM_EVENT_COUNT; event++) {

@@ -12,6 +12,7 @@ struct sim_appending {
     enum dfs_durability durability;
     bool in_folder;
     uint32_t tries;
+    uint64_t refused; /* the version whose blocks metadata would not use; 0: none */
     bool is_storing;
     bool has_base;
     struct dfs_m_stat_done base; /* without its blocks */
@@ -117,6 +118,10 @@ uint64_t sim_append_next(struct sim_run *run, struct sim_operation *operation, c
 {
     struct sim_appending *appending = operation->appending;
 
+    if (appending->is_storing && result->status == DFS_NOT_FOUND && appending->base.version == appending->refused)
+        return 0; /* it is not gone, so it was not synced. A mount would store the whole file */
+    if (appending->is_storing && result->status == DFS_NOT_FOUND)
+        appending->refused = appending->base.version;
     if (appending->is_storing)
         return was_overtaken(appending, result->status) && ++appending->tries < TRIES_MAX ? look_anew(run, operation)
                                                                                           : 0;

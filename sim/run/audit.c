@@ -5,6 +5,7 @@
 #include "sim/run/audit_folders.h"
 #include "sim/run/holds.h"
 #include "sim/model/copies.h"
+#include "sim/model/forged.h"
 #include "sim/model/loss.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/run/workload.h"
@@ -102,6 +103,14 @@ static bool audit_judge(struct sim_run *run, const struct readers *readers, cons
     const bool answered = get->answered_at != DFS_NEVER;
     const enum dfs_status status = answered ? get->status : DFS_TIMEOUT;
 
+    if (status == DFS_OK && get->version < get->path->revoked_version && sim_path_is_revoked(get->path)) {
+        unread_add(run, get->path->name, DFS_NOT_FOUND); /* an older version has come back */
+        return true;
+    }
+    if (status == DFS_NOT_FOUND && sim_path_is_revoked(get->path)) {
+        unread_add(run, get->path->name, status);
+        return true;
+    }
     if (answered && status == DFS_OK) {
         run->audited++;
         return true;
@@ -146,7 +155,7 @@ static void say_cut_off(struct sim_run *run, uint64_t cut_off, const char *examp
 /* Must it be there, and is it to be read? */
 static bool is_read_back(const struct sim_run *run, const struct sim_path *path)
 {
-    if (!sim_path_must_exist(path))
+    if (!sim_path_must_exist(path) && !sim_path_is_revoked(path))
         return false;
     return !sim_holds_has(run, path) ||
            sim_world_draw(run->world, "held-read", path->number) % run->files_held < SIM_HELD_READ;
@@ -266,12 +275,34 @@ static bool may_be_unknown(struct sim_run *run, const struct sim_version *versio
     return false;
 }
 
+/* Whether a member has a replica of this version that a reader could not decrypt. */
+static bool has_rejected(struct sim_run *run, const struct sim_version *version)
+{
+    for (uint32_t i = 0; i < version->blocks_count; i++) {
+        const struct sim_block *block = version->blocks[i];
+
+        for (uint32_t k = 0; block != NULL && k < block->holders_count; k++) {
+            if (sim_forged_state(run, block, block->holders[k].data) == SIM_FORGED_KNOWN &&
+                sim_copies_active_since(run, block->holders[k].data) != DFS_NEVER)
+                return true;
+        }
+    }
+    return false;
+}
+
 static void fsck_judge(struct fsck *fsck, const struct sim_version *version)
 {
     struct sim_run *run = fsck->run;
-    const enum sim_loss loss = sim_loss_of(run, version, 0);
     const enum dfs_status said = fsck_of(fsck, version->path);
     struct sim_copies_count count;
+
+    if (said == DFS_OK && has_rejected(run, version))
+        sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
+                          "fsck calls \"%s\" whole, but a reader has reported a replica that it cannot decrypt",
+                          version->path);
+    if (may_be_unknown(run, version))
+        return;
+    const enum sim_loss loss = sim_loss_of(run, version, 0);
 
     if (said == DFS_DATA_LOST && loss == SIM_LOSS_NONE)
         sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
@@ -321,8 +352,8 @@ static void fsck(struct sim_run *run, uint32_t client)
                           "fsck after everything had come to rest: %s",
                           fsck.answered ? dfs_status_name(fsck.status) : "no answer");
     for (const struct sim_version *version = NULL;
-         fsck.named != NULL && (version = sim_copies_version_next(run->copies, version)) != NULL;) {
-        if (sim_version_is_live(version) && !may_be_unknown(run, version))
+         fsck.answered && fsck.status == DFS_OK && (version = sim_copies_version_next(run->copies, version)) != NULL;) {
+        if (sim_version_is_live(version))
             fsck_judge(&fsck, version);
     }
     dfs_free(fsck.named);
@@ -367,6 +398,8 @@ void sim_audit(struct sim_run *run)
 
     readers_choose(run, &readers);
     log_in(run, &readers);
+    if (readers.count > 0 && readers.untouched && sim_copies_has_forged(run))
+        fsck(run, readers.clients[0]); /* before the reads remind metadata of what it should have remembered */
     read_all(run, &readers);
     if (readers.count > 0 && readers.untouched)
         fsck(run, readers.clients[0]);

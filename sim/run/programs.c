@@ -320,8 +320,9 @@ static void judge(struct program *program, enum dfs_status status, const uint8_t
                                           bytes, count, program->opened_at, &why);
 
     /* Metadata may have lost changes for good. And what others than programs store there is not known here. */
-    if (checker != NULL && !sim_nemesis_was_outdated(run->nemesis, 0) &&
-        !sim_nemesis_destroyed_metadata(run->nemesis) && !sim_ledger_has_changed(&run->ledger, program->path))
+    if (checker != NULL && !(run->ledger.forgets && run->ledger.revoked_at != 0) &&
+        !sim_nemesis_was_outdated(run->nemesis, 0) && !sim_nemesis_destroyed_metadata(run->nemesis) &&
+        !sim_ledger_has_changed(&run->ledger, program->path))
         sim_run_violation(run, checker, run->cluster->clients[program->operation->client].host,
                           "operation %llu: a program that opened \"%s\" has read %s",
                           (unsigned long long)program->operation->number, program->path, why.text);

@@ -336,6 +336,8 @@ static void operation_answered(struct sim_workload *workload, struct sim_operati
     workload->running--;
     workload->clients[index].steps_running -= operation->step != UINT32_MAX;
     named(result, &version, &file);
+    operation->is_async = result->message != NULL && result->number == DFS_MSG_PUT_DONE &&
+                          ((const struct dfs_m_put_done *)result->message)->replicas_durable == 0;
     /* If metadata runs on an older copy of its disk, NOT_FOUND proves nothing. Files that it finds and acknowledges
      * still count. */
     const bool is_past = sim_nemesis_was_outdated(run->nemesis, operation->asked_at);

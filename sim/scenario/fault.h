@@ -212,6 +212,7 @@ struct sim_fault {
     bool now;          /* ROTATE_KEYS: the old keys end at once */
     int64_t blocks;    /* BIT_ROT */
     bool checksums;    /* BIT_ROT: they change, too */
+    bool undetectable; /* BIT_ROT: they stay right */
     int operation;     /* DISK_ERROR: 0 any, else 1 + enum dfs_disk_verb */
     int journal;       /* JOURNAL: enum sim_journal_trouble */
     int log_operation; /* JOURNAL: 0 any, else 1 + enum dfs_log_verb */

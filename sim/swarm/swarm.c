@@ -302,6 +302,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);
     workload(&swarm);
+    sim_swarm_async(&swarm);
     if (swarm.beyond)
         sim_swarm_faults_beyond(&swarm);
     else

@@ -38,7 +38,8 @@ enum draw {
     DRAW_FOLDERS,
     DRAW_PROGRAMS,
     DRAW_METADATA,
-    DRAW_SEALED
+    DRAW_SEALED,
+    DRAW_DURABILITY
 };
 
 /* Faults beside the main crash. */
@@ -137,6 +138,12 @@ static inline void sim_swarm_holds_nothing(struct swarm *swarm)
 /* swarm_days.c: draws one of the days that operators know, if the seed has one. Call it before all other faults are
  * drawn. true: there must be no others. */
 bool sim_swarm_day(struct swarm *swarm);
+
+/* swarm_durability.c: some seeds store files of both durabilities. Call it after the workload is drawn. */
+void sim_swarm_async(struct swarm *swarm);
+
+/* In some sealed seeds, blocks of one data server change and keep their checksums. true: there must be no other faults. */
+bool sim_swarm_forged(struct swarm *swarm);
 
 /* Crashes more servers for good than there are copies. Nothing else happens. */
 void sim_swarm_faults_beyond(struct swarm *swarm);

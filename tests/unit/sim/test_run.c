@@ -353,12 +353,39 @@ static void a_run_that_does_not_finish_is_stuck(void **state)
         ",{\"at\":\"1s\",\"put\":\"y\",\"size\":\"300KB\"},{\"at\":\"1s\",\"put\":\"z\",\"size\":\"300KB\"}],"
         "\"faults\":[{\"at\":\"3s\",\"crash\":\"d1\"}]}",
         SIM_STUCK, "fewer good copies");
-    /* a power cut damages copies that were not synced, and nobody reads them */
-    ends_with(
-        "{\"dfs_scenario\":1,\"duration\":\"8s\",\"settle\":\"30s\",\"cluster\":{\"data\":6,\"clients\":4,\"scale\":100,"
-        "\"capacity\":\"100GB\",\"config\":{\"durability\":\"async\"}},\"workload\":[{\"to\":\"3s\",\"rate\":50,"
-        "\"paths\":10000,\"size\":\"1MB\",\"mix\":{\"put\":1}}],\"faults\":[{\"at\":\"3s\",\"crash\":\"all\",\"for\":\"1s\"}]}",
-        SIM_STUCK, "a scrub finds it within \"scrub_interval\", which is 14d");
+    /* a copy is damaged in a way that its server cannot see, and nobody reads it */
+    ends_with("{\"dfs_scenario\":1,\"duration\":\"8s\",\"settle\":\"30s\",\"cluster\":{\"data\":3,\"config\":"
+              "{\"scrub_interval\":\"20s\"}},\"workload\":[" PUT "],"
+              "\"faults\":[{\"at\":\"3s\",\"bit_rot\":{\"host\":\"d1\",\"blocks\":1,\"checksums\":true}}]}",
+              SIM_STUCK, "a scrub finds it within \"scrub_interval\", which is 20s");
+}
+
+static void async_files_that_metadata_loses_are_counted(void **state)
+{
+    (void)state;
+    ends_with("{\"dfs_scenario\":1,\"duration\":\"8s\",\"cluster\":{\"data\":3,\"config\":{\"durability\":\"async\"}},"
+              "\"disk\":{\"sync_latency\":\"500ms\"},\"workload\":[{\"at\":\"1s\",\"repeat\":\"50ms\",\"until\":\"4s\","
+              "\"put\":\"f{n}\",\"size\":\"1KB\"}],"
+              "\"faults\":[{\"at\":\"4100ms\",\"crash\":\"meta\",\"unsynced\":\"lose\",\"for\":\"1s\"}]}",
+              SIM_FAIL, "(NOT_FOUND)");
+}
+
+static void the_result_says_how_many_random_faults_were_applied(void **state)
+{
+    struct story story;
+
+    (void)state;
+    play(&story,
+         HEAD "\"workload\":[" PUT "],\"faults\":[{\"random\":{\"kinds\":[\"pause\"],\"count\":20,\"hosts\":[\"d1\"]},"
+              "\"from\":\"2s\",\"to\":\"3s\"}]}",
+         1);
+    json_t *result = sim_run_json(story.run);
+    const json_t *faults = json_object_get(json_object_get(result, "stats"), "random_faults");
+
+    assert_int_equal(json_integer_value(json_object_get(faults, "asked")), 20);
+    assert_int_equal(json_integer_value(json_object_get(faults, "applied")), 1); /* each lasts a second at least */
+    json_decref(result);
+    end(&story);
 }
 
 /* ---- Faults -------------------------------------------------------------------------------------------------------- */
@@ -1125,6 +1152,8 @@ int main(void)
         cmocka_unit_test(a_violation_fails_the_run),
         cmocka_unit_test(checkers_can_be_off),
         cmocka_unit_test(a_run_that_does_not_finish_is_stuck),
+        cmocka_unit_test(async_files_that_metadata_loses_are_counted),
+        cmocka_unit_test(the_result_says_how_many_random_faults_were_applied),
         cmocka_unit_test(faults_with_an_end_are_undone),
         cmocka_unit_test(faults_strike_in_turn),
         cmocka_unit_test(servers_join_later),
