@@ -398,6 +398,7 @@ static void on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
             on_journal(meta);
         break;
     case META_LOG_STANDBY:
+        meta_servers_see(meta, done);
         meta_standby_on_log(meta, done);
         return;
     case META_LOG_EXPORT:

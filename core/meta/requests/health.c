@@ -80,6 +80,13 @@ static bool note_plain(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYT
     return meta->config.has_clear_bulk;
 }
 
+/* No alarm yet: etcd's own compaction takes some minutes to show. */
+static bool note_history(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, META_WORDS_HISTORY_REFUSED);
+    return meta_history_is_in_doubt(&meta->servers->history);
+}
+
 /* Planned, so no alarm: but somebody may have started it with a wrong configuration. */
 static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
@@ -102,7 +109,7 @@ static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals, note_stopped, note_plain};
+    note_no_changes, note_refusals, note_history, note_stopped, note_plain};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */
@@ -176,7 +183,7 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_w_metadata_serv
     done->metadata = at;
     done->metadata_count = servers->count;
     done->journal_bytes = meta_servers_room_used(meta);
-    done->journal_room_bytes = meta->config.journal_room_bytes;
+    done->journal_room_bytes = meta_servers_room(meta);
     done->engine_members = servers->members;
     done->engine_present = servers->members_present;
 }
@@ -223,7 +230,7 @@ static void reply_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     add_metadata(meta, metadata, &done);
     /* It does not wait for the journal: a disk that takes nothing is what an operator has to hear of, and so is a shared journal that does not answer.
      * HEALTH_DONE has no checks that could say the latter, so it waits for that. */
-    if (!old && meta_lead_is_cut_off(meta->lead))
+    if (!old && (meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full))
         dfs_link_send(&peer->link, request, DFS_MSG_HEALTH_2_DONE, &done);
     else if (old)
         meta_send(meta, peer, request, DFS_MSG_HEALTH_DONE,
