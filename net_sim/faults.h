@@ -104,7 +104,8 @@
  *           answer UNAVAILABLE to whoever has waited for patience_ns. The operation was not done (lost on the way there), was done (lost on the way back), or
  *           is done later: after that answer, behind later operations of the same server, for up to SIM_LOG_LATE_MAX_NS. Its conditions count at that moment;
  *           be without a majority: nothing is carried out, and what arrives waits, for ever or until there is one;
- *           be full: an APPEND gets NO_SPACE; CLAIM, BEAT and TELL get UNAVAILABLE; READ and TRIM work;
+ *           be full, by a fault or because it has stored more than its quota, history included: whatever writes gets NO_SPACE;
+ *           refuse COMPACT, and compact by itself or not; have members in several sites, of which one that is cut off from the others does nothing;
  *           answer EXISTS to an APPEND that it has just carried out, because something on the way has sent it twice;
  *           be put back from a snapshot by an operator: it is what it was then, whatever it has answered since.
  *   never   does what a condition forbids; loses or changes what was answered OK, unless it is put back; shows a READ a state older than one that was

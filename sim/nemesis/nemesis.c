@@ -122,7 +122,11 @@ bool sim_nemesis_touches_metadata(const struct sim_nemesis *nemesis, dfs_duratio
             sim_nemesis_touches(nemesis, sim_host_meta(counts, i), lately))
             return true;
     }
-    return is_touched(nemesis, sim_host_journal(counts), lately);
+    for (uint32_t i = 0; i < sim_journal_places(counts); i++) {
+        if (is_touched(nemesis, sim_host_journal(counts) + i, lately))
+            return true;
+    }
+    return false;
 }
 
 bool sim_nemesis_destroyed_metadata(const struct sim_nemesis *nemesis)

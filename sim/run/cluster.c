@@ -490,6 +490,8 @@ static struct sim_log_options log_options(const struct sim_cluster *cluster)
 
     options.append_patience_ns = (dfs_duration_ns)cluster->options.settings.lead_timeout_ns;
     options.patience_ns = options.append_patience_ns / 5;
+    options.quota_bytes = cluster->options.journal_quota_bytes;
+    options.compaction = cluster->options.journal_compaction;
     return options;
 }
 
@@ -506,6 +508,10 @@ static void metas_add(struct sim_cluster *cluster, uint32_t index)
     const struct sim_log_options options = log_options(cluster);
 
     cluster->log = sim_log_new(cluster->world, "journal", &addr, &options);
+    _Static_assert(SIM_JOURNAL_PLACES_MAX == SIM_LOG_MEMBERS, "scenarios number the places of the members");
+    if (cluster->options.sites > 1)
+        sim_log_spread(cluster->log, cluster->options.sites,
+                       (const struct dfs_addr[]){sim_cluster_addr(index + 1), sim_cluster_addr(index + 2)});
     for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++)
         sim_host_log_set(sim_cluster_meta_node(cluster, i)->host, cluster->log);
     sim_world_observe(cluster->world, &observer);

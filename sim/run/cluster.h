@@ -54,6 +54,9 @@ struct sim_cluster_options {
     uint32_t clients;
     uint32_t mounts; /* the first clients have a machine of core/files, and a disk for it */
     uint32_t zones;
+    uint32_t sites;               /* over which the members of the shared journal are spread; 0 counts as 1 */
+    uint64_t journal_quota_bytes; /* 0: no limit */
+    enum sim_log_compaction journal_compaction;
     struct dfs_settings settings;
     struct sim_bounds bounds;
     struct sim_cluster_host (*host)(const void *arg, uint32_t number); /* by number: auth, meta, d1 ... c1 ... */

@@ -160,7 +160,7 @@ void sim_host_refs_expand(const struct sim_host_refs *refs, struct sim_host_coun
                 sim_host_set_add(set, sim_host_meta(counts, m));
             break;
         case SIM_HOST_JOURNAL:
-            sim_host_set_add(set, sim_host_journal(counts));
+            add_range(set, sim_host_journal(counts), sim_journal_places(counts));
             break;
         case SIM_HOST_DATA:
             sim_host_set_add(set, 2u + ref.index);
@@ -204,11 +204,11 @@ static bool says_rest(const struct sim_host_refs *refs)
     return false;
 }
 
-/* Whether one of the references is a place where the journal is, too. */
-static bool are_around_journal(const struct sim_host_refs *refs)
+/* Whether one of the references stands for this whole site, and so for the members of the journal in it. */
+static bool include_site(const struct sim_host_refs *refs, uint32_t site)
 {
     for (uint32_t i = 0; i < refs->count; i++) {
-        if (refs->refs[i].kind == SIM_HOST_ALL || (refs->refs[i].kind == SIM_HOST_SITE && refs->refs[i].index == 0))
+        if (refs->refs[i].kind == SIM_HOST_ALL || (refs->refs[i].kind == SIM_HOST_SITE && refs->refs[i].index == site))
             return true;
     }
     return false;
@@ -235,8 +235,10 @@ void sim_host_groups_expand(const struct sim_host_refs *groups, uint32_t count, 
         struct sim_host_set named = {{0}};
 
         sim_host_refs_expand(&groups[g], counts, &named);
-        if (sim_metas_count(counts) > 1 && are_around_journal(&groups[g]))
-            sim_host_set_add(&named, sim_host_journal(counts));
+        for (uint32_t member = 0; member < sim_journal_places(counts); member++) {
+            if (include_site(&groups[g], member % sites_of(counts)))
+                sim_host_set_add(&named, sim_host_journal(counts) + member);
+        }
         take_free(&sets[g], &named, &taken);
     }
     for (uint32_t g = 0; g < count; g++) {
@@ -261,7 +263,7 @@ void sim_host_refs_add_number(struct sim_host_refs *refs, struct sim_host_counts
         sim_host_refs_add(refs, SIM_HOST_DATA, number - 2);
     else if (number < first_client + counts.clients)
         sim_host_refs_add(refs, SIM_HOST_CLIENT, number - first_client);
-    else if (number == sim_host_journal(counts))
+    else if (number >= sim_host_journal(counts))
         sim_host_refs_add(refs, SIM_HOST_JOURNAL, 0);
     else
         sim_host_refs_add(refs, SIM_HOST_META, number + 1 - first_client - counts.clients);

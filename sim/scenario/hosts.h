@@ -57,7 +57,8 @@ struct sim_host_counts {
 #define SIM_DATA_MAX 4000  /* metadata can hold DFS_NODES_MAX; the rest of the 4096 is for the simulator */
 #define SIM_CLIENTS_MAX 64 /* more than any test needs */
 #define SIM_METADATA_MAX 5
-#define SIM_HOSTS_MAX (1 + SIM_METADATA_MAX + SIM_DATA_MAX + SIM_CLIENTS_MAX + 1) /* and the journal */
+#define SIM_JOURNAL_PLACES_MAX 3 /* one for each member */
+#define SIM_HOSTS_MAX (1 + SIM_METADATA_MAX + SIM_DATA_MAX + SIM_CLIENTS_MAX + SIM_JOURNAL_PLACES_MAX)
 
 struct sim_host_set {
     uint64_t words[(SIM_HOSTS_MAX + 63) / 64];
@@ -97,10 +98,18 @@ static inline uint32_t sim_host_journal(struct sim_host_counts counts)
     return sim_hosts_count(counts);
 }
 
+/* How many places the journal has, from that number on. With several sites each of its members has its own. */
+static inline uint32_t sim_journal_places(struct sim_host_counts counts)
+{
+    if (sim_metas_count(counts) == 1)
+        return 0;
+    return counts.sites > 1 ? SIM_JOURNAL_PLACES_MAX : 1;
+}
+
 /* All that links and partitions reach. */
 static inline uint32_t sim_places_count(struct sim_host_counts counts)
 {
-    return sim_hosts_count(counts) + (sim_metas_count(counts) > 1);
+    return sim_hosts_count(counts) + sim_journal_places(counts);
 }
 
 /* The number of metadata server `index`, from 0. */
@@ -135,7 +144,7 @@ static inline uint32_t sim_host_places(struct sim_host_counts counts)
 uint32_t sim_host_zone(struct sim_host_counts counts, uint32_t number);
 
 /* Returns its site: that of its zone, which is zone mod sites. Without a zone, client i and metadata server i (from 0)
- * are in site i mod sites, auth and the journal are in site 0. */
+ * are in site i mod sites, and auth is in site 0. */
 uint32_t sim_host_site(struct sim_host_counts counts, uint32_t number);
 
 /* Reads "d3" as DATA 2, "zone-1" as ZONE 1. false: it names no host and no set. */

@@ -130,6 +130,29 @@ static const struct dfs_conf_key mount_rows[] = {
 };
 static const struct dfs_keytable mount_table = {.name = "mount", SIM_ROWS(mount_rows), .help = "What a mount keeps."};
 
+#define WITH_METADATA "drawn only with --metadata"
+
+static const struct dfs_conf_key shared_journal_rows[] = {
+    {.name = "quota",
+     .type = DFS_KEY_SIZE,
+     .offset = offsetof(struct sim_journal_words, quota_bytes),
+     .min = SIM_MB / 10,
+     .default_text = "2GiB",
+     SIM_NOT_DRAWN(WITH_METADATA),
+     .help = "Once the journal has stored more, its history included, it is full for the rest of the run."},
+    {.name = "compaction",
+     .type = DFS_KEY_CHOICE,
+     .offset = offsetof(struct sim_journal_words, compaction),
+     .words = "allowed|refused|automatic", /* in the order of enum sim_log_compaction */
+     .default_text = "allowed",
+     SIM_NOT_DRAWN(WITH_METADATA),
+     .help = "Who discards the history. allowed: the metadata servers. refused: nobody. automatic: the journal itself, "
+             "every five minutes."},
+};
+static const struct dfs_keytable shared_journal_table = {.name = "shared_journal",
+                                                         SIM_ROWS(shared_journal_rows),
+                                                         .help = "The journal that several metadata servers share."};
+
 static const struct dfs_conf_key cluster_rows[] = {
     {.name = "data",
      .type = DFS_KEY_COUNT,
@@ -146,6 +169,11 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "1",
      SIM_NOT_DRAWN("--metadata runs the same seeds with several"),
      .help = "Metadata servers: `meta`, `meta2` and so on. Several share one journal, the host `journal`."},
+    {.name = "journal",
+     .type = DFS_KEY_OBJECT,
+     .offset = AT(journal),
+     .table = &shared_journal_table,
+     .help = "The journal that several metadata servers share."},
     {.name = "clients",
      .type = DFS_KEY_COUNT,
      .offset = AT(clients),
@@ -197,7 +225,8 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "1",
      SIM_DRAWN(15, 2, 3),
      .help =
-         "Number of sites; zone-i is in site i mod sites, client i and metadata server i in site (i - 1) mod sites, auth and the journal in site-0."},
+         "Number of sites; zone-i is in site i mod sites, auth in site-0. Client i, metadata server i and member i of the "
+         "journal's three are in site (i - 1) mod sites."},
     {.name = "capacity",
      .type = DFS_KEY_SIZE,
      .offset = AT(capacity_bytes),

@@ -163,12 +163,18 @@ struct sim_mount_words {
     int64_t names_kept_ns;
 };
 
+struct sim_journal_words {
+    int64_t quota_bytes;
+    int compaction; /* enum sim_log_compaction */
+};
+
 struct sim_cluster_words {
     int64_t data;
     int64_t metadata;
     int64_t clients;
     int64_t mounts; /* clients that have one: the first ones */
     struct sim_mount_words mount;
+    struct sim_journal_words journal;
     int64_t replication;
     int64_t zones;
     int64_t uplink_bytes_per_s; /* 0: without limit */

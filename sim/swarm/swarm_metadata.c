@@ -1,12 +1,15 @@
 /* Troubles that only several metadata servers can have: with their journal, and with each other. They end before the workload does. */
 #include "sim/swarm/swarm_internal.h"
 
+#include "net_sim/log_sim.h"
+
 #include <stdio.h>
 
 /* Percent of the seeds. */
 #define JOURNAL_PERCENT 50
 #define SERVER_PERCENT 50
 #define CUT_PERCENT 20
+#define QUOTA_PERCENT 40
 
 static struct sim_fault *fault(struct swarm *swarm, enum sim_fault_kind kind, uint64_t number, int64_t longest_ms)
 {
@@ -54,6 +57,15 @@ static void cut(struct swarm *swarm, uint32_t servers)
     sim_host_refs_add(&made->groups[1], SIM_HOST_JOURNAL, 0);
 }
 
+/* A quota that is small enough to bring checkpoints forward, and that no run fills. */
+static void small_quota(struct swarm *swarm)
+{
+    struct sim_journal_words *journal = &swarm->scenario->cluster.journal;
+
+    journal->quota_bytes = between(swarm, DRAW_METADATA, 40, 8, 16) * 1000000;
+    journal->compaction = (int)between(swarm, DRAW_METADATA, 41, 0, SIM_LOG_COMPACTION_AUTOMATIC);
+}
+
 /* Whether messages are delayed for so long that dozens of commits wait at a time. */
 static bool has_late_commits(const struct sim_scenario *scenario)
 {
@@ -90,6 +102,8 @@ void sim_swarm_metadata(uint64_t seed, uint32_t servers, struct sim_scenario *sc
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x6d6574616461))};
 
     scenario->cluster.metadata = servers;
+    if (servers > 1 && chance(&swarm, DRAW_METADATA, 4, QUOTA_PERCENT))
+        small_quota(&swarm);
     if (servers < 2 || !may_have_troubles(scenario))
         return;
     if (has_late_commits(scenario))
