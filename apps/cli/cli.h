@@ -96,8 +96,8 @@ struct cli_options {
     char program[48]; /* "dfs: put" */
     const char *profile;
     bool json;
-    int64_t parallel;             /* overrides the profile's setting; 0: not given */
-    dfs_duration_ns unreached_ns; /* auth and metadata are tried for so long; 0: 30 s */
+    int64_t parallel;     /* overrides the profile's setting; 0: not given */
+    dfs_time_ns deadline; /* mono: requests fail then, with the cause. 0: the usual timeouts */
 };
 
 /* `list` ends with CLI_OPTIONS. */

@@ -1,7 +1,9 @@
 /*
  * dfs fsck, explain, status: how the cluster is, which files are not whole, and why.
  */
+#include "apps/cli/deadline.h"
 #include "apps/cli/servers.h"
+#include "core/conf/units.h"
 #include "core/wire/version.h"
 
 #include <stdio.h>
@@ -236,6 +238,9 @@ static void add_notes(json_t *health, const struct dfs_m_health_2_done *done)
             (void)json_object_set_new(one, "node", cli_json_id(&check->node));
         (void)json_array_append_new(checks, one);
     }
+    /* The server's summary knows only blocks and data servers. */
+    if (done->checks_count > 0 && strcmp(cli_text_of(health, "health"), "well") == 0)
+        (void)json_object_set_new(health, "health", cli_json_text(&done->checks[0].words));
     (void)json_object_set_new(health, "checks", checks);
     (void)json_object_set_new(health, "room",
                               json_pack("{s:o, s:o, s:o, s:o}", "capacity_bytes", cli_json_number(done->capacity_bytes),
@@ -443,19 +448,52 @@ static bool is_well(json_t *health)
 }
 
 /* The question is how the cluster is now. A server that has not answered by then is the answer. */
-#define STATUS_WITHIN_NS (8 * DFS_SECONDS)
+#define STATUS_TIMEOUT "8s"
+
+/* Closing the session may wait for auth or for a name lookup. It gets this long beyond the timeout. */
+#define STATUS_CLOSE_NS DFS_SECONDS
+
+static const struct dfs_option status_list[] = {
+    {"timeout", 0, "TIME", "reports the server that has not answered by then; default " STATUS_TIMEOUT},
+    CLI_OPTIONS,
+};
+
+/* Sets cli->deadline. -1: go on. */
+static int take_status_options(struct cli_options *cli, int argc, char **argv)
+{
+    const char *timeout = STATUS_TIMEOUT;
+    int64_t timeout_ns = 0;
+    struct dfs_why why;
+    int at;
+
+    cli_options_init(cli, "status", status_list, sizeof status_list / sizeof status_list[0]);
+    while ((at = cli_options_next(cli, argc, argv)) >= 0)
+        timeout = cli->options.value;
+    if (at == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (dfs_duration_parse(timeout, &timeout_ns, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--timeout: %s", why.text);
+    if (timeout_ns < (int64_t)DFS_SECONDS)
+        return cli_bad_usage(cli, "--timeout: %s must be at least 1s", dfs_quote_text(timeout).text);
+    cli->deadline = dfs_time_add(dfs_real_mono(), (dfs_duration_ns)timeout_ns);
+    return cli_check_arguments(cli, 0, 0, "nothing");
+}
 
 int cli_status(int argc, char **argv)
 {
     struct cli_session session;
     struct cli_options cli;
     json_t *health = NULL;
-    int rc = take_plain(&cli, "status", argc, argv, 0, 0, "nothing");
+    int rc = take_status_options(&cli, argc, argv);
 
     if (rc >= 0)
         return rc;
-    cli.unreached_ns = STATUS_WITHIN_NS;
+    cli_deadline_set(cli.deadline,
+                     "dfs: STATUS: TIMEOUT: the profile was not read, or its host names not resolved, in time; check "
+                     "this host's name server, or put addresses into the profile\n",
+                     dfs_status_exit_code(DFS_TIMEOUT));
     rc = cli_session_open(&session, &cli, true, "STATUS");
+    cli_deadline_clear();
     if (rc != 0)
         return rc;
     rc = cli_session_do(&session, "STATUS", DFS_CLIENT_HEALTH, NULL, take_health, &health);
@@ -466,6 +504,9 @@ int cli_status(int argc, char **argv)
     if (rc == 0 && !is_well(health))
         rc = 1; /* the command worked, but the answer is no */
     json_decref(health);
+    if (fflush(stdout) == 0) /* otherwise main reports the lost output */
+        cli_deadline_set(dfs_time_add(dfs_time_max(cli.deadline, dfs_real_mono()), STATUS_CLOSE_NS), "", rc);
     cli_session_close(&session);
+    cli_deadline_clear();
     return rc;
 }

@@ -74,7 +74,7 @@ static int open_account(struct cli_session *session, struct lib_account *account
     }
     account->no_login = !wants_token;
     account->opens_no_files = true;
-    account->unreached_ns = cli->unreached_ns;
+    account->deadline = cli->deadline;
     account->signal = on_signal;
     account->signal_ctx = session;
     status = resolve(profile, "auth", profile->auth, account->auth_at);

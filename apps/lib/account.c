@@ -174,6 +174,15 @@ static enum dfs_status take_addresses(const struct lib_account *account, struct 
     return DFS_OK;
 }
 
+/* A request is asked a second time before the deadline: a leader that has just lost etcd holds back its first answer. */
+static void keep_deadline(dfs_time_ns deadline, struct dfs_client_config *client)
+{
+    const dfs_time_ns now = dfs_real_mono();
+
+    client->give_up_after_ns = dfs_time_max(deadline, now + DFS_MILLISECONDS) - now;
+    client->request_timeout_ns = dfs_time_min(client->request_timeout_ns, client->give_up_after_ns / 2);
+}
+
 enum dfs_status lib_account_client(const struct lib_account *account, struct dfs_real *real,
                                    struct dfs_client_config *ret_client, struct dfs_fault *ret_fault)
 {
@@ -185,15 +194,24 @@ enum dfs_status lib_account_client(const struct lib_account *account, struct dfs
         ret_client->give_up_after_ns = account->options.give_up_after_ms * DFS_MILLISECONDS;
     if (account->profile.require_sealed || account->options.require_sealed)
         ret_client->unsealed = DFS_UNSEALED_REFUSE;
-    ret_client->unreached_after_ns = account->unreached_ns;
+    if (account->deadline != 0)
+        keep_deadline(account->deadline, ret_client);
     return take_addresses(account, real, ret_client, ret_fault);
+}
+
+/* While auth is down, servers still accept a token that has expired a short time ago. */
+static bool has_late_token(const struct lib_account *account)
+{
+    const int64_t now_s = (int64_t)(dfs_real_wall() / DFS_SECONDS);
+
+    return account->profile.token[0] != '\0' && account->profile.token_expires_s > now_s - (int64_t)DFS_TOKEN_LATE_S;
 }
 
 void lib_account_login(const struct lib_account *account, struct dfs_real *real)
 {
     const struct dfs_profile *profile = &account->profile;
     const bool has_password = account->password[0] != '\0';
-    const bool is_over = can_login(account) && !has_token(account);
+    const bool is_over = can_login(account) && !(account->deadline != 0 ? has_late_token(account) : has_token(account));
     const struct dfs_client_token token = {.token = is_over ? "" : profile->token,
                                            .expires_s = is_over ? 0 : (uint64_t)profile->token_expires_s,
                                            .user = can_login(account) ? profile->user : NULL,

@@ -20,7 +20,7 @@ struct lib_account {
     /* Zeros after lib_account_open. */
     bool no_login;                             /* the connection begins without a token */
     bool opens_no_files;                       /* dfs_open must not be called */
-    dfs_duration_ns unreached_ns;              /* auth and metadata are tried for so long; 0: 30 s */
+    dfs_time_ns deadline;                      /* mono; for a connection that diagnoses the cluster. 0: none */
     struct dfs_addr auth_at[DFS_METADATA_MAX]; /* where they were a moment ago; port 0: not known */
     struct dfs_addr meta_at[DFS_METADATA_MAX];
     void (*signal)(void *ctx, int number); /* SIGTERM, SIGINT and SIGHUP come here; NULL: they are the program's */

@@ -31,7 +31,6 @@ struct dfs_client_config {
     dfs_duration_ns hedge_after_ns; /* after this silence a second server is asked for the block */
     dfs_duration_ns
         give_up_after_ns; /* a command without progress for this time fails with its last error; sooner if it never reached metadata */
-    dfs_duration_ns unreached_after_ns; /* that is then; 0: 30 s */
     enum dfs_client_unsealed unsealed;
     struct dfs_client_bounds bounds;
 };

@@ -4,7 +4,7 @@
  *     client.c                         events and commands, dealt to the modules
  *     put.h get.h small.h              the kinds of commands: they use all that is below
  *     session.h node.h                 connections to metadata and to data servers
- *     identity.h                       the token, and logins
+ *     identity.h cause.h               the token, and logins; why no server serves
  *     command.h                        the commands under way
  *     budget.h local.h page.h timer.h text.h
  *

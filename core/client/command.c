@@ -49,9 +49,7 @@ void dfs_client_commands_fail(struct client_commands *commands, enum dfs_status 
 
 dfs_duration_ns dfs_client_unreached_ns(const struct dfs_client_config *config)
 {
-    const dfs_duration_ns most = config->unreached_after_ns != 0 ? config->unreached_after_ns : CLIENT_UNREACHED_NS;
-
-    return config->give_up_after_ns < most ? config->give_up_after_ns : most;
+    return dfs_time_min(config->give_up_after_ns, CLIENT_UNREACHED_NS);
 }
 
 static dfs_duration_ns timeout_ns(const struct client_command *command)
@@ -77,6 +75,8 @@ static void on_give_up(struct client_timer *timer)
         dfs_client_timer_set(timer, at);
         return;
     }
+    if (command->kind->note_wait != NULL)
+        command->kind->note_wait(command);
     if (command->error != DFS_OK)
         dfs_client_say(words, "%s (given up after no progress for too long)", command->error_words);
     else

@@ -41,6 +41,8 @@ struct client_command_kind {
     void (*fail)(struct client_command *command, enum dfs_status status, const char *words);
     /* The command waits for the local file, so it must not time out. NULL: it never does. */
     bool (*waits_for_host)(struct client_command *command);
+    /* The command is about to time out: notes what it waits for as its error. NULL: the last error says it. */
+    void (*note_wait)(struct client_command *command);
     /* Frees the command without an answer and without a message: the client is being freed. */
     void (*drop)(struct client_command *command);
 };

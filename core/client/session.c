@@ -230,25 +230,14 @@ static void note_error(struct client_session *session, enum dfs_status status, c
  * NULL: the status says it. */
 static void server_failed(struct client_session *session, enum dfs_status status, const char *reason)
 {
-    char host[DFS_HOST_TEXT_BYTES];
     char words[CLIENT_WORDS_BYTES];
 
-    if (reason == NULL)
-        reason = dfs_status_words(status);
-    dfs_finder_host(&session->finder, host);
     session->wrong_hosts = 0;
-    session->goes_on = !dfs_finder_failed(&session->finder, reason);
+    session->goes_on = !dfs_client_cause_add(&session->cause, &session->finder, status, reason, words);
     if (session->goes_on)
         return;
     if (has_others(session) && session->tries == 0)
         session->tries = 1; /* the next round waits */
-    if (has_others(session))
-        dfs_client_say(words, "no metadata server serves: %s; start dfs-meta there, or look at its log",
-                       session->finder.said);
-    else
-        dfs_client_say(words,
-                       "metadata at %s: %s; start dfs-meta there; if it runs, look at its log and at the network", host,
-                       reason);
     note_error(session, status, words);
     if (!session->reached)
         dfs_client_say(session->trouble, "%s", words);
@@ -505,6 +494,24 @@ void dfs_client_request_stop(struct client_request *request)
     send_unsent(session); /* there is room in the window */
 }
 
+void dfs_client_request_note_wait(struct client_request *request)
+{
+    const struct client_session *session = request->session;
+    const struct client_identity *identity = session->identity;
+    const bool asks_auth = identity->login_running || identity->refresh_running;
+    const bool needs_token = identity->token_count == 0 || session->refresh != 0 || request->refresh != 0;
+    const bool auth_was_down = identity->refusal == DFS_TIMEOUT || identity->refusal == DFS_UNREACHABLE;
+    char words[CLIENT_WORDS_BYTES];
+
+    if ((asks_auth && needs_token) || (auth_was_down && request->command->error == DFS_OK))
+        dfs_client_cause_auth(&identity->auth, words);
+    else if (request->command->error == DFS_OK)
+        dfs_client_cause_silent(&session->cause, &session->finder, words);
+    else
+        return;
+    dfs_client_command_error(request->command, DFS_TIMEOUT, words);
+}
+
 void dfs_client_session_notify(struct client_session *session, uint32_t number, const void *message)
 {
     if (is_connected(session) && !session->reset_due)
@@ -678,7 +685,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
     if (answer.status == DFS_UNAVAILABLE) {
         if (session->tries == 0)
             session->tries = 1; /* with back-off, though something was heard */
-        note_error(session, answer.status, answer.words);
+        server_failed(session, answer.status, answer.words);
         return;
     }
     if (session->serial != session->identity->serial)

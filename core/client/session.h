@@ -11,6 +11,7 @@
 #define DFS_CORE_CLIENT_SESSION_H
 
 #include "core/base/gate.h"
+#include "core/client/cause.h"
 #include "core/client/identity.h"
 #include "core/wire/finder.h"
 
@@ -33,6 +34,7 @@ struct client_session {
     enum client_session_phase phase;
     struct dfs_link link;
     struct dfs_finder finder;  /* the metadata server that is asked */
+    struct client_cause cause; /* why those of this round do not serve */
     bool goes_on;              /* it does not serve: the next connection goes to another one, at once */
     uint32_t silences;         /* how often it was left because it was silent, since one answered quickly */
     uint32_t wrong_hosts;      /* servers in a row whose certificate was refused */
@@ -99,6 +101,8 @@ void dfs_client_request_send(struct client_request *request, uint32_t number, co
 /* The same; with `is_old` as the message of version 1 that has this meaning (core/wire/version.h). */
 void dfs_client_request_send_as(struct client_request *request, bool is_old, uint32_t number, const void *message);
 void dfs_client_request_stop(struct client_request *request); /* no answer will come; harmless when it is not running */
+/* Makes the server that the request waits for the error of its command, unless a failure is known that says more. */
+void dfs_client_request_note_wait(struct client_request *request);
 static inline bool dfs_client_request_is_running(const struct client_request *request)
 {
     return dfs_list_linked(&request->link);

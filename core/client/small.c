@@ -434,7 +434,13 @@ static void small_drop(struct client_command *command)
     small_free(small_of(command));
 }
 
-static const struct client_command_kind small_kind = {.name = "request", .fail = small_fail, .drop = small_drop};
+static void small_note_wait(struct client_command *command)
+{
+    dfs_client_request_note_wait(&small_of(command)->request);
+}
+
+static const struct client_command_kind small_kind = {
+    .name = "request", .fail = small_fail, .note_wait = small_note_wait, .drop = small_drop};
 
 static void small_send(struct client_request *request)
 {

@@ -10,7 +10,7 @@
 #include "core/wire/link.h"
 
 /* An error text; longer ones are cut. */
-#define CLIENT_WORDS_BYTES 384
+#define CLIENT_WORDS_BYTES 512
 #define CLIENT_PATH_SAID_BYTES 100 /* of a path in such a text */
 
 /* printf into `words`, always terminated. Returns `words`. */

@@ -36,6 +36,9 @@ PATIENCE_S = 120
 # The file's UUID, the block's index, its generation.
 BLOCK_FILE = re.compile(r"[0-9a-f-]{36}-[0-9a-f]{8}-[0-9a-f]{8}")
 
+# `dfs status` gives up after seconds, also when the machine is only busy.
+NO_ANSWER = re.compile(rb"STATUS: (UNREACHABLE|UNAVAILABLE|TIMEOUT)")
+
 
 # For clusters in which a server is to be evicted: after 2.5 intervals, so that a server that waits for the processor for seconds is not.
 # Where no eviction is awaited, longer ones cost nothing.
@@ -205,7 +208,7 @@ class Cluster:
 
     def status(self):
         """`dfs status`, whose exit code says whether all is well."""
-        code, out, err = wait_until(lambda: next((done for done in [self.dfs("status", "--json")] if b"UNREACHABLE" not in done[2]), None), 30, "metadata answers")
+        code, out, err = wait_until(lambda: next((done for done in [self.dfs("status", "--json")] if not NO_ANSWER.search(done[2])), None), 30, "metadata answers")
         expect(code in (0, 1), f"dfs status: exit {code}: {err.decode()}")
         status = json.loads(out)
         expect((code == 1) == (status["checks"] != []), f"exit {code} with {status['checks']}")

@@ -1,4 +1,5 @@
 /* Commands with one question and one answer. */
+#include "core/client/command.h"
 #include "tests/unit/client/stories.h"
 
 #include "core/wire/version.h"
@@ -241,7 +242,7 @@ static void a_request_that_got_lost_is_sent_again(void **state)
     const struct dfs_client_path path = {.path = "a/one"};
 
     client_rig_stop(r);
-    r->config.unreached_after_ns = r->config.request_timeout_ns + DFS_SECONDS;
+    r->config.give_up_after_ns = 4 * CLIENT_UNREACHED_NS;
     client_rig_boot(r);
     r->on_message = lose_second;
     client_rig_do(r, 1, DFS_CLIENT_STAT, &path);
@@ -249,7 +250,7 @@ static void a_request_that_got_lost_is_sent_again(void **state)
     client_rig_do(r, 2, DFS_CLIENT_STAT, &path);
     r->meta_mode =
         RIG_UNSEEN; /* the next connection takes longer than a command waits for metadata that was never there */
-    client_rig_pass(r, r->config.unreached_after_ns + DFS_SECONDS);
+    client_rig_pass(r, CLIENT_UNREACHED_NS + DFS_SECONDS);
     r->meta_mode = RIG_WELL;
     client_rig_pass(r, 10 * DFS_SECONDS);
     assert_ok(r, 2);

@@ -1,0 +1,98 @@
+#include "core/client/cause.h"
+
+#include <string.h>
+
+#define START_AUTH "start dfs-auth there; if it runs, look at its log and at the network"
+
+/* A server that runs and is only a standby explains least. One that lacks etcd or auth explains why none serves. */
+enum rank { RANK_RUNS, RANK_DOWN, RANK_LACKS, RANK_TOLD };
+
+/* Servers say why they are UNAVAILABLE in words only, and released ones say it like this. */
+static const struct {
+    const char *words;
+    enum rank rank;
+    const char *remedy;
+} known[] = {
+    {"share does not answer", RANK_LACKS,
+     "start the members of etcd that are down, as more than half are needed; if they run, check the network to them"},
+    {"public keys of auth", RANK_LACKS, "start dfs-auth; if it runs, the log of dfs-meta says why it is not reached"},
+    {"; the one at ", RANK_RUNS, "list all metadata servers under \"metadata\" in the profile"},
+};
+
+/* A server that has trouble with etcd sends its own remedy, which is cut off `reason`. */
+static enum rank find_remedy(bool has_others, enum dfs_status status, char *reason, const char **ret_remedy)
+{
+    char *told = strstr(reason, "; ");
+
+    if (status != DFS_UNAVAILABLE) {
+        *ret_remedy = has_others ? "start dfs-meta there, or look at its log"
+                                 : "start dfs-meta there; if it runs, look at its log and at the network";
+        return RANK_DOWN;
+    }
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        if (strstr(reason, known[i].words) != NULL) {
+            *ret_remedy = known[i].remedy;
+            return known[i].rank;
+        }
+    }
+    if (told == NULL) {
+        *ret_remedy = "if this lasts, look at the log of dfs-meta";
+        return RANK_RUNS;
+    }
+    *told = '\0';
+    *ret_remedy = told + 2;
+    return RANK_TOLD;
+}
+
+bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder, enum dfs_status status,
+                          const char *reason, char ret_words[CLIENT_WORDS_BYTES])
+{
+    char host[DFS_HOST_TEXT_BYTES];
+    char clause[CLIENT_WORDS_BYTES];
+    const char *remedy;
+
+    dfs_finder_host(finder, host);
+    dfs_client_say(clause, "%s", reason != NULL ? reason : dfs_status_words(status));
+    const enum rank rank = find_remedy(dfs_finder_has_others(finder), status, clause, &remedy);
+
+    if (finder->failed == 0 || rank > cause->rank) {
+        cause->rank = rank;
+        dfs_client_say(cause->server, "%s (%s)", host, clause);
+        dfs_client_say(cause->remedy, "%s", remedy);
+    }
+    const bool is_over = dfs_finder_failed(finder, clause);
+    /* The list cuts the reasons of many servers short. */
+    const bool list_hides_cause = cause->rank >= RANK_LACKS && strstr(finder->said, cause->server) == NULL;
+
+    if (dfs_finder_has_others(finder))
+        dfs_client_say(ret_words, "no metadata server serves: %s; %s", list_hides_cause ? cause->server : finder->said,
+                       cause->remedy);
+    else
+        dfs_client_say(ret_words, "metadata at %s: %s; %s", host, clause, cause->remedy);
+    return is_over;
+}
+
+void dfs_client_cause_silent(const struct client_cause *cause, const struct dfs_finder *finder,
+                             char ret_words[CLIENT_WORDS_BYTES])
+{
+    struct client_cause cause_then = *cause;
+    struct dfs_finder finder_then = *finder;
+
+    (void)dfs_client_cause_add(&cause_then, &finder_then, DFS_TIMEOUT, NULL, ret_words);
+}
+
+void dfs_client_cause_auth(const struct dfs_auth_client *auth, char ret_words[CLIENT_WORDS_BYTES])
+{
+    struct dfs_finder finder = auth->finder;
+    const bool is_first_round = auth->tries <= finder.others->count;
+    const char *reason = is_first_round ? dfs_status_words(DFS_TIMEOUT) : auth->trouble;
+    char host[DFS_HOST_TEXT_BYTES];
+
+    if (!dfs_finder_has_others(&finder)) {
+        dfs_client_say(ret_words, "auth at %s gives no token: %s; " START_AUTH, dfs_finder_host(&finder, host), reason);
+        return;
+    }
+    if (auth->phase == DFS_AUTH_CLIENT_ASKING && (is_first_round || finder.failed > 0))
+        (void)dfs_finder_failed(&finder, dfs_status_words(DFS_TIMEOUT));
+    dfs_client_say(ret_words, "no auth server gives a token: %s; " START_AUTH, finder.said);
+}
