@@ -83,6 +83,19 @@ def test_the_first_is_away_and_comes_back() -> None:
         site.add("first", "ann")
 
 
+def test_the_second_is_away() -> None:
+    def alarms() -> list[str]:
+        out = run(program("dfs"), "status", "--json", env={"DFS_PROFILE": site.path("profile.json")})[1]
+        return [f"{check['name']} {check['text']}" for check in json.loads(out)["checks"] if "AUTH" in check["name"]] if out else ["no answer"]
+
+    with Pair() as site:
+        site.set_up()
+        site.log_in("admin")
+        wait_until(lambda: not alarms(), 10, "both answer")
+        site.stop("auth2", signal.SIGKILL)
+        wait_until(lambda: any(f"SECOND_AUTH_AWAY auth at {site.second}: Connection refused" in alarm for alarm in alarms()), 10, "dfs status names the second one")
+
+
 def test_the_second_takes_the_place_of_the_first() -> None:
     with Pair() as site:
         site.set_up()

@@ -169,11 +169,11 @@ static void check_disk(const struct saying *saying, const struct meta_node *node
         say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "its disk is nearly full");
 }
 
-/* `node` NULL: that of auth. */
-static void check_certificate(const struct saying *saying, const struct meta_node *node, uint64_t end_s)
+/* Of `node`, or of the server that `whose` names. */
+static void check_certificate(const struct saying *saying, const struct meta_node *node, const char *whose,
+                              uint64_t end_s)
 {
     const uint64_t wall_s = saying->meta->wall / DFS_SECONDS;
-    const char *whose = node == NULL ? "auth: " : "";
 
     if (end_s == 0 || end_s > wall_s + CERTIFICATE_LEFT_S)
         return;
@@ -210,7 +210,7 @@ static void check_server(const struct saying *saying, const struct meta_node *no
         say(saying, META_CHECK_SERVER_SLOW, node, "it takes %llu ms to answer, much longer than the others",
             (unsigned long long)(meta_node_answer(meta, node) / DFS_MILLISECONDS));
     check_disk(saying, node);
-    check_certificate(saying, node, node->control.certificate_s);
+    check_certificate(saying, node, "", node->control.certificate_s);
 }
 
 /* The cluster ---------------------------------------------------------------------------------------------- */
@@ -342,6 +342,19 @@ static void check_shared(const struct saying *saying)
             (unsigned long long)(used / 1000000), (unsigned long long)(meta_servers_room(meta) / 1000000));
 }
 
+static void check_other_auth(const struct saying *saying, uint32_t index, bool is_probed)
+{
+    const struct meta_hello *hello = saying->meta->hello;
+    const struct meta_auth_other *other = &hello->probe.others[index];
+    char whose[DFS_HOST_TEXT_BYTES + 16];
+
+    (void)snprintf(whose, sizeof whose, "auth at %s: ", hello->others_trouble[index].host);
+    if (is_probed && other->failure[0] != '\0')
+        say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; it could not stand in for the first one", whose,
+            other->failure);
+    check_certificate(saying, NULL, whose, other->certificate_s);
+}
+
 static void check_auth(const struct saying *saying)
 {
     const char *host = saying->meta->hello->trouble.host;
@@ -352,7 +365,9 @@ static void check_auth(const struct saying *saying)
         say(saying, META_CHECK_AUTH_AWAY, NULL, "nobody can log in: auth at %s: %s", host, why);
     else if (first != NULL)
         say(saying, META_CHECK_FIRST_AUTH_AWAY, NULL, "auth at %s, the first to be asked: %s", host, first);
-    check_certificate(saying, NULL, saying->meta->hello->certificate_s);
+    check_certificate(saying, NULL, "auth: ", saying->meta->hello->certificate_s);
+    for (uint32_t i = 0; i < saying->meta->config.auth_others.count; i++)
+        check_other_auth(saying, i, why == NULL && first == NULL);
 }
 
 static void check_backup(const struct saying *saying)

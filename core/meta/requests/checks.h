@@ -47,6 +47,9 @@
       "cluster behaves") \
     X(AUTH_AWAY, "start dfs-auth there; if it runs, look at its log, and at the network between it and metadata") \
     X(FIRST_AUTH_AWAY, "start dfs-auth there; if it never comes back, make another one the first: dfs-auth promote") \
+    X(SECOND_AUTH_AWAY, \
+      "start dfs-auth there; if it runs, look at its log; if it never comes back, remove it from \"auth\" in the " \
+      "configuration of metadata") \
     X(NO_BACKUP, "take one every night: dfs meta backup FILE") \
     X(OLD_BACKUP, "take one every night: dfs meta backup FILE")
 

@@ -77,8 +77,6 @@ static void keys_ask(struct dfs_meta *meta)
     meta->hello->keys_asked_at = meta->now;
     meta->hello->keys_due = DFS_NEVER; /* set when this ends */
     meta->hello->keys_came = false;
-    meta->hello->lost = DFS_OK;
-    meta->hello->lost_words = NULL;
     meta->hello->auth = meta_peer_connect(
         meta, dfs_finder_addr(&meta->hello->finder), DFS_ROLE_AUTH, META_PEER_AUTH,
         dfs_finder_patience(&meta->hello->finder, DFS_FINDER_SILENCE_NS, 0, meta->config.connect_timeout_ns));
@@ -109,7 +107,9 @@ dfs_time_ns meta_hello_step(struct dfs_meta *meta)
         tell_clock(meta);
     if (meta->hello->keys_due <= meta->now)
         keys_ask(meta);
-    if (meta->hello->auth != NULL && meta->config.auth_others.count > 0) /* the next one waits for its time limit */
+    meta_auth_probe_step(meta, &meta->hello->probe);
+    /* The next one waits for the time limit of the one that is asked. */
+    if (meta->hello->probe.peer != NULL || (meta->hello->auth != NULL && meta->config.auth_others.count > 0))
         return dfs_time_min(meta->hello->keys_due, meta_mono(meta, dfs_heap_next(&meta->conns->timers)));
     return meta->hello->keys_due;
 }
@@ -155,6 +155,10 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     struct dfs_token_public_key keys[DFS_TOKEN_KEYS_MAX];
 
     (void)request;
+    if (peer == meta->hello->probe.peer) {
+        meta_auth_probe_answered(meta, &meta->hello->probe);
+        return;
+    }
     for (uint32_t i = 0; i < body->keys_count; i++) {
         keys[i] = (struct dfs_token_public_key){.kid = body->keys[i].kid.at,
                                                 .kid_bytes = body->keys[i].kid.count,
@@ -168,10 +172,15 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     }
     meta->hello->keys_due = dfs_time_add(meta->now, KEYS_EVERY_NS);
     meta->hello->keys_came = true;
-    meta->hello->certificate_s = peer->link.peer.expires_s;
     meta->hello->away[0] = '\0';
-    if (meta->hello->finder.at == 0)
+    if (meta->hello->finder.at == 0) {
         meta->hello->failed[0] = '\0';
+        meta->hello->certificate_s = peer->link.peer.expires_s;
+        meta_auth_probe_begin(meta, &meta->hello->probe);
+    } else {
+        meta->hello->probe.others[meta->hello->finder.at - 1] =
+            (struct meta_auth_other){.certificate_s = peer->link.peer.expires_s};
+    }
     dfs_trouble_over(trouble_of(meta->hello), &meta->env);
     if (meta_token_clock_auth(meta, true))
         tell_clock(meta);
@@ -306,14 +315,24 @@ void meta_hello_auth_lost(struct dfs_meta *meta, enum dfs_status status, const c
     meta->hello->lost_words = silent ? "it closes the connection without an answer" : words;
 }
 
+/* Why the connection that has just ended brought no keys. */
+static enum dfs_status lost_status(const struct meta_hello *hello)
+{
+    return hello->lost != DFS_OK ? hello->lost : DFS_TIMEOUT;
+}
+
+static const char *lost_reason(const struct meta_hello *hello)
+{
+    return hello->lost_words != NULL ? hello->lost_words : dfs_status_words(lost_status(hello));
+}
+
 /* The auth server that was asked gave no keys. true: no other one is left to ask. */
 static bool note_failed(struct dfs_meta *meta)
 {
     struct meta_hello *hello = meta->hello;
-    const enum dfs_status status = hello->lost != DFS_OK ? hello->lost : DFS_TIMEOUT;
-    const char *reason = hello->lost_words != NULL ? hello->lost_words : dfs_status_words(status);
+    const char *reason = lost_reason(hello);
 
-    dfs_trouble_note(trouble_of(hello), &meta->env, meta->now, status, hello->lost_words);
+    dfs_trouble_note(trouble_of(hello), &meta->env, meta->now, lost_status(hello), hello->lost_words);
     if (hello->finder.at == 0)
         (void)snprintf(hello->failed, sizeof hello->failed, "%s", reason);
     if (!dfs_finder_failed(&hello->finder, reason))
@@ -339,7 +358,7 @@ const char *meta_hello_first_auth_away(const struct dfs_meta *meta)
     return hello->away[0] == '\0' && hello->failed[0] != '\0' ? hello->failed : NULL;
 }
 
-void meta_hello_auth_closed(struct dfs_meta *meta)
+static void keys_closed(struct dfs_meta *meta)
 {
     meta->hello->auth = NULL;
     if (!meta->hello->keys_came && meta->phase != META_FAILED && !note_failed(meta)) {
@@ -365,6 +384,18 @@ void meta_hello_auth_closed(struct dfs_meta *meta)
               "keys");
         dfs_free(token);
     }
+}
+
+void meta_hello_auth_closed(struct dfs_meta *meta, const struct meta_peer *closed)
+{
+    struct meta_hello *hello = meta->hello;
+
+    if (closed == hello->probe.peer)
+        meta_auth_probe_closed(meta, &hello->probe, lost_reason(hello));
+    else
+        keys_closed(meta);
+    hello->lost = DFS_OK;
+    hello->lost_words = NULL;
 }
 
 static void on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct dfs_text token)

@@ -4,6 +4,7 @@
 #ifndef DFS_CORE_META_REQUESTS_HELLO_H
 #define DFS_CORE_META_REQUESTS_HELLO_H
 
+#include "core/meta/requests/auth_probe.h"
 #include "core/meta/server/conn.h"
 #include "core/wire/finder.h"
 
@@ -11,6 +12,7 @@ struct meta_hello {
     struct dfs_verifier *verifier;
     struct meta_peer *auth;   /* while keys are being asked for */
     struct dfs_finder finder; /* of auth; each question begins with the first server */
+    struct meta_auth_probe probe;
     dfs_time_ns keys_asked_at;
     dfs_time_ns keys_due;       /* mono: auth is asked again */
     bool keys_came;             /* on this connection */
@@ -19,7 +21,7 @@ struct meta_hello {
     struct dfs_trouble trouble; /* of the first one */
     struct dfs_trouble others_trouble[DFS_METADATA_MAX - 1]; /* of the others */
     dfs_time_ns crowded_said_at;                             /* that a user has too many connections */
-    uint64_t certificate_s; /* when auth's certificate ends, in seconds since 1970; 0: not known */
+    uint64_t certificate_s; /* when the first one's certificate ends, in seconds since 1970; 0: not known */
     char failed
         [DFS_WORDS_BYTES_MAX]; /* why the first one did not answer when it was asked last, as a clause; "": it did */
     char away[DFS_WORDS_BYTES_MAX]; /* the same, when none of them answered in the last round; "": one did */
@@ -32,8 +34,8 @@ void meta_hello_close(struct dfs_meta *meta);
 void meta_hello_start(struct dfs_meta *meta);
 /* Returns the next deadline (mono). */
 dfs_time_ns meta_hello_step(struct dfs_meta *meta);
-/* For struct meta_reports: the connection to auth has ended. Tokens that waited for keys are checked. */
-void meta_hello_auth_closed(struct dfs_meta *meta);
+/* For struct meta_reports: a connection to auth has ended. Tokens that waited for keys are checked. */
+void meta_hello_auth_closed(struct dfs_meta *meta, const struct meta_peer *closed);
 /* Called before that, by whoever knows why. `words` is a clause, valid during the step; NULL: the status says it. */
 void meta_hello_auth_lost(struct dfs_meta *meta, enum dfs_status status, const char *words);
 

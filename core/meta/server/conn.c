@@ -169,7 +169,7 @@ static void peer_end(struct dfs_meta *meta, struct meta_peer *peer, bool gone, c
         meta->reports->data_closed(meta, peer);
         return;
     case META_PEER_AUTH:
-        meta->reports->auth_closed(meta);
+        meta->reports->auth_closed(meta, peer);
         return;
     case META_PEER_STANDBY:
         return;

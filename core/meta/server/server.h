@@ -47,8 +47,8 @@ struct meta_node;
 
 /* What lower modules report to higher ones, at once. dfs_meta_new sets all of them. */
 struct meta_reports {
-    void (*data_closed)(struct dfs_meta *meta, struct meta_peer *peer);  /* a data server's connection has ended */
-    void (*auth_closed)(struct dfs_meta *meta);                          /* the connection to auth has ended */
+    void (*data_closed)(struct dfs_meta *meta, struct meta_peer *peer);       /* a data server's connection has ended */
+    void (*auth_closed)(struct dfs_meta *meta, const struct meta_peer *peer); /* a connection to auth has ended */
     void (*leader_closed)(struct dfs_meta *meta);                        /* the one to the leading server has ended */
     void (*node_added)(struct meta_node *node);                          /* a data server is new in the table */
     void (*node_removed)(struct dfs_meta *meta, struct meta_node *node); /* it is freed right after */

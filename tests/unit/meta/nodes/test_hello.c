@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "core/meta/requests/checks.h"
 #include "core/meta/requests/hello.h"
 #include "tests/support/clients_rig.h"
 
@@ -120,6 +121,58 @@ static void the_next_auth_server_is_asked_at_once(void **state)
     crig_auth(&r);
     assert_null(meta_hello_auth_away(r.n.meta));
     assert_null(meta_hello_first_auth_away(r.n.meta));
+}
+
+static void note_second_auth(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+{
+    (void)node;
+    if (check == META_CHECK_SECOND_AUTH_AWAY)
+        (void)snprintf(ctx, DFS_WORDS_BYTES_MAX, "%s", words);
+}
+
+static void assert_second_auth(const char *expected)
+{
+    char words[DFS_WORDS_BYTES_MAX] = "";
+
+    meta_checks(r.n.meta, note_second_auth, words);
+    assert_string_equal(words, expected);
+    assert_null(meta_hello_auth_away(r.n.meta));
+    assert_null(meta_hello_first_auth_away(r.n.meta));
+}
+
+/* Lets the first auth server answer its next question. Then the second one is asked. */
+static void first_auth_answers(void)
+{
+    while (asked() != 1)
+        fake_pass(&r.n.f, 100 * DFS_MILLISECONDS);
+    crig_auth(&r);
+    assert_int_equal(asked(), 2);
+}
+
+static void a_second_auth_server_that_is_down_is_reported(void **state)
+{
+    const struct dfs_m_keys none = {.keys_count = 0};
+
+    tear_down(state);
+    crig_init(&r);
+    r.n.config.auth_others = (struct dfs_others){.count = 1, .at = {{.addr = {.port = 2}, .name = "two"}}};
+    nrig_start(&r.n);
+    first_auth_answers();
+    assert_second_auth("");
+    fake_pass(&r.n.f, DFS_FINDER_SILENCE_NS);
+    assert_second_auth("auth at two: no answer in time; it could not stand in for the first one");
+
+    first_auth_answers();
+    fake_closed(&r.n.f, fake_connected(&r.n.f), DFS_UNREACHABLE);
+    assert_second_auth("auth at two: no connection to the host; it could not stand in for the first one");
+
+    first_auth_answers();
+    const dfs_conn second = fake_connected(&r.n.f);
+
+    fake_open(&r.n.f, second);
+    fake_receive(&r.n.f, second, fake_expect(&r.n.f, second, DFS_MSG_KEYS_GET).request, DFS_MSG_KEYS, &none, NULL, 0);
+    assert_second_auth("");
+    assert_int_equal(crig_hello(&r, crig_connect(&r, 1), token(1, "rw:/", now_s() + 60)), DFS_OK); /* the keys stay */
 }
 
 static void keys_are_fetched_again_and_given_to_the_nodes(void **state)
@@ -512,6 +565,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_token_waits_for_the_keys_of_auth, set_up, tear_down),
         cmocka_unit_test_setup_teardown(without_auth_a_client_is_told_to_come_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_next_auth_server_is_asked_at_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_second_auth_server_that_is_down_is_reported, set_up, tear_down),
         cmocka_unit_test_setup_teardown(keys_are_fetched_again_and_given_to_the_nodes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_token_ends_with_the_key_that_signed_it, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unknown_keys_cause_a_limited_number_of_questions_to_auth, set_up, tear_down),

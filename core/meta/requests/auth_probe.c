@@ -1,0 +1,48 @@
+#include "core/meta/requests/auth_probe.h"
+
+#include "core/base/assert.h"
+#include "core/wire/finder.h"
+
+#include <stdio.h>
+
+static uint32_t asked(const struct dfs_meta *meta, const struct meta_auth_probe *probe)
+{
+    DFS_ASSERT(probe->left > 0);
+    return meta->config.auth_others.count - probe->left;
+}
+
+void meta_auth_probe_begin(const struct dfs_meta *meta, struct meta_auth_probe *probe)
+{
+    if (probe->left == 0)
+        probe->left = meta->config.auth_others.count;
+}
+
+void meta_auth_probe_step(struct dfs_meta *meta, struct meta_auth_probe *probe)
+{
+    static const struct dfs_m_keys_get get = {.reserved = 0};
+
+    if (probe->left == 0 || probe->peer != NULL)
+        return;
+    probe->answered = false;
+    probe->peer = meta_peer_connect(meta, &meta->config.auth_others.at[asked(meta, probe)].addr, DFS_ROLE_AUTH,
+                                    META_PEER_AUTH, DFS_FINDER_SILENCE_NS);
+    const uint32_t request = dfs_link_request(&probe->peer->link);
+
+    dfs_link_send(&probe->peer->link, request, DFS_MSG_KEYS_GET, &get);
+}
+
+void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *probe)
+{
+    probe->answered = true;
+    probe->others[asked(meta, probe)].certificate_s = probe->peer->link.peer.expires_s;
+    meta_peer_close(meta, probe->peer, DFS_OK, "keys");
+}
+
+void meta_auth_probe_closed(const struct dfs_meta *meta, struct meta_auth_probe *probe, const char *reason)
+{
+    struct meta_auth_other *other = &probe->others[asked(meta, probe)];
+
+    (void)snprintf(other->failure, sizeof other->failure, "%s", probe->answered ? "" : reason);
+    probe->peer = NULL;
+    probe->left--;
+}
