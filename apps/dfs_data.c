@@ -81,6 +81,7 @@ int main(int argc, char **argv)
         .about = "A data server: stores and replicates blocks.\n",
         .metric_prefix = "dfs_data_",
         .stop_command = DFS_DATA_LEAVE,
+        .reload_command = DFS_DATA_RECONNECT,
         .make = make,
         .free = data_free,
         .step = step,

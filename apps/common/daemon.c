@@ -136,6 +136,8 @@ static void reload(struct daemon *daemon)
         if (daemon->log_level < 0)
             dfs_log_set_level((enum dfs_log_level)next->log_level);
         status = dfs_real_reload(daemon->real, &certificate, &key, &ca, words);
+        if (status == DFS_OK && daemon->renewal != NULL)
+            dfs_renewal_loaded(daemon->renewal);
         if (status == DFS_OK)
             dfs_log(DFS_LOG_INFO, "reload", "log level and certificates are taken up; other keys need a restart");
         else

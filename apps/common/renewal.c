@@ -23,7 +23,7 @@ struct dfs_renewal {
     char *config;
     void (*renewed)(void *ctx);
     void *ctx;
-    uint64_t end_s;
+    uint64_t end_s; /* of the certificate in use */
     int timer;
     struct dfs_real_watch *timer_watch;
     pid_t pid; /* of `dfs ca renew`; 0: it does not run */
@@ -31,8 +31,8 @@ struct dfs_renewal {
     struct dfs_real_watch *process_watch;
 };
 
-/* Reads the dates. true: two thirds of the life are over. */
-static bool is_due(struct dfs_renewal *renewal)
+/* Reads the dates in the file. true: two thirds of the life are over. *ret_end_s 0: it cannot be read. */
+static bool is_due(const struct dfs_renewal *renewal, uint64_t *ret_end_s)
 {
     const uint64_t now_s = dfs_real_wall() / DFS_SECONDS;
     char *pem = NULL;
@@ -42,7 +42,7 @@ static bool is_due(struct dfs_renewal *renewal)
                       dfs_cert_dates(pem, &begin_s, &end_s) == DFS_OK;
 
     dfs_free(pem);
-    renewal->end_s = good ? end_s : 0;
+    *ret_end_s = good ? end_s : 0;
     return good && now_s > begin_s + (end_s - begin_s) / 3 * 2;
 }
 
@@ -65,7 +65,6 @@ static void on_process(void *ctx)
         return;
     process_close(renewal);
     if (WIFEXITED(code) && WEXITSTATUS(code) == 0) {
-        (void)is_due(renewal);
         renewal->renewed(renewal->ctx);
     } else {
         dfs_log(DFS_LOG_WARNING, "certificate",
@@ -98,13 +97,18 @@ static void on_timer(void *ctx)
 {
     struct dfs_renewal *renewal = ctx;
     uint64_t times;
+    uint64_t end_s;
 
     if (read(renewal->timer, &times, sizeof times) != (ssize_t)sizeof times)
         return;
     if (renewal->pid != 0 && renewal->process_watch == NULL)
         on_process(renewal); /* an old kernel has no descriptor of a process */
-    if (is_due(renewal) && renewal->pid == 0)
+    if (renewal->pid != 0)
+        return;
+    if (is_due(renewal, &end_s))
         start(renewal);
+    else if (end_s != 0 && end_s != renewal->end_s)
+        renewal->renewed(renewal->ctx); /* otherwise the one in use would expire beside a fresh file */
 }
 
 static char *copy(const char *text)
@@ -129,7 +133,7 @@ struct dfs_renewal *dfs_renewal_new(struct dfs_real *real, const char *certifica
     renewal->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     if (renewal->timer >= 0 && timerfd_settime(renewal->timer, 0, &times, NULL) == 0)
         renewal->timer_watch = dfs_real_watch(real, renewal->timer, on_timer, renewal);
-    (void)is_due(renewal);
+    dfs_renewal_loaded(renewal);
     if (renewal->timer_watch != NULL)
         return renewal;
     dfs_renewal_free(renewal);
@@ -147,6 +151,11 @@ void dfs_renewal_free(struct dfs_renewal *renewal)
     dfs_free(renewal->certificate);
     dfs_free(renewal->config);
     dfs_free(renewal);
+}
+
+void dfs_renewal_loaded(struct dfs_renewal *renewal)
+{
+    (void)is_due(renewal, &renewal->end_s);
 }
 
 uint64_t dfs_renewal_end_s(const struct dfs_renewal *renewal)

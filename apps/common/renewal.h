@@ -3,7 +3,7 @@
  *
  * At two thirds of the certificate's life, and then every hour until it has worked, the daemon starts `dfs ca renew` with its
  * configuration. That asks auth for the next certificate, with the present one as proof, and replaces the file. Then the
- * daemon reads it.
+ * daemon reads it. It also reads one that somebody else has put there without a reload.
  */
 #ifndef DFS_APPS_COMMON_RENEWAL_H
 #define DFS_APPS_COMMON_RENEWAL_H
@@ -18,7 +18,10 @@ struct dfs_renewal *dfs_renewal_new(struct dfs_real *real, const char *certifica
                                     void (*renewed)(void *ctx), void *ctx);
 void dfs_renewal_free(struct dfs_renewal *renewal); /* NULL is fine */
 
-/* When the certificate ends, in seconds since 1970; 0: it cannot be read. */
+/* The daemon has read the file again, and uses what is in it. */
+void dfs_renewal_loaded(struct dfs_renewal *renewal);
+
+/* When the certificate in use ends, in seconds since 1970; 0: it cannot be read. */
 uint64_t dfs_renewal_end_s(const struct dfs_renewal *renewal);
 
 #endif

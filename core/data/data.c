@@ -297,6 +297,8 @@ static void dispatch(struct dfs_data *data, const struct dfs_event *event)
     case DFS_EV_COMMAND:
         if (event->command.code == DFS_DATA_LEAVE)
             data_leave_begin(&data->leave, event->command.id);
+        else if (event->command.code == DFS_DATA_RECONNECT)
+            data_control_reconnect(&data->control, event->command.id);
         return;
     case DFS_EV_SOURCE:
     case DFS_EV_SINK:

@@ -49,8 +49,10 @@ void dfs_data_free(struct dfs_data *data);
 dfs_time_ns dfs_data_step(struct dfs_data *data, const struct dfs_event *event);
 
 enum dfs_data_command {
-    DFS_DATA_LEAVE =
-        1 /* clean stop: says LEAVE to metadata, finishes writes, syncs; answered (struct dfs_data_answer) when done */
+    /* clean stop: says LEAVE to metadata, finishes writes, syncs; answered (struct dfs_data_answer) when done */
+    DFS_DATA_LEAVE = 1,
+    /* the certificate was reloaded: connects to metadata anew, which learns its expiry that way; answered at once */
+    DFS_DATA_RECONNECT
 };
 struct dfs_data_answer {
     enum dfs_status status;

@@ -180,13 +180,29 @@ def another_ca(cluster: Cluster) -> dict[str, str]:
     return {"ca": os.path.join(other, "ca.pem")}
 
 
-def short_certificate(cluster: Cluster) -> dict[str, str]:
+def short_certificate(cluster: Cluster, lifetime: str = "20d") -> dict[str, str]:
     with open(cluster.path("auth.json"), encoding="utf-8") as file:
-        issuer = {**json.load(file), "ca_key": "ca.key", "certificate_lifetime": "20d"}
+        issuer = {**json.load(file), "ca_key": "ca.key", "certificate_lifetime": lifetime}
     with open(cluster.path("issuer.json"), "w", encoding="utf-8") as file:
         json.dump(issuer, file)
-    cluster.good("ca", "issue", "data", "--node", cluster.daemons()["d2"]["node"], "--out", cluster.path("short.pem"), "--config", cluster.path("issuer.json"))
+    cluster.good("ca", "issue", "data", "--node", cluster.daemons()["d2"]["node"], "--out", cluster.path("issued.pem"), "--config", cluster.path("issuer.json"))
+    os.rename(cluster.path("issued.pem"), cluster.path("short.pem"))
     return {"certificate": "short.pem", "key": "short.pem"}
+
+
+def certificate_ends(cluster: Cluster) -> Mend:
+    """It is mended as the remedy says: without a restart."""
+    undo = configured("d2", short_certificate)(cluster)
+
+    def mend() -> None:
+        short_certificate(cluster, "400d")
+        harness.wait_for_handler(cluster.pid("d2"), signal.SIGHUP)
+        cluster.kill("d2", signal.SIGHUP)
+        try:
+            wait_until(lambda: all_is_well(cluster), 10, "the alarm ends after the reload")
+        finally:
+            undo()
+    return mend
 
 
 def older_metadata(cluster: Cluster) -> Mend:
@@ -243,7 +259,7 @@ TROUBLES = (
     Trouble("the directory of metadata is removed", metadata_is_removed, (), log=("meta", "files of metadata were removed from its directory: all is written anew"), slow=True),
     Trouble("the disk of metadata is full", metadata_is_full, ("METADATA_DISK_FULL", "make room on the disk of metadata"), slow=True),
     Trouble("an older copy of metadata is started", older_metadata, ("OTHER_JOURNAL", "put the newest directory of metadata back"), slow=True),
-    Trouble("a certificate ends within a month", configured("d2", short_certificate), ("CERTIFICATE_ENDS", "d2", "dfs ca renew")),
+    Trouble("a certificate ends within a month", certificate_ends, ("CERTIFICATE_ENDS", "d2", "dfs ca renew", "reload")),
     Trouble("a data server has a wrong address of metadata", configured("d2", lambda cluster: {"metadata": address(cluster, "auth")}),
             ("d2 was stopped", "its log says why"), log=("d2", 'its certificate has the role "auth", not "meta"')),
     Trouble("a data server has the CA of another cluster", configured("d2", another_ca, "d2.pem: is by another CA than the one of the key"),

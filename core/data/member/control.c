@@ -42,18 +42,18 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_JOINING, "joined", TO(REPORTING) | TO(WAITING)},
     {DATA_NODE_JOINING, "status", TO(WAITING) | TO(STOPPED)},
     {DATA_NODE_JOINING, "closed timeout disk", TO(WAITING)},
-    {DATA_NODE_JOINING, "command", TO(LEFT)},
+    {DATA_NODE_JOINING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_RESUMING, "resumed", TO(SERVING) | TO(WAITING) | TO(STOPPED)},
     {DATA_NODE_RESUMING, "status", TO(WAITING) | TO(STOPPED)},
     {DATA_NODE_RESUMING, "closed timeout disk", TO(WAITING)},
-    {DATA_NODE_RESUMING, "command", TO(LEFT)},
+    {DATA_NODE_RESUMING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_REPORTING, "inventory_end", TO(SERVING)},
     {DATA_NODE_REPORTING, "status", TO(WAITING) | TO(STOPPED) | TO(REPORTING)},
     {DATA_NODE_REPORTING, "closed timeout fenced disk", TO(WAITING)},
-    {DATA_NODE_REPORTING, "command", TO(LEFT)},
+    {DATA_NODE_REPORTING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_SERVING, "status", TO(WAITING) | TO(STOPPED) | TO(SERVING)},
     {DATA_NODE_SERVING, "closed fenced events disk", TO(WAITING)},
-    {DATA_NODE_SERVING, "command", TO(LEFT)},
+    {DATA_NODE_SERVING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_REPORTING, "copy remove_block remove_block_2 keys_update verify position", TO(REPORTING)},
     {DATA_NODE_SERVING, "copy remove_block remove_block_2 keys_update verify position", TO(SERVING)},
     {DATA_NODE_LOADING, "hello hello_2 block_write block_read block_copy", TO(LOADING)},
@@ -363,6 +363,19 @@ void data_control_again(struct data_control *control, bool resume, const char *w
     if (peer != NULL)
         data_peer_close(peer, DFS_ABORTED);
     wait_and_connect(control, why);
+}
+
+void data_control_reconnect(struct data_control *control, uint64_t command)
+{
+    const struct dfs_env *env = &control->server->env;
+    const struct dfs_data_answer answer = {.status = DFS_OK};
+
+    if (control->peer != NULL && !control->server->leaving) {
+        control->goes_on = true;
+        data_control_again(control, is_member(control) ? control->phase == DATA_NODE_SERVING : control->resume,
+                           "command");
+    }
+    env->local->answer(env->ctx, command, &answer);
 }
 
 void data_control_stop(struct data_control *control, enum dfs_status status, const char *words, const char *why)

@@ -72,6 +72,9 @@ void data_control_begin(struct data_control *control); /* the store is known: jo
 /* Drops the connection, and joins or resumes after the back-off. Not before the store is known, and not after the end. */
 void data_control_again(struct data_control *control, bool resume, const char *why);
 
+/* Replaces the connection at once, if there is one, and answers the command. */
+void data_control_reconnect(struct data_control *control, uint64_t command);
+
 /* For good: the machine ends everything else once it sees the phase. `words` stay; NULL: the status's own. */
 void data_control_stop(struct data_control *control, enum dfs_status status, const char *words, const char *why);
 

@@ -395,9 +395,10 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     check_metadata(&saying);
     check_blocks(&saying);
     check_room(&saying);
-    for (uint32_t i = 0; i < meta->nodes->count; i++)
-        check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);
     check_shared(&saying);
     check_auth(&saying);
+    /* After those: an answer has room for a limited number of checks. */
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);
     check_backup(&saying);
 }

@@ -24,7 +24,8 @@
     X(UDP_BLOCKED, "let UDP pass to the port of metadata, in every firewall between the two hosts") \
     X(SERVER_SILENT, "if it does not come back by itself, look at its host and log") \
     X(SERVER_SLOW, "look at the load of its host, at its disk and network") \
-    X(CERTIFICATE_ENDS, "give the server a new certificate: dfs ca renew") \
+    X(CERTIFICATE_ENDS, \
+      "on its host, run dfs ca renew with its configuration file, then reload it (systemctl reload)") \
     X(STARTING, "wait; data servers join by themselves") \
     X(SAFE_MODE, "look for what the data servers that went have in common; it ends by itself when no more go") \
     X(METADATA_DISK_FULL, "make room on the disk of metadata") \

@@ -582,6 +582,26 @@ static void test_broken_connection_is_resumed(void **state)
     rig_close(&r);
 }
 
+/* Metadata learns when a certificate expires from the connection that shows it. */
+static void test_a_reload_replaces_the_connection_and_keeps_the_incarnation(void **state)
+{
+    struct data_rig r;
+
+    (void)state;
+    up(&r);
+    const dfs_conn old = r.control;
+    const dfs_time_ns before = r.f.mono;
+
+    fake_command(&r.f, 42, DFS_DATA_RECONNECT, NULL);
+    assert_true(r.answered && r.answer.status == DFS_OK);
+    assert_true(fake_conn_of(&r.f, old)->closed);
+    reconnect(&r);
+    assert_in_range(r.f.mono - before, 0, DFS_MILLISECONDS);
+    fake_open(&r.f, r.control);
+    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_RESUME).body->resume.incarnation, r.incarnations[0]);
+    rig_close(&r);
+}
+
 static void test_refused_resume_joins_again_at_once(void **state)
 {
     struct data_rig r;
@@ -802,6 +822,7 @@ int main(void)
         cmocka_unit_test(test_copy_replaced_after_it_was_listed_is_sent_as_changes),
         cmocka_unit_test(test_copy_replaced_before_it_was_listed_forces_a_new_inventory),
         cmocka_unit_test(test_broken_connection_is_resumed),
+        cmocka_unit_test(test_a_reload_replaces_the_connection_and_keeps_the_incarnation),
         cmocka_unit_test(test_refused_resume_joins_again_at_once),
         cmocka_unit_test(test_inventory_without_answer_is_not_resumed),
         cmocka_unit_test(test_refused_inventory_joins_again),
