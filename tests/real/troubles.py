@@ -19,6 +19,7 @@ import subprocess
 import sys
 import time
 import traceback
+import urllib.request
 from typing import Callable, NamedTuple
 
 import harness
@@ -200,6 +201,9 @@ def certificate_ends(cluster: Cluster) -> Mend:
         cluster.kill("d2", signal.SIGHUP)
         try:
             wait_until(lambda: all_is_well(cluster), 10, "the alarm ends after the reload")
+            with urllib.request.urlopen(f"http://{cluster.setting('d2', 'http')}/metrics") as answer:
+                end_s = re.findall(r"^dfs_host_certificate_end_seconds (\d+)", answer.read().decode(), re.MULTILINE)[0]
+            expect(int(end_s) > time.time() + 300 * 86400, "the metric shows the new certificate")
         finally:
             undo()
     return mend
