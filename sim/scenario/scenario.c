@@ -173,6 +173,7 @@ static const struct dfs_conf_key cluster_rows[] = {
      .type = DFS_KEY_OBJECT,
      .offset = AT(journal),
      .table = &shared_journal_table,
+     SIM_NOT_DRAWN(WITH_METADATA),
      .help = "The journal that several metadata servers share."},
     {.name = "clients",
      .type = DFS_KEY_COUNT,
