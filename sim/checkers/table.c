@@ -27,6 +27,8 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_sealed,
     &sim_checker_tags,
     &sim_checker_versions,
+    &sim_checker_exits,
+    &sim_checker_standbys,
     NULL,
 };
 

@@ -214,7 +214,9 @@ struct sim_cluster_words {
     X(journal) \
     X(orders) \
     X(sealed) \
-    X(tags)
+    X(tags) \
+    X(exits) \
+    X(standbys)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256

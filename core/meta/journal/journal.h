@@ -23,8 +23,9 @@
 #include "core/meta/journal/lead.h"
 #include "core/meta/journal/record.h"
 
-/* Records that must be in one batch together: three with paths, or one page of blocks. */
-#define META_GROUP_BYTES_MAX (META_RECORD_BYTES_MAX + 4096)
+/* Records that must be in one batch together: three with paths or one page of blocks, and the folders of the deepest
+ * path, each of which takes less than 128 bytes. */
+#define META_GROUP_BYTES_MAX (META_RECORD_BYTES_MAX + 4096 + DFS_PATH_BYTES_MAX / 2 * 128)
 
 /* Records that wait in memory for the disk. The largest commit has 13 MB; when half of this limit is used, new
  * changes are refused (UNAVAILABLE) until the disk has caught up. */

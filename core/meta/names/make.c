@@ -55,7 +55,6 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
                                          .changed_ns = meta->wall,
                                          .touched_ns = meta->wall};
 
-    meta_append_group(meta);
     meta_append(meta, META_RECORD_FOLDER, &record);
 }
 
@@ -83,7 +82,6 @@ static void make_link(struct dfs_meta *meta, const struct dfs_m_make *body, cons
                                          .touched_ns = meta->wall,
                                          .target = body->target};
 
-    meta_append_group(meta);
     meta_append(meta, META_RECORD_FILE_2, &record);
     meta_trace_committed(meta, file, body->path, body->target.count, number);
 }

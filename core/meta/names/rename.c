@@ -65,7 +65,6 @@ static void move_folder(struct dfs_meta *meta, const struct dfs_m_rename *body, 
     const struct meta_folder *there = meta_namespace_folder(meta->ns, body->to_path.at, body->to_path.count);
     struct meta_r_folder record;
 
-    meta_append_group(meta);
     if (there != NULL && there->names > 0)
         meta_folder_set_aside(meta, there);
     meta_folder_record(meta->ns, folder, &record);

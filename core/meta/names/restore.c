@@ -32,7 +32,6 @@ void meta_on_restore(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
     const uint64_t entry = current != NULL ? current->entry : meta_entry_of(meta->ns->sequence + 1);
     const struct meta_spot spot = meta_spot_make(meta, body->path);
 
-    meta_append_group(meta);
     meta_audit(meta, peer, "file restored", body->path.at, body->path.count);
     if (current != NULL)
         meta_version_discard(meta, current, true);

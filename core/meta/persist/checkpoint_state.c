@@ -323,8 +323,7 @@ static void write_version(struct dfs_meta *meta)
         return;
     }
     /* Not a free number, not an expiring version, and not a newer one, which is in the journal. */
-    if (version->path != 0 && (version->file.flags & META_FILE_EXPIRING) == 0 &&
-        version->serial <= checkpoint->serial_last) {
+    if (version->path != 0 && version->serial <= checkpoint->serial_last) {
         if (checkpoint->block < version->file.blocks_count) {
             put_blocks(meta, version);
             return;

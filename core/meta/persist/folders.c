@@ -35,6 +35,7 @@ struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)
     struct meta_spot spot;
     const char *slash;
 
+    meta_append_group(meta);
     meta_namespace_follow(meta->ns, path.at, path.count, &place);
     spot = (struct meta_spot){.folder = meta_folder_at(&meta->ns->folders, place.folder)->number,
                               .name = {.at = place.name, .count = (uint32_t)place.name_bytes}};
@@ -50,7 +51,6 @@ struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)
                                              .changed_ns = meta->wall,
                                              .touched_ns = meta->wall};
 
-        meta_append_group(meta);
         meta_append(meta, META_RECORD_FOLDER, &record);
         spot.folder = record.number;
         spot.name = (struct dfs_text){.at = slash + 1, .count = spot.name.count - bytes - 1};

@@ -20,8 +20,9 @@ struct meta_spot {
 
 struct meta_spot meta_spot_of(const struct meta_namespace *ns, const struct meta_path *path);
 
-/* The spot that a valid path names. Folders that are missing on the way are appended as implied ones, in a group of their own: without anything in them they
- * mean nothing. */
+/* Begins a group of records, and returns the spot that a valid path names. Missing folders are appended as implied ones.
+ * The caller fills the spot in the same group: a replay that ended in between would drop the empty folders, while other
+ * servers keep them. */
 struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path);
 
 #endif

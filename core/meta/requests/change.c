@@ -83,15 +83,9 @@ struct meta_version *meta_version_removed(const struct dfs_meta *meta, struct df
     if (number != 0)
         return meta_namespace_version(meta->ns, path_text.at, path_text.count, number);
     path = meta_namespace_path(meta->ns, path_text.at, path_text.count);
-    if (path == NULL)
+    if (path == NULL || path->trash == 0)
         return NULL;
-    for (meta_trash_no no = path->trash; no != 0; no = meta_trash_at(meta->ns, no)->older) {
-        struct meta_version *version = meta_version_at(meta->ns, meta_trash_at(meta->ns, no)->version);
-
-        if ((version->file.flags & META_FILE_EXPIRING) == 0)
-            return version;
-    }
-    return NULL;
+    return meta_version_at(meta->ns, meta_trash_at(meta->ns, path->trash)->version);
 }
 
 void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, bool replaced)
@@ -140,7 +134,6 @@ uint64_t meta_version_move(struct dfs_meta *meta, const struct meta_version *ver
     const struct meta_spot spot = meta_spot_make(meta, to_path);
     uint64_t number;
 
-    meta_append_group(meta);
     if (replaced != NULL)
         meta_version_discard(meta, replaced, true);
     number = meta_version_show(meta, version, &spot, version->entry);

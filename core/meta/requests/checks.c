@@ -91,7 +91,7 @@ uint64_t meta_lost_blocks(const struct dfs_meta *meta)
         const struct meta_block *block = meta_blockmap_block(meta->map, number);
         const struct meta_version *version = dfs_container_of_const(block->file, struct meta_version, file);
 
-        removed += version->trash != 0;
+        removed += version->trash != 0 || (version->file.flags & META_FILE_EXPIRING) != 0;
         number = ((const struct meta_queued *)meta_pool_at(&repair->queued, block->queued))->next;
     }
     return repair->lost > removed ? repair->lost - removed : 0;

@@ -102,7 +102,7 @@ static void expire_synced(struct dfs_meta *meta, const struct meta_after *after)
     dfs_free(leftovers);
 }
 
-/* Decided and appended here, applied when synced. Until then the version stays as it is, but no request finds it. */
+/* The name goes at once. The blocks stay until the record is synced, since a crash before that brings it back. */
 void meta_version_expire(struct dfs_meta *meta, struct meta_version *version)
 {
     const struct meta_r_expire record = {.file = version->file.id};

@@ -414,13 +414,16 @@ static uint64_t commit(struct dfs_meta *meta, const struct meta_upload *upload, 
     const struct dfs_text path = {.at = upload->path, .count = upload->path_bytes};
     const bool is_same = current != NULL && (current->file.flags & META_FILE_LINK) == 0; /* another version of a file */
     const uint64_t number = meta->ns->sequence + 1;
-    const struct meta_spot spot = meta_spot_make(meta, path);
     struct meta_attributes attributes =
         is_same ? meta_version_attributes(meta->ns, current)
                 : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
 
     attributes.modified_ns = meta->wall;
     attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
+    meta_append_group(meta);
+    blocks_append(meta, upload, composition->own);
+    runs_append(meta, upload, composition);
+    const struct meta_spot spot = meta_spot_make(meta, path);
     const struct meta_r_file_2 file = {
         .file = upload->file,
         .folder = spot.folder,
@@ -452,10 +455,6 @@ static uint64_t commit(struct dfs_meta *meta, const struct meta_upload *upload, 
                                            .blocks = body->blocks,
                                            .replicas_durable = durable};
 
-    meta_append_group(meta);
-    blocks_append(meta, upload, composition->own);
-    runs_append(meta, upload, composition);
-    meta_append_group(meta);
     if (current != NULL)
         meta_version_discard(meta, current, true);
     meta_append(meta, META_RECORD_FILE_2, &file);

@@ -179,7 +179,7 @@ struct meta_version *meta_namespace_version(const struct meta_namespace *ns, con
         return at;
     for (meta_trash_no no = found->trash; no != 0; no = meta_trash_at(ns, no)->older) {
         at = meta_version_at(ns, meta_trash_at(ns, no)->version);
-        if (at->version == version && (at->file.flags & META_FILE_EXPIRING) == 0)
+        if (at->version == version)
             return at;
     }
     return NULL;
@@ -625,7 +625,7 @@ void meta_namespace_expiring(struct meta_namespace *ns, struct meta_version *ver
 {
     DFS_ASSERT(version->trash != 0);
     version->file.flags |= META_FILE_EXPIRING;
-    dfs_heap_remove(&ns->due, &meta_trash_at(ns, version->trash)->by_due);
+    leave(ns, version);
 }
 
 void meta_namespace_due_set(struct meta_namespace *ns, const struct meta_version *version, dfs_time_ns due)
@@ -805,7 +805,7 @@ static bool version_is_sound(const struct meta_namespace *ns, const struct meta_
 {
     const struct meta_path *path = meta_version_path(ns, version);
 
-    if ((version->file.flags & META_FILE_NAMELESS) != 0)
+    if ((version->file.flags & (META_FILE_NAMELESS | META_FILE_EXPIRING)) != 0)
         return path == NULL && version->trash == 0;
     if (version->version > ns->sequence || version->serial > ns->sequence || path == NULL)
         return false;

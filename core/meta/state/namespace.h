@@ -45,7 +45,7 @@ struct meta_file {
 
 /* Blocks are equal to within a byte (the size was known); otherwise block_size_bytes each, the last may be shorter. */
 #define META_FILE_EVEN 1u
-#define META_FILE_EXPIRING 2u /* its EXPIRE record is on its way to the disk: no request sees it any more */
+#define META_FILE_EXPIRING 2u /* its EXPIRE record is not synced yet: it has lost its name, but keeps its blocks */
 #define META_FILE_LINK 4u     /* a symbolic link; it has no blocks */
 #define META_FILE_COMPOSED 8u /* it has a layout (layouts.h); its `blocks` are those that were uploaded for it */
 /* It has expired, but layouts have some of its blocks. size_bytes counts those that are left, and the numbers of the others are 0. */
@@ -105,7 +105,7 @@ struct meta_namespace {
     struct meta_pool versions;
     struct meta_pool trash;
     struct meta_index files; /* file id -> version */
-    struct dfs_heap due;     /* meta_trash.by_due; those that are expiring have left it */
+    struct dfs_heap due;     /* meta_trash.by_due */
     uint64_t sequence;       /* the newest version number given */
     uint32_t nameless;       /* versions */
     bool replaying;
@@ -136,7 +136,7 @@ struct meta_folder *meta_namespace_folder(const struct meta_namespace *ns, const
  * all that is behind it. */
 void meta_namespace_follow(const struct meta_namespace *ns, const char *path, size_t path_bytes,
                            struct meta_place *ret_place);
-/* Current or in the trash of that path; expiring ones are not found. */
+/* Current or in the trash of that path. */
 struct meta_version *meta_namespace_version(const struct meta_namespace *ns, const char *path, size_t path_bytes,
                                             uint64_t version);
 struct meta_version *meta_namespace_file(const struct meta_namespace *ns, const struct dfs_id *file);
@@ -173,9 +173,10 @@ static inline uint64_t meta_version_removed_ms(const struct meta_namespace *ns, 
  * it; NULL past the end. What is added or dropped meanwhile is met or not. */
 struct meta_version *meta_namespace_each(const struct meta_namespace *ns, meta_version_no *number);
 
-/* What may expire first; NULL: the trash is empty, or all of it is expiring. */
+/* What may expire first; NULL: the trash is empty. */
 struct meta_trash *meta_namespace_due(const struct meta_namespace *ns);
-/* The version's EXPIRE record is on its way: no request finds it any more. */
+/* The version's EXPIRE record was appended. Its name, and implied folders around it, go now, as they do on a standby
+ * that applies the record. */
 void meta_namespace_expiring(struct meta_namespace *ns, struct meta_version *version);
 
 /* The whole path of a name. Returns its length. Not during a replay. */

@@ -1,0 +1,206 @@
+/*
+ * standbys: all metadata servers have the same state after the same batch of the shared journal, whether they wrote
+ * it, followed it or replayed it over a checkpoint.
+ *
+ * A server is sampled after a step that leaves its state at a batch boundary. A sample reads all of its private state,
+ * so a large state is sampled at fewer batches, which are the same on all servers.
+ */
+#include "core/base/hash.h"
+#include "core/base/mem.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/folders.h"
+#include "core/meta/persist/sharing.h"
+#include "sim/checkers/checkers.h"
+
+/* Samples of the newest batches. */
+#define SAMPLES 256
+
+/* Each batch is sampled up to this many names; with twice as many, every second one, and so on. */
+#define NAMES_PER_BATCH 64
+
+#define PART_MAP(X) X(DIRECTORIES, "directories") X(FILES, "files") X(SERVERS, "data servers")
+enum part {
+#define X(name, words) PART_##name,
+    PART_MAP(X)
+#undef X
+        PART_COUNT
+};
+
+struct sample {
+    uint64_t batch;
+    uint64_t mark; /* tells apart batches that different leaders gave the same number */
+    const struct sim_host *host;
+    uint64_t digests[PART_COUNT];
+};
+
+struct state {
+    struct sample *samples;
+    struct {
+        uint64_t batch;
+        uint64_t mark;
+    } newest[SIM_METADATA_MAX]; /* the position at which each server was last looked at */
+};
+
+static uint64_t hash_text(struct dfs_text text)
+{
+    return dfs_hash64(0, text.at, text.count);
+}
+
+static uint64_t directories_digest(const struct dfs_meta *meta)
+{
+    const struct meta_folder *folder;
+    meta_folder_no no = 0;
+    uint64_t sum = 0;
+
+    while ((folder = meta_folders_each(&meta->ns->folders, &no)) != NULL) {
+        struct meta_r_folder r;
+
+        meta_folder_record(meta->ns, folder, &r);
+        const uint64_t fields[] = {r.number, r.parent, hash_text(r.name), r.made,       r.mode,
+                                   r.uid,    r.gid,    r.modified_ns,     r.changed_ns, r.newest};
+
+        sum += dfs_hash64(0, fields, sizeof fields);
+    }
+    return sum;
+}
+
+static uint64_t file_digest(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_spot spot = meta_spot_of(meta->ns, meta_version_path(meta->ns, version));
+    const struct meta_attributes attributes = meta_version_attributes(meta->ns, version);
+    const uint64_t fields[] = {spot.folder,
+                               hash_text(spot.name),
+                               version->version,
+                               version->entry,
+                               version->size_bytes,
+                               version->digest,
+                               version->changed_s,
+                               version->trash != 0,
+                               meta_version_removed_ms(meta->ns, version),
+                               meta_version_blocks(meta, version),
+                               attributes.mode,
+                               attributes.uid,
+                               attributes.gid,
+                               attributes.modified_ns};
+    struct dfs_w_property properties[DFS_PROPERTIES_MAX];
+    uint64_t digest = dfs_hash64(dfs_hash64(0, &version->file.id, sizeof version->file.id), fields, sizeof fields);
+
+    for (uint32_t i = meta_version_properties(meta, version, properties); i-- > 0;)
+        digest += dfs_hash64(hash_text(properties[i].name), properties[i].value.at, properties[i].value.count);
+    return digest;
+}
+
+/* Expired versions have no name. The leader keeps their blocks until the expiry is synced. */
+static uint64_t files_digest(const struct dfs_meta *meta)
+{
+    const struct meta_version *version;
+    meta_version_no number = 1;
+    uint64_t sum = 0;
+
+    while ((version = meta_namespace_each(meta->ns, &number)) != NULL)
+        sum += version->path == 0 ? 0 : file_digest(meta, version);
+    return sum;
+}
+
+static uint64_t servers_digest(const struct dfs_meta *meta)
+{
+    uint64_t digest = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        digest = dfs_hash64(digest, &meta_node_at(meta, (uint16_t)i)->id, sizeof(struct dfs_id));
+    return digest;
+}
+
+static bool is_sampled(const struct dfs_meta *meta, uint64_t batch)
+{
+    uint64_t every = 1;
+
+    while (every * NAMES_PER_BATCH < meta->ns->paths.index.count + meta->ns->trash.count)
+        every *= 2;
+    return batch % every == 0;
+}
+
+static void compare(struct sim_run *run, struct sim_host *host, const struct sample *own, const struct sample *other)
+{
+    static const char *const words[PART_COUNT] = {
+#define X(name, words) words,
+        PART_MAP(X)
+#undef X
+    };
+
+    for (unsigned i = 0; i < PART_COUNT; i++) {
+        if (own->digests[i] == other->digests[i])
+            continue;
+        sim_run_violation(run, "standbys", host, "after batch %llu of the journal, its %s differ from those of %s",
+                          (unsigned long long)own->batch, words[i], sim_host_name(other->host));
+        return;
+    }
+}
+
+/* Whether the server is at a batch boundary at which it has not been looked at. */
+static bool has_moved(const struct sim_run *run, struct state *state, struct sim_host *host)
+{
+    const struct dfs_meta *meta = sim_host_machine(host);
+    uint32_t server = 0;
+
+    while (sim_cluster_meta_node(run->cluster, server)->host != host)
+        server++;
+    if (meta->phase != META_SERVING && meta->phase != META_FOLLOWING) {
+        state->newest[server].batch = 0; /* a replay may end where the last process was */
+        return false;
+    }
+    const uint64_t batch = meta_journal_newest(meta->journal);
+
+    if (meta->journal->open_records > 0 ||
+        (state->newest[server].batch == batch && state->newest[server].mark == meta->mark))
+        return false;
+    state->newest[server].batch = batch;
+    state->newest[server].mark = meta->mark;
+    return true;
+}
+
+static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
+                       dfs_time_ns deadline)
+{
+    const struct dfs_meta *meta = sim_host_machine(host);
+    struct state *state = arg;
+
+    (void)event, (void)deadline;
+    if (state->samples == NULL || !has_moved(run, state, host))
+        return;
+    const uint64_t batch = meta_journal_newest(meta->journal);
+    struct sample *kept = &state->samples[batch % SAMPLES];
+
+    if (!is_sampled(meta, batch))
+        return;
+    const struct sample sample = {.batch = batch,
+                                  .mark = meta->mark,
+                                  .host = host,
+                                  .digests = {directories_digest(meta), files_digest(meta), servers_digest(meta)}};
+
+    if (kept->batch == batch && kept->mark == meta->mark)
+        compare(run, host, &sample, kept);
+    else
+        *kept = sample;
+}
+
+static void init(struct sim_run *run, void *arg)
+{
+    struct state *state = arg;
+
+    if (run->cluster->log != NULL)
+        state->samples = dfs_alloc_zero_array(SAMPLES, sizeof *state->samples);
+}
+
+static void close_state(struct sim_run *run, void *arg)
+{
+    (void)run;
+    dfs_free(((struct state *)arg)->samples);
+}
+
+const struct sim_checker sim_checker_standbys = {
+    .name = "standbys",
+    .state_bytes = sizeof(struct state),
+    .hooks = {.init = init, .close = close_state, .steps = 1u << DFS_ROLE_META, .after_step = after_step}};
