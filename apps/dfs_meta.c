@@ -7,6 +7,17 @@
 #include <stdio.h>
 #include <string.h>
 
+static enum dfs_meta_move move_of(const char *word)
+{
+    if (word == NULL)
+        return DFS_META_MOVE_NONE;
+    if (strcmp(word, DFS_JOURNAL_RECOVER) == 0)
+        return DFS_META_RECOVER;
+    if (strcmp(word, DFS_JOURNAL_RECOVER_FORCED) == 0)
+        return DFS_META_RECOVER_FORCED;
+    return strcmp(word, "etcd") == 0 ? DFS_META_MOVE_TO_SHARED : DFS_META_MOVE_TO_LOCAL;
+}
+
 static void *make(const struct dfs_daemon_start *start, const struct dfs_env *env)
 {
     struct dfs_meta_config config = {.cluster = start->config->cluster,
@@ -20,9 +31,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .fresh_store = start->fresh_store};
     void *machine;
 
-    if (start->move_journal != NULL)
-        config.journal_move =
-            strcmp(start->move_journal, "etcd") == 0 ? DFS_META_MOVE_TO_SHARED : DFS_META_MOVE_TO_LOCAL;
+    config.journal_move = move_of(start->move_journal);
     dfs_setup_meta(&start->config->settings, &config);
     (void)snprintf(config.auth_name, sizeof config.auth_name, "%s", start->auth.name);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);

@@ -80,7 +80,10 @@ struct sim_log_snapshot *sim_log_snapshot_take(const struct sim_log *log)
 void sim_log_snapshot_put_back(struct sim_log *log, const struct sim_log_snapshot *snapshot)
 {
     DFS_ASSERT(log->world->stepping == NULL);
-    sim_log_state_copy(&log->state, &snapshot->state);
+    if (snapshot == NULL)
+        sim_log_state_close(&log->state);
+    else
+        sim_log_state_copy(&log->state, &snapshot->state);
     sim_trace_mix(log->world, sim_log_state_last(&log->state), UINT64_C(20) << 40 | log->place->index);
 }
 

@@ -22,6 +22,7 @@ struct sim_log_pending {
     enum sim_log_fault fault;
     uint64_t token;
     uint64_t batch_number;
+    bool replaces;
     struct dfs_id server;
     struct sim_log_record term; /* READ: as shown, once it is done; also `beat` */
     struct sim_log_record beat;

@@ -155,6 +155,7 @@ static struct sim_log_pending *pending_new(struct sim_host *host, const struct d
     pending->fault = SIM_LOG_FINE;
     pending->token = op->token;
     pending->batch_number = op->number;
+    pending->replaces = op->replaces;
     pending->server = op->server;
     sim_log_record_set(&pending->term, op->term);
     sim_log_record_set(&pending->beat, op->beat);
@@ -208,6 +209,7 @@ static struct dfs_log_op op_of(const struct sim_log_pending *pending)
         .news = sim_log_record_of(&pending->news),
         .server = pending->server,
         .number = pending->batch_number,
+        .replaces = pending->replaces,
         .length = pending->room,
     };
 }

@@ -94,6 +94,7 @@ uint64_t sim_log_rule_hits(const struct sim_log *log, sim_rule_id id);
 /* A snapshot, and an operator who puts it back: the log is what it was, whatever was answered since. */
 struct sim_log_snapshot;
 struct sim_log_snapshot *sim_log_snapshot_take(const struct sim_log *log);
+/* NULL: the log becomes empty. */
 void sim_log_snapshot_put_back(struct sim_log *log, const struct sim_log_snapshot *snapshot);
 void sim_log_snapshot_free(struct sim_log_snapshot *snapshot); /* NULL is fine */
 

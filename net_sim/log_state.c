@@ -147,7 +147,11 @@ enum dfs_status sim_log_claim(struct sim_log_state *state, const struct dfs_log_
     DFS_ASSERT(op->claim.count > 0 && op->news.count > 0);
     if (!is_same(&state->term, op->term) || !is_same(&state->beat, op->beat))
         return DFS_EXISTS;
-    if (state->term.count == 0) {
+    if (op->replaces && sim_log_state_last(state) >= op->number)
+        return DFS_EXISTS;
+    if (op->replaces)
+        batches_drop(state, state->count);
+    if (state->term.count == 0 || op->replaces) {
         struct sim_log_batch *empty = sim_log_batch_new(NULL, 0);
 
         DFS_ASSERT(state->count == 0);

@@ -297,6 +297,11 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
     status = dfs_restore_backup(from, directory, &restored, &why);
     if (status != DFS_OK)
         return cli_fail("RESTORE", status, why.text);
+    if (restored.is_inconsistent)
+        (void)fprintf(stderr,
+                      "dfs: warning: %s lacks the files batches-* that belong to its checkpoint. Files that were "
+                      "changed while it was written may be in the trash. If you can, restore the whole directory.\n",
+                      from);
     if (cli->json) {
         cli_print_json(json_pack("{s:o, s:o, s:o, s:o}", "directory", cli_json_name(directory), "files",
                                  cli_json_number(restored.files), "bytes", cli_json_number(restored.bytes), "as_of_ms",

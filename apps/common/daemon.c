@@ -450,7 +450,7 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
         set_journal(daemon, &config.journal);
     else if (daemon->move_journal != NULL)
         return refuse(daemon, "journal",
-                      "must be \"etcd\" while the journal is moved, with the key \"journal_servers\"");
+                      "must be \"etcd\" while the journal is moved or recovered, with the key \"journal_servers\"");
     if (daemon->runs) {
         config.listen = (struct dfs_addr){.ip = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}};
         config.udp = DFS_REAL_UDP_NONE;
@@ -702,6 +702,8 @@ enum option {
     OPTION_FRESH_STORE,
     OPTION_MAKE_STORE,
     OPTION_OWN, /* of the role */
+    OPTION_RECOVER,
+    OPTION_FORCE,
     OPTION_COUNT
 };
 
@@ -721,11 +723,14 @@ static const struct dfs_option option_list[] = {
     [OPTION_MAKE_STORE] = {"make-store", 0, NULL, "make a new store in the empty directory, and end"},
 };
 
-static const struct dfs_option own_options[DFS_ROLE_COUNT] = {
-    [DFS_ROLE_DATA] = {"accept-older-journal", 0, NULL, "after metadata was restored from a backup"},
+static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION_OWN] = {
+    [DFS_ROLE_DATA] = {{"accept-older-journal", 0, NULL, "after metadata was restored from a backup"}},
     [DFS_ROLE_META] =
-        {"move-journal", 0, "etcd|local",
-         "move the journal from this directory to etcd, or back, and end; no other metadata server may run"},
+        {{"move-journal", 0, "etcd|local",
+          "move the journal from this directory to etcd, or back, and end; no other metadata server may run"},
+         {"recover-journal", 0, NULL,
+          "after etcd lost data: compare the metadata servers, rebuild the journal if this one is the newest, and exit"},
+         {"force", 0, NULL, "with --recover-journal: recover from this server even if another one may have more"}},
 };
 
 static void help(const struct dfs_daemon_role *role, const struct dfs_option *list, size_t options)
@@ -742,12 +747,15 @@ static int bad_word(const struct dfs_daemon_role *role, const char *option, cons
     return dfs_status_exit_code(DFS_BAD_USAGE);
 }
 
-/* The role's own option stands behind those that all have. Returns how many there are. */
+/* The role's own options follow those that all have. Returns how many there are. */
 static size_t options_of(enum dfs_role role, struct dfs_option ret_list[OPTION_COUNT])
 {
+    size_t count = OPTION_OWN;
+
     memcpy(ret_list, option_list, sizeof option_list);
-    ret_list[OPTION_OWN] = own_options[role];
-    return own_options[role].name != NULL ? OPTION_COUNT : OPTION_OWN;
+    for (; count < OPTION_COUNT && own_options[role][count - OPTION_OWN].name != NULL; count++)
+        ret_list[count] = own_options[role][count - OPTION_OWN];
+    return count;
 }
 
 /* -1: go on. */
@@ -763,6 +771,23 @@ static int take_own(struct daemon *daemon, const char *value)
     return -1;
 }
 
+/* -1: go on. */
+static int take_recovery(struct daemon *daemon, bool recovers, bool forces)
+{
+    const char *mistake = NULL;
+
+    if (forces && !recovers)
+        mistake = "--force requires --recover-journal";
+    else if (recovers && (daemon->move_journal != NULL || daemon->fresh_store || daemon->rehearses))
+        mistake = "--recover-journal cannot be combined with another action";
+    else if (recovers)
+        daemon->move_journal = forces ? DFS_JOURNAL_RECOVER_FORCED : DFS_JOURNAL_RECOVER;
+    if (mistake == NULL)
+        return -1;
+    (void)fprintf(stderr, "%s: %s; see --help\n", daemon->role->program, mistake);
+    return dfs_status_exit_code(DFS_BAD_USAGE);
+}
+
 /* Returns -1 to go on and serve, otherwise the exit code. */
 static int take_options(struct daemon *daemon, int argc, char **argv)
 {
@@ -770,6 +795,8 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
     struct dfs_option list[OPTION_COUNT];
     struct dfs_options options = {.program = role->program, .list = list, .count = options_of(role->role, list)};
     const char *config = NULL;
+    bool recovers = false;
+    bool forces = false;
     int at;
     int rc;
 
@@ -813,6 +840,12 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
             if (rc >= 0)
                 return rc;
             break;
+        case OPTION_RECOVER:
+            recovers = true;
+            break;
+        case OPTION_FORCE:
+            forces = true;
+            break;
         case OPTION_HELP_CONFIG:
             dfs_config_help(role->role);
             return 0;
@@ -839,7 +872,7 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     }
     daemon->config_file = dfs_path_beside("", config);
-    return -1;
+    return take_recovery(daemon, recovers, forces);
 }
 
 int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)

@@ -29,6 +29,18 @@ static bool ends_checkpoint(const uint8_t *records, size_t count)
     return number == META_RECORD_CHECKPOINT_END && !r.bad;
 }
 
+static uint64_t shared_first(const uint8_t *records, size_t count)
+{
+    struct dfs_rd r = dfs_rd_make(records, count);
+    enum meta_record_number number;
+    union meta_any_record record;
+
+    if (count < 2 || (records[0] << 8 | records[1]) != META_RECORD_CHECKPOINT ||
+        meta_record_decode(&r, NULL, &number, &record) != DFS_OK)
+        return 0;
+    return record.checkpoint.segment == 0 ? record.checkpoint.batch : 0;
+}
+
 /* Checks the batch at the start of these bytes and returns its length. 0: more bytes are needed, or the file is bad. */
 static size_t take_batch(struct dfs_journal_check *check, const uint8_t *bytes, size_t count)
 {
@@ -46,6 +58,10 @@ static size_t take_batch(struct dfs_journal_check *check, const uint8_t *bytes, 
         return 0;
     check->ended =
         check->magic == META_MAGIC_CHECKPOINT && ends_checkpoint(bytes + META_BATCH_HEADER_BYTES, batch.bytes);
+    if (check->magic == META_MAGIC_CHECKPOINT && batch.number == 1)
+        check->first = shared_first(bytes + META_BATCH_HEADER_BYTES, batch.bytes);
+    if (check->ended)
+        check->needed = batch.synced;
     check->next = batch.number + 1;
     return meta_batch_room(batch.bytes);
 }

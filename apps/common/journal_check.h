@@ -13,6 +13,8 @@ struct dfs_journal_check {
     uint64_t magic;
     uint64_t number; /* of the file */
     uint64_t next;   /* number of the next batch; 0: any */
+    uint64_t first;  /* of a checkpoint of a shared journal: the batch with which its replay begins; else 0 */
+    uint64_t needed; /* of a checkpoint: the batch up to which it must be replayed; 0: not known */
     bool bad;
     bool ended; /* the last record of a checkpoint was found */
     uint8_t *held;

@@ -2,6 +2,7 @@
 
 #include "apps/common/file.h"
 #include "apps/common/journal_check.h"
+#include "apps/common/mirror_copy.h"
 #include "apps/common/owner.h"
 #include "apps/common/tar.h"
 #include "core/base/mem.h"
@@ -12,6 +13,7 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -28,6 +30,9 @@ struct restore {
     struct dfs_restored done;
     bool has_checkpoint;
     bool has_journal;
+    struct dfs_journal_check newest; /* of the newest whole checkpoint of a directory; number 0: there is none */
+    uint64_t *mirror;                /* the numbers of its files of a shared journal */
+    size_t mirror_count;
     struct dfs_why *why;
 };
 
@@ -269,15 +274,35 @@ static enum dfs_status from_tar(struct restore *restore, int from)
 
 /* From a directory ------------------------------------------------------------------------------------------------- */
 
+static enum dfs_status take_file(struct restore *restore, int from, const char *name)
+{
+    struct dfs_journal_check check;
+    uint64_t number;
+
+    if (meta_mirror_name_parse(name, &number)) {
+        restore->mirror = dfs_realloc_array(restore->mirror, restore->mirror_count + 1, sizeof number);
+        restore->mirror[restore->mirror_count++] = number;
+        return DFS_OK;
+    }
+    if (!is_checkpoint(name) || !dfs_journal_check_begin(&check, name))
+        return file_copy(restore, from, name, UINT64_MAX, NULL);
+    const enum dfs_status status = file_copy(restore, from, name, UINT64_MAX, &check);
+
+    if (dfs_journal_check_end(&check) && check.number > restore->newest.number)
+        restore->newest = check;
+    return status;
+}
+
 static enum dfs_status take_name(struct restore *restore, int directory, const char *name)
 {
+    uint64_t number;
     enum dfs_status status;
     struct stat stat = {.st_mode = 0};
     int from;
 
     if (strcmp(name, META_RESTORING_NAME) == 0)
         return not_whole(restore, "a restore into it was not finished");
-    if (!is_journal(name) && !is_checkpoint(name))
+    if (!is_journal(name) && !is_checkpoint(name) && !meta_mirror_name_parse(name, &number))
         return DFS_OK;
     from = openat(directory, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (from < 0 || fstat(from, &stat) != 0) {
@@ -285,10 +310,41 @@ static enum dfs_status take_name(struct restore *restore, int directory, const c
     } else {
         if ((uint64_t)stat.st_mtime > restore->done.as_of_s)
             restore->done.as_of_s = (uint64_t)stat.st_mtime;
-        status = file_copy(restore, from, name, UINT64_MAX, NULL);
+        status = take_file(restore, from, name);
     }
     if (from >= 0)
         (void)close(from);
+    return status;
+}
+
+static int compare_numbers(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+/* The directory of a server with a shared journal: the batches after its newest checkpoint become a segment. */
+static enum dfs_status take_mirror(struct restore *restore, int from)
+{
+    struct dfs_mirror_copy copy = {.directory = from,
+                                   .files = restore->mirror,
+                                   .files_count = restore->mirror_count,
+                                   .to = -1,
+                                   .next = restore->newest.number == 0 ? 1 : restore->newest.first};
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    enum dfs_status status = DFS_OK;
+
+    if (restore->mirror_count > 0) {
+        qsort(restore->mirror, restore->mirror_count, sizeof *restore->mirror, compare_numbers);
+        meta_segment_name(0, name);
+        status = file_create(restore, name, &copy.to);
+        if (status == DFS_OK && (errno = dfs_mirror_copy(&copy)) != 0)
+            status = failed_in(restore, name);
+        status = file_finish(restore, name, copy.to, status);
+        restore->has_journal = copy.next > 2;
+        restore->done.files++;
+        restore->done.bytes += copy.bytes;
+    }
+    restore->done.is_inconsistent = restore->newest.needed >= copy.next;
     return status;
 }
 
@@ -299,7 +355,8 @@ static enum dfs_status from_directory(struct restore *restore, int from)
 
     if (status == DFS_OK)
         status = each_name(restore, from, restore->from, take_name);
-    /* Of a server with a shared journal there are checkpoints only. */
+    if (status == DFS_OK && !restore->has_journal && (restore->newest.number == 0 || restore->newest.first != 0))
+        status = take_mirror(restore, from);
     if (status == DFS_OK && !restore->has_journal && !restore->has_checkpoint)
         status = not_whole(restore, "there is neither a journal nor a checkpoint of metadata in it");
     return status;
@@ -346,6 +403,7 @@ enum dfs_status dfs_restore_backup(const char *from, const char *directory, stru
     if (restore.directory >= 0)
         (void)close(restore.directory);
     (void)close(source);
+    dfs_free(restore.mirror);
     *ret_restored = restore.done;
     return status;
 }

@@ -12,12 +12,14 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct dfs_restored {
     uint64_t as_of_s; /* when the backup was taken, or the directory last written to; seconds since 1970 */
     uint64_t files;
     uint64_t bytes;
+    bool is_inconsistent; /* the checkpoint was written during changes, and the batches with those are missing */
 };
 
 /*

@@ -85,6 +85,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "chaos": ("faults of real daemons, for TIME", real("chaos", f"chaos.py --seconds {seconds}")),
         "metadata-days": ("faults of two metadata servers and etcd, for TIME",
                           real("metadata-days", f"metadata_days.py --seconds {seconds} --seed {now}")),
+        "recovery": ("etcd loses its data under load, 20 times",
+                     [dataclasses.replace(test, waits=True) for test in
+                      one("recovery", "DFS_RECOVERY_ROUNDS=20 python3 tests/real/recovery.py test_under_load")]),
         "files": ("open files on two hosts, five new seeds for each second of TIME",
                   [test for name in ("random", "crowd") for test in
                    one(f"files/{name}", f"DFS_FILES_SEEDS={now}..{now + seconds * 5} "

@@ -15,7 +15,7 @@ static enum dfs_role role_of(const char *name)
 {
     if (strcmp(name, "marker") == 0)
         return DFS_ROLE_DATA;
-    if (is_of(name, "journal-") || is_of(name, "checkpoint-"))
+    if (is_of(name, "journal-") || is_of(name, "checkpoint-") || is_of(name, "batches-"))
         return DFS_ROLE_META;
     if (is_of(name, "accounts-") || is_of(name, "keys-"))
         return DFS_ROLE_AUTH;

@@ -19,6 +19,7 @@
  *           room for, one after another. There are none when `number` lies before the oldest or behind the newest.
  *   CLAIM   writes a new term and its first beat, if term and beat are still those that were seen. EXISTS: they are not, and nothing has changed.
  *           A log that never had a term begins with an empty batch `number`, so that its first APPEND is `number` + 1.
+ *           With `replaces` any log does: its batches, which must all be before `number`, are removed.
  *   BEAT    writes the beat. SUPERSEDED: the term is another one. Without `news` it only checks the term and writes
  *           nothing, so it also works while the engine is full.
  *   APPEND  adds batch `number`. SUPERSEDED: the term is another one. EXISTS: there is a batch with this number. NOT_FOUND: there is none before it.
@@ -88,6 +89,7 @@ struct dfs_log_op {
     struct dfs_log_record beat;  /* CLAIM: as it was seen */
     struct dfs_log_record claim; /* CLAIM: the new term */
     struct dfs_log_record news;  /* CLAIM, BEAT: the new beat. TELL: what `server` tells */
+    bool replaces;               /* CLAIM */
     struct dfs_id server;        /* TELL */
     uint64_t number;             /* READ, CLAIM, APPEND, TRIM: of a batch. COMPACT: a revision */
     /* READ: where batches go, from its beginning on; NULL: none are wanted. APPEND: the batch. The machine keeps a reference until the answer. */

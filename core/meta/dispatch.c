@@ -2,7 +2,9 @@
 
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/journal/journal.h"
 #include "core/meta/persist/fetch.h"
+#include "core/meta/persist/recovery.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/standby.h"
 #include "core/meta/requests/hello.h"
@@ -107,6 +109,8 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, uint3
         (void)snprintf(words, sizeof words, "%s", obstacle);
     else if (meta_standby_is_cut_off(meta))
         (void)snprintf(words, sizeof words, "the journal that the metadata servers share does not answer");
+    else if (meta->journal->is_ahead)
+        (void)snprintf(words, sizeof words, "etcd has lost data; %s", META_REMEDY_RECOVER);
     else if (term->epoch == 0 || term->released != 0 || dfs_id_equal(&term->node, &meta->config.node))
         (void)snprintf(words, sizeof words, "%s, and none leads yet", why_unavailable(meta));
     else

@@ -28,6 +28,7 @@
 #include "core/meta/persist/fetch.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/presence.h"
+#include "core/meta/persist/recovery.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/space.h"
@@ -100,6 +101,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_seal_init(meta);
     journal_init(meta);
     meta_standby_init(meta);
+    meta_recovery_init(meta);
     meta_servers_init(meta);
     meta_export_init(meta);
     meta_fetch_init(meta);
@@ -164,6 +166,7 @@ void dfs_meta_free(struct dfs_meta *meta)
     meta_fetch_close(meta);
     meta_export_close(meta);
     meta_servers_close(meta);
+    meta_recovery_close(meta);
     meta_standby_close(meta);
     meta_journal_close(meta->journal);
     dfs_free(meta->journal);
@@ -190,6 +193,21 @@ static void command_answer(struct dfs_meta *meta, uint64_t *id, enum dfs_status 
         meta->env.local->answer(meta->env.ctx, command, &answer);
 }
 
+/* Ends the stop when the last checkpoint and the mirror are written, and the log knows that another server may lead. */
+static void stop_when_done(struct dfs_meta *meta)
+{
+    const struct meta_lead *lead = meta->lead;
+
+    if (!meta->commands->stops || meta->phase == META_FAILED || !meta_mirror_is_flushed(&meta->journal->mirror))
+        return;
+    if (meta->phase == META_STOPPING && (lead->claiming || lead->phase == META_LEAD_LEADING))
+        return;
+    if (meta->phase == META_STOPPING && meta_lead_is_alone(lead))
+        meta_position_tell_all(meta);
+    meta_enter(meta, META_STOPPED, "command");
+    command_answer(meta, &meta->commands->stop, meta->commands->stops_status);
+}
+
 static void on_stop(struct dfs_meta *meta, uint64_t id)
 {
     meta->commands->stop = id;
@@ -197,8 +215,8 @@ static void on_stop(struct dfs_meta *meta, uint64_t id)
     case META_BOOTING:
     case META_FOLLOWING:
     case META_OPENING:
-        meta_enter(meta, META_STOPPED, "command"); /* nothing was promised yet */
-        command_answer(meta, &meta->commands->stop, DFS_OK);
+        meta->commands->stops = true; /* nothing was promised yet, so no checkpoint is needed */
+        stop_when_done(meta);
         return;
     case META_SERVING:
         /* Later may be too late: the daemon ends after a time limit, and another server may lead by then. */
@@ -213,8 +231,7 @@ static void on_stop(struct dfs_meta *meta, uint64_t id)
         command_answer(meta, &meta->commands->stop, DFS_OK);
         return;
     case META_FAILED:
-        command_answer(meta, &meta->commands->stop, meta->failure);
-        return;
+        return; /* failed_step answers */
     case META_PHASE_COUNT:
         break;
     }
@@ -256,7 +273,8 @@ static void on_command(struct dfs_meta *meta, const struct dfs_event *event)
 /* Requests are decided from now on. */
 static void on_serving(struct dfs_meta *meta)
 {
-    if (meta->config.journal_move != DFS_META_MOVE_TO_SHARED) /* that start serves nobody yet */
+    /* A move to the shared journal and a recovery serve nobody: the next start is the first after the restore. */
+    if (meta->config.journal_move != DFS_META_MOVE_TO_SHARED && !meta_recovery_is_wanted(meta))
         meta_boot_served(meta);
     meta_members_start(meta);
 }
@@ -269,8 +287,18 @@ static void on_failed(struct dfs_meta *meta)
 {
     meta_answers_drop(meta);
     meta_peers_close(meta);
-    command_answer(meta, &meta->commands->stop, meta->failure);
     command_answer(meta, &meta->commands->checkpoint, meta->failure);
+}
+
+/* Returns the next deadline. */
+static dfs_time_ns failed_step(struct dfs_meta *meta)
+{
+    meta_failure_step(meta);
+    if (meta->failure_due == DFS_NEVER)
+        command_answer(meta, &meta->commands->stop, meta->failure);
+    else
+        (void)meta_mirror_step(&meta->journal->mirror, meta->now, true);
+    return meta->failure_due;
 }
 
 /* The disk ----------------------------------------------------------------------------------------------- */
@@ -289,19 +317,6 @@ static void checkpoint_ended(struct dfs_meta *meta)
         meta->commands->stops = true;
         meta->commands->stops_status = status;
     }
-}
-
-/* Ends the stop when the last checkpoint is written, and the log knows that another server may lead. */
-static void stop_when_done(struct dfs_meta *meta)
-{
-    const struct meta_lead *lead = meta->lead;
-
-    if (meta->phase != META_STOPPING || !meta->commands->stops || lead->claiming || lead->phase == META_LEAD_LEADING)
-        return;
-    if (meta_lead_is_alone(lead))
-        meta_position_tell_all(meta);
-    meta_enter(meta, META_STOPPED, "command");
-    command_answer(meta, &meta->commands->stop, meta->commands->stops_status);
 }
 
 /* A part of the shared journal has become a file, or could not. */
@@ -334,7 +349,7 @@ static bool must_move(struct dfs_meta *meta)
 static void on_journal(struct dfs_meta *meta)
 {
     if (meta->journal->failed) {
-        meta_fail(meta, DFS_IO,
+        meta_fail(meta, meta->journal->is_ahead ? DFS_SUPERSEDED : DFS_IO,
                   meta->journal->failed_words != NULL ? meta->journal->failed_words
                                                       : "the journal cannot be written; nothing more is promised");
         return;
@@ -380,6 +395,12 @@ static void on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     case META_DISK_FETCH:
         meta_fetch_on_disk(meta, done);
         return;
+    case META_DISK_RECOVERY:
+        meta_recovery_on_disk(meta, done);
+        return;
+    case META_DISK_MIRROR:
+        meta_mirror_on_disk(&meta->journal->mirror, done, meta->now);
+        return;
     default:
         return; /* no module's */
     }
@@ -399,7 +420,8 @@ static void on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         break;
     case META_LOG_STANDBY:
         meta_servers_see(meta, done);
-        meta_standby_on_log(meta, done);
+        if (!meta->commands->stops) /* then it reads no more, and never takes over */
+            meta_standby_on_log(meta, done);
         return;
     case META_LOG_EXPORT:
         meta_export_on_log(meta, done);
@@ -429,6 +451,8 @@ static dfs_time_ns log_step(struct dfs_meta *meta)
 
     next = dfs_time_min(next, meta_servers_step(meta));
     next = dfs_time_min(next, meta_fetch_step(meta));
+    next = dfs_time_min(next, meta_mirror_step(&meta->journal->mirror, meta->now,
+                                               meta->commands->stops || meta_checkpoint_waits_for_mirror(meta)));
     next = dfs_time_min(next, meta_shared_step(meta->journal));
     if (meta->phase == META_STOPPING && !waits && meta_journal_is_synced(meta->journal) &&
         meta_lead_can_release(meta->lead) && !must_move(meta))
@@ -520,7 +544,7 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
     meta->wall = event->wall;
     (void)dfs_stall_step(&meta->stall, meta->now);
     meta->fair = meta->now - meta->stall.total_ns;
-    if (meta->phase == META_STOPPED || (meta->phase == META_FAILED && event->kind == DFS_EV_DATAGRAM))
+    if (meta->phase == META_STOPPED)
         return meta->stall.deadline = DFS_NEVER;
     phase = meta->phase;
     on_event(meta, event);
@@ -542,6 +566,8 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
         next = dfs_time_min(next, log_step(meta));
         stop_when_done(meta);
     }
+    if (meta->phase == META_FAILED)
+        next = failed_step(meta);
     meta_conns_free_closed(meta);
     dfs_links_resume_due(&meta->conns->links);
     meta->stall.deadline = next;
@@ -557,9 +583,11 @@ bool dfs_meta_is_ready(const struct dfs_meta *meta)
 
 enum dfs_status dfs_meta_failure(const struct dfs_meta *meta, const char **ret_words)
 {
+    const enum dfs_status failure = meta->failure_due == DFS_NEVER ? meta->failure : DFS_OK;
+
     if (ret_words != NULL)
-        *ret_words = meta->failure == DFS_OK ? dfs_status_words(DFS_OK) : meta->failure_words;
-    return meta->failure;
+        *ret_words = failure == DFS_OK ? dfs_status_words(DFS_OK) : meta->failure_words;
+    return failure;
 }
 
 const struct dfs_keyring *dfs_meta_keyring(const struct dfs_meta *meta)

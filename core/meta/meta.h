@@ -2,7 +2,7 @@
  * meta.h - the metadata server: names, placement, membership, repair, journal.
  *
  * One listener for clients and data servers (the peer's certificate tells them apart), one UDP port for heartbeats. Disk: `journal-N` segments,
- * `checkpoint-N`. See core/meta/README.md for what each message does.
+ * `checkpoint-N`, `batches-N`. See core/meta/README.md for what each message does.
  */
 #ifndef DFS_CORE_META_META_H
 #define DFS_CORE_META_META_H
@@ -17,7 +17,9 @@
 enum dfs_meta_move {
     DFS_META_MOVE_NONE,
     DFS_META_MOVE_TO_SHARED, /* the local journal begins the shared one, which must be empty */
-    DFS_META_MOVE_TO_LOCAL /* the shared journal is copied to the directory. No server can write the shared one any more */
+    DFS_META_MOVE_TO_LOCAL, /* the shared journal is copied to the directory. No server can write the shared one any more */
+    DFS_META_RECOVER,       /* the directory replaces a shared journal that has lost batches (persist/recovery.h) */
+    DFS_META_RECOVER_FORCED /* the same, even if another server may have more */
 };
 
 /* One is made when an old one may be known to others, so few are needed. */

@@ -644,7 +644,9 @@ enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS
  * After a lost connection the client may repeat all three, and gets the same answers. They need mode 'a' on the whole
  * cluster.
  */
-#define DFS_FIELDS_M_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, operation)
+/* mark and batch: what a standby that fetches a checkpoint has. Refused (OLDER_JOURNAL) if the journal lacks that. */
+#define DFS_FIELDS_M_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) DFS_U64(NUM, S, mark) DFS_U64(NUM, S, batch)
 /* The files contain all that was committed up to `position`, at wall time `taken_ms`. */
 #define DFS_FIELDS_M_BACKUP_FILES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) DFS_U64(NUM, S, position) DFS_U64(NUM, S, taken_ms) LIST(S, files, backup_file, 64)

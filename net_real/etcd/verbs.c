@@ -131,8 +131,10 @@ static void ask_claim(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb
     dfs_etcd_txn_if_value(txn, key_of(journal, "beat"), op->beat);
     dfs_etcd_txn_put(txn, key_of(journal, "term"), op->claim);
     dfs_etcd_txn_put(txn, key_of(journal, "beat"), op->news);
-    if (op->term.count == 0) { /* a new log; batches without a term are what somebody has left of an old one */
-        dfs_etcd_txn_if_none(txn, batch_key(journal, 0), batches_end(journal));
+    if (op->replaces)
+        dfs_etcd_txn_remove(txn, batch_key(journal, 0), batch_key(journal, op->number));
+    if (op->replaces || op->term.count == 0) { /* batches without a term are what somebody has left of an old log */
+        dfs_etcd_txn_if_none(txn, batch_key(journal, op->replaces ? op->number : 0), batches_end(journal));
         dfs_etcd_txn_put(txn, batch_key(journal, op->number), (struct dfs_log_record){NULL, 0});
     }
     dfs_etcd_txn_get(txn, DFS_ETCD_ELSE, key_of(journal, "term"));

@@ -29,7 +29,7 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
     (void)index, (void)begins;
     if (role != DFS_ROLE_NONE && alters_host(fault->kind))
         sim_host_set_add(&state->altered, sim_run_host_number(run, host));
-    if ((fault->kind == SIM_FAULT_JOURNAL && fault->journal == SIM_JOURNAL_PUT_BACK) ||
+    if ((fault->kind == SIM_FAULT_JOURNAL && fault->journal >= SIM_JOURNAL_PUT_BACK) ||
         (fault->kind == SIM_FAULT_START_ON && role == DFS_ROLE_META && run->cluster->log == NULL))
         state->journal_replaced = true;
 }

@@ -29,6 +29,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_versions,
     &sim_checker_exits,
     &sim_checker_standbys,
+    &sim_checker_mirror,
     NULL,
 };
 

@@ -161,6 +161,9 @@ void sim_injection_undrain(struct sim_injection *injection, uint32_t number, str
 /* Called at time 0: schedules the copies of disks that later faults need. */
 void sim_nemesis_backups(struct sim_nemesis *nemesis);
 
+/* nemesis_recovery.c */
+void sim_nemesis_recover(struct sim_nemesis *nemesis);
+
 /* nemesis_journal.c */
 void sim_injection_journal(struct sim_injection *injection);
 void sim_injection_journal_end(struct sim_injection *injection);

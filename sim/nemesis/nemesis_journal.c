@@ -23,7 +23,8 @@ void sim_nemesis_snapshots(struct sim_nemesis *nemesis)
     for (size_t i = 0; i < nemesis->planned_count; i++) {
         struct sim_planned *plan = &nemesis->planned[i];
 
-        if (plan->fault->kind == SIM_FAULT_JOURNAL && plan->fault->journal == SIM_JOURNAL_PUT_BACK)
+        if (plan->fault->kind == SIM_FAULT_JOURNAL &&
+            (plan->fault->journal == SIM_JOURNAL_PUT_BACK || plan->fault->taken_seen))
             sim_world_call(run->world, sim_run_world_time(run, (dfs_time_ns)plan->fault->taken_ns), snapshot_now, plan);
     }
 }
@@ -37,6 +38,13 @@ static void put_back(struct sim_injection *injection)
         return; /* it is triggered, and came before the time of the snapshot */
     sim_log_snapshot_put_back(log_of(injection), injection->plan->snapshot);
     nemesis->outdated_until = DFS_NEVER;
+    sim_injection_effect(injection, sim_log_place(log_of(injection)));
+}
+
+/* The recovery must return everything, so no checker is told that metadata may have forgotten something. */
+static void lose(struct sim_injection *injection)
+{
+    sim_log_snapshot_put_back(log_of(injection), injection->plan->snapshot);
     sim_injection_effect(injection, sim_log_place(log_of(injection)));
 }
 
@@ -90,7 +98,9 @@ void sim_injection_journal(struct sim_injection *injection)
         return;
     }
     sim_injection_touch(injection, sim_host_journal(sim_scenario_hosts(injection->plan->nemesis->run->scenario)));
-    if (fault->journal == SIM_JOURNAL_NO_MAJORITY || fault->journal == SIM_JOURNAL_FULL) {
+    if (fault->journal == SIM_JOURNAL_RECOVERED) {
+        lose(injection);
+    } else if (fault->journal == SIM_JOURNAL_NO_MAJORITY || fault->journal == SIM_JOURNAL_FULL) {
         if (fault->journal == SIM_JOURNAL_FULL)
             sim_log_full(log_of(injection), true);
         else
@@ -113,6 +123,8 @@ void sim_injection_journal_end(struct sim_injection *injection)
         sim_log_majority(log, !is_still(injection));
     else if (injection->fault->journal == SIM_JOURNAL_FULL)
         sim_log_full(log, is_still(injection));
+    else if (injection->fault->journal == SIM_JOURNAL_RECOVERED)
+        sim_nemesis_recover(injection->plan->nemesis);
     for (uint32_t i = 0; i < injection->log_rules_count; i++) {
         const uint64_t hits = sim_log_rule_remove(log, injection->log_rules[i]);
 

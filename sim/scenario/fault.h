@@ -126,7 +126,8 @@ enum sim_journal_trouble {
     SIM_JOURNAL_LOST_ANSWERS,
     SIM_JOURNAL_LATE_OPERATIONS,
     SIM_JOURNAL_REPEATED_APPENDS,
-    SIM_JOURNAL_PUT_BACK
+    SIM_JOURNAL_PUT_BACK,
+    SIM_JOURNAL_RECOVERED
 };
 
 /* WRONG_ADDRESS: what answers there, in the order of the words of the language. */

@@ -215,8 +215,10 @@ struct sim_cluster_words {
     X(orders) \
     X(sealed) \
     X(tags) \
+    X(versions) \
     X(exits) \
-    X(standbys)
+    X(standbys) \
+    X(mirror)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256

@@ -380,11 +380,13 @@ static const struct dfs_conf_key journal_rows[] = {
      .type = DFS_KEY_CHOICE,
      .offset = AT(journal),
      SIM_NOT_DRAWN(ONE_METADATA),
-     .words = "without majority|full|lost operations|lost answers|late operations|repeated appends|put back",
+     .words = "without majority|full|lost operations|lost answers|late operations|repeated appends|put back|"
+              "lost and recovered",
      .help =
          "What goes wrong. without majority: nothing is done (default). full: it stores nothing more. lost operations: they never arrive. "
          "lost answers: the server does not hear that they are done. late operations: they are done after the server has given up. repeated "
-         "appends: something on the way sends them twice. put back: an operator restores a snapshot."},
+         "appends: something on the way sends them twice. put back: an operator restores a snapshot. "
+         "lost and recovered: it is destroyed, or put back to `taken`; at the end an operator runs --recover-journal."},
     HOSTS_ROW("host", hosts, 0, SIM_NOT_DRAWN(ONE_METADATA),
               .help = "For lost, late and repeated operations: whose; default all metadata servers."),
     {.name = "operation",
@@ -660,7 +662,7 @@ static const struct dfs_conf_key rows[] = {
     KIND(JOURNAL, "journal", DFS_KEY_CUSTOM,
          BY_HAND(journal_read, "{\"anyOf\":[{\"type\":\"string\",\"enum\":[\"without majority\",\"full\",\"lost "
                                "operations\",\"lost answers\",\"late operations\",\"repeated appends\",\"put "
-                               "back\"]}," SIM_REF_SCHEMA("journal") "]}"),
+                               "back\",\"lost and recovered\"]}," SIM_REF_SCHEMA("journal") "]}"),
          .table = &journal_table, SIM_NOT_DRAWN(ONE_METADATA),
          .help = "Something is wrong with the journal that several metadata servers share."),
 
@@ -908,11 +910,13 @@ static enum dfs_status check_journal(struct dfs_key_reader *reader, const struct
     if (fault->journal == SIM_JOURNAL_REPEATED_APPENDS && fault->log_operation > 0 &&
         fault->log_operation != 1 + DFS_LOG_APPEND)
         return dfs_key_refuse(reader, value, "only appends are repeated: another operation does the same twice");
-    if (!is_put_back && fault->taken_seen)
+    if (fault->journal == SIM_JOURNAL_RECOVERED && !fault->for_seen)
+        return dfs_key_refuse(reader, value, "\"for\" is missing: the time until the operator begins the recovery");
+    if (fault->journal < SIM_JOURNAL_PUT_BACK && fault->taken_seen)
         return dfs_key_refuse(reader, value, "\"taken\" belongs to \"put back\"");
     if (is_put_back && fault->for_seen)
         return belongs(reader, object, "for", "another trouble: \"put back\" happens at one moment");
-    if (is_put_back && !fault->triggered && fault->taken_ns >= fault->at_ns)
+    if ((is_put_back || fault->taken_seen) && !fault->triggered && fault->taken_ns >= fault->at_ns)
         return dfs_key_refuse(reader, value, "the snapshot must be made (\"taken\") before the fault begins (\"at\")");
     return DFS_OK;
 }

@@ -25,7 +25,9 @@ struct meta_batch {
     uint64_t magic;
     uint64_t number;
     uint64_t epoch;
-    uint64_t synced; /* the newest batch known to be on stable storage when this was sealed */
+    /* The newest batch known to be on stable storage when this was sealed. In the last piece of a checkpoint: the
+     * batch up to which it must be replayed to be consistent; 0: not known. */
+    uint64_t synced;
     uint64_t
         /* the first batch that this start has written of its own; those before it are carried from older ones */
         own;

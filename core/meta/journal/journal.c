@@ -4,7 +4,6 @@
 #include "core/base/mem.h"
 #include "core/meta/journal/shared.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* First room of the open batch; most batches are smaller. */
@@ -35,52 +34,6 @@ enum meta_scan_verdict meta_scan_batch(struct meta_scan *scan, const struct meta
     return META_SCAN_APPLY;
 }
 
-/* Names -------------------------------------------------------------------------------------------------- */
-
-static void name_make(const char *what, uint64_t number, char ret_name[DFS_FILE_NAME_BYTES_MAX])
-{
-    (void)snprintf(ret_name, DFS_FILE_NAME_BYTES_MAX, "%s-%010llu", what, (unsigned long long)number);
-}
-
-static bool name_parse(const char *name, const char *what, uint64_t *ret_number)
-{
-    const size_t length = strlen(what);
-    uint64_t number = 0;
-
-    if (strncmp(name, what, length) != 0 || name[length] != '-')
-        return false;
-    name += length + 1;
-    if (strlen(name) < 10 || strlen(name) > 19)
-        return false;
-    for (; *name != '\0'; name++) {
-        if (*name < '0' || *name > '9')
-            return false;
-        number = number * 10 + (uint64_t)(*name - '0');
-    }
-    *ret_number = number;
-    return true;
-}
-
-void meta_segment_name(uint64_t number, char ret_name[DFS_FILE_NAME_BYTES_MAX])
-{
-    name_make("journal", number, ret_name);
-}
-
-void meta_checkpoint_name(uint64_t number, char ret_name[DFS_FILE_NAME_BYTES_MAX])
-{
-    name_make("checkpoint", number, ret_name);
-}
-
-bool meta_segment_name_parse(const char *name, uint64_t *ret_number)
-{
-    return name_parse(name, "journal", ret_number);
-}
-
-bool meta_checkpoint_name_parse(const char *name, uint64_t *ret_number)
-{
-    return name_parse(name, "checkpoint", ret_number);
-}
-
 /* Tokens: what the operation was, and the flight or segment it belonged to, so that a stale answer matches nothing */
 
 enum operation { OPERATION_CREATE = 1, OPERATION_NAME, OPERATION_WRITE, OPERATION_SYNC };
@@ -100,6 +53,7 @@ void meta_journal_init(struct meta_journal *journal, const struct dfs_env *env, 
     *journal = (struct meta_journal){
         .env = env, .records_max = records_max == 0 ? 1 : records_max, .number_next = 1, .shared.again_at = DFS_NEVER};
     dfs_buf_pool_init(&journal->pool, META_JOURNAL_BYTES_MAX);
+    meta_mirror_init(&journal->mirror, env, META_DISK_TOKEN(META_DISK_MIRROR, 0));
     dfs_list_init(&journal->sealed);
     dfs_list_init(&journal->flight);
     journal->open_count = META_BATCH_HEADER_BYTES;
@@ -118,6 +72,7 @@ void meta_journal_close(struct meta_journal *journal)
     if (journal->env == NULL)
         return; /* zeroed */
     meta_shared_close(journal);
+    meta_mirror_close(&journal->mirror);
     bufs_drop(&journal->sealed);
     bufs_drop(&journal->flight);
     dfs_buf_pool_close(&journal->pool);

@@ -21,6 +21,8 @@
 #include "core/env/env.h"
 #include "core/meta/journal/batch.h"
 #include "core/meta/journal/lead.h"
+#include "core/meta/journal/mirror.h"
+#include "core/meta/journal/names.h"
 #include "core/meta/journal/record.h"
 
 /* Records that must be in one batch together: three with paths or one page of blocks, and the folders of the deepest
@@ -78,7 +80,9 @@ struct meta_shared_flight {
 struct meta_journal {
     struct meta_lead *lead; /* NULL or ALONE: the journal is local */
     struct meta_shared_flight shared;
+    struct meta_mirror mirror;
     const char *failed_words; /* static; NULL: the disk failed */
+    bool is_ahead;            /* the shared journal lacks batches that this server has */
     bool failed;
     uint64_t epoch;
     uint64_t own;         /* first own batch of this start */
@@ -123,7 +127,9 @@ enum meta_disk_owner {
     META_DISK_BACKUP,
     META_DISK_PRESENCE,
     META_DISK_EXPORT,
-    META_DISK_FETCH
+    META_DISK_FETCH,
+    META_DISK_MIRROR,
+    META_DISK_RECOVERY
 };
 #define META_DISK_OWNER(token) ((unsigned)((token) >> 56))
 #define META_DISK_TOKEN(owner, rest) ((uint64_t)(owner) << 56 | (rest))
@@ -196,12 +202,6 @@ void meta_journal_retry(struct meta_journal *journal);
 void meta_journal_rotate(struct meta_journal *journal, uint64_t reserve_bytes);
 bool meta_journal_can_switch(const struct meta_journal *journal);
 uint64_t meta_journal_switch(struct meta_journal *journal);
-
-/* "journal-0000000007"; and back. */
-void meta_segment_name(uint64_t number, char ret_name[DFS_FILE_NAME_BYTES_MAX]);
-void meta_checkpoint_name(uint64_t number, char ret_name[DFS_FILE_NAME_BYTES_MAX]);
-bool meta_segment_name_parse(const char *name, uint64_t *ret_number);
-bool meta_checkpoint_name_parse(const char *name, uint64_t *ret_number);
 
 /* `dfs meta restore` leaves a file with this name in the directory. It is removed by the first start. */
 #define META_RESTORED_NAME "restored"

@@ -131,7 +131,8 @@ static void submit_claim(struct meta_lead *lead, const struct meta_r_term *term,
                                   .beat = bytes_of(&lead->beat_seen),
                                   .claim = bytes_of(&lead->claim),
                                   .news = bytes_of(&beat),
-                                  .number = first};
+                                  .number = first,
+                                  .replaces = lead->replaces && first != 0};
 
     lead->claiming = true;
     lead->env->log->submit(lead->env->ctx, &op);

@@ -58,6 +58,7 @@ struct meta_lead {
 
     struct meta_lead_record claim; /* what this server claimed last, or its term */
     uint64_t draw;                 /* of that claim */
+    bool replaces;                 /* its claims discard the batches of the log */
     bool claiming;                 /* the log has not answered it */
     dfs_time_ns claim_again_at;    /* after a claim that the log had no space for */
 

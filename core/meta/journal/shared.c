@@ -144,7 +144,10 @@ static bool land(struct meta_journal *journal)
     struct dfs_list *at = dfs_list_pop(&journal->flight);
 
     DFS_ASSERT(at != NULL);
-    dfs_buf_unref(dfs_container_of(at, struct dfs_buf, link));
+    struct dfs_buf *buf = dfs_container_of(at, struct dfs_buf, link);
+
+    meta_mirror_add(&journal->mirror, journal->shared.number, buf->bytes, journal->shared.bytes - DFS_MAC_BYTES);
+    dfs_buf_unref(buf);
     journal->synced = journal->shared.number;
     journal->segment.offset += journal->shared.bytes - DFS_MAC_BYTES;
     journal->bytes_written += journal->shared.bytes - DFS_MAC_BYTES;
@@ -219,11 +222,10 @@ bool meta_shared_on_log(struct meta_journal *journal, const struct dfs_log_done 
         return land(journal);
     if (done->status == DFS_SUPERSEDED)
         return true;
-    if (done->status == DFS_NOT_FOUND)
-        return fail(
-            journal,
-            "the journal that the metadata servers share lacks batches that were written: an older copy was put "
-            "back; compare the servers' checkpoints (dfs status), and restore the newest: dfs meta restore");
+    if (done->status == DFS_NOT_FOUND) {
+        journal->is_ahead = true;
+        return fail(journal, "the shared journal lacks batches that this server wrote; it stops leading");
+    }
     if (done->status == DFS_EXISTS) {
         look_there(journal);
         return false;

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum boot_phase { BOOT_LISTING, BOOT_HEADS, BOOT_CHECKPOINT, BOOT_SEGMENTS, BOOT_OPENING };
+enum boot_phase { BOOT_LISTING, BOOT_HEADS, BOOT_CHECKPOINT, BOOT_SEGMENTS, BOOT_MIRROR, BOOT_OPENING };
 
 /* Which start wrote a segment, by its first sector; epoch 0: not readable. */
 struct boot_segment {
@@ -49,6 +49,7 @@ struct meta_boot {
     struct meta_r_checkpoint head;
     uint64_t loaded; /* checkpoint; 0: none */
     uint64_t loaded_segment;
+    uint64_t needed; /* the batch up to which that checkpoint must be replayed */
 
     struct meta_scan scan;
     struct dfs_list carry; /* of scan.attested+1 .. scan.expected-1 */
@@ -203,6 +204,8 @@ static void on_list(struct dfs_meta *meta, const struct dfs_disk_done *done)
             boot->segments[boot->segments_count++].number = number;
         else if (meta_checkpoint_name_parse(name, &number))
             boot->checkpoints[boot->checkpoints_count++] = number;
+        else if (meta_mirror_name_parse(name, &number))
+            meta_mirror_found(&meta->journal->mirror, number);
         else if (strncmp(name, "checkpoint-", 11) == 0 && ends_with_tmp(name))
             (void)snprintf(boot->unfinished[boot->unfinished_count++], sizeof *boot->unfinished, "%s", name);
         else if (strcmp(name, META_RESTORED_NAME) == 0)
@@ -309,11 +312,62 @@ static void found(struct dfs_meta *meta, uint64_t segment_more)
     dfs_free(numbers);
 }
 
-/* The journal is not on this disk: from here on this server is a standby. */
+static void read_mirror(struct dfs_meta *meta)
+{
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    meta_mirror_name(meta->journal->mirror.files[meta->boot->at], name);
+    boot_read(meta, name, DFS_FRAME_BULK_BYTES_MAX);
+}
+
+/* Reads the next file of the mirror that can continue the state. After the last one this server is a standby. */
+static void mirror_next(struct dfs_meta *meta)
+{
+    const struct meta_mirror *mirror = &meta->journal->mirror;
+    struct meta_boot *boot = meta->boot;
+
+    boot->offset = 0;
+    while (boot->at + 1 < mirror->files_count && mirror->files[boot->at + 1] <= meta_checkpoint_batch(meta))
+        boot->at++;
+    if (boot->at < mirror->files_count && mirror->files[boot->at] <= boot->scan.expected) {
+        read_mirror(meta);
+        return;
+    }
+    meta_standby_begin(meta, boot->scan.expected, boot->needed, boot->bytes);
+    meta_boot_close(meta);
+}
+
+/* Damage ends the file and is no error: the shared journal has the rest. */
+static void on_mirror(struct dfs_meta *meta, const uint8_t *bytes, size_t count)
+{
+    struct meta_boot *boot = meta->boot;
+    struct meta_batch batch;
+    size_t at = 0;
+
+    while (at < count && meta_batch_parse(bytes + at, count - at, META_MAGIC_JOURNAL, &batch) == META_BATCH_GOOD &&
+           batch.segment == 0 && batch.number <= boot->scan.expected) {
+        if (batch.number == boot->scan.expected) {
+            if (!meta_replay_records(meta, &boot->arena, bytes + at + META_BATCH_HEADER_BYTES, batch.bytes,
+                                     "the local copy of the shared journal"))
+                return;
+            boot->scan.expected++;
+            boot->bytes += meta_batch_room(batch.bytes);
+        }
+        at += meta_batch_room(batch.bytes);
+    }
+    boot->offset += at;
+    if (at > 0 && count == boot->wanted) {
+        read_mirror(meta);
+        return;
+    }
+    boot->at++;
+    mirror_next(meta);
+}
+
+/* The journal is shared. Its local copy is replayed first. */
 static void shared_begin(struct dfs_meta *meta)
 {
     struct meta_boot *boot = meta->boot;
-    const uint64_t next = boot->scan.expected < META_SHARED_FIRST ? META_SHARED_FIRST : boot->scan.expected;
 
     if (boot->segments_count > 0 && !moves_to_shared(meta)) {
         meta_fail(meta, DFS_BAD_CONFIG,
@@ -325,12 +379,16 @@ static void shared_begin(struct dfs_meta *meta)
     for (size_t i = 0; i < boot->unfinished_count; i++)
         remove_file(meta, boot->unfinished[i]);
     found(meta, 0);
+    if (boot->scan.expected < META_SHARED_FIRST)
+        boot->scan.expected = META_SHARED_FIRST;
     if (boot->loaded != 0 && boot->segments_count == 0)
-        meta_checkpoint_batch_set(meta, next);
+        meta_checkpoint_batch_set(meta, boot->scan.expected);
     if (boot->scan.epoch_seen > meta->epoch)
         meta->epoch = boot->scan.epoch_seen;
-    meta_boot_close(meta);
-    meta_standby_begin(meta, next);
+    boot->phase = BOOT_MIRROR;
+    boot->at = 0;
+    boot->bytes = 0;
+    mirror_next(meta);
 }
 
 static void segments_begin(struct dfs_meta *meta)
@@ -469,6 +527,7 @@ static void on_checkpoint(struct dfs_meta *meta, const uint8_t *bytes, size_t co
             return;
         }
         if (end) {
+            boot->needed = batch.synced;
             checkpoint_loaded(meta);
             return;
         }
@@ -541,7 +600,9 @@ static void boot_open(struct dfs_meta *meta)
         meta_fail(meta, DFS_IO, "no checkpoint verifies, and the journal before them is gone");
         return;
     }
-    if (boot->loaded == 0 && scan->expected == 1 && !may_begin_empty(meta))
+    const bool is_mirror = meta->journal->mirror.files_count > 0 && boot->segments_count == 0;
+
+    if (boot->loaded == 0 && scan->expected == 1 && !is_mirror && !may_begin_empty(meta))
         return;
     if (!meta_lead_is_alone(meta->lead)) {
         shared_begin(meta);
@@ -552,7 +613,7 @@ static void boot_open(struct dfs_meta *meta)
         return;
     }
     /* After a restore it goes on with the state of the checkpoint: the shared journal is lost. */
-    if (boot->loaded != 0 && boot->loaded_segment == 0 && boot->segments_count == 0 && !meta->restored) {
+    if (is_mirror || (boot->loaded != 0 && boot->loaded_segment == 0 && boot->segments_count == 0 && !meta->restored)) {
         meta_fail(
             meta, DFS_BAD_CONFIG,
             "this directory belongs to a metadata server whose journal is shared: set \"journal\", or move it here "
@@ -563,6 +624,7 @@ static void boot_open(struct dfs_meta *meta)
         return;
     for (size_t i = 0; i < boot->unfinished_count; i++)
         remove_file(meta, boot->unfinished[i]);
+    meta_mirror_trim(&meta->journal->mirror, UINT64_MAX); /* the journal was moved to this directory */
     if (scan->epoch_seen > meta->epoch)
         meta->epoch = scan->epoch_seen;
     DFS_ASSERT(scan->epoch <= meta->epoch);
@@ -639,6 +701,10 @@ static void on_read_failed(struct dfs_meta *meta, enum dfs_status status)
         checkpoint_bad(meta);
         return;
     }
+    if (boot->phase == BOOT_MIRROR) {
+        on_mirror(meta, boot->buf->bytes, 0);
+        return;
+    }
     boot_fail(meta, status == DFS_NOT_FOUND ? DFS_IO : status, "the journal cannot be read",
               boot->segments[boot->at].number);
 }
@@ -674,6 +740,9 @@ void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
         return;
     case BOOT_SEGMENTS:
         on_segment(meta, boot->buf->bytes, count);
+        return;
+    case BOOT_MIRROR:
+        on_mirror(meta, boot->buf->bytes, count);
         return;
     case BOOT_OPENING:
         return;

@@ -15,6 +15,9 @@
 /* Reserved beyond that for records that are written while the next segment is created, or cannot be created because the disk is full. */
 #define SEGMENT_SLACK_BYTES (1024u * 1024)
 
+/* A checkpoint repairs a broken mirror. While the disk keeps failing, it is retried so often. */
+#define MIRROR_REPAIR_EVERY_NS (30 * DFS_SECONDS)
+
 static const char *const phase_names[CHECKPOINT_PHASE_COUNT] = {
 #define X(name) #name,
     CHECKPOINT_PHASE_MAP(X)
@@ -228,7 +231,9 @@ static void checkpoint_begin(struct dfs_meta *meta)
 
     checkpoint->batch = meta_journal_switch(meta->journal);
     checkpoint->segment = meta->journal->segment.number;
-    if (!meta_journal_is_shared(meta->journal))
+    if (meta_journal_is_shared(meta->journal))
+        meta_mirror_rotate(&meta->journal->mirror);
+    else
         numbers_push(&checkpoint->segments, checkpoint->segment);
     checkpoint->number++;
     meta_checkpoint_state_begin(meta);
@@ -239,9 +244,25 @@ static void checkpoint_begin(struct dfs_meta *meta)
 
 static bool is_due(const struct dfs_meta *meta)
 {
+    const bool repairs_mirror = meta->journal->mirror.broken && meta->now >= meta->checkpoint->repair_at;
+
     /* A standby may have the blocks of a file already, and not the file: the next batch has it. */
-    return !meta->records->halfway &&
-           (meta->checkpoint->asked || meta->journal->bytes_since >= meta->config.checkpoint_every_bytes);
+    return !meta->records->halfway && (meta->checkpoint->asked || repairs_mirror ||
+                                       meta->journal->bytes_since >= meta->config.checkpoint_every_bytes);
+}
+
+/* The checkpoint is consistent only with the batches that were written meanwhile, so they must be on this disk too. */
+static bool needs_mirror(const struct dfs_meta *meta)
+{
+    const struct meta_checkpoint *checkpoint = meta->checkpoint;
+
+    return meta_journal_is_shared(meta->journal) && checkpoint->seen >= checkpoint->batch &&
+           meta->journal->mirror.synced < checkpoint->seen;
+}
+
+bool meta_checkpoint_waits_for_mirror(const struct dfs_meta *meta)
+{
+    return meta->checkpoint->phase == CHECKPOINT_SETTLING && needs_mirror(meta) && !meta->journal->mirror.broken;
 }
 
 void meta_checkpoint_step(struct dfs_meta *meta)
@@ -252,6 +273,8 @@ void meta_checkpoint_step(struct dfs_meta *meta)
         return;
     if (checkpoint->phase == CHECKPOINT_IDLE && is_due(meta)) {
         checkpoint->asked = false;
+        if (meta->journal->mirror.broken)
+            checkpoint->repair_at = dfs_time_add(meta->now, MIRROR_REPAIR_EVERY_NS);
         meta->journal->bytes_since = 0; /* a failure is tried again only after as much more */
         enter(meta, CHECKPOINT_ROTATING, "journal");
         meta_journal_rotate(meta->journal, meta_segment_reserve(meta));
@@ -272,7 +295,9 @@ void meta_checkpoint_step(struct dfs_meta *meta)
         else if (checkpoint->waiting == 0)
             enter(meta, CHECKPOINT_SETTLING, "disk");
     }
-    if (checkpoint->phase == CHECKPOINT_SETTLING && meta->journal->synced >= checkpoint->seen) {
+    if (checkpoint->phase == CHECKPOINT_SETTLING && meta->journal->synced >= checkpoint->seen &&
+        !meta_checkpoint_waits_for_mirror(meta)) {
+        checkpoint->broken = needs_mirror(meta);
         enter(meta, CHECKPOINT_SYNCING, "journal");
         submit_temporary(meta, DFS_DISK_SYNC);
     }
@@ -317,6 +342,7 @@ static void clean(struct dfs_meta *meta)
     if (meta_journal_is_shared(meta->journal)) {
         numbers_remove_below(meta, &checkpoint->checkpoints, pinned ? checkpoint->pinned : checkpoint->older,
                              meta_checkpoint_name);
+        meta_mirror_trim(&meta->journal->mirror, checkpoint->older_batch);
         /* Before this server has led, the move may still fail. */
         if (meta->lead->has_led)
             numbers_remove_below(meta, &checkpoint->segments, UINT64_MAX, meta_segment_name);
@@ -338,6 +364,7 @@ static void published(struct dfs_meta *meta)
     DFS_ASSERT(checkpoint->number > checkpoint->newest);
     checkpoint->older = checkpoint->newest;
     checkpoint->older_segment = checkpoint->newest_segment;
+    checkpoint->older_batch = checkpoint->newest_batch;
     checkpoint->newest = checkpoint->number;
     checkpoint->newest_segment = checkpoint->segment;
     checkpoint->newest_batch = checkpoint->batch;

@@ -32,6 +32,8 @@ void meta_checkpoint_ask(struct dfs_meta *meta);
 /* true, once for each: a checkpoint has ended, whatever began it. Called after meta_checkpoint_step and meta_checkpoint_on_disk. */
 bool meta_checkpoint_take_end(struct dfs_meta *meta, enum dfs_status *ret_status);
 bool meta_checkpoint_is_running(const struct dfs_meta *meta);
+/* It is complete, and is published as soon as the mirror is synced. */
+bool meta_checkpoint_waits_for_mirror(const struct dfs_meta *meta);
 
 /* Are all files in this listing without which a start would lack something? Only between checkpoints. */
 bool meta_checkpoint_has_files(const struct dfs_meta *meta, const struct dfs_disk_entry *entries, uint64_t count);

@@ -47,7 +47,8 @@ struct numbers {
 struct meta_checkpoint {
     enum checkpoint_phase phase;
     bool asked;
-    bool ended; /* for meta_checkpoint_take_end */
+    dfs_time_ns repair_at; /* a broken mirror starts no checkpoint before this */
+    bool ended;            /* for meta_checkpoint_take_end */
     enum dfs_status ended_status;
     uint64_t tokens;  /* names the operations of this attempt; older answers match nothing */
     uint32_t waiting; /* answers of this phase */
@@ -84,6 +85,7 @@ struct meta_checkpoint {
     struct numbers checkpoints; /* on the disk, ascending */
     uint64_t older;             /* the newest valid one published before this one; 0: none */
     uint64_t older_segment;
+    uint64_t older_batch;
     uint64_t newest;
     uint64_t newest_segment;
     uint64_t newest_batch; /* the first one of the journal that is not in it */

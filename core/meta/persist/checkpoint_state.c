@@ -61,6 +61,7 @@ static void piece_write(struct dfs_meta *meta)
     const struct meta_batch batch = {.magic = META_MAGIC_CHECKPOINT,
                                      .number = ++checkpoint->chunk,
                                      .epoch = checkpoint->epoch,
+                                     .synced = checkpoint->stage == STAGE_DONE ? checkpoint->seen : 0,
                                      .segment = checkpoint->number,
                                      .bytes = (uint32_t)(checkpoint->piece_count - META_BATCH_HEADER_BYTES),
                                      .records = checkpoint->piece_records};

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/persist/recovery.h"
 #include "core/wire/bytes_8.h"
 
 #include <stdio.h>
@@ -92,7 +93,8 @@ dfs_time_ns meta_fetch_step(struct dfs_meta *meta)
     fetch->offset = 0;
     fetch->peer =
         meta_peer_connect(meta, &term->addr, DFS_ROLE_META, META_PEER_LEADER, meta->config.request_timeout_ns);
-    ask(meta, DFS_MSG_BACKUP, &(struct dfs_m_backup){.operation = fetch->operation});
+    ask(meta, DFS_MSG_BACKUP,
+        &(struct dfs_m_backup){.operation = fetch->operation, .mark = meta->mark, .batch = meta->journal->synced});
     return DFS_NEVER;
 }
 
@@ -237,6 +239,8 @@ void meta_fetch_on_message(struct dfs_meta *meta, const struct dfs_incoming *in)
         on_files(meta, in->body);
     else if (in->number == DFS_MSG_BACKUP_DATA)
         on_data(meta, in->body);
+    else if (in->number == DFS_MSG_STATUS && ((const struct dfs_m_status *)in->body)->status == DFS_OLDER_JOURNAL)
+        meta_fail(meta, DFS_OLDER_JOURNAL, "this server does not fetch a checkpoint: " META_REMEDY_OTHER_HISTORY);
     else
         again(meta); /* it does not lead, or another backup is being taken */
 }

@@ -5,6 +5,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/numbers.h"
 
 static struct meta_refusal *find(struct dfs_meta *meta, const struct dfs_id *node)
 {
@@ -62,6 +63,10 @@ static bool remember_beyond(struct dfs_meta *meta, uint64_t mark, bool cut)
     }
     meta_append_group(meta);
     meta_append(meta, META_RECORD_EPOCH, &record);
+    if (cut)
+        dfs_trace_note(&meta->env, DFS_OLDER_JOURNAL,
+                       "data servers have seen changes that this journal lacks; files stored then are not listed, and "
+                       "dfs lost ls shows their blocks");
     return true;
 }
 
@@ -128,6 +133,8 @@ bool meta_following_admit(struct dfs_meta *meta, const struct dfs_m_join_2 *join
     forget(meta, &join->node);
     if (meta->restored || join->accept != 0 || join->incarnation > meta->nodes->incarnation)
         skip_incarnations(meta);
+    if (join->accept != 0)
+        meta_numbers_skip(meta);
     return true;
 }
 

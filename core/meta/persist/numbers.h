@@ -23,4 +23,8 @@ static inline void meta_numbers_apply(struct dfs_meta *meta, uint64_t reserved)
 /* A start begins: the next number is one that nobody knows. */
 void meta_numbers_begin(struct dfs_meta *meta);
 
+/* This journal may be an older copy, and clients may hold version, file and folder numbers that a newer one gave out.
+ * Appends records that skip all of those, once in each epoch. */
+void meta_numbers_skip(struct dfs_meta *meta);
+
 #endif

@@ -113,4 +113,6 @@ void meta_epoch_begin(struct dfs_meta *meta)
         meta, META_RECORD_EPOCH,
         &(struct meta_r_epoch){
             .mark = mark_draw(meta), .epoch = meta->epoch, .batch_end = META_EPOCH_RUNS, .ended_ms = meta->served_ms});
+    if (meta->restored)
+        meta_numbers_skip(meta);
 }

@@ -286,7 +286,7 @@ dfs_time_ns meta_servers_step(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
 
-    if (meta_lead_is_alone(meta->lead) || meta->phase == META_BOOTING || servers->telling)
+    if (meta_lead_is_alone(meta->lead) || (meta->phase == META_BOOTING && !meta->journal->is_ahead) || servers->telling)
         return DFS_NEVER;
     if (servers->tells == 0)
         servers->begun_at = meta->now;

@@ -4,8 +4,10 @@
 #include "core/env/trouble.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/shared.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/persist/fetch.h"
+#include "core/meta/persist/recovery.h"
 #include "core/meta/persist/replay.h"
 #include "core/meta/persist/seal.h"
 
@@ -14,8 +16,13 @@
 /* A standby reads so often in the time after which it takes over. */
 #define READS 25
 
+/* A recovered journal begins so many batches after the newest known one, so that all other servers need a checkpoint. */
+#define RECOVERY_GAP (UINT64_C(1) << 20)
+
 struct meta_standby {
-    uint64_t next; /* batch to apply; 0: the checkpoint is not loaded yet */
+    uint64_t next;    /* batch to apply; 0: the checkpoint is not loaded yet */
+    uint64_t needed;  /* the checkpoint is consistent only when this batch is applied */
+    uint64_t skipped; /* numbers before `next` that a recovery has left out */
     struct dfs_buf *buf;
     struct dfs_arena arena;
     bool reading;
@@ -39,16 +46,17 @@ void meta_standby_close(struct dfs_meta *meta)
     meta->standby = NULL;
 }
 
-void meta_standby_begin(struct dfs_meta *meta, uint64_t next)
+void meta_standby_begin(struct dfs_meta *meta, uint64_t next, uint64_t needed, uint64_t bytes)
 {
     struct meta_standby *standby = meta->standby;
 
     DFS_ASSERT(standby->next == 0 && next >= META_SHARED_FIRST);
     standby->next = next;
+    standby->needed = needed;
     standby->buf = dfs_buf_new(&meta->journal->pool, DFS_FRAME_BULK_BYTES_MAX);
     DFS_ASSERT(standby->buf != NULL);
     standby->read_at = meta->now;
-    meta_shared_applied(meta->journal, meta->epoch, next, 0);
+    meta_shared_applied(meta->journal, meta->epoch, next, (size_t)bytes);
 }
 
 static void later(struct dfs_meta *meta)
@@ -64,6 +72,14 @@ static void say(struct dfs_meta *meta, enum dfs_status status, const char *words
 
 /* Batches ------------------------------------------------------------------------------------------------ */
 
+/* Whether these bytes begin with the batch that continues this server's state. */
+static bool continues(struct dfs_meta *meta, const uint8_t *bytes, size_t count, struct meta_batch *ret_batch,
+                      size_t *ret_count)
+{
+    return meta_shared_parse(bytes, count, ret_batch, ret_count) && ret_batch->number == meta->standby->next &&
+           ret_batch->epoch >= meta->journal->epoch && meta_shared_check(meta->journal, bytes, *ret_count, meta->mark);
+}
+
 /* Applies the batches that were read. false: the service has failed. */
 static bool apply(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
@@ -77,19 +93,17 @@ static bool apply(struct dfs_meta *meta, const struct dfs_log_done *done)
         size_t count;
 
         (void)snprintf(where, sizeof where, "batch %llu of the shared journal", (unsigned long long)standby->next);
-        if (!meta_shared_parse(bytes + at, done->count - at, &batch, &count) || batch.number != standby->next ||
-            batch.epoch < meta->journal->epoch || !meta_shared_check(meta->journal, bytes + at, count, meta->mark)) {
+        if (!continues(meta, bytes + at, done->count - at, &batch, &count)) {
             char words[DFS_WORDS_BYTES_MAX];
 
-            (void)snprintf(words, sizeof words,
-                           "%s does not fit this server's checkpoint: that is of another journal, or the shared one is "
-                           "damaged; start with an empty directory to fetch another checkpoint",
-                           where);
+            (void)snprintf(words, sizeof words, "%s does not fit this server's state: %s", where,
+                           META_REMEDY_OTHER_HISTORY);
             meta_fail(meta, DFS_IO, words);
             return false;
         }
         if (!meta_replay_records(meta, &standby->arena, bytes + at + META_BATCH_HEADER_BYTES, batch.bytes, where))
             return false;
+        meta_mirror_add(&meta->journal->mirror, standby->next, bytes + at, meta_batch_room(batch.bytes));
         standby->next++;
         meta_shared_applied(meta->journal, batch.epoch, standby->next, meta_batch_room(batch.bytes));
         at += count;
@@ -104,7 +118,7 @@ static void take_over(struct dfs_meta *meta)
     struct meta_standby *standby = meta->standby;
     struct meta_lead *lead = meta->lead;
 
-    meta->recovered = meta->journal->epoch << 40 | (standby->next - 1);
+    meta->recovered = meta->journal->epoch << 40 | (standby->next - 1 - standby->skipped);
     DFS_ASSERT(lead->term.epoch > meta->epoch);
     meta->epoch = lead->term.epoch;
     meta_lead_begin(lead);
@@ -116,6 +130,17 @@ static void take_over(struct dfs_meta *meta)
     meta_shared_mark(meta->journal, meta->mark);
     if (meta->config.journal_move == DFS_META_MOVE_TO_SHARED)
         meta_checkpoint_ask(meta); /* the other servers begin with it */
+}
+
+/* Whether the whole state is in a checkpoint. If not, one is written. */
+static bool has_checkpoint(struct dfs_meta *meta)
+{
+    if (meta_checkpoint_batch(meta) == meta->standby->next)
+        return true;
+    meta->records->halfway = false; /* the rest of that commit will never come */
+    if (!meta_checkpoint_is_running(meta))
+        meta_checkpoint_ask(meta);
+    return false;
 }
 
 /*
@@ -132,11 +157,7 @@ static bool can_begin(struct dfs_meta *meta)
         standby->next = META_SHARED_FIRST_MOVED;
         meta_shared_applied(meta->journal, meta->journal->epoch, standby->next, 0);
     }
-    if (meta_checkpoint_batch(meta) == standby->next)
-        return true;
-    if (!meta_checkpoint_is_running(meta))
-        meta_checkpoint_ask(meta);
-    return false;
+    return has_checkpoint(meta);
 }
 
 static void claim(struct dfs_meta *meta)
@@ -147,10 +168,11 @@ static void claim(struct dfs_meta *meta)
     meta->standby->read_at = meta->now; /* as soon as the log has answered */
 }
 
-/* An empty log is most often the wrong one, or an engine that has lost its disks. */
+/* An empty log is most often the wrong one, or an engine that has lost its disks. A server with state is no new
+ * cluster, whatever its options say: another one may have more. */
 static bool may_begin_new(const struct dfs_meta *meta)
 {
-    return meta->config.fresh_store || meta->config.journal_move == DFS_META_MOVE_TO_SHARED;
+    return (meta->config.fresh_store && meta->epoch == 0) || meta->config.journal_move == DFS_META_MOVE_TO_SHARED;
 }
 
 /* All batches that the log has are applied. */
@@ -178,36 +200,77 @@ static void on_end(struct dfs_meta *meta)
         meta->standby->read_at = dfs_time_min(meta->standby->read_at, claim_at);
 }
 
-/* What the log shows beside batches. false: this server must not go on, or not now. */
+/* Replaces the log with one that begins at this server's state, if recovery.c agrees. */
+static void recover(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    struct meta_standby *standby = meta->standby;
+    struct meta_batch batch;
+    size_t count;
+
+    later(meta);
+    if (meta->phase == META_BOOTING) {
+        const struct meta_recovery_facts facts = {
+            .applied = standby->next - 1,
+            .needed = standby->needed,
+            .last = done->last,
+            .diverges = done->first > standby->next ||
+                        (done->count > 0 && !continues(meta, standby->buf->bytes, done->count, &batch, &count))};
+
+        meta->journal->is_ahead = true; /* so that this server reports, and hears the others */
+        if (!meta_recovery_may_begin(meta, &facts))
+            return;
+        meta->restored = true;
+        standby->needed = 0;
+        if (!meta_replay_end(meta))
+            return;
+        meta_enter(meta, META_FOLLOWING, "log");
+        standby->skipped = RECOVERY_GAP + (done->last > facts.applied ? done->last - facts.applied : 0);
+        standby->next += standby->skipped;
+        meta_shared_applied(meta->journal, meta->journal->epoch, standby->next, 0);
+        meta->lead->replaces = true;
+    }
+    if (meta_seal_check(meta) && has_checkpoint(meta))
+        claim(meta);
+}
+
+/* Notes term and beat. false: the log is not one that this server can use, and the service has failed. */
 static bool is_ours(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
-    const struct meta_standby *standby = meta->standby;
-    char words[DFS_WORDS_BYTES_MAX];
-
     if (!meta_lead_see(meta->lead, done)) {
         meta_replay_newer(meta);
+        return false;
+    }
+    if (done->term.count > 0 && meta->lead->term.root != meta->lead->who.root) {
+        meta_fail(meta, DFS_BAD_CONFIG,
+                  "the root secret is not that of the other metadata servers: copy their file \"root_secret\"");
+        return false;
+    }
+    return true;
+}
+
+/* Whether the log continues where this server is. If not, the server waits, and keeps what it has. */
+static bool can_follow(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    const struct meta_standby *standby = meta->standby;
+    const uint64_t needed = standby->needed < standby->next ? standby->next - 1 : standby->needed;
+    char words[DFS_WORDS_BYTES_MAX];
+
+    meta->journal->is_ahead = done->term.count == 0 ? meta->epoch != 0 && !may_begin_new(meta) : done->last < needed;
+    if (done->term.count == 0 && meta->journal->is_ahead) {
+        say(meta, DFS_BAD_CONFIG,
+            "it is empty; check \"journal_servers\". If etcd has lost its data, " META_REMEDY_RECOVER);
+        return false;
+    }
+    if (meta->journal->is_ahead) {
+        (void)snprintf(words, sizeof words, "it ends with batch %llu, but this server has batch %llu; %s",
+                       (unsigned long long)done->last, (unsigned long long)needed, META_REMEDY_RECOVER);
+        say(meta, DFS_OLDER_JOURNAL, words);
         return false;
     }
     if (done->term.count == 0 && !may_begin_new(meta)) {
         say(meta, DFS_BAD_CONFIG,
             "it is empty; compare \"journal_servers\" on all metadata servers. Only for a new cluster: start one of them "
             "once with --fresh-store");
-        return false;
-    }
-    if (done->term.count == 0)
-        return true;
-    if (meta->lead->term.root != meta->lead->who.root) {
-        meta_fail(meta, DFS_BAD_CONFIG,
-                  "the root secret is not that of the other metadata servers: copy their file \"root_secret\"");
-        return false;
-    }
-    if (done->last + 1 < standby->next) {
-        (void)snprintf(
-            words, sizeof words,
-            "the shared journal ends with batch %llu, and this server has applied batch %llu: an older copy was "
-            "put back; restore from the server with the newest checkpoint: dfs meta restore",
-            (unsigned long long)done->last, (unsigned long long)(standby->next - 1));
-        meta_fail(meta, DFS_OLDER_JOURNAL, words);
         return false;
     }
     if (done->first > standby->next) {
@@ -228,6 +291,12 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
         return;
     }
     if (!is_ours(meta, done))
+        return;
+    if (meta_recovery_is_wanted(meta) && !meta_lead_has_term(meta->lead)) {
+        recover(meta, done);
+        return;
+    }
+    if (!can_follow(meta, done))
         return;
     dfs_trouble_over(&standby->trouble, &meta->env);
     if (!apply(meta, done))

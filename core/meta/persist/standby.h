@@ -3,7 +3,7 @@
  *
  * It reads the journal and applies each batch as the leading server did, so that nothing is left to read when it takes over. It serves nobody meanwhile.
  *
- *   BOOTING     its newest checkpoint, then the journal up to its end
+ *   BOOTING     its newest checkpoint and its mirror, then the journal up to its end
  *   FOLLOWING   what comes after that, so often that it is never far behind
  *   SERVING     it leads
  *
@@ -24,8 +24,9 @@
 void meta_standby_init(struct dfs_meta *meta);
 void meta_standby_close(struct dfs_meta *meta);
 
-/* The newest checkpoint is loaded, or there is none: goes on with the batch `next`. */
-void meta_standby_begin(struct dfs_meta *meta, uint64_t next);
+/* The directory is read: continues with the batch `next`. `needed`: the batch up to which its checkpoint must be
+ * replayed. `bytes`: of the batches that were replayed from the mirror. */
+void meta_standby_begin(struct dfs_meta *meta, uint64_t next, uint64_t needed, uint64_t bytes);
 
 /* It could not read the journal the last time. */
 bool meta_standby_is_cut_off(const struct dfs_meta *meta);

@@ -1,6 +1,7 @@
 #include "core/meta/requests/backup.h"
 
 #include "core/base/mem.h"
+#include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
@@ -192,6 +193,11 @@ void meta_on_backup(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         return;
     if (dfs_id_is_zero(&ask->operation)) {
         meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "a backup needs an operation id");
+        return;
+    }
+    if (ask->mark != 0 &&
+        meta_epochs_judge(meta->epochs, ask->mark, ask->batch, meta->journal->synced) != META_EPOCHS_FOLLOWS) {
+        meta_reply_status(meta, peer, request, DFS_OLDER_JOURNAL, "the journal lacks changes that this standby has");
         return;
     }
     if (is_taken(meta, &ask->operation)) {

@@ -3,7 +3,7 @@
  */
 #include "core/meta/server/server.h"
 
-#include "core/meta/journal/lead.h"
+#include "core/meta/journal/journal.h"
 
 #include <stdio.h>
 
@@ -60,6 +60,16 @@ void meta_fail(struct dfs_meta *meta, enum dfs_status status, const char *words)
         return;
     meta->failure = status;
     (void)snprintf(meta->failure_words, sizeof meta->failure_words, "%s", words);
-    dfs_trace_note(&meta->env, status, meta->failure_words);
+    meta->failure_due = dfs_time_add(meta->now, meta->config.lead_timeout_ns);
+    meta_failure_step(meta);
     meta_enter(meta, META_FAILED, meta_lead_is_alone(meta->lead) ? "disk" : "log");
+}
+
+void meta_failure_step(struct dfs_meta *meta)
+{
+    if (meta->failure_due == DFS_NEVER ||
+        (meta->now < meta->failure_due && !meta_mirror_is_flushed(&meta->journal->mirror)))
+        return;
+    meta->failure_due = DFS_NEVER;
+    dfs_trace_note(&meta->env, meta->failure, meta->failure_words);
 }

@@ -71,6 +71,7 @@ struct dfs_meta {
     const struct meta_reports *reports;
     enum dfs_status failure; /* of phase FAILED */
     char failure_words[DFS_WORDS_BYTES_MAX];
+    dfs_time_ns failure_due; /* when it is reported at the latest; DFS_NEVER: it has been */
     struct meta_counters counters;
     struct dfs_arena scratch; /* lists of an answer under construction; reset before each handler */
 
@@ -85,6 +86,7 @@ struct dfs_meta {
         uint64_t reserved;        /* version numbers up to here */
         uint64_t reserved_before; /* up to here, until `batch` is synced */
         uint64_t batch;
+        bool skipped;
     } numbers; /* persist/numbers.h */
 
     /* Each module's own. */
@@ -109,6 +111,7 @@ struct dfs_meta {
     struct meta_checkpoint *checkpoint;
     struct meta_boot *boot; /* NULL while serving */
     struct meta_standby *standby;
+    struct meta_recovery *recovery;
     struct meta_servers *servers;
     struct meta_export *export;
     struct meta_fetch *fetch;
@@ -154,6 +157,10 @@ void meta_enter(struct dfs_meta *meta, enum meta_phase phase, const char *why);
 /* Ends the service for good; `words` is copied (cut at DFS_WORDS_BYTES_MAX). The caller returns at once: whatever waits is answered at the end of the event.
  * Nothing happens when the service has ended before. */
 void meta_fail(struct dfs_meta *meta, enum dfs_status status, const char *words);
+
+/* In phase FAILED: reports the failure once the mirror is flushed, or the disk has taken too long. The host then frees
+ * the machine, and the mirror may be the only copy of the last batches. */
+void meta_failure_step(struct dfs_meta *meta);
 
 extern const struct dfs_gate meta_phase_gate;
 

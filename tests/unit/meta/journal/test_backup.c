@@ -248,6 +248,29 @@ static void incarnations_go_on_after_a_restore(void **state)
     assert_true(r.n.nodes[0].incarnation > newest);
 }
 
+/* Clients may still hold the numbers of versions and directories that are newer than the backup. */
+static void no_number_is_issued_again_after_a_restore(void **state)
+{
+    uint64_t version = 0;
+    uint64_t directory = 0;
+
+    (void)state;
+    assert_int_equal(begin(admin, 1), DFS_OK);
+    read_all();
+    for (unsigned restores = 0; restores < 3; restores++) {
+        assert_int_equal(crig_put(&r, ann, "new/file", 0), DFS_OK);
+        assert_true(crig_version(&r, ann, "new/file") > version);
+        assert_true(meta_namespace_folder(r.n.meta->ns, "new", 3)->number > directory);
+        version = crig_version(&r, ann, "new/file");
+        directory = meta_namespace_folder(r.n.meta->ns, "new", 3)->number;
+        nrig_live(&r.n, DFS_SECONDS);
+        restore("restored");
+        for (unsigned starts = 0; starts <= restores; starts++) /* the skip is in the journal */
+            crig_restart(&r, 0);
+        ann = crig_client(&r, 1, "rw:/");
+    }
+}
+
 static void only_an_admin_takes_backups(void **state)
 {
     const struct dfs_m_backup_read read = {.operation = {{1}}, .name = dfs_text_of("checkpoint-0000000001")};
@@ -378,6 +401,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_backup_has_all_that_was_synced_when_it_began, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_backup_has_nothing_that_is_not_synced, set_up, tear_down),
         cmocka_unit_test_setup_teardown(incarnations_go_on_after_a_restore, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(no_number_is_issued_again_after_a_restore, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_an_admin_takes_backups, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_files_of_the_backup_are_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_backup_at_a_time, set_up, tear_down),

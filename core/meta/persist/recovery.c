@@ -1,0 +1,157 @@
+#include "core/meta/persist/recovery.h"
+
+#include "core/base/mem.h"
+#include "core/env/trouble.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/servers.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+/* Each running server reports at least twice in this time. */
+#define LISTEN_NS (7 * DFS_SECONDS)
+
+#define FORCE_HINT "or add --force to recover from this server anyway"
+
+struct meta_recovery {
+    bool listens;
+    dfs_time_ns since; /* reports that were already in the journal then may come from a snapshot */
+    bool decided;
+    bool marked;
+};
+
+void meta_recovery_init(struct dfs_meta *meta)
+{
+    meta->recovery = dfs_alloc_zero(sizeof *meta->recovery);
+}
+
+void meta_recovery_close(struct dfs_meta *meta)
+{
+    dfs_free(meta->recovery);
+    meta->recovery = NULL;
+}
+
+/* Logs a line. With a status other than OK, the recovery ends with it. */
+__attribute__((format(printf, 3, 4))) static void report(struct dfs_meta *meta, enum dfs_status status,
+                                                         const char *format, ...)
+{
+    char words[DFS_WORDS_BYTES_MAX];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(words, sizeof words, format, arguments);
+    va_end(arguments);
+    if (status == DFS_OK)
+        dfs_trace_note(&meta->env, DFS_OK, words);
+    else
+        meta_fail(meta, status, words);
+}
+
+/* The other servers that decide the outcome; NULL: there is none of that kind. */
+struct others {
+    const struct meta_server *newest; /* of those that run */
+    const struct meta_server *leader; /* serves the journal as it is now */
+    const struct meta_server *silent;
+};
+
+static struct others compare(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
+{
+    struct others others = {NULL, NULL, NULL};
+    char host[DFS_HOST_TEXT_BYTES];
+
+    if (facts->last == 0)
+        report(meta, DFS_OK, "etcd has no journal of this cluster");
+    else
+        report(meta, DFS_OK, "the journal in etcd ends with batch %llu", (unsigned long long)facts->last);
+    report(meta, DFS_OK, "this server has batch %llu", (unsigned long long)facts->applied);
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (dfs_id_equal(&server->id, &meta->config.node))
+            continue;
+        (void)dfs_addr_text(&server->told.addr, host);
+        if (server->heard_at <= meta->recovery->since) {
+            report(meta, DFS_OK, "the server at %s does not report", host);
+            others.silent = server;
+            continue;
+        }
+        report(meta, DFS_OK, "the server at %s has batch %llu", host, (unsigned long long)server->told.applied);
+        if (server->told.leads != 0 && server->told.applied <= facts->last)
+            others.leader = server;
+        else if (others.newest == NULL || server->told.applied > others.newest->told.applied)
+            others.newest = server;
+    }
+    return others;
+}
+
+/* Fails the service if a recovery from this server could lose something that still exists. */
+static void refuse_risks(struct dfs_meta *meta, const struct meta_recovery_facts *facts, const struct others *others)
+{
+    char host[DFS_HOST_TEXT_BYTES];
+
+    if (others->leader != NULL || facts->diverges)
+        report(meta, DFS_REFUSED,
+               "etcd has changes that this server lacks, and a recovery would discard them; "
+               "start this server normally (with an empty directory if it exits), " FORCE_HINT);
+    else if (others->silent != NULL)
+        report(meta, DFS_REFUSED, "the server at %s may have newer changes; start it, " FORCE_HINT,
+               dfs_addr_text(&others->silent->told.addr, host));
+    else if (others->newest == NULL)
+        report(meta, DFS_REFUSED, "no other metadata server reports what it has; start them all, " FORCE_HINT);
+    else if (facts->needed > facts->applied)
+        report(meta, DFS_REFUSED,
+               "this server's checkpoint is consistent only with batches up to %llu, which its directory lacks; "
+               "run this command on another server, " FORCE_HINT,
+               (unsigned long long)facts->needed);
+}
+
+static void decide(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
+{
+    const struct others others = compare(meta, facts);
+    const bool is_ahead =
+        meta->epoch != 0 && (facts->diverges || facts->last < facts->applied || facts->last < facts->needed);
+    const bool is_forced = is_ahead && meta->config.journal_move == DFS_META_RECOVER_FORCED;
+    char host[DFS_HOST_TEXT_BYTES];
+
+    if (!is_forced && others.newest != NULL && others.newest->told.applied > facts->applied &&
+        others.newest->told.applied > facts->last)
+        report(meta, DFS_OLDER_JOURNAL, "the server at %s has newer changes; run this command there",
+               dfs_addr_text(&others.newest->told.addr, host));
+    else if (!is_ahead)
+        report(meta, DFS_REFUSED, "%s, so there is nothing to recover here",
+               meta->epoch == 0 ? "this server's directory is empty" : "etcd has all that this server has");
+    else if (!is_forced)
+        refuse_risks(meta, facts, &others);
+    if (meta->phase == META_FAILED)
+        return;
+    report(meta, DFS_OK, "recovering all changes up to batch %llu; start dfs-meta when this command has ended",
+           (unsigned long long)facts->applied);
+    /* The checkpoint that follows syncs the directory. */
+    meta->env.disk->submit(meta->env.ctx, &(struct dfs_disk_op){.verb = DFS_DISK_CREATE,
+                                                                .token = META_DISK_TOKEN(META_DISK_RECOVERY, 0),
+                                                                .name = META_RESTORED_NAME});
+}
+
+bool meta_recovery_may_begin(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
+{
+    struct meta_recovery *recovery = meta->recovery;
+
+    if (!recovery->listens && meta->servers->count > 0) {
+        recovery->listens = true;
+        recovery->since = meta->now;
+        report(meta, DFS_OK, "comparing this server with etcd and with the other metadata servers");
+    }
+    if (recovery->listens && !recovery->decided && meta->now - recovery->since >= LISTEN_NS) {
+        recovery->decided = true;
+        decide(meta, facts);
+    }
+    return recovery->marked;
+}
+
+void meta_recovery_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
+{
+    if (done->status == DFS_OK || done->status == DFS_EXISTS)
+        meta->recovery->marked = true;
+    else
+        report(meta, done->status, "cannot create the file \"" META_RESTORED_NAME "\" in this server's directory");
+}
