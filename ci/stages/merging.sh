@@ -7,7 +7,7 @@ cat >"$file" <<'END'
 {"dfs_scenario": 1, "name": "two-requests", "duration": "60s",
  "cluster": {"data": 2, "clients": 2, "replication": 2,
              "config": {"heartbeat_interval": "60s", "scrypt_n": 16, "token_lifetime": "1d"}},
- "workload": [{"at": "0s", "client": "c1", "stat": "x"}, {"at": "0s", "client": "c2", "stat": "x"}]}
+ "workload": [{"at": "0s", "client": "c1", "list": ""}, {"at": "0s", "client": "c2", "list": ""}]}
 END
 counts() {
     "$BUILD_RELEASE/bin/dfs-sim" explore "$file" --crashes 0 --losses 0 --json "$@" |

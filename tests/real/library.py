@@ -54,6 +54,7 @@ def compile_with(cluster, source, name, static=False):
     flags = good("pkg-config", *(["--static"] if static else []), "--cflags", "--libs", "dfs").split()
     if static:
         flags = ["-l:libdfs.a" if flag == "-ldfs" else flag for flag in flags]
+    flags += os.environ.get("LDFLAGS", "").split()
     target = cluster.file(name)
     good("cc", "-g", "-Wall", "-Wextra", "-Werror", "-I", cluster.top, source, "-o", target, "-pthread", *flags)
     return target
