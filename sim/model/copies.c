@@ -707,6 +707,8 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
     if ((change == SIM_HOST_CRASHED || change == SIM_HOST_STOPPED) &&
         ((const struct sim_node *)sim_host_user(host))->role == DFS_ROLE_DATA &&
         copies->hosts[data_index(run, host)] == host) {
+        if (change == SIM_HOST_CRASHED)
+            copies->members[data_index(run, host)].crashed_at = sim_world_now(run->world);
         sim_member_change(&copies->members[data_index(run, host)], false, sim_world_now(run->world));
         sim_risk_server(copies->risks, data_index(run, host), false, sim_world_now(run->world));
     }

@@ -20,6 +20,7 @@ struct sim_member {
     dfs_time_ns
         away_since; /* the world's time since which its process is down or it is evicted; DFS_NEVER: it is a member */
     dfs_time_ns drained_since;   /* since an operator drains it; DFS_NEVER: it is not drained */
+    dfs_time_ns crashed_at;      /* its newest crash; 0: none */
     const struct sim_disk *disk; /* the disk of its last start */
 };
 

@@ -123,6 +123,16 @@ bool sim_copies_is_replaced(struct sim_run *run, const struct sim_disk *disk, co
     return wanted.found;
 }
 
+/* Whether a crash has destroyed the unsynced copy of this holder so recently that metadata could not know. */
+static bool is_just_torn(struct sim_run *run, const struct sim_block *block, uint32_t place, dfs_duration_ns lately)
+{
+    const uint32_t data = block->holders[place].data;
+    const dfs_time_ns crashed_at = run->copies->members[data].crashed_at;
+
+    return block->is_async && place < SIM_COPIES_PLACES_MAX && (block->holding >> place & 1) != 0 && crashed_at != 0 &&
+           sim_world_now(run->world) - crashed_at < lately && !sim_copies_has(run, data, block);
+}
+
 bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_disk *disk, const struct sim_block *block,
                         struct sim_copies_left *ret_left)
 {
@@ -143,6 +153,11 @@ bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_dis
         const struct sim_disk *its = sim_host_disk(run->copies->hosts[other]);
         const struct sim_file *file = other == data ? NULL : sim_block_file(its, SIM_NOW, block);
 
+        if (other != data && is_just_torn(run, block, i, good_faith)) {
+            ret_left->members++;
+            ret_left->anywhere++;
+            continue;
+        }
         if (file == NULL)
             continue;
         const dfs_time_ns since = lost_since(run, &run->copies->members[other], its, block, file);

@@ -1,8 +1,10 @@
 /* swarm_durability.c - draws files that are not synced, and sealed replicas that no checksum shows to be damaged. */
 #include "sim/swarm/swarm_internal.h"
 
-/* Percentage of seeds without directory operations that mix both durabilities. */
-#define ASYNC_PERCENT 12
+#include <stdio.h>
+
+/* Percentage of seeds without directory operations or programs that mix both durabilities. */
+#define ASYNC_PERCENT 15
 
 /* Percentage of sealed seeds with a forged disk. */
 #define FORGED_PERCENT 20
@@ -10,13 +12,28 @@
 /* The values of `durability` in a workload. */
 enum { WORK_SYNC = 1, WORK_ASYNC };
 
+/* Small files that nobody overwrites, so that damage to them is still there at the end. */
+static struct sim_work *kept_files(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns)
+{
+    struct sim_work *step = sim_scenario_work(swarm->scenario);
+
+    step->kind = kind;
+    step->at_ns = at_ns;
+    step->repeat = (struct sim_repeat){.every_ns = MS(50), .until_ns = at_ns + S(1), .until_seen = true};
+    step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
+    step->size = (struct dfs_spread){.low = 1000, .high = 1000};
+    step->size_seen = kind == SIM_OP_PUT;
+    (void)snprintf(step->path, sizeof step->path, "kept/{n}");
+    return step;
+}
+
 void sim_swarm_async(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
     const bool is_default = chance(swarm, DRAW_DURABILITY, 1, 50);
 
-    /* The model of directories does not know that a power failure may take back a file. */
-    if (!chance(swarm, DRAW_DURABILITY, 0, ASYNC_PERCENT) || scenario->works[0].folders > 0)
+    /* The checker `tree` knows neither that the answer to such a PUT overtakes others, nor that it may be taken back. */
+    if (!chance(swarm, DRAW_DURABILITY, 0, ASYNC_PERCENT) || sim_scenario_has_folders(scenario))
         return;
     struct sim_work *other = sim_scenario_work(scenario);
     const struct sim_work *mix = &scenario->works[0];
@@ -32,6 +49,7 @@ void sim_swarm_async(struct swarm *swarm)
     other->weights[SIM_OP_PUT] = 4;
     other->weights[SIM_OP_APPEND] = 1;
     other->durability = is_default ? WORK_SYNC : WORK_ASYNC;
+    kept_files(swarm, SIM_OP_PUT, 0)->durability = WORK_ASYNC;
     if (is_default)
         scenario->cluster.settings.durability = DFS_SETTING_DURABILITY_ASYNC;
     if (swarm->beyond)
@@ -41,6 +59,13 @@ void sim_swarm_async(struct swarm *swarm)
 
     lost->kind = SIM_EXPECT_LOST;
     lost->at_least_seen = true;
+    if (!chance(swarm, DRAW_DURABILITY, 8, 50))
+        return;
+    /* The server is back before repair would replace its torn replicas anyway. */
+    struct sim_fault *reboot = sim_swarm_fault(swarm, SIM_FAULT_CRASH, MS(700), MS(50));
+
+    reboot->unsynced = SIM_UNSYNCED_TORN;
+    sim_host_refs_add(&reboot->hosts, SIM_HOST_DATA, (uint32_t)between(swarm, DRAW_DURABILITY, 9, 0, swarm->data - 1));
 }
 
 bool sim_swarm_forged(struct swarm *swarm)
@@ -48,16 +73,18 @@ bool sim_swarm_forged(struct swarm *swarm)
     if (swarm->scenario->cluster.settings.data_transport != DFS_SETTING_DATA_TRANSPORT_SEALED ||
         !chance(swarm, DRAW_DURABILITY, 2, FORGED_PERCENT))
         return false;
-    const int64_t at_ns = MS(100) * between(swarm, DRAW_DURABILITY, 3, 30, 100);
+    const int64_t at_ns = MS(100) * between(swarm, DRAW_DURABILITY, 3, 50, 120);
     struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_BIT_ROT, at_ns, 0);
 
     sim_host_refs_add(&fault->hosts, SIM_HOST_DATA, (uint32_t)between(swarm, DRAW_DURABILITY, 4, 0, swarm->data - 1));
-    fault->blocks = between(swarm, DRAW_DURABILITY, 5, 5, 100);
+    fault->blocks = between(swarm, DRAW_DURABILITY, 5, 100, 1000);
     fault->undetectable = true;
+    (void)kept_files(swarm, SIM_OP_PUT, 0);
+    (void)kept_files(swarm, SIM_OP_GET, at_ns + MS(100));
     sim_swarm_holds_nothing(swarm); /* those files are not sealed */
     if (chance(swarm, DRAW_DURABILITY, 6, 50)) {
         fault =
-            sim_swarm_fault(swarm, SIM_FAULT_CRASH, at_ns + MS(100) * between(swarm, DRAW_DURABILITY, 7, 10, 80), S(1));
+            sim_swarm_fault(swarm, SIM_FAULT_CRASH, at_ns + MS(100) * between(swarm, DRAW_DURABILITY, 7, 20, 70), S(1));
         fault->unsynced = SIM_UNSYNCED_SEEDED;
         sim_host_refs_add(&fault->hosts, SIM_HOST_META, 0);
     }
