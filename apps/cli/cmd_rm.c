@@ -1,6 +1,7 @@
 /* dfs rm: files, or a folder with all that is in it. One request for each. */
 #include "apps/cli/below.h"
 #include "apps/cli/transfer.h"
+#include "core/base/mem.h"
 #include "core/conf/text.h"
 
 #include <stdio.h>
@@ -17,6 +18,7 @@ struct rm {
     struct cli_options cli;
     struct transfer files;
     struct transfer folders; /* the innermost first */
+    uint64_t *versions;      /* that were removed, for each file; 0: none */
     bool yes;
 };
 
@@ -35,6 +37,7 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
     const struct rm *rm = ctx;
 
     (void)ms;
+    rm->versions[job->file - rm->files.files] = job->job.result.entry.version;
     if (rm->cli.json)
         cli_print_json_line(json_pack("{s:s, s:o}", "path", job->file->path, "version",
                                       cli_json_number(job->job.result.entry.version)));
@@ -126,24 +129,42 @@ static int take_folder(struct rm *rm, const char *typed)
 
 /* The command ------------------------------------------------------------------------------------------------------ */
 
-/* Shortly before the first file was removed, by metadata's clock; 0: not known. */
-static uint64_t begin_of_removal(struct cli_session *session, const struct transfer *files)
+/* By the metadata server's clock; 0: not known. */
+static uint64_t removed_ms_of(struct cli_session *session, const char *path, uint64_t version)
 {
     struct cli_job job = {.is_done = false};
     const struct dfs_page *page;
     uint64_t removed_ms = 0;
 
-    if (files->done == 0 || session->interrupts > 0)
-        return 0;
-    job.id = dfs_start_versions(session->dfs, files->files[0].path, cli_job_done, &job);
+    job.id = dfs_start_versions(session->dfs, path, cli_job_done, &job);
     cli_session_wait(session, &job);
     page = job.result.page;
-    for (size_t i = 0; page != NULL && i < page->count && removed_ms == 0; i++)
-        removed_ms = page->entries[i].removed_ms;
+    for (size_t i = 0; page != NULL && i < page->count; i++)
+        if (page->entries[i].version == version)
+            removed_ms = page->entries[i].removed_ms;
     dfs_page_free(job.result.page);
-    return removed_ms > 1000 ? removed_ms - 1000 : 0; /* several are removed at a time */
+    return removed_ms;
 }
 
+/* When the first file was removed; 0: not known. Requests that run together may overtake each other. */
+static uint64_t begin_of_removal(struct cli_session *session, const struct rm *rm)
+{
+    uint64_t first_ms = UINT64_MAX;
+    size_t asked = 0;
+
+    for (size_t i = 0; i < rm->files.count && asked < TRANSFER_AT_ONCE && first_ms != 0; i++) {
+        if (rm->versions[i] == 0)
+            continue;
+        const uint64_t ms =
+            session->interrupts > 0 ? 0 : removed_ms_of(session, rm->files.files[i].path, rm->versions[i]);
+
+        first_ms = ms < first_ms ? ms : first_ms;
+        asked++;
+    }
+    return asked > 0 ? first_ms : 0;
+}
+
+/* `ret_since_ms` may be NULL. */
 static int remove_all(struct rm *rm, uint64_t *ret_since_ms)
 {
     struct cli_session session;
@@ -151,11 +172,14 @@ static int remove_all(struct rm *rm, uint64_t *ret_since_ms)
 
     if (rc != 0)
         return rc;
+    rm->versions = dfs_alloc_zero_array(rm->files.count + 1, sizeof *rm->versions);
     if (rm->files.count > 0)
         rc = transfer_run(&session, &rm->files, start_file, file_done, rm, true);
     if (rc == 0 && rm->folders.count > 0)
         rc = transfer_run(&session, &rm->folders, start_folder, NULL, rm, true);
-    *ret_since_ms = begin_of_removal(&session, &rm->files);
+    if (ret_since_ms != NULL)
+        *ret_since_ms = begin_of_removal(&session, rm);
+    dfs_free(rm->versions);
     cli_session_close(&session);
     return rc;
 }
@@ -172,7 +196,7 @@ static void say_removed(const struct rm *rm, uint64_t since_ms)
     (void)printf("%zu file%s removed; to bring them back: dfs restore -r %s", files->done, files->done == 1 ? "" : "s",
                  cli_shell_word(rm->cli.options.arguments[0], folder));
     if (since_ms > 0)
-        (void)printf(" --since \"%s\"", cli_time(since_ms, since));
+        (void)printf(" --since \"%s\"", cli_time_exact(since_ms, since));
     (void)printf("\n");
 }
 
@@ -209,7 +233,7 @@ int cli_rm(int argc, char **argv)
     for (int i = 0; i < rm.cli.options.arguments_count && rc < 0; i++)
         rc = recursive ? take_folder(&rm, rm.cli.options.arguments[i]) : take_file(&rm, rm.cli.options.arguments[i]);
     if (rc < 0) {
-        rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, &since_ms) : 0;
+        rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, recursive ? &since_ms : NULL) : 0;
         if (recursive)
             say_removed(&rm, since_ms);
     }

@@ -1,111 +1,23 @@
-/* dfs trash ls, empty and restore: removed and replaced versions, which metadata keeps for trash_keep. */
-#include "apps/cli/transfer.h"
-#include "core/base/mem.h"
+/* dfs trash ls and empty: removed and replaced versions, which metadata keeps for trash_keep. */
+#include "apps/cli/trash.h"
 #include "core/conf/words.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-/* A version in the trash. */
-struct removed {
-    char *path;
-    uint64_t version;
-    uint64_t bytes;
-    uint64_t removed_ms;
-    uint64_t due_ms;
-    bool replaced; /* the path has a current version */
-};
-
-struct trash {
-    const char *path; /* a file or folder; "": everything */
-    struct removed *versions;
-    size_t count;
-    size_t capacity;
-    uint64_t next;
-};
-
-/* "a" and "a/b" belong to "a", and "ab" does not. */
-static bool belongs(const char *folder, const struct dfs_text *path)
+/* Reads in a session of its own, so that Ctrl-C ends a question that follows. */
+static int read_path(const struct cli_options *cli, const char *path, struct trash *ret_trash)
 {
-    const size_t bytes = strlen(folder);
-
-    return bytes == 0 || (path->count >= bytes && memcmp(path->at, folder, bytes) == 0 &&
-                          (path->count == bytes || path->at[bytes] == '/'));
-}
-
-static void take_page(void *ctx, const struct dfs_client_result *result)
-{
-    struct trash *trash = ctx;
-    const struct dfs_m_trash_page *page = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_TRASH_PAGE)
-        return;
-    trash->next = page->next;
-    for (uint32_t i = 0; i < page->versions_count; i++) {
-        const struct dfs_w_trashed *version = &page->versions[i];
-
-        if (!belongs(trash->path, &version->path))
-            continue;
-        if (trash->count == trash->capacity) {
-            trash->capacity = 2 * trash->capacity + 16;
-            trash->versions = dfs_realloc_array(trash->versions, trash->capacity, sizeof *trash->versions);
-        }
-        struct removed *removed = &trash->versions[trash->count++];
-
-        *removed = (struct removed){.path = dfs_alloc(version->path.count + 1),
-                                    .version = version->version,
-                                    .bytes = version->size_bytes,
-                                    .removed_ms = version->removed_ms,
-                                    .due_ms = version->due_ms,
-                                    .replaced = version->replaced != 0};
-        memcpy(removed->path, version->path.at, version->path.count);
-        removed->path[version->path.count] = '\0';
-    }
-}
-
-/* By path; of one path the newest first. */
-static int compare(const void *a, const void *b)
-{
-    const struct removed *left = a;
-    const struct removed *right = b;
-    const int order = strcmp(left->path, right->path);
-
-    return order != 0 ? order : (left->version < right->version) - (left->version > right->version);
-}
-
-/* Reads everything in a session of its own, so that Ctrl-C ends a question that follows. Returns 0 or the exit code;
- * the caller calls trash_close. */
-static int trash_read(const struct cli_options *cli, const char *path, struct trash *ret_trash)
-{
-    struct dfs_client_trash page = {.prefix = path};
+    const struct trash_query query = {.prefix = path, .path = path, .matches = trash_is_in};
     struct cli_session session;
-    char what[TRANSFER_WHAT_BYTES];
-    int rc;
+    int rc = cli_session_open(&session, cli, true, "TRASH");
 
-    *ret_trash = (struct trash){.path = path};
-    (void)snprintf(what, sizeof what, "TRASH %s", path);
-    rc = cli_session_open(&session, cli, true, what);
+    *ret_trash = (struct trash){.count = 0};
     if (rc != 0)
         return rc;
-    do {
-        ret_trash->next = 0;
-        rc = cli_session_do(&session, what, DFS_CLIENT_TRASH, &page, take_page, ret_trash);
-        page.after = ret_trash->next;
-    } while (rc == 0 && page.after != 0 && session.interrupts == 0);
-    if (rc == 0 && session.interrupts > 0)
-        rc = dfs_status_exit_code(DFS_ABORTED);
+    rc = trash_read(&session, &query, ret_trash);
     cli_session_close(&session);
-    if (ret_trash->count > 1)
-        qsort(ret_trash->versions, ret_trash->count, sizeof *ret_trash->versions, compare);
     return rc;
-}
-
-static void trash_close(struct trash *trash)
-{
-    for (size_t i = 0; i < trash->count; i++)
-        dfs_free(trash->versions[i].path);
-    dfs_free(trash->versions);
 }
 
 static uint64_t bytes_of(const struct trash *trash)
@@ -115,58 +27,6 @@ static uint64_t bytes_of(const struct trash *trash)
     for (size_t i = 0; i < trash->count; i++)
         bytes += trash->versions[i].bytes;
     return bytes;
-}
-
-/* One request for each version ------------------------------------------------------------------------------------- */
-
-struct change {
-    enum dfs_client_command code;
-    const char *verb; /* "RESTORE" */
-    const struct cli_options *cli;
-    const struct trash *trash;
-    const size_t *chosen; /* the version that each file of the transfer stands for */
-    const struct transfer *files;
-};
-
-static int start_change(struct cli_session *session, struct transfer_job *job, void *ctx)
-{
-    const struct change *change = ctx;
-    const struct removed *version = &change->trash->versions[change->chosen[job->file - change->files->files]];
-    const struct dfs_client_path path = {.path = version->path, .version = version->version};
-
-    (void)snprintf(job->what, sizeof job->what, "%s %s", change->verb, version->path);
-    cli_session_start(session, &job->job, change->code, &path, NULL, NULL);
-    return 0;
-}
-
-static void changed(const struct transfer_job *job, uint64_t ms, void *ctx)
-{
-    const struct change *change = ctx;
-
-    (void)ms;
-    if (change->cli->json)
-        cli_print_json_line(json_pack("{s:s, s:o}", "path", job->file->path, "version",
-                                      cli_json_number(job->job.result.entry.version)));
-}
-
-/* Asks the same change for each of the chosen versions. `done_word`: "restored". */
-static int change_all(struct change *change, size_t count, const char *done_word, size_t *ret_done)
-{
-    struct transfer files = {.gone_is_done = change->code == DFS_CLIENT_PURGE};
-    struct cli_session session;
-    int rc = cli_session_open(&session, change->cli, true, change->verb);
-
-    if (rc != 0)
-        return rc;
-    for (size_t i = 0; i < count; i++)
-        transfer_add(&files, "", change->trash->versions[change->chosen[i]].path, 0);
-    change->files = &files;
-    rc = transfer_run(&session, &files, start_change, changed, change, true);
-    cli_session_close(&session);
-    transfer_say_missing(&files, change->cli->command, done_word, NULL, 0);
-    *ret_done = files.done;
-    transfer_close(&files);
-    return rc;
 }
 
 /* dfs trash ls ----------------------------------------------------------------------------------------------------- */
@@ -215,22 +75,29 @@ static bool is_agreed(const struct trash *trash)
     return cli_ask(question);
 }
 
+static int purge(const struct cli_options *cli, const struct trash *trash, size_t *ret_done)
+{
+    struct cli_session session;
+    int rc = cli_session_open(&session, cli, true, "PURGE");
+
+    if (rc != 0)
+        return rc;
+    rc = trash_change(&session, cli, DFS_CLIENT_PURGE, trash, ret_done);
+    cli_session_close(&session);
+    return rc;
+}
+
 static int empty(const struct cli_options *cli, const struct trash *trash, bool yes)
 {
-    size_t *chosen = dfs_alloc((trash->count + 1) * sizeof *chosen);
-    struct change change = {.code = DFS_CLIENT_PURGE, .verb = "PURGE", .cli = cli, .trash = trash, .chosen = chosen};
     size_t done = 0;
     int rc = 0;
 
-    for (size_t i = 0; i < trash->count; i++)
-        chosen[i] = i;
     if (trash->count > 0 && !yes && !is_agreed(trash))
         rc = cli_bad_usage(cli, "nothing was deleted");
     else if (trash->count > 0)
-        rc = change_all(&change, trash->count, "deleted", &done);
+        rc = purge(cli, trash, &done);
     if (rc == 0 && !cli->json)
         (void)printf("%zu version%s deleted; the data servers free their room now\n", done, done == 1 ? "" : "s");
-    dfs_free(chosen);
     return rc;
 }
 
@@ -273,107 +140,11 @@ int cli_trash(int argc, char **argv)
         rc = cli_take_folder(&cli, cli.options.arguments[1], path);
     if (rc >= 0)
         return rc;
-    rc = trash_read(&cli, path, &trash);
+    rc = read_path(&cli, path, &trash);
     if (rc == 0 && is_empty)
         rc = empty(&cli, &trash, yes);
     else if (rc == 0)
         print_trash(&cli, &trash);
     trash_close(&trash);
     return rc;
-}
-
-/* dfs restore ------------------------------------------------------------------------------------------------------ */
-
-enum { RESTORE_RECURSIVE, RESTORE_SINCE, RESTORE_VERSION };
-static const struct dfs_option restore_list[] = {
-    [RESTORE_RECURSIVE] = {"recursive", 'r', NULL, "all removed files below the folder PATH; existing ones stay"},
-    [RESTORE_SINCE] = {"since", 0, "TIME", "with -r: what was removed then or later, as \"2026-03-01 12:00:00\""},
-    [RESTORE_VERSION] = {"version", 0, "ID", "this version; default the newest that was removed"},
-    CLI_OPTIONS,
-};
-
-/* Restores the newest removed version of each path that has no current one. */
-static int restore_folder(const struct cli_options *cli, uint64_t since_ms)
-{
-    char path[DFS_PATH_BYTES_MAX + 1];
-    struct trash trash;
-    size_t *chosen;
-    size_t count = 0;
-    size_t done = 0;
-    int rc = cli_take_folder(cli, cli->options.arguments[0], path);
-
-    if (rc >= 0)
-        return rc;
-    rc = trash_read(cli, path, &trash);
-    chosen = dfs_alloc((trash.count + 1) * sizeof *chosen);
-    for (size_t i = 0; i < trash.count; i++)
-        if (!trash.versions[i].replaced && trash.versions[i].removed_ms >= since_ms &&
-            (count == 0 || strcmp(trash.versions[chosen[count - 1]].path, trash.versions[i].path) != 0))
-            chosen[count++] = i;
-    if (rc == 0 && count == 0) {
-        rc = cli_fail("RESTORE", DFS_NOT_FOUND, "no removed file is there; see dfs trash ls");
-    } else if (rc == 0) {
-        struct change change = {
-            .code = DFS_CLIENT_RESTORE, .verb = "RESTORE", .cli = cli, .trash = &trash, .chosen = chosen};
-
-        rc = change_all(&change, count, "restored", &done);
-        if (done > 0 && !cli->json)
-            (void)printf("%zu file%s restored\n", done, done == 1 ? "" : "s");
-    }
-    dfs_free(chosen);
-    trash_close(&trash);
-    return rc;
-}
-
-static int restore_file(const struct cli_options *cli, uint64_t version)
-{
-    struct cli_job job = {.is_done = false};
-    struct cli_session session;
-    char what[TRANSFER_WHAT_BYTES];
-    const char *path;
-    int rc = cli_take_path(cli, cli->options.arguments[0], &path);
-
-    if (rc >= 0)
-        return rc;
-    (void)snprintf(what, sizeof what, "RESTORE %s", path);
-    rc = cli_session_open(&session, cli, true, what);
-    if (rc != 0)
-        return rc;
-    job.id = dfs_start_restore(session.dfs, path, version, cli_job_done, &job);
-    rc = cli_session_end(&session, &job, what);
-    if (rc == 0 && cli->json)
-        cli_print_json_line(
-            json_pack("{s:s, s:o}", "path", path, "version", cli_json_number(job.result.entry.version)));
-    cli_session_close(&session);
-    return rc;
-}
-
-int cli_restore(int argc, char **argv)
-{
-    struct cli_options cli;
-    uint64_t since_ms = 0;
-    uint64_t version = 0;
-    bool recursive = false;
-    int at;
-    int rc;
-
-    cli_options_init(&cli, "restore", restore_list, sizeof restore_list / sizeof restore_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        recursive = recursive || at == RESTORE_RECURSIVE;
-        rc = at == RESTORE_VERSION ? cli_read_version(&cli, "version", &version)
-             : at == RESTORE_SINCE ? cli_read_time(&cli, "since", &since_ms)
-                                   : -1;
-        if (rc >= 0)
-            return rc;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 1, "a path");
-    if (rc >= 0)
-        return rc;
-    if (recursive && version != 0)
-        return cli_bad_usage(&cli, "--version belongs to one file, not to a folder");
-    if (!recursive && since_ms != 0)
-        return cli_bad_usage(&cli, "--since belongs to -r");
-    return recursive ? restore_folder(&cli, since_ms) : restore_file(&cli, version);
 }

@@ -1,0 +1,45 @@
+/* trash.h - reads the trash, and restores or deletes versions in it. */
+#ifndef DFS_APPS_CLI_TRASH_H
+#define DFS_APPS_CLI_TRASH_H
+
+#include "apps/cli/cli.h"
+
+/* A version in the trash. */
+struct removed {
+    char *path;
+    uint64_t version;
+    uint64_t bytes;
+    uint64_t removed_ms;
+    uint64_t due_ms;
+    bool replaced; /* the path has a current version */
+};
+
+struct trash {
+    struct removed *versions; /* by path; of one path the newest first */
+    size_t count;
+    size_t capacity;
+};
+
+/* Which versions to read: those whose path begins with `prefix`, and for which `matches(path, that path)` holds. */
+struct trash_query {
+    const char *prefix;
+    const char *path;
+    bool (*matches)(const char *path, const char *removed_path);
+};
+
+/* "a" and "a/b" are in "a", and "ab" is not. Everything is in "". */
+bool trash_is_in(const char *path, const char *removed_path);
+
+/* Returns 0 or the exit code. The caller calls trash_close in both cases. */
+int trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash);
+void trash_close(struct trash *trash);
+
+/* Keeps the versions for which `keep` is set; it has an entry for each. */
+void trash_keep(struct trash *trash, const bool *keep);
+
+/* Sends DFS_CLIENT_RESTORE or DFS_CLIENT_PURGE for each version, and prints failures and warnings, with --json also
+ * the successes. Returns the worst exit code. */
+int trash_change(struct cli_session *session, const struct cli_options *cli, enum dfs_client_command code,
+                 const struct trash *trash, size_t *ret_done);
+
+#endif

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Which files dfs restore brings back, and what it says about the others."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import sys
+import time
+from typing import Any
+
+import harness
+from harness import Cluster, expect
+
+COVERS = ["apps/cli/cmd_restore.c", "apps/cli/cmd_rm.c", "apps/cli/removals.*", "apps/cli/trash.*"]
+
+
+def put(cluster: Any, *paths: str) -> None:
+    for path in paths:
+        cluster.good("put", "-", path, stdin=path.encode())
+
+
+def files(cluster: Any, directory: str) -> list[str]:
+    return [path for path in cluster.good("ls", "-r").decode().splitlines() if path.startswith(directory)]
+
+
+def remove(cluster: Any, directory: str) -> list[str]:
+    """The arguments of the command that dfs rm -r prints."""
+    return shlex.split(cluster.good("rm", "-r", "--yes", directory).decode().split(": dfs ")[1])
+
+
+def groups(text: bytes) -> list[list[str]]:
+    return [shlex.split(line) for line in text.decode().splitlines() if line.startswith("  --since")]
+
+
+def test_restore() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        earlier_removals(cluster)
+        exact_undo(cluster)
+        name_is_reused(cluster)
+
+
+def earlier_removals(cluster: Any) -> None:
+    for directory in ("app", "all"):
+        put(cluster, f"{directory}/db", f"{directory}/journal")
+        cluster.good("rm", f"{directory}/journal")
+        time.sleep(0.02)
+        cluster.good("rm", f"{directory}/db")
+    last, first = groups(cluster.good("restore", "-r", "app", "--dry-run"))
+    expect(last[2:] == ["1", "file:", "app/db"] and first[2:] == ["1", "file:", "app/journal"], f"{last} {first}")
+    for group, wanted in ((last, ["app/db"]), (first, ["app/db", "app/journal"])):
+        lines = cluster.good("restore", "-r", "app", "--dry-run", "--json", *group[:2]).splitlines()
+        expect([json.loads(line)["path"] for line in lines] == wanted, f"{group} selects {lines}")
+    expect(files(cluster, "app") == [], "--dry-run restored files")
+    code, _, err = cluster.dfs("restore", "-r", "app", *last[:2])
+    expect(code == 0 and err == b"" and files(cluster, "app") == ["app/db"], f"the last group: {code}: {err}")
+
+    announced = groups(cluster.good("restore", "-r", "all", "--dry-run"))
+    code, _, err = cluster.dfs("restore", "-r", "all")
+    expect(code == 0 and b"warning" in err and groups(err) == announced, f"without --since: {code}: {err}")
+    expect(files(cluster, "all") == ["all/db", "all/journal"], "without --since, all files return")
+    cluster.bad(2, "belongs to -r", "restore", "all/db", "--dry-run")
+    for fraction in (".", ".1234", ".x"):
+        cluster.bad(2, "is no time", "restore", "-r", "all", "--since", "2026-03-01 12:00:00" + fraction)
+
+
+def exact_undo(cluster: Any) -> None:
+    kept = [f"undo/{number:02}" for number in range(20)]
+    cluster.good("touch", "undo/earlier", *kept)
+    cluster.good("rm", "undo/earlier")
+    time.sleep(0.002)
+    cluster.good(*remove(cluster, "undo"))
+    expect(files(cluster, "undo") == kept, f"after the command that rm -r printed: {files(cluster, 'undo')}")
+
+
+def name_is_reused(cluster: Any) -> None:
+    for top, directory in (("site", "site"), ("www", "www/old")):
+        put(cluster, f"{directory}/page", "next/page")
+        undo = remove(cluster, directory)
+        cluster.good("mv", "next", top)
+        code, _, err = cluster.dfs(*undo)
+        aside = files(cluster, f"{top} (removed ")
+        expect(code == 0 and len(aside) == 1 and aside[0].removesuffix("/page").encode() in err, f"{aside}: {err}")
+        expect(cluster.good("get", aside[0], "-") == f"{directory}/page".encode(), "the removed file")
+        expect(cluster.good("get", f"{top}/page", "-") == b"next/page", "the new directory stays")
+    put(cluster, "again/page")
+    undo = remove(cluster, "again")
+    put(cluster, "again/page")
+    cluster.bad(3, "1 path has a newer file", *undo)
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
