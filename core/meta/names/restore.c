@@ -2,10 +2,24 @@
  * RESTORE: a version comes back out of the trash of its path, under a new number; what was current goes there
  * instead.
  */
+#include "core/meta/requests/read.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/sharing.h"
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/server/handlers.h"
+
+static bool is_readable(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const uint32_t blocks = meta_version_blocks(meta, version);
+    uint16_t nodes[DFS_REPLICAS_MAX];
+
+    for (uint32_t i = 0; i < blocks; i++)
+        if (meta_block_readable(meta, meta_version_block(meta, version, i), nodes) == 0)
+            return false;
+    return true;
+}
 
 void meta_on_restore(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_restore *body)
 {
@@ -27,6 +41,20 @@ void meta_on_restore(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
         meta_change_refused(meta, peer, request, &body->operation, DFS_OK, version->version, "it is the current one");
         return;
     }
+    const bool is_whole = is_readable(meta, version);
+
+    if (!is_whole && !meta_nodes_have_reported(meta)) {
+        meta_changed_send(meta, peer, request, DFS_UNAVAILABLE, 0,
+                          "not all data servers have reported their blocks yet");
+        return;
+    }
+    /* While a data server is down its replicas may return, and a version that stayed in the trash would expire. */
+    if (!is_whole && meta_nodes_are_all_here(meta)) {
+        meta_change_refused(
+            meta, peer, request, &body->operation, DFS_DATA_LOST, 0,
+            "a block of this version has no replica left, so it was not restored; dfs versions lists others");
+        return;
+    }
     current = meta_namespace_current(meta->ns, body->path.at, body->path.count);
     /* The file that had this version first may be elsewhere now, with its number. */
     const uint64_t entry = current != NULL ? current->entry : meta_entry_of(meta->ns->sequence + 1);
@@ -38,5 +66,8 @@ void meta_on_restore(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
     number = meta_version_show(meta, version, &spot, entry);
     meta_change_outcome(meta, &body->operation, number);
     meta_trace_committed(meta, &version->file.id, body->path, version->size_bytes, number);
-    meta_changed_send(meta, peer, request, DFS_OK, number, NULL);
+    meta_changed_send(
+        meta, peer, request, DFS_OK, number,
+        is_whole ? NULL
+                 : "restored, but not readable: a block has no replica on a running data server; see dfs status");
 }

@@ -189,6 +189,37 @@ static void a_lost_block_has_no_replica_and_the_rest_can_be_read(void **state)
     }
 }
 
+static void a_version_without_replicas_is_not_restored_silently(void **state)
+{
+    struct dfs_m_restore restore = {.path = dfs_text_of("down")};
+    struct fake_message in;
+
+    tear_down(state);
+    crig_init(&r);
+    r.n.config.replication = 1;
+    crig_start(&r, 1);
+    nrig_live(&r.n, 6 * DFS_SECONDS);
+    ann = crig_client(&r, 1, "rw:/");
+    assert_int_equal(crig_put(&r, ann, "lost", 1000), DFS_OK);
+    assert_int_equal(crig_put(&r, ann, "lost", 0), DFS_OK);
+    assert_int_equal(crig_put(&r, ann, "down", 1000), DFS_OK);
+    assert_int_equal(crig_remove(&r, ann, "down", 0), DFS_OK);
+    r.n.nodes[0].dead = true;
+    nrig_break(&r.n, 0);
+    nrig_live(&r.n, 5 * DFS_SECONDS);
+    restore.operation = crig_operation(&r);
+    in = crig_ask(&r, ann, DFS_MSG_RESTORE, &restore); /* the server may come back */
+    assert_int_equal(r.status, DFS_OK);
+    assert_memory_equal(in.body->changed.words.at, "restored, but not readable", 26);
+
+    r.n.nodes[0].dead = false; /* with a new disk */
+    r.n.nodes[0].blocks_count = 0;
+    r.n.nodes[0].boot.bytes[0]++;
+    nrig_up(&r.n, 0);
+    assert_int_equal(crig_restore(&r, ann, "lost", 1), DFS_DATA_LOST);
+    assert_int_equal(crig_version(&r, ann, "lost"), 2);
+}
+
 static void fsck_goes_through_everything_in_pages(void **state)
 {
     char after[64] = "";
@@ -230,6 +261,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_reported_bad_copy_is_verified_first, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_that_is_really_bad_is_replaced, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_lost_block_has_no_replica_and_the_rest_can_be_read, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_version_without_replicas_is_not_restored_silently, set_up, tear_down),
         cmocka_unit_test_setup_teardown(fsck_goes_through_everything_in_pages, set_up, tear_down),
     };
 
