@@ -630,6 +630,8 @@ static bool has_true_size(int fd, off_t at, const struct stat *stat)
 
 uint64_t dfs_local_time_ns(const struct timespec *time)
 {
+    if (time->tv_sec >= (time_t)(INT64_MAX / DFS_SECONDS))
+        return INT64_MAX / DFS_SECONDS * DFS_SECONDS;
     return time->tv_sec < 0 ? 0 : (uint64_t)time->tv_sec * DFS_SECONDS + (uint64_t)time->tv_nsec;
 }
 

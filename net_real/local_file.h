@@ -69,7 +69,7 @@ enum dfs_status dfs_local_source_file(struct dfs_local *local, const char *path,
 enum dfs_status dfs_local_sink_file(struct dfs_local *local, const char *path, bool durable, char *ret_words,
                                     uint64_t *ret_number) DFS_MUST_CHECK;
 
-/* The time of a file as the cluster keeps it: nanoseconds since 1970. Earlier times become 0. */
+/* The time of a file as the cluster keeps it: nanoseconds since 1970. Clamped to the years 1970 to 2262. */
 uint64_t dfs_local_time_ns(const struct timespec *time);
 
 /* The file of a sink gets this mode and time before it takes its name. DFS_LOCAL_MODE_USUAL: the mode of the file that it replaces, or of any new one. Call

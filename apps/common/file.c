@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -156,13 +157,16 @@ int dfs_file_write_all(int fd, const void *bytes, size_t count)
 /* Returns 0 or errno. */
 static int replace(const char *path, const void *bytes, size_t count, mode_t mode)
 {
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL ? slash + 1 : path; /* a long one is cut to make room for the suffix */
     const size_t room = strlen(path) + sizeof ".new-XXXXXX";
     char *temporary = dfs_alloc(room);
     struct stat old;
     int error = 0;
     int fd;
 
-    (void)snprintf(temporary, room, "%s.new-XXXXXX", path);
+    (void)snprintf(temporary, room, "%.*s.new-XXXXXX", (int)(name - path) + NAME_MAX - (int)strlen(".new-XXXXXX"),
+                   path);
     fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0) {
         error = errno;

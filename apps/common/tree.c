@@ -238,11 +238,14 @@ static struct timespec time_of(uint64_t ns)
 static enum dfs_status make_link(const char *path, const char *target, uint64_t modified_ns, struct dfs_why *why)
 {
     const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, time_of(modified_ns)};
+    const char *slash = strrchr(path, '/');
     struct dfs_conf_text text = {0};
     enum dfs_status status = DFS_OK;
     char *temporary;
 
-    dfs_conf_text_add(&text, "%s.part-%ld", path, (long)getpid());
+    /* Not derived from the link's name, which may have the maximum length already. */
+    dfs_conf_text_add(&text, "%.*s.dfs-link.part-%ld", slash != NULL ? (int)(slash + 1 - path) : 0, path,
+                      (long)getpid());
     temporary = dfs_conf_text_take(&text);
     if (symlink(target, temporary) != 0) {
         status = dfs_file_failed(path, errno, why);

@@ -26,6 +26,22 @@ def test_everything():
         trash(cluster)
 
 
+def test_long_names_and_old_times():
+    with Cluster(data=3) as cluster:
+        write(cluster.file("in/" + "f" * 255), b"file")
+        os.symlink("target", cluster.file("in/" + "l" * 255))
+        times = {"old": -10 ** 8, "zero": 0}
+        for name, seconds in times.items():
+            write(cluster.file(f"in/{name}"), b"")
+            os.utime(cluster.file(f"in/{name}"), (seconds, seconds))
+        cluster.good("put", "-r", cluster.file("in"), "in")
+        cluster.good("get", "-r", "in", cluster.file("out"))
+        expect(sorted(os.listdir(cluster.file("out"))) == sorted(os.listdir(cluster.file("in"))), "the names")
+        expect(os.readlink(cluster.file("out/" + "l" * 255)) == "target", "a link with the longest name")
+        for name in times:
+            expect(os.stat(cluster.file(f"out/{name}")).st_mtime_ns == 0, f"the time of {name} is not the earliest")
+
+
 def write(path, content):
     os.makedirs(os.path.dirname(path), exist_ok=True)
     with open(path, "wb") as file:

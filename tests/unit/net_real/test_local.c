@@ -646,6 +646,7 @@ static void times_of_files_before_1970_become_0(void **state)
     (void)state;
     assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = 2, .tv_nsec = 5}), 2000000005);
     assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = -2, .tv_nsec = 5}), 0);
+    assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = 20000000000}), 9223372036 * DFS_SECONDS);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
