@@ -86,19 +86,36 @@ static void print_log_end(const struct local_cluster *cluster, const struct loca
     dfs_free(path);
 }
 
-/* Names each daemon that has ended, with the end of its log. */
-static bool all_run(const struct local_cluster *cluster)
+/* NULL: all are running. */
+static const struct local_daemon *first_exited(const struct local_cluster *cluster)
 {
     for (size_t i = 0; i < cluster->count; i++) {
         while (waitpid(-1, NULL, WNOHANG) > 0) {
             /* reap it, so that it is not taken for running */
         }
-        if (local_pid(cluster, &cluster->daemons[i]) == 0) {
-            (void)fprintf(stderr, "dfs: local: %s did not start; the end of %s/%s.log:\n", cluster->daemons[i].name,
-                          cluster->directory, cluster->daemons[i].name);
-            print_log_end(cluster, &cluster->daemons[i]);
+        if (local_pid(cluster, &cluster->daemons[i]) == 0)
+            return &cluster->daemons[i];
+    }
+    return NULL;
+}
+
+/* A daemon that was killed just before this command may have looked alive, or still have held its port when its
+ * successor started. So each gets a second start. If it exits again, prints the end of its log and returns false. */
+static bool keep_running(const struct local_options *local, bool restarted[LOCAL_DAEMONS_MAX])
+{
+    const struct local_cluster *cluster = &local->cluster;
+    const struct local_daemon *daemon;
+    struct dfs_why why;
+
+    while ((daemon = first_exited(cluster)) != NULL) {
+        if (restarted[daemon - cluster->daemons] || local_start(cluster, daemon, local->faults, &why) != DFS_OK) {
+            (void)fprintf(stderr, "dfs: local: %s did not start; the end of %s/%s.log:\n", daemon->name,
+                          cluster->directory, daemon->name);
+            print_log_end(cluster, daemon);
             return false;
         }
+        restarted[daemon - cluster->daemons] = true;
+        pause_ms(POLL_MS);
     }
     return true;
 }
@@ -114,8 +131,28 @@ static void take_states(void *ctx, const struct dfs_client_result *result)
 
     if (result->status != DFS_OK || result->number != DFS_MSG_NODES_PAGE)
         return;
+    states->active = 0; /* a request that was given up may be answered too */
     for (uint32_t i = 0; i < page->nodes_count; i++)
-        states->active += page->nodes[i].state == DFS_NODE_ACTIVE;
+        states->active += page->nodes[i].state == DFS_NODE_ACTIVE || page->nodes[i].state == DFS_NODE_DRAINING;
+}
+
+/* Counts the data servers that have joined. Gives up when a daemon has exited, for which the request would wait. */
+static void ask_states(struct cli_session *session, const struct local_cluster *cluster, struct states *states)
+{
+    const struct dfs_client_nodes nodes = {.after = {{0}}};
+    dfs_time_ns checked = dfs_real_mono();
+    struct cli_job job;
+    bool is_up = true;
+
+    cli_session_start(session, &job, DFS_CLIENT_NODES, &nodes, take_states, states);
+    while (!job.is_done && is_up && session->interrupts == 0) {
+        cli_session_poll(session, POLL_MS);
+        if (dfs_real_mono() - checked >= POLL_MS * DFS_MILLISECONDS) {
+            is_up = first_exited(cluster) == NULL;
+            checked = dfs_real_mono();
+        }
+    }
+    cli_session_leave(session, &job);
 }
 
 /* Logs in with the account of the profile. If the profile has none (after a logout), uses the cluster's own account and
@@ -167,6 +204,7 @@ static int wait_active(const struct local_options *local)
     struct cli_options cli = local->cli;
     struct states states = {.active = 0};
     struct cli_session session;
+    bool restarted[LOCAL_DAEMONS_MAX] = {false};
     bool logged_in = false;
     int rc;
 
@@ -178,21 +216,19 @@ static int wait_active(const struct local_options *local)
     session.quiet = true;
     /* A server that refuses its configuration or its directory ends at once. */
     pause_ms(POLL_MS);
-    if (!all_run(cluster)) {
+    if (!keep_running(local, restarted)) {
         cli_session_close(&session);
         return dfs_status_exit_code(DFS_IO);
     }
     for (;;) {
-        const struct dfs_client_nodes nodes = {.after = {{0}}};
-
         if (!logged_in)
             logged_in = login(&session, cluster) == 0;
         states.active = 0;
         if (logged_in)
-            (void)cli_session_do(&session, "NODES", DFS_CLIENT_NODES, &nodes, take_states, &states);
+            ask_states(&session, cluster, &states);
         if (states.active == local_count(cluster, DFS_ROLE_DATA))
             break;
-        if (!all_run(cluster)) {
+        if (!keep_running(local, restarted)) {
             rc = dfs_status_exit_code(DFS_IO);
             break;
         }
