@@ -1,6 +1,7 @@
 /* A connection: from a profile or options, run by a thread of its own or by the program. */
 #include "apps/lib/account.h"
 #include "apps/lib/open.h"
+#include "apps/lib/process.h"
 
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -97,16 +98,17 @@ static void end_loop(struct dfs *dfs)
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), KEEP_MS * DFS_MILLISECONDS);
 
     dfs->is_ending = true;
-    while (dfs->keeper.asked != 0 && dfs_real_mono() < until) {
-        (void)dfs_real_poll(dfs->real, KEEP_MS / 10);
-        lib_calls_tend(dfs);
-    }
+    while (dfs->keeper.asked != 0 && dfs_real_mono() < until)
+        lib_process_turn(dfs, KEEP_MS / 10);
+    lib_process_enter();
+    lib_process_remove(dfs);
     keep_token(dfs);
     dfs_real_command(dfs->real, 0, DFS_CLIENT_CLOSE, NULL);
     lib_calls_tend(dfs);
     dfs_real_end(dfs->real);
     dfs->is_over = true;
     lib_calls_abort(dfs);
+    lib_process_leave();
 }
 
 static void *run(void *ctx)
@@ -114,10 +116,8 @@ static void *run(void *ctx)
     struct dfs *dfs = ctx;
 
     (void)pthread_setname_np(pthread_self(), "dfs");
-    while (!dfs->is_ending) {
-        (void)dfs_real_poll(dfs->real, lib_calls_wait_ms(dfs));
-        lib_calls_tend(dfs);
-    }
+    while (!dfs->is_ending)
+        lib_process_turn(dfs, lib_calls_wait_ms(dfs));
     end_loop(dfs);
     return NULL;
 }
@@ -162,6 +162,8 @@ static enum dfs_status start(struct dfs *dfs, const struct lib_account *account,
 {
     enum dfs_status status = make_host(dfs, account, ret_fault);
 
+    /* The host creates it again when data has to go there. Until then, a program that is killed leaves nothing. */
+    lib_stage_clear(dfs->stage);
     if (status == DFS_OK)
         status = make_machine(dfs, account, ret_fault);
     if (status != DFS_OK)
@@ -176,10 +178,13 @@ static enum dfs_status start(struct dfs *dfs, const struct lib_account *account,
     dfs_real_start(dfs->real, step, dfs);
     if (!account->no_login)
         lib_account_login(account, dfs->real);
+    lib_process_add(dfs);
     if (!dfs->own_loop)
         status = start_thread(dfs, ret_fault);
-    if (status != DFS_OK)
+    if (status != DFS_OK) {
+        lib_process_remove(dfs);
         dfs_real_end(dfs->real);
+    }
     return status;
 }
 
@@ -188,6 +193,7 @@ enum dfs_status lib_connect(const struct lib_account *account, struct dfs **ret_
     struct dfs *dfs = dfs_alloc_zero(sizeof *dfs);
     enum dfs_status status;
 
+    dfs_list_init(&dfs->link);
     dfs_list_init(&dfs->running);
     dfs_list_init(&dfs->answered);
     dfs_list_init(&dfs->lent);
@@ -216,11 +222,14 @@ enum dfs_status dfs_connect(const struct dfs_connect_options *options, struct df
 
     *ret_dfs = NULL;
     (void)lib_fault(ret_fault, DFS_OK, NULL);
+    lib_process_enter();
+    lib_process_reserve_descriptors();
     status = lib_account_open(account, options, ret_fault);
     if (status == DFS_OK)
         status = lib_connect(account, ret_dfs, ret_fault);
     lib_account_close(account);
     dfs_free(account);
+    lib_process_leave();
     return status;
 }
 
@@ -234,7 +243,9 @@ void dfs_disconnect(struct dfs *dfs)
         dfs_real_call(dfs->real, note_end, dfs);
         (void)pthread_join(dfs->thread, NULL);
     }
+    lib_process_enter();
     free_all(dfs);
+    lib_process_leave();
 }
 
 /* Programs with a loop of their own ---------------------------------------------------------------------------------- */
@@ -256,6 +267,5 @@ void dfs_dispatch(struct dfs *dfs)
 {
     if (!dfs->own_loop || lib_inside == dfs)
         return;
-    (void)dfs_real_poll(dfs->real, 0);
-    lib_calls_tend(dfs);
+    lib_process_turn(dfs, 0);
 }

@@ -26,6 +26,10 @@
  * signals. The library installs no signal handlers, raises no SIGPIPE, prints nothing, and does not end the process, except as above. After fork(), the child
  * may only call exec().
  *
+ * The process may exit while calls run; they are abandoned, and what was written to open files and not closed is lost.
+ * For that, loading the library turns off OpenSSL's cleanup at exit. dfs_connect occupies descriptors 0 to 2 if they are
+ * closed; reading and writing them still fails with EBADF.
+ *
  * Your functions (`read`, `write`, `progress`, `done`, `log`) must not jump out of the library, and must not call a function that waits for the same
  * connection: it returns DFS_BAD_USAGE there. The dfs_start_ functions and dfs_cancel may be called from all of them.
  */

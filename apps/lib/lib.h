@@ -28,6 +28,7 @@ struct lib_keeper {
 };
 
 struct dfs {
+    struct dfs_list link; /* of all connections (process.h) */
     struct dfs_real *real;
     struct dfs_files *files; /* the machine; NULL: it is a client without open files, as `dfs` needs none */
     struct dfs_client *client_alone;

@@ -50,17 +50,27 @@ char *lib_stage_make(const char *wanted, uint64_t *ret_bytes)
     return folder;
 }
 
+/* While it does not exist, another user can put a link under its name. */
+void lib_stage_clear(const char *path)
+{
+    const int fd = path != NULL ? open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    DIR *folder = fd >= 0 ? fdopendir(fd) : NULL;
+
+    if (folder == NULL) {
+        if (fd >= 0)
+            (void)close(fd);
+        return;
+    }
+    for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder))
+        if (entry->d_name[0] != '.')
+            (void)unlinkat(fd, entry->d_name, 0);
+    (void)closedir(folder);
+    (void)rmdir(path);
+}
+
 void lib_stage_remove(char *take_folder)
 {
-    DIR *folder = take_folder != NULL ? opendir(take_folder) : NULL;
-
-    if (folder != NULL) {
-        for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder))
-            if (entry->d_name[0] != '.')
-                (void)unlinkat(dirfd(folder), entry->d_name, 0);
-        (void)closedir(folder);
-        (void)rmdir(take_folder);
-    }
+    lib_stage_clear(take_folder);
     dfs_free(take_folder);
 }
 

@@ -10,6 +10,7 @@ char *lib_stage_make(const char *wanted, uint64_t *ret_bytes);
 
 /* Removes such a folder with what is left in it; the mount uses it too. NULL is fine. */
 void lib_stage_remove(char *take_folder);
+void lib_stage_clear(const char *path); /* the same, but the caller keeps the text */
 
 /* Call this when a call has ended, outside any step. The machine then forgets the nodes that it held for the call, and the file that the call has closed. */
 void lib_open_ended(struct lib_call *call);

@@ -1,5 +1,5 @@
 /* Calls that wait: a thread of the program sleeps until its call has ended. */
-#include "apps/lib/lib.h"
+#include "apps/lib/process.h"
 
 bool lib_wait_begin(struct lib_wait *wait, struct dfs *dfs)
 {
@@ -33,10 +33,8 @@ static void wait_for_end(struct lib_wait *wait)
 {
     struct dfs *dfs = wait->dfs;
 
-    while (dfs->own_loop && !wait->is_over) {
-        (void)dfs_real_poll(dfs->real, lib_calls_wait_ms(dfs));
-        lib_calls_tend(dfs);
-    }
+    while (dfs->own_loop && !wait->is_over)
+        lib_process_turn(dfs, lib_calls_wait_ms(dfs));
     (void)pthread_mutex_lock(&wait->mutex);
     while (!wait->is_over)
         (void)pthread_cond_wait(&wait->ended, &wait->mutex);

@@ -397,15 +397,22 @@ static void check_statuses(void)
 static void use_cache(void)
 {
     const struct dfs_connect_options options = {.size = sizeof options, .cache = "."};
+    static const char piece[1000000];
     char folder[] = "/tmp/dfs-calls-XXXXXX";
+    struct dfs_file *file;
     struct dfs *other;
     struct dfs_fault fault;
 
     CHECK(mkdtemp(folder) != NULL && chdir(folder) == 0);
     GOOD(dfs_connect(&options, &other, &fault));
+    CHECK(chdir("/") == 0);
+    GOOD(dfs_open(other, "cached", DFS_OPEN_WRITE | DFS_OPEN_CREATE, 0644, &file, &fault));
+    for (uint64_t i = 30; i > 0; i--) /* more than stays in memory */
+        GOOD(dfs_write_at(file, piece, sizeof piece, i * sizeof piece, &fault));
     CHECK(rmdir(folder) != 0 && errno == ENOTEMPTY);
+    GOOD(dfs_close(file, &fault));
     dfs_disconnect(other);
-    CHECK(rmdir(folder) == 0 && chdir("/") == 0);
+    CHECK(rmdir(folder) == 0);
 }
 
 /* Disconnects while a call runs: it ends first. */
