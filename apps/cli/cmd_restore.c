@@ -38,7 +38,7 @@ static size_t aside_bytes(const char *text)
     return digits > 0 && text[before + digits] == ')' ? before + digits + 1 : 0;
 }
 
-/* The length of the beginning of `removed_path` that is `path`, with such suffixes or without; SIZE_MAX: there is none. */
+/* The length of the prefix of `removed_path` that is `path`, with or without such suffixes; SIZE_MAX: none. */
 static size_t directory_bytes(const char *path, const char *removed_path)
 {
     const char *at = removed_path;

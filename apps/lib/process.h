@@ -2,8 +2,8 @@
  * process.h - keeps the library from harming the process that has loaded it.
  *
  * OpenSSL frees its state in an atexit handler, under any thread that still uses it. The library turns that handler off
- * when it is loaded. If the program has initialized OpenSSL before, as one that calls dlopen may have, that is too late;
- * so the library's own handler, which runs first, also stops all threads outside OpenSSL.
+ * when it is loaded. If the program has initialized OpenSSL before, as one that calls dlopen may have, that is too
+ * late. So the library's own handler, which runs first, also stops all threads outside OpenSSL.
  */
 #ifndef DFS_APPS_LIB_PROCESS_H
 #define DFS_APPS_LIB_PROCESS_H
