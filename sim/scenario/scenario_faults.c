@@ -237,6 +237,12 @@ static const struct dfs_conf_key rot_rows[] = {
      SIM_NOT_DRAWN("no scrub finds it"),
      .help =
          "The checksums in the file change, too, so that its server takes it for good. Only the checksum that metadata has of the block differs, and a sealed block does not open."},
+    {.name = "undetectable",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(undetectable),
+     SIM_NOT_DRAWN("only in sealed clusters, by swarm_durability.c"),
+     .help = "The bytes of a data server's blocks change in a way that keeps all checksums. Only a reader of a sealed "
+             "block notices it."},
 };
 static const struct dfs_keytable rot_table = {.name = "bit_rot", SIM_ROWS(rot_rows)};
 

@@ -305,7 +305,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_async(&swarm);
     if (swarm.beyond)
         sim_swarm_faults_beyond(&swarm);
-    else
+    else if (!sim_swarm_forged(&swarm))
         sim_swarm_faults(&swarm);
     unlike_hosts(&swarm);
 }

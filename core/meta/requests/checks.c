@@ -108,6 +108,9 @@ static void check_blocks(const struct saying *saying)
     if (lost > 0)
         say(saying, META_CHECK_LOST_BLOCKS, NULL, "%llu blocks have no copy on any data server that is here",
             (unsigned long long)lost);
+    if (saying->meta->map->closed_count > 0)
+        say(saying, META_CHECK_REJECTED_REPLICAS, NULL, "readers could not decrypt %llu replicas",
+            (unsigned long long)saying->meta->map->closed_count);
     if (repair->one_copy > 0)
         say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have a single copy left",
             (unsigned long long)repair->one_copy);

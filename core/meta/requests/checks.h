@@ -13,6 +13,7 @@
       "bring back the data servers that are gone; dfs fsck names the files; dfs rm ends the alarm for one that is lost") \
     X(ONE_COPY, "keep all data servers running until these blocks are copied") \
     X(FEW_COPIES, "add a data server, or make room on one; dfs explain says why for a file") \
+    X(REJECTED_REPLICAS, "wait: intact replicas replace them. If dfs fsck names a file as BLOCK_LOST, store it again") \
     X(NO_SERVERS, "start the data servers; their logs say why they cannot join") \
     X(FEW_SERVERS, "start the data servers that are gone, or add one") \
     X(CLUSTER_FULL, "add a data server or disk, or remove files and empty the trash") \

@@ -2,6 +2,7 @@
 #include "tests/support/nodes_test.h"
 
 #include "core/meta/copies/rejected.h"
+#include "core/meta/requests/checks.h"
 #include "core/meta/requests/read.h"
 
 static uint32_t file;
@@ -28,6 +29,20 @@ static uint32_t readable(void)
     return meta_block_readable(r.meta, nrig_block_no(&r, file, 0), nodes);
 }
 
+static void note_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+{
+    (void)node, (void)words;
+    *(bool *)ctx = *(bool *)ctx || check == META_CHECK_REJECTED_REPLICAS;
+}
+
+static bool status_warns(void)
+{
+    bool warns = false;
+
+    meta_checks(r.meta, note_check, &warns);
+    return warns;
+}
+
 static void a_rejected_replica_is_removed_only_after_its_replacement(void **state)
 {
     (void)state;
@@ -44,7 +59,7 @@ static void a_rejected_replica_is_removed_only_after_its_replacement(void **stat
     nrig_live(&r, 120 * I);
     assert_int_equal(r.nodes[0].blocks_count, 0);
     assert_int_equal(nrig_copies(&r, file, 0), 3);
-    assert_int_equal(r.meta->map->closed_count, 0);
+    assert_false(status_warns());
     nrig_assert_quiet(&r);
 }
 
@@ -60,6 +75,7 @@ static void nothing_is_replaced_when_all_replicas_are_rejected(void **state)
     for (unsigned node = 0; node < 3; node++)
         assert_int_equal(r.nodes[node].copies + r.nodes[node].removals, 0);
     assert_int_equal(r.meta->map->closed_count, 3);
+    assert_true(status_warns());
     assert_int_equal(readable(), 3);
 }
 
