@@ -1,5 +1,6 @@
 /* Answers of etcd: the first byte chooses the verb, the second says what was seen before, the rest is the answer. */
 #include "core/base/assert.h"
+#include "net_real/etcd/member.h"
 #include "net_real/etcd/verbs.h"
 
 #include <stdlib.h>
@@ -18,6 +19,17 @@ static bool is_sane(const struct dfs_log_done *done, size_t room)
     return good;
 }
 
+/* The same bytes as a member's answer to each call. */
+static void ask_member(const uint8_t *bytes, size_t count)
+{
+    const struct dfs_etcd_outcome outcome = {.status = DFS_OK, .bytes = bytes, .count = count};
+    struct dfs_etcd_member member = {.url = NULL};
+
+    dfs_etcd_member_begin(&member, "https://e1");
+    while (!dfs_etcd_member_take(&member, &outcome, 0))
+        continue;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count)
 {
     static const struct dfs_id cluster = {.bytes = {7}};
@@ -28,6 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count)
 
     if (count < 2)
         return 0;
+    ask_member(bytes + 2, count - 2);
     dfs_etcd_journal_init(&journal, &cluster);
     journal.first = journal.last = bytes[1] % 4;
     dfs_buf_pool_init(&pool, (size_t)1 << 20);
