@@ -73,10 +73,12 @@ static void several_metadata_servers_come_after_all_others(void **state)
 {
     static const struct sim_host_counts three = {.data = 4, .clients = 2, .zones = 2, .sites = 2, .metadata = 3};
     static const char *const rows[][2] = {
-        {"meta", "01000000000"},   {"meta2", "00000000100"},  {"metadata", "01000000110"}, {"all", "11111111110"},
-        {"site-0", "11101010010"}, {"site-1", "00010101100"}, {"journal", "00000000001"},
+        {"meta", "0100000000000"},    {"meta2", "0000000010000"},  {"metadata", "0100000011000"},
+        {"all", "1111111111000"},     {"site-0", "1110101001000"}, {"site-1", "0001010110000"},
+        {"journal", "0000000000111"},
     };
     const struct sim_host_refs groups[2] = {refs_of("meta c1"), refs_of("rest")};
+    const struct sim_host_refs sites[2] = {refs_of("site-1"), refs_of("rest")};
     struct sim_host_set sets[2];
 
     (void)state;
@@ -95,6 +97,9 @@ static void several_metadata_servers_come_after_all_others(void **state)
     sim_host_groups_expand(groups, 2, three, sets);
     assert_true(sim_host_set_has(&sets[1], sim_host_journal(three)));
     assert_false(sim_host_set_has(&sets[0], sim_host_journal(three)));
+    sim_host_groups_expand(sites, 2, three, sets);
+    for (uint32_t member = 0; member < SIM_JOURNAL_PLACES_MAX; member++)
+        assert_int_equal(sim_host_set_has(&sets[0], sim_host_journal(three) + member), member == 1);
     for (uint32_t host = 0; host < sim_hosts_count(three); host++) {
         struct sim_host_refs refs = {.count = 0};
         struct sim_host_set set = {{0}};
