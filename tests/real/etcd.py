@@ -9,7 +9,7 @@ import sys
 import time
 
 import harness
-from etcd_rig import Etcd, encoded, is_installed, issue, make_certificates, openssl
+from etcd_rig import KEY, Etcd, encoded, is_installed, issue, make_certificates, openssl
 from harness import expect, wait_until
 
 COVERS = ["net_real/etcd/*", "tests/real/log_verbs.c"]
@@ -275,7 +275,8 @@ def test_only_the_configured_ca():
         own, system = etcd.file("own"), etcd.file("system")
         os.mkdir(own)
         os.mkdir(system)
-        make_certificates(own, "dfs-meta")
+        # With the name of etcd's CA, it would hide that one.
+        openssl("req", "-x509", *KEY, "-keyout", f"{own}/ca.key", "-out", f"{own}/ca.pem", "-subj", "/CN=another CA")
         for name in ("node.pem", "node.key"):
             shutil.copy(etcd.file(name), own)
         shutil.copy(etcd.file("ca.pem"), system)
