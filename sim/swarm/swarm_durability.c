@@ -32,7 +32,7 @@ void sim_swarm_async(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
     const bool is_default = chance(swarm, DRAW_DURABILITY, 1, 50);
 
-    /* The checker `tree` knows neither that the answer to such a PUT overtakes others, nor that it may be taken back. */
+    /* The checker `tree` does not know that the answer to such a PUT overtakes others, or may be taken back. */
     if (!chance(swarm, DRAW_DURABILITY, 0, ASYNC_PERCENT) || sim_scenario_has_folders(scenario))
         return;
     struct sim_work *other = sim_scenario_work(scenario);

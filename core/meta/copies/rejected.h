@@ -1,9 +1,9 @@
 /*
  * rejected.h - sealed replicas that a reader could not decrypt (`stays_closed` in state/blockmap.h).
  *
- * Neither metadata nor the data server can check such a report, so it never makes a block less readable. While the block
- * has a replica that nobody has rejected, the rejected ones are treated as unreadable: they are read last, replaced, and
- * removed only after that. Otherwise they count as before, and a copy of one of them is rejected too.
+ * Neither metadata nor the data server can check such a report, so it never makes a block less readable. While the
+ * block has a replica that nobody has rejected, the rejected ones are treated as unreadable: they are read last,
+ * replaced, and removed only after that. Otherwise they count as before, and a copy of one of them is rejected too.
  *
  * The data server stores the report and repeats it after each inventory, so it survives restarts and failovers.
  */
@@ -25,7 +25,7 @@ struct meta_rejected {
 void meta_rejected_init(struct meta_rejected *rejected);
 void meta_rejected_close(struct meta_rejected *rejected);
 
-/* The three functions below change flags of the block's replicas. The caller has repair evaluate the block afterwards. */
+/* These three change flags of the block's replicas. The caller has repair evaluate the block afterwards. */
 
 /* A reader has rejected the replica, or it was copied from a rejected one. */
 void meta_rejected_report(struct dfs_meta *meta, meta_copy_no copy);
