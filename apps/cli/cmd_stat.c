@@ -1,5 +1,6 @@
 /* dfs stat, versions: facts, for people and as JSON. */
 #include "apps/cli/entry.h"
+#include "apps/cli/older_versions.h"
 #include "apps/cli/servers.h"
 
 #include <stdio.h>
@@ -337,6 +338,8 @@ int cli_versions(int argc, char **argv)
         return rc;
     list = json_array();
     rc = cli_session_do(&session, what, DFS_CLIENT_VERSIONS, &path, take_versions, list);
+    if (rc == 0)
+        rc = older_versions_add(&session, path.path, list);
     if (rc == 0 && cli.json)
         cli_print_json(json_incref(list));
     else if (rc == 0)

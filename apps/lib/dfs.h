@@ -389,7 +389,8 @@ enum dfs_status dfs_stat(struct dfs *dfs, const char *path, uint64_t version, st
 enum dfs_status dfs_list(struct dfs *dfs, const char *prefix, const char *after, bool recursive,
                          struct dfs_page **ret_page, struct dfs_fault *ret_fault);
 
-/* All versions of a path that still exist, the newest first. Their entries have no path. */
+/* The versions of a path that still exist, the newest first, and at most 1,000 (`dfs versions` lists all).
+ * Their entries have no path. */
 enum dfs_status dfs_versions(struct dfs *dfs, const char *path, struct dfs_page **ret_page,
                              struct dfs_fault *ret_fault);
 

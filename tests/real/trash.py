@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import ctypes
 import json
+import os
 import shlex
 import sys
 import time
@@ -12,7 +14,8 @@ from typing import Any
 import harness
 from harness import Cluster, expect
 
-COVERS = ["apps/cli/cmd_restore.c", "apps/cli/cmd_rm.c", "apps/cli/removals.*", "apps/cli/trash.*"]
+COVERS = ["apps/cli/cmd_restore.c", "apps/cli/cmd_rm.c", "apps/cli/removals.*", "apps/cli/trash.*",
+          "apps/cli/older_versions.*"]
 
 
 def put(cluster: Any, *paths: str) -> None:
@@ -38,6 +41,22 @@ def test_restore() -> None:
         earlier_removals(cluster)
         exact_undo(cluster)
         name_is_reused(cluster)
+
+
+def test_many_versions() -> None:
+    """More than fit into one answer of the metadata server. A process for each would be slow, so libdfs stores them."""
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, "durability=async"]) as cluster:
+        os.environ["DFS_PROFILE"] = cluster.path("profile.json")
+        library = ctypes.CDLL(os.path.join(harness.BIN, "..", "lib", "libdfs.so"))
+        connection = ctypes.c_void_p()
+        expect(library.dfs_connect(None, ctypes.byref(connection), None) == 0, "dfs_connect")
+        for path in [b"many"] * 1010 + [b"many/other", b"many more"] * 2:
+            expect(library.dfs_put_buffer(connection, b"", ctypes.c_size_t(0), path, None, None, None) == 0, "a put")
+        library.dfs_disconnect(connection)
+        versions = cluster.json("versions", "many")
+        numbers = [version["version"] for version in versions]
+        expect(len(set(numbers)) == 1010 and numbers == sorted(numbers, reverse=True), f"{len(numbers)} versions")
+        expect(versions[-1].keys() == versions[1].keys() and versions[-1]["removed_ms"] > 0, f"{versions[-1]}")
 
 
 def earlier_removals(cluster: Any) -> None:
