@@ -1,9 +1,11 @@
 /* dfs-data: a data server. */
 #include "apps/common/daemon.h"
+#include "core/base/hash.h"
 #include "core/setup/setup.h"
 
 #include <commit.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Without a name in the configuration, the host's. */
@@ -15,6 +17,22 @@ static void name_server(const char *configured, char ret_name[DFS_SERVER_NAME_BY
     ret_name[DFS_SERVER_NAME_BYTES_MAX] = '\0';
 }
 
+/* Equal for all directories on one mounted file system, also from different containers; 0: not known. A device number
+ * is unique only within one running kernel, which its boot id names. */
+static uint64_t filesystem_of(const char *directory)
+{
+    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    char boot[64];
+    struct stat about;
+
+    if (file == NULL)
+        return 0;
+    const size_t count = fread(boot, 1, sizeof boot, file);
+
+    (void)fclose(file);
+    return count > 0 && stat(directory, &about) == 0 ? dfs_hash64(about.st_dev, boot, count) : 0;
+}
+
 static void *make(const struct dfs_daemon_start *start, const struct dfs_env *env)
 {
     struct dfs_data_config config = {.cluster = start->config->cluster,
@@ -22,6 +40,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .addr = start->addr,
                                      .meta = start->metadata.addr,
                                      .others = start->metadata.others,
+                                     .filesystem = filesystem_of(start->config->data_dir),
                                      .capacity_bytes = (uint64_t)start->config->capacity_bytes,
                                      .fresh_store = start->fresh_store,
                                      .accept_older_journal = start->accept_older_journal};
@@ -30,6 +49,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     name_server(start->config->name, config.name);
     (void)snprintf(config.meta_name, sizeof config.meta_name, "%s", start->metadata.name);
     (void)snprintf(config.zone, sizeof config.zone, "%s", start->config->zone);
+    (void)snprintf(config.host, sizeof config.host, "%s", start->config->host);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);
     return dfs_data_new(&config, env);
 }

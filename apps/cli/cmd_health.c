@@ -32,6 +32,7 @@ struct fsck {
     uint64_t corrupt;
     uint64_t orphans;
     json_t *paths;
+    json_t *misplaced; /* paths of whole files whose replicas could be spread over more hosts or zones */
     bool more;
     bool has_closed;
     char after[DFS_PATH_BYTES_MAX + 1];
@@ -55,10 +56,12 @@ static void take_fsck(void *ctx, const struct dfs_client_result *result)
         const struct dfs_text *path = &page->paths[i].path;
 
         fsck->has_closed = fsck->has_closed || page->paths[i].status == DFS_BLOCK_LOST;
-        if (page->paths[i].status != DFS_OK) /* an entry that is whole only marks the end of the page */
+        if (page->paths[i].status != DFS_OK)
             (void)json_array_append_new(fsck->paths,
                                         json_pack("{s:o, s:s}", "path", cli_json_text(path), "status",
                                                   dfs_status_name((enum dfs_status)page->paths[i].status)));
+        else if (page->more == 0 || i + 1 < page->paths_count) /* otherwise it only marks the end of the page */
+            (void)json_array_append_new(fsck->misplaced, cli_json_text(path));
         memcpy(fsck->after, path->at, path->count);
         fsck->after[path->count] = '\0';
     }
@@ -71,11 +74,11 @@ static void print_fsck(struct fsck *fsck, bool as_json)
     size_t i;
 
     if (as_json) {
-        cli_print_json(json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O}", "files", cli_json_number(fsck->files),
+        cli_print_json(json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O, s:O}", "files", cli_json_number(fsck->files),
                                  "blocks", cli_json_number(fsck->blocks), "whole", cli_json_number(fsck->whole),
                                  "under", cli_json_number(fsck->under), "missing", cli_json_number(fsck->missing),
                                  "corrupt", cli_json_number(fsck->corrupt), "orphans", cli_json_number(fsck->orphans),
-                                 "paths", fsck->paths));
+                                 "paths", fsck->paths, "misplaced", fsck->misplaced));
         return;
     }
     json_array_foreach(fsck->paths, i, entry)
@@ -84,6 +87,17 @@ static void print_fsck(struct fsck *fsck, bool as_json)
 
         (void)printf("%s  %s\n", cli_text_of(entry, "status"), cli_shown(cli_text_of(entry, "path"), path));
     }
+    json_array_foreach(fsck->misplaced, i, entry)
+    {
+        char path[CLI_SHOWN_BYTES];
+
+        (void)printf("MISPLACED  %s\n", cli_shown(json_string_value(entry), path));
+    }
+    if (json_array_size(fsck->misplaced) > 0)
+        (void)printf(
+            "MISPLACED: %zu files are whole, but replicas of a block share a host or zone although the cluster\n"
+            "has others. They are moved in the background; dfs status shows the progress.\n",
+            json_array_size(fsck->misplaced));
     if (fsck->has_closed)
         (void)printf(
             "BLOCK_LOST: readers could open no copy of a sealed block. Each data server has checked that it got the\n"
@@ -113,6 +127,7 @@ int cli_fsck(int argc, char **argv)
     if (rc != 0)
         return rc;
     fsck.paths = json_array();
+    fsck.misplaced = json_array();
     cli_progress_begin(&progress, true);
     do {
         char after[sizeof fsck.after];
@@ -129,6 +144,7 @@ int cli_fsck(int argc, char **argv)
         rc = fsck.under + fsck.missing + fsck.corrupt > 0 ? 1 : 0; /* the command worked, but the answer is no */
     }
     json_decref(fsck.paths);
+    json_decref(fsck.misplaced);
     cli_session_close(&session);
     return rc;
 }
@@ -252,6 +268,18 @@ static void add_notes(json_t *health, const struct dfs_m_health_2_done *done)
         json_pack("{s:b, s:o}", "runs", (int)done->rebalances, "left_bytes", cli_json_number(done->rebalance_bytes)));
 }
 
+static void add_domains(json_t *health, const struct dfs_m_health_2_done *done)
+{
+    if (done->hosts == 0) /* no data server, or an older metadata server */
+        return;
+    (void)json_object_set_new(health, "domains",
+                              json_pack("{s:o, s:o, s:o, s:o, s:o}", "hosts", cli_json_number(done->hosts), "zones",
+                                        cli_json_number(done->zones), "host_losses_survivable",
+                                        cli_json_number(done->host_losses), "zone_losses_survivable",
+                                        cli_json_number(done->zone_losses), "misplaced_blocks",
+                                        cli_json_number(done->misplaced)));
+}
+
 /* Of several metadata servers that share a journal. */
 static void add_metadata(json_t *health, const struct dfs_m_health_2_done *done)
 {
@@ -300,6 +328,7 @@ static void take_health(void *ctx, const struct dfs_client_result *result)
     if (result->number != DFS_MSG_HEALTH_2_DONE)
         return;
     add_notes(*health, result->message);
+    add_domains(*health, result->message);
     if (((const struct dfs_m_health_2_done *)result->message)->metadata_count > 0)
         add_metadata(*health, result->message);
 }
@@ -331,6 +360,19 @@ static void print_backup_age(uint64_t backup_ms)
 
     (void)printf("backup   %s, %llu %s%s ago\n", cli_time(backup_ms, taken), (unsigned long long)count,
                  units[unit].name, count == 1 ? "" : "s");
+}
+
+/* domains  6 hosts, of which 2 may fail; 2 zones, of which 1 may fail */
+static void print_domains(json_t *domains)
+{
+    const unsigned long long hosts = number_of(domains, "hosts");
+    const unsigned long long zones = number_of(domains, "zones");
+
+    (void)printf("domains  %llu host%s, of which %llu may fail", hosts, hosts == 1 ? "" : "s",
+                 number_of(domains, "host_losses_survivable"));
+    if (zones > 1)
+        (void)printf("; %llu zones, of which %llu may fail", zones, number_of(domains, "zone_losses_survivable"));
+    (void)printf("\n");
 }
 
 static void print_room(json_t *room)
@@ -423,6 +465,8 @@ static void print_health(json_t *health)
                  "repair   %llu queued, %llu running\n",
                  number_of(health, "under"), number_of(health, "one_copy"), number_of(health, "losses_survivable"),
                  number_of(repair, "queued"), number_of(repair, "running"));
+    if (json_object_get(health, "domains") != NULL)
+        print_domains(json_object_get(health, "domains"));
     if (json_object_get(health, "metadata") != NULL)
         print_metadata(json_object_get(health, "metadata"), json_object_get(health, "journal"));
     if (json_object_get(health, "room") != NULL)

@@ -22,6 +22,7 @@ enum {
     JOIN_DISK,
     JOIN_NAME,
     JOIN_ZONE,
+    JOIN_HOST,
     JOIN_ADDRESS,
     JOIN_PORT,
     JOIN_METADATA,
@@ -36,6 +37,7 @@ static const struct dfs_option join_list[] = {
         {"name", 0, "NAME",
          "how this server and its configuration are called; default the host's name, and that of the directory"},
     [JOIN_ZONE] = {"zone", 0, "ZONE", "what fails together with it, such as a rack"},
+    [JOIN_HOST] = {"host", 0, "NAME", "the machine that it runs on, if its address does not identify that"},
     [JOIN_ADDRESS] = {"address", 0, "HOST", "by which clients reach this host; default: how it reaches the cluster"},
     [JOIN_PORT] = {"port", 0, "PORT", "default " DFS_PORT_DATA ", or the next that no server of this host has"},
     [JOIN_METADATA] = {"metadata", 0, "HOST:PORT[,...]",
@@ -200,6 +202,8 @@ static enum dfs_status write_config(const struct join *join, struct dfs_why *ret
     }
     if (join->given[JOIN_ZONE] != NULL)
         (void)json_object_set_new(config, "zone", json_string(join->given[JOIN_ZONE]));
+    if (join->given[JOIN_HOST] != NULL)
+        (void)json_object_set_new(config, "host", json_string(join->given[JOIN_HOST]));
     return making_json(join->config_dir, join->name, ".json", config, ret_why);
 }
 

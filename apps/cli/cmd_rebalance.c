@@ -50,7 +50,8 @@ static void print_balance(json_t *balance, json_t *servers)
                  cli_size(left, sizes[0]), (unsigned long long)(rate == 0 ? 0 : left / rate), cli_size(rate, sizes[1]));
     (void)printf("%s\n", json_is_true(json_object_get(balance, "runs"))
                              ? "blocks are being moved: dfs status says how far it is, dfs rebalance --stop ends it"
-                             : "nothing is being moved");
+                         : cli_number_of(balance, "moving") > 0 ? "moves that have begun are being completed"
+                                                                : "nothing is being moved");
 }
 
 int cli_rebalance(int argc, char **argv)

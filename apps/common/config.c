@@ -168,6 +168,14 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              .min = 0, \
              .default_text = "", \
              .help = "What fails together with this server: a rack, a room. Copies are spread over zones."}, \
+            {.name = "host", \
+             .type = DFS_KEY_TEXT, \
+             .roles = DFS_FOR_DATA, \
+             TEXT_AT(host), \
+             .min = 0, \
+             .default_text = "", \
+             .help = "The machine that this server runs on; default: its advertised IP address. Replicas are spread " \
+                     "over hosts."}, \
             {.name = "capacity", \
              .type = DFS_KEY_SIZE, \
              .roles = DFS_FOR_DATA, \

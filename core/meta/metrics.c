@@ -172,6 +172,8 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_blocks", "blocks of committed files", accounting.blocks);
     emit(ctx, "dfs_meta_block_copies", "copies known", meta->map->copies_count);
     emit(ctx, "dfs_meta_blocks_under", "blocks with fewer live copies than wanted", accounting.blocks_under);
+    emit(ctx, "dfs_meta_blocks_misplaced", "blocks whose replicas could be spread over more hosts or zones",
+         meta->repair->census.misplaced);
     emit(ctx, "dfs_meta_map_bytes", "memory of the block map and the namespace", accounting.bytes_of_memory);
     emit(ctx, "dfs_meta_disk_full", "1 while changes are refused because the disk of metadata has no room",
          meta->space->is_short);

@@ -60,6 +60,7 @@ void nrig_init(struct nodes_rig *r)
         .blocks_spread = 4,
         .upload_lease_ns = 600 * DFS_SECONDS,
         .trash_keep_ns = 0,
+        .rebalance_bandwidth_bytes_per_s = 10000000,
         .repair_grace_ns = 0,
         .repair_per_source = 2,
         .repair_per_target = 2,
@@ -91,6 +92,7 @@ void nrig_init(struct nodes_rig *r)
         node->id = id_of('n', n);
         node->boot = id_of('b', n);
         node->zone[0] = (char)('a' + n); /* a zone of its own */
+        node->ip = (uint8_t)(n + 1);     /* and a host */
         node->capacity_bytes = 1000000000;
         node->free_bytes = 900000000;
         node->blocks = dfs_alloc_zero_array(NRIG_BLOCKS, sizeof node->blocks[0]);
@@ -162,7 +164,7 @@ struct dfs_m_join nrig_join_message(const struct nodes_rig *r, unsigned n)
         .cluster = r->config.cluster,
         .node = node->id,
         .boot = node->boot,
-        .addr = {.port = (uint16_t)(1000 + n)},
+        .addr = {.ip = {[15] = node->ip}, .port = (uint16_t)(1000 + n)},
         .zone = dfs_text_of(node->zone),
         .capacity_bytes = node->capacity_bytes,
         .free_bytes = node->free_bytes,
@@ -230,7 +232,9 @@ enum dfs_status nrig_join(struct nodes_rig *r, unsigned n)
                                        .capacity_bytes = join.capacity_bytes,
                                        .free_bytes = join.free_bytes,
                                        .store_lost = join.store_lost,
-                                       .name = dfs_text_of(r->nodes[n].name)};
+                                       .name = dfs_text_of(r->nodes[n].name),
+                                       .host = dfs_text_of(r->nodes[n].host),
+                                       .filesystem = r->nodes[n].filesystem};
 
     if (r->nodes[n].name[0] != '\0')
         ask(r, n, REQUEST_JOIN, DFS_MSG_JOIN_2, &named);

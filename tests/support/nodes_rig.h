@@ -52,6 +52,9 @@ struct nrig_node {
     struct dfs_id id;
     struct dfs_id boot;
     char zone[8];
+    uint8_t ip;   /* the last byte of its address */
+    char host[8]; /* it reports these two if it has a name */
+    uint64_t filesystem;
     char name[16]; /* "": it joins as a server of version 1, which tells none */
     dfs_conn conn; /* 0: not connected */
     uint64_t incarnation;

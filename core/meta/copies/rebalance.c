@@ -16,6 +16,14 @@
 /* A server gives blocks away only if it has this part more than its share. */
 #define SLACK_PART 50
 
+/* Spreading leaves this part of a disk free, so that it never causes the alarm SERVER_NEARLY_FULL. */
+#define HEADROOM_PART 8
+
+/* After a pass that could not move any misplaced block, the next one waits so many heartbeat intervals, and so long for
+ * each of these blocks: their search for a target must stay a small part of the server's work. */
+#define STUCK_INTERVALS 10
+#define STUCK_BLOCK_NS (DFS_MILLISECONDS / 10)
+
 void meta_rebalance_init(struct dfs_meta *meta)
 {
     meta->rebalance = dfs_alloc_zero(sizeof *meta->rebalance);
@@ -63,37 +71,46 @@ uint64_t meta_rebalance_look(const struct dfs_meta *meta)
     struct meta_share *shares = meta->rebalance->shares;
     uint64_t has_bytes = 0;
     uint64_t disk_bytes = 0;
-    uint64_t beyond_bytes = 0;
+    uint64_t left_bytes = 0;
 
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         shares[i] = (struct meta_share){.takes_part = (meta_room_rights(rooms, i) & needed) == needed,
                                         .has_bytes = meta_blockmap_node(meta->map, i).bytes};
+        if (shares[i].takes_part)
+            shares[rooms->at[i].first].sharers++;
+    }
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         if (!shares[i].takes_part)
             continue;
+        shares[i].disk_bytes = shares[i].has_bytes + rooms->at[i].free_bytes / shares[rooms->at[i].first].sharers;
         has_bytes += shares[i].has_bytes;
-        disk_bytes += shares[i].has_bytes + rooms->at[i].free_bytes;
+        disk_bytes += shares[i].disk_bytes;
     }
     dfs_list_each(at, &meta->repair->moves_all)
     {
         const struct meta_move *move = dfs_container_of(at, struct meta_move, all);
         const enum meta_move_state state = meta_repair_move_state(meta->repair, move);
 
-        if (state != META_MOVE_ENDED && shares[move->from].has_bytes >= move->length_bytes)
+        if (state == META_MOVE_ENDED)
+            continue;
+        left_bytes += move->length_bytes;
+        if (shares[move->from].has_bytes >= move->length_bytes)
             shares[move->from].has_bytes -= move->length_bytes;
-        if (state == META_MOVE_COPIES)
+        if (state == META_MOVE_COPIES) {
             shares[move->to].has_bytes += move->length_bytes;
+            shares[move->to].coming_bytes += move->length_bytes;
+        }
     }
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         struct meta_share *share = &shares[i];
 
         if (!share->takes_part)
             continue;
-        share->share_bytes =
-            share_of(meta_blockmap_node(meta->map, i).bytes + rooms->at[i].free_bytes, has_bytes, disk_bytes);
+        share->share_bytes = share_of(share->disk_bytes, has_bytes, disk_bytes);
         if (share->has_bytes > share->share_bytes)
-            beyond_bytes += share->has_bytes - share->share_bytes;
+            left_bytes += share->has_bytes - share->share_bytes;
     }
-    return beyond_bytes;
+    return left_bytes;
 }
 
 static bool may_give(const struct meta_share *share, uint32_t length_bytes)
@@ -106,14 +123,15 @@ static bool may_give(const struct meta_share *share, uint32_t length_bytes)
 
 /* The servers of a block's copies. */
 struct holders {
-    uint16_t nodes[DFS_REPLICAS_MAX];
+    uint16_t nodes[DFS_REPLICAS_MAX + 1];
     uint32_t count;
 };
 
-/* false: not all copies are good ones on servers that stay, or the block is being moved already. */
+/* false: not all copies are good ones on servers that stay and take orders, or the block is being moved already. */
 static bool holders_of(const struct dfs_meta *meta, meta_block_no number, struct holders *ret_holders)
 {
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
+    const uint8_t needed = META_RIGHT_STAYS | META_RIGHT_SOURCE;
 
     ret_holders->count = 0;
     if (block->file == NULL || block->queue != META_QUEUE_NONE || block->copies_count != block->file->copies_wanted ||
@@ -124,28 +142,17 @@ static bool holders_of(const struct dfs_meta *meta, meta_block_no number, struct
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
 
         if ((copy->flags & META_COPY_EXCESS) != 0 ||
-            (meta_room_rights(&meta->nodes->rooms, copy->node) & META_RIGHT_STAYS) == 0)
+            (meta_room_rights(&meta->nodes->rooms, copy->node) & needed) != needed)
             return false;
         ret_holders->nodes[ret_holders->count++] = copy->node;
     }
     return true;
 }
 
-/* Would the copy on `to` instead of that on `from` share a zone with another one, which it does not now? */
-static bool is_worse(const struct dfs_meta *meta, const struct holders *holders, uint16_t from, uint16_t to)
+static bool keeps_domains(const struct dfs_meta *meta, struct holders holders, uint16_t from, uint16_t to)
 {
-    bool from_shares = false;
-    bool to_shares = false;
-
-    for (uint32_t i = 0; i < holders->count; i++) {
-        const uint16_t zone = meta_node_at(meta, holders->nodes[i])->zone;
-
-        if (holders->nodes[i] == from)
-            continue;
-        from_shares = from_shares || zone == meta_node_at(meta, from)->zone;
-        to_shares = to_shares || zone == meta_node_at(meta, to)->zone;
-    }
-    return to_shares && !from_shares;
+    holders.nodes[holders.count++] = to;
+    return meta_repair_may_leave(meta->repair, holders.nodes, holders.count, from);
 }
 
 static bool has_copy(const struct holders *holders, uint16_t node)
@@ -170,10 +177,75 @@ static uint16_t choose_target(const struct dfs_meta *meta, const struct holders 
             shares[i].share_bytes > shares[i].has_bytes ? shares[i].share_bytes - shares[i].has_bytes : 0;
 
         if (!shares[i].takes_part || lacks < length_bytes || lacks <= best_bytes || has_copy(holders, i) ||
-            !meta_room_fits(&meta->nodes->rooms, i, length_bytes) || is_worse(meta, holders, from, i))
+            !meta_room_fits(&meta->nodes->rooms, i, length_bytes) || !keeps_domains(meta, *holders, from, i))
             continue;
         best = i;
         best_bytes = lacks;
+    }
+    return best;
+}
+
+struct route {
+    uint16_t from;
+    uint16_t to; /* META_NODE_NONE: there is no route */
+};
+
+static struct route balancing_route(const struct dfs_meta *meta, const struct holders *holders, uint32_t length_bytes)
+{
+    struct route route = {.to = META_NODE_NONE};
+
+    for (uint32_t i = 0; i < holders->count && route.to == META_NODE_NONE; i++) {
+        route.from = holders->nodes[i];
+        if (may_give(&meta->rebalance->shares[route.from], length_bytes))
+            route.to = choose_target(meta, holders, route.from, length_bytes);
+    }
+    return route;
+}
+
+static bool has_headroom(const struct dfs_meta *meta, uint16_t node, uint32_t length_bytes)
+{
+    const struct meta_share *share = &meta->rebalance->shares[node];
+    const uint64_t headroom = meta_node_at(meta, node)->capacity_bytes / HEADROOM_PART;
+
+    return share->takes_part && meta_room_fits(&meta->nodes->rooms, node, length_bytes) &&
+           meta->nodes->rooms.at[node].free_bytes >= headroom + share->coming_bytes + length_bytes;
+}
+
+/* What the server has beyond its share; negative if it has less. */
+static int64_t surplus_of(const struct dfs_meta *meta, uint16_t node)
+{
+    const struct meta_share *share = &meta->rebalance->shares[node];
+
+    return (int64_t)(share->has_bytes - share->share_bytes);
+}
+
+/* The move that gains most in failure domains. Among equals, from the fullest server to the emptiest. */
+static struct route spreading_route(const struct dfs_meta *meta, const struct holders *holders, uint32_t length_bytes)
+{
+    const struct dfs_keyring *ring = &meta->nodes->ring;
+    struct route best = {.to = META_NODE_NONE};
+    int best_gain = 0;
+    int64_t best_slope = INT64_MAX;
+
+    for (uint32_t i = 0; i < holders->count; i++) {
+        const uint16_t from = holders->nodes[i];
+        const int lost = (int)dfs_placement_gain(ring, holders->nodes, holders->count, from);
+        struct holders rest = *holders;
+
+        rest.nodes[i] = rest.nodes[--rest.count];
+        for (uint16_t to = 0; to < (uint16_t)meta->nodes->count; to++) {
+            if (!has_headroom(meta, to, length_bytes) || has_copy(holders, to))
+                continue;
+            const int gain = (int)dfs_placement_gain(ring, rest.nodes, rest.count, to) - lost;
+            const int64_t slope = surplus_of(meta, from) - surplus_of(meta, to);
+
+            if (gain < best_gain || (gain == best_gain && slope <= best_slope) ||
+                !keeps_domains(meta, *holders, from, to))
+                continue;
+            best = (struct route){.from = from, .to = to};
+            best_gain = gain;
+            best_slope = slope;
+        }
     }
     return best;
 }
@@ -182,25 +254,26 @@ static uint16_t choose_target(const struct dfs_meta *meta, const struct holders 
 static bool try_block(struct dfs_meta *meta, meta_block_no number)
 {
     struct meta_share *shares = meta->rebalance->shares;
-    const uint32_t length_bytes = meta_blockmap_block(meta->map, number)->length_bytes;
+    const bool is_misplaced = meta_repair_is_misplaced(meta->repair, number);
+    struct route route = {.to = META_NODE_NONE};
     struct holders holders;
 
-    if (!holders_of(meta, number, &holders))
+    if ((!is_misplaced && !meta_rebalance_runs(meta)) || !holders_of(meta, number, &holders))
         return false;
-    for (uint32_t i = 0; i < holders.count; i++) {
-        const uint16_t from = holders.nodes[i];
-        const uint16_t to =
-            may_give(&shares[from], length_bytes) ? choose_target(meta, &holders, from, length_bytes) : META_NODE_NONE;
+    const uint32_t length_bytes = meta_blockmap_block(meta->map, number)->length_bytes;
 
-        if (to == META_NODE_NONE)
-            continue;
-        shares[from].has_bytes -= length_bytes;
-        shares[to].has_bytes += length_bytes;
-        meta_repair_move(meta->repair, number, from, to, meta->fair);
-        meta_repair_evaluate(meta->repair, number, META_REPAIR_NEWS, meta->fair);
-        return true;
-    }
-    return false;
+    if (is_misplaced)
+        route = spreading_route(meta, &holders, length_bytes);
+    if (route.to == META_NODE_NONE && meta_rebalance_runs(meta))
+        route = balancing_route(meta, &holders, length_bytes);
+    if (route.to == META_NODE_NONE)
+        return false;
+    shares[route.from].has_bytes -= length_bytes;
+    shares[route.to].has_bytes += length_bytes;
+    shares[route.to].coming_bytes += length_bytes;
+    meta_repair_move(meta->repair, number, route.from, route.to, meta->fair);
+    meta_repair_evaluate(meta->repair, number, META_REPAIR_NEWS, meta->fair);
+    return true;
 }
 
 /* Time ---------------------------------------------------------------------------------------------------- */
@@ -214,13 +287,15 @@ static void moves_end(struct dfs_meta *meta)
     for (struct dfs_list *at = meta->repair->moves_all.next; at != &meta->repair->moves_all; at = next) {
         const struct meta_move *move = dfs_container_of(at, struct meta_move, all);
         const bool has_ended = meta_repair_move_state(meta->repair, move) == META_MOVE_ENDED;
+        /* Trimming has chosen another replica, because the block's domains or the replicas' health have changed. */
+        const bool is_overtaken = meta_blockmap_block(meta->map, move->block)->queue == META_QUEUE_NONE;
 
         next = at->next;
         if (has_ended && meta_blockmap_find(meta->map, move->block, move->to) != 0) {
             meta->rebalance->moved_blocks++;
             meta->rebalance->moved_bytes += move->length_bytes;
         }
-        if (has_ended || meta->fair >= dfs_time_add(move->begun_at, timeout_ns) ||
+        if (has_ended || is_overtaken || meta->fair >= dfs_time_add(move->begun_at, timeout_ns) ||
             !meta->rebalance->shares[move->to].takes_part) {
             const meta_block_no block = move->block;
 
@@ -233,20 +308,39 @@ static void moves_end(struct dfs_meta *meta)
 static void pass_end(struct dfs_meta *meta)
 {
     struct meta_rebalance *rebalance = meta->rebalance;
+    const dfs_duration_ns interval_ns = meta->config.heartbeat_interval_ns;
 
+    rebalance->is_stuck = !rebalance->began && meta->repair->moves.count == 0;
     rebalance->next = 1;
-    if (!rebalance->began && meta->repair->moves.count == 0) {
+    rebalance->began = false;
+    if (!rebalance->is_stuck) {
+        rebalance->free_at = meta->fair + interval_ns; /* what was moved is counted anew */
+        return;
+    }
+    rebalance->spread_at = meta->fair + STUCK_INTERVALS * interval_ns + meta->repair->census.misplaced * STUCK_BLOCK_NS;
+    if (meta_rebalance_runs(meta)) {
         meta_append_group(meta);
         meta_append(meta, META_RECORD_REBALANCE, &(struct meta_r_rebalance){.on = 0});
         dfs_trace_note(&meta->env, DFS_OK, "the data servers are balanced");
     }
-    rebalance->began = false;
 }
 
-static bool may_begin(const struct dfs_meta *meta)
+static bool has_work(const struct dfs_meta *meta)
 {
-    return meta_rebalance_runs(meta) && !meta_deletions_are_held(meta) && meta->repair->moves.count < META_MOVES_MAX &&
-           !meta->journal->blocked;
+    return meta_rebalance_runs(meta) || meta->repair->census.misplaced > 0;
+}
+
+/* When the next block may be looked at. */
+static dfs_time_ns look_at(const struct dfs_meta *meta)
+{
+    const struct meta_rebalance *rebalance = meta->rebalance;
+
+    if (!has_work(meta) || meta_deletions_are_held(meta) || meta->repair->moves.count >= META_MOVES_MAX ||
+        meta->journal->blocked)
+        return DFS_NEVER;
+    if (meta_rebalance_runs(meta) || rebalance->openings != meta->repair->openings)
+        return rebalance->free_at;
+    return dfs_time_max(rebalance->free_at, rebalance->spread_at);
 }
 
 bool meta_rebalance_step(struct dfs_meta *meta)
@@ -254,16 +348,25 @@ bool meta_rebalance_step(struct dfs_meta *meta)
     struct meta_rebalance *rebalance = meta->rebalance;
     const uint64_t rate = meta->config.rebalance_bandwidth_bytes_per_s;
 
-    if (!meta_rebalance_runs(meta) && meta->repair->moves.count == 0)
+    if (!has_work(meta)) {
+        rebalance->next = 1;
+        rebalance->began = false;
+        rebalance->is_stuck = false;
+        rebalance->spread_at = 0;
+    }
+    if (meta->repair->moves.count == 0 && meta->fair < look_at(meta))
         return false;
     (void)meta_rebalance_look(meta);
     moves_end(meta);
-    for (uint32_t left = meta->config.bounds.looks; may_begin(meta) && meta->fair >= rebalance->free_at; left--) {
+    for (uint32_t left = meta->config.bounds.looks; meta->fair >= look_at(meta); left--) {
         if (left == 0)
             return true;
+        if (rebalance->next == 1) {
+            rebalance->openings = meta->repair->openings;
+            rebalance->spread_at = 0;
+        }
         if (rebalance->next > meta->map->blocks.used) {
             pass_end(meta);
-            rebalance->free_at = meta->fair + meta->config.heartbeat_interval_ns; /* what was moved is counted anew */
             return false;
         }
         const meta_block_no number = rebalance->next++;
@@ -271,6 +374,7 @@ bool meta_rebalance_step(struct dfs_meta *meta)
         if (!try_block(meta, number))
             continue;
         rebalance->began = true;
+        rebalance->is_stuck = false;
         rebalance->free_at = dfs_time_max(rebalance->free_at, meta->fair) +
                              (uint64_t)meta_blockmap_block(meta->map, number)->length_bytes * DFS_SECONDS / rate;
     }
@@ -279,7 +383,7 @@ bool meta_rebalance_step(struct dfs_meta *meta)
 
 dfs_time_ns meta_rebalance_deadline(const struct dfs_meta *meta)
 {
-    if (may_begin(meta))
-        return meta->rebalance->free_at;
-    return meta->repair->moves.count > 0 ? meta->fair + meta->config.heartbeat_interval_ns : DFS_NEVER;
+    const dfs_time_ns at = look_at(meta);
+
+    return meta->repair->moves.count > 0 ? dfs_time_min(at, meta->fair + meta->config.heartbeat_interval_ns) : at;
 }

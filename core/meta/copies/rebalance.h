@@ -1,16 +1,22 @@
 /*
- * rebalance.h - dfs rebalance: blocks go from fuller data servers to emptier ones, until each has its share.
+ * rebalance.h - moves replicas in the background, for two reasons that share `rebalance_bandwidth`.
  *
- * A server's share is the part of all blocks that its disk is of all disks, counting what others use there as not there. A block is moved only if the source has
- * more than its share without it, and the target no more than its share with it. So nothing is moved back, and it ends. repair_moves.c says why no block ever
- * has fewer copies than wanted. The journal knows that it runs: it goes on after a restart.
+ * Spreading runs by itself: a replica that shares a zone or a host with another one goes to a domain that has none.
+ *
+ * Balancing runs after dfs rebalance: blocks go from fuller data servers to emptier ones, until each has its share. A
+ * server's share is the part of all blocks that its disk is of all disks, counting what others use there as not there.
+ * A block is moved only if the source has more than its share without it, and the target no more than its share with
+ * it. The journal knows that it runs: it continues after a restart.
+ *
+ * No move costs a block a failure domain. So nothing is moved back, and both end. repair_moves.c says why no block ever
+ * has fewer copies than wanted.
  */
 #ifndef DFS_CORE_META_COPIES_REBALANCE_H
 #define DFS_CORE_META_COPIES_REBALANCE_H
 
 #include "core/meta/server/server.h"
 
-/* Moves under way. Most wait until their surplus copies may be removed. */
+/* Moves under way. */
 #define META_MOVES_MAX 1024
 
 /* What a data server has, and should have. */
@@ -18,6 +24,9 @@ struct meta_share {
     bool takes_part;    /* takes and sends blocks now, and keeps its copies */
     uint64_t has_bytes; /* as if the moves under way had ended */
     uint64_t share_bytes;
+    uint64_t disk_bytes;   /* its blocks, and its part of the free space of its file system */
+    uint64_t coming_bytes; /* of moves to it whose copy has not arrived */
+    uint32_t sharers;      /* at meta_room.first: servers on that file system that take part */
 };
 
 struct meta_rebalance {
@@ -25,6 +34,9 @@ struct meta_rebalance {
     uint32_t next;             /* the block that is looked at next */
     bool began;                /* a move began in this pass over all blocks */
     dfs_time_ns free_at;       /* fair: by the bandwidth, the next move may begin */
+    dfs_time_ns spread_at;     /* fair: without balancing, the next pass does not begin earlier */
+    uint32_t openings;         /* meta_repair.openings when the last pass began: a further one ends that wait */
+    bool is_stuck;             /* the last pass could move none of the misplaced blocks */
     uint64_t moved_blocks;     /* since this start of metadata */
     uint64_t moved_bytes;
 };
@@ -36,7 +48,7 @@ void meta_rebalance_close(struct dfs_meta *meta);
 void meta_rebalance_begin(struct dfs_meta *meta);
 bool meta_rebalance_runs(const struct dfs_meta *meta);
 
-/* Computes the shares. Returns how many bytes some servers have beyond theirs. */
+/* Computes the shares. Returns how many bytes are still to be moved: those beyond the shares, and of moves under way. */
 uint64_t meta_rebalance_look(const struct dfs_meta *meta);
 
 /* Returns whether there is more to do at once. */

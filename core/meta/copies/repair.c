@@ -39,6 +39,7 @@ void meta_repair_close(struct meta_repair *repair)
     dfs_list_each(at, &repair->troubles) dfs_free(dfs_container_of(at, struct meta_trouble, all));
     dfs_map_close(&repair->trouble);
     meta_moves_close(repair);
+    dfs_free(repair->census.kinds);
     meta_pool_close(&repair->queued);
     for (uint32_t i = 0; i < repair->copyings_used; i++)
         dfs_free(repair->copyings[i]);
@@ -225,6 +226,7 @@ static void evaluate_missing(struct meta_repair *repair, meta_block_no number, c
     case META_QUEUE_RUNNING:
     case META_QUEUE_CLEAR:
     case META_QUEUE_EXCESS:
+    case META_QUEUE_MOVED:
     case META_QUEUE_TRIMMING:
         if (urgent || cause == META_REPAIR_NEWS)
             meta_queue_move(repair, number, ready, 0);
@@ -251,6 +253,7 @@ void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum
         return;
     view = view_of(repair, number);
     set_level(repair, block, level_of(&view));
+    meta_census_count(repair, number);
 
     /* A copy that came back makes one under way needless; the target's copy will be found too many if it
      * still arrives. */
@@ -270,7 +273,9 @@ void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum
             meta_queue_move(repair, number, META_QUEUE_CLEAR, 0);
         else if (view.staying - view.doubted <= view.wanted)
             meta_queue_move(repair, number, META_QUEUE_NONE, 0);
-        else if (block->queue != META_QUEUE_TRIMMING)
+        else if (block->queue == META_QUEUE_RUNNING && meta_repair_move_of(repair, number) != NULL)
+            meta_queue_move(repair, number, META_QUEUE_MOVED, 0); /* trim_ns is for servers that come and go */
+        else if (block->queue != META_QUEUE_TRIMMING && block->queue != META_QUEUE_MOVED)
             meta_queue_move(repair, number, META_QUEUE_EXCESS, now + repair->policy.trim_ns);
     }
 }
@@ -286,6 +291,7 @@ void meta_repair_forget(struct meta_repair *repair, meta_block_no number, dfs_ti
     meta_repair_move_forget(repair, number);
     DFS_ASSERT(block->queue == META_QUEUE_NONE && block->queued == 0);
     set_level(repair, block, LEVEL_WHOLE);
+    meta_census_forget(repair, number);
 }
 
 /* Ends a copy for a reason that says nothing about its servers. */
@@ -313,15 +319,20 @@ static void end_side(struct meta_repair *repair, struct meta_repair_node *node, 
 void meta_repair_rights(struct meta_repair *repair, uint16_t index, uint8_t rights, dfs_time_ns now)
 {
     struct meta_repair_node *node = meta_repair_node_need(repair, index);
-    const uint8_t gained = rights & (uint8_t)~meta_room_rights(repair->rooms, index);
+    const uint8_t changed = rights ^ meta_room_rights(repair->rooms, index);
+    const uint8_t gained = rights & changed;
 
     meta_room_rights_set(repair->rooms, index, rights);
+    if ((changed & META_RIGHT_STAYS) != 0)
+        meta_repair_domains_changed(repair);
     for (enum meta_side side = 0; side < META_SIDES; side++) {
         if ((rights & meta_side_right(side)) == 0)
             end_side(repair, node, side, now);
     }
-    if ((gained & (META_RIGHT_SOURCE | META_RIGHT_TARGET)) != 0)
+    if ((gained & (META_RIGHT_SOURCE | META_RIGHT_TARGET)) != 0) {
         repair->unplaced_left = repair->queues[META_QUEUE_UNPLACED].count;
+        repair->openings++;
+    }
     meta_repair_node_wake(repair, node, now);
 }
 
@@ -559,14 +570,15 @@ dfs_time_ns meta_repair_deadline(const struct meta_repair *repair)
 
 dfs_time_ns meta_repair_trim_deadline(const struct meta_repair *repair)
 {
-    return meta_queue_due(repair, META_QUEUE_EXCESS);
+    return dfs_time_min(meta_queue_due(repair, META_QUEUE_EXCESS), meta_queue_due(repair, META_QUEUE_MOVED));
 }
 
 meta_block_no meta_repair_trim_next(struct meta_repair *repair, dfs_time_ns now)
 {
-    const meta_block_no number = repair->queues[META_QUEUE_EXCESS].first;
+    const bool is_due = meta_queue_due(repair, META_QUEUE_EXCESS) <= now;
+    const meta_block_no number = repair->queues[is_due ? META_QUEUE_EXCESS : META_QUEUE_MOVED].first;
 
-    if (number == 0 || meta_queue_due(repair, META_QUEUE_EXCESS) > now)
+    if (number == 0)
         return 0;
     meta_queue_move(repair, number, META_QUEUE_TRIMMING, 0);
     return number;

@@ -33,7 +33,7 @@
  * bounded. One whose source or target was busy (UNAVAILABLE) waits backoff_ns. */
 #define META_BACKOFF_STEPS 6
 
-/* Failures after which another target is taken even if it is in a worse zone. */
+/* Failures after which another target is taken even if it is in a worse failure domain. */
 #define META_TARGET_TRIES 2
 
 /* Copies of one block that are considered. More than this is a fault somewhere else; the rest is left alone. */
@@ -64,6 +64,7 @@
     X(RUNNING, "being copied") \
     X(CLEAR, "whole: a bad copy is to be removed") \
     X(EXCESS, "whole: copies too many") \
+    X(MOVED, "whole: moved, and the old replica is removed next") \
     X(TRIMMING, "whole: copies are read before one too many is removed")
 
 enum meta_queue_name {
@@ -163,6 +164,19 @@ enum meta_move_state {
     META_MOVE_ENDED   /* the source has none any more, or its removal is ordered */
 };
 
+/* The three digits of a block's kind say how many live replicas it has, in how many zones and on how many hosts. */
+#define META_KINDS 1000
+
+/* How the blocks are spread over failure domains (repair_domains.c). */
+struct meta_census {
+    uint16_t *kinds; /* by block number; 0: it has no replica that stays */
+    uint32_t kinds_room;
+    uint64_t blocks[META_KINDS]; /* of each kind */
+    struct dfs_domains domains;  /* of the servers whose replicas stay */
+    uint32_t servers;            /* how many these are */
+    uint64_t misplaced;          /* blocks whose replicas could be in more of these domains */
+};
+
 struct meta_trouble;
 
 struct meta_repair {
@@ -175,6 +189,7 @@ struct meta_repair {
     struct meta_pool queued; /* struct meta_queued, by meta_block.queued */
     struct meta_queue queues[META_QUEUE_COUNT];
     uint32_t unplaced_left; /* of UNPLACED, to be tried again in this round */
+    uint32_t openings;      /* how often a server has become a source or a target */
     bool unplaced_again;    /* room came back: a round when unplaced_at has come */
     dfs_time_ns unplaced_at;
     bool settled;           /* start-up safe mode is over: missing copies are missing */
@@ -195,6 +210,8 @@ struct meta_repair {
 
     struct dfs_map moves;      /* struct meta_move, by block */
     struct dfs_list moves_all; /* the same */
+
+    struct meta_census census;
 
     struct dfs_map trouble; /* blocks whose copies failed */
     struct dfs_list troubles;
@@ -277,11 +294,29 @@ void meta_repair_tick(struct meta_repair *repair, dfs_time_ns now);
 /* When meta_repair_tick and meta_repair_next have something to do by the passing of time alone. */
 dfs_time_ns meta_repair_deadline(const struct meta_repair *repair);
 
+/* Failure domains ---------------------------------------------------------------------------------------- */
+
+/* The ring has other domains for a data server. Blocks are not evaluated: the caller scans them. O(data servers). */
+void meta_repair_domains_changed(struct meta_repair *repair);
+
+/* As of its last evaluation: could the block's replicas be in more zones, or on more hosts, of the cluster? */
+bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number);
+
+/* The fewest servers, hosts and zones that the replicas of a block are on. */
+struct meta_least {
+    uint32_t servers;
+    struct dfs_domains domains;
+};
+/* Of the blocks that have a replica that stays, and of a new block with `wanted` replicas. */
+struct meta_least meta_repair_least(const struct meta_repair *repair, uint32_t wanted);
+
 /* Moves -------------------------------------------------------------------------------------------------- */
 
 /* Moves a block that is in no queue: `from` has a good copy, `to` has none and may take one. It begins with the next meta_repair_evaluate of the block, as
  * the end of a move counts from there on. */
 void meta_repair_move(struct meta_repair *repair, meta_block_no block, uint16_t from, uint16_t to, dfs_time_ns now);
+/* Of a block with replicas on `nodes`, one too many: does removing that on `from` leave the most failure domains? */
+bool meta_repair_may_leave(const struct meta_repair *repair, const uint16_t *nodes, uint32_t count, uint16_t from);
 enum meta_move_state meta_repair_move_state(const struct meta_repair *repair, const struct meta_move *move);
 /* NULL: the block is not moved. */
 const struct meta_move *meta_repair_move_of(const struct meta_repair *repair, meta_block_no block);
@@ -291,8 +326,8 @@ void meta_repair_move_forget(struct meta_repair *repair, meta_block_no block);
 /* Trimming ----------------------------------------------------------------------------------------------- */
 
 /*
- * Which copies of a block would be kept and which are too many. As many as wanted are kept, in as many zones as possible; victims are taken from servers that
- * vanished often, then from the fullest. Only copies on servers that take orders are named: others can be neither verified nor removed. false: nothing to trim
+ * Which copies of a block would be kept and which are too many. As many as wanted are kept, in as many failure domains as possible; victims are taken
+ * from servers that vanished often, then from the fullest. Only copies on servers that take orders are named: others can be neither verified nor removed. false: nothing to trim
  * now.
  */
 struct meta_trim_plan {
@@ -303,7 +338,7 @@ struct meta_trim_plan {
 };
 bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no number, struct meta_trim_plan *ret_plan);
 
-/* The oldest block of EXCESS whose time has come, moved to TRIMMING; 0: none. */
+/* The oldest block of EXCESS whose time has come, or else of MOVED, moved to TRIMMING; 0: none. */
 meta_block_no meta_repair_trim_next(struct meta_repair *repair, dfs_time_ns now);
 dfs_time_ns meta_repair_trim_deadline(const struct meta_repair *repair);
 /* The servers are too busy to begin: back to the front of the queue. */

@@ -1,5 +1,5 @@
 /*
- * repair_choice.c - chooses the source and the target of a copy, and which copies are surplus: by zones, load and earlier failures.
+ * repair_choice.c - chooses the source and the target of a copy, and which copies are surplus: by failure domains, load and earlier failures.
  */
 #include "core/meta/copies/repair_inside.h"
 
@@ -11,8 +11,8 @@
 struct around {
     const struct meta_repair *repair;
     const struct meta_block *block;
-    uint16_t holders[META_COPIES_EXAMINED_MAX + DFS_REPLICAS_MAX]; /* their zones are used */
-    uint16_t others[META_COPIES_EXAMINED_MAX]; /* bad or leaving: no target either, but their zones are free */
+    uint16_t holders[META_COPIES_EXAMINED_MAX + DFS_REPLICAS_MAX]; /* their domains are used */
+    uint16_t others[META_COPIES_EXAMINED_MAX]; /* bad or leaving: no target either, but their domains are free */
     uint32_t holders_count;
     uint32_t others_count;
     uint16_t avoid;
@@ -113,17 +113,9 @@ static uint16_t pick_own(const struct around *around, meta_block_no number, uint
     return META_NODE_NONE;
 }
 
-static bool zone_is_free(const struct around *around, uint16_t node)
+static unsigned gain_of(const struct around *around, uint16_t node)
 {
-    const struct dfs_keyring *ring = around->repair->ring;
-
-    for (uint32_t i = 0; i < around->holders_count; i++) {
-        const uint16_t holder = around->holders[i];
-
-        if (dfs_keyring_has(ring, holder) && ring->members[holder].zone == ring->members[node].zone)
-            return false;
-    }
-    return true;
+    return dfs_placement_gain(around->repair->ring, around->holders, around->holders_count, node);
 }
 
 uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_no number,
@@ -151,19 +143,19 @@ uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_
     *ret_park = best;
     if (best == META_NODE_NONE)
         return pick_own(around, number, ret_park);
-    /* A busy server in a zone of its own is better than an idle one beside another copy, so the block waits for it. */
-    const bool spread = zone_is_free(around, best);
+    /* A busy server in a domain of its own is better than an idle one beside another copy, so the block waits for it. */
+    const unsigned gain = gain_of(around, best);
 
     target = pick_target(around, true, avoid);
-    if (target != META_NODE_NONE && (!spread || zone_is_free(around, target)))
+    if (target != META_NODE_NONE && gain_of(around, target) >= gain)
         return target;
     if (avoid == META_NODE_NONE)
         return META_NODE_NONE;
-    /* The only one in such a zone has failed: it gets a few more tries before a worse place is taken. */
+    /* The only one in such a domain has failed: it gets a few more tries before a worse place is taken. */
     if (target != META_NODE_NONE && trouble->attempts > META_TARGET_TRIES)
         return target;
     target = pick_target(around, true, META_NODE_NONE);
-    return target != META_NODE_NONE && (!spread || zone_is_free(around, target)) ? target : META_NODE_NONE;
+    return target != META_NODE_NONE && gain_of(around, target) >= gain ? target : META_NODE_NONE;
 }
 
 static bool may_be_source(const struct meta_repair *repair, const struct meta_copy *copy)
@@ -229,29 +221,16 @@ meta_copy_no meta_repair_bad_copy(const struct meta_repair *repair, meta_block_n
 
 /* Trimming ------------------------------------------------------------------------------------------------ */
 
-static uint16_t zone_of(const struct meta_repair *repair, uint16_t node)
-{
-    return dfs_keyring_has(repair->ring, node) ? repair->ring->members[node].zone : 0;
-}
-
 /* Is `a` the better victim of the two? */
-static bool victim_before(const struct meta_repair *repair, const meta_copy_no *left, uint32_t count, uint32_t a,
+static bool victim_before(const struct meta_repair *repair, const uint16_t *left, uint32_t count, uint32_t a,
                           uint32_t b)
 {
-    const uint16_t nodes[2] = {meta_blockmap_copy(repair->map, left[a])->node,
-                               meta_blockmap_copy(repair->map, left[b])->node};
-    bool alone[2] = {true, true};
+    const uint16_t nodes[2] = {left[a], left[b]};
+    const unsigned gains[2] = {dfs_placement_gain(repair->ring, left, count, nodes[0]),
+                               dfs_placement_gain(repair->ring, left, count, nodes[1])};
 
-    for (uint32_t i = 0; i < count; i++) {
-        const uint16_t zone = zone_of(repair, meta_blockmap_copy(repair->map, left[i])->node);
-
-        for (uint32_t k = 0; k < 2; k++) {
-            if (i != (k == 0 ? a : b) && zone == zone_of(repair, nodes[k]))
-                alone[k] = false;
-        }
-    }
-    if (alone[0] != alone[1])
-        return alone[1];
+    if (gains[0] != gains[1])
+        return gains[0] < gains[1];
     const struct meta_repair_node *first = repair->nodes[nodes[0]];
     const struct meta_repair_node *second = repair->nodes[nodes[1]];
 
@@ -282,14 +261,17 @@ bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no numbe
 
     ret_plan->victims_count = 0;
     while (count > wanted) {
+        uint16_t nodes[META_COPIES_EXAMINED_MAX];
         uint32_t victim = 0;
 
+        for (uint32_t i = 0; i < count; i++)
+            nodes[i] = meta_blockmap_copy(repair->map, left[i])->node;
         for (uint32_t i = 1; i < count; i++) {
-            if (!victim_before(repair, left, count, victim, i))
+            if (!victim_before(repair, nodes, count, victim, i))
                 victim = i;
         }
         for (uint32_t i = 0; i < count && move != NULL; i++) {
-            if (meta_blockmap_copy(repair->map, left[i])->node == move->from)
+            if (nodes[i] == move->from && meta_repair_may_leave(repair, nodes, count, move->from))
                 victim = i;
         }
         for (uint32_t i = 0; i < count && !meta_blockmap_copy(repair->map, left[victim])->stays_closed; i++) {

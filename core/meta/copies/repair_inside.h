@@ -106,6 +106,12 @@ bool meta_queue_is_sound(const struct meta_repair *repair, const struct meta_que
 void meta_moves_init(struct meta_repair *repair);
 void meta_moves_close(struct meta_repair *repair);
 
+/* repair_domains.c ---------------------------------------------------------------------------------------- */
+
+/* Counts the block by its replicas as they are now; or not at all, because it leaves the map. */
+void meta_census_count(struct meta_repair *repair, meta_block_no number);
+void meta_census_forget(struct meta_repair *repair, meta_block_no number);
+
 /* repair_choice.c ----------------------------------------------------------------------------------------- */
 
 /* The target, or META_NODE_NONE and *ret_park: the server to wait for (META_NODE_NONE: there is no target at all). `trouble` may be NULL. */

@@ -69,9 +69,28 @@ static bool was_read(const struct dfs_meta *meta, const struct meta_trim *trim, 
     return false;
 }
 
+static struct dfs_domains domains_kept(const struct dfs_meta *meta, const struct meta_trim_plan *plan)
+{
+    uint16_t nodes[DFS_REPLICAS_MAX];
+
+    for (uint32_t i = 0; i < plan->keep_count; i++)
+        nodes[i] = meta_blockmap_copy(meta->map, plan->keep[i])->node;
+    return dfs_placement_domains(&meta->nodes->ring, nodes, plan->keep_count);
+}
+
+static bool keeps_more_domains(const struct dfs_meta *meta, const struct meta_trim_plan *a,
+                               const struct meta_trim_plan *b)
+{
+    const struct dfs_domains of_a = domains_kept(meta, a);
+    const struct dfs_domains of_b = domains_kept(meta, b);
+
+    return of_a.zones != of_b.zones ? of_a.zones > of_b.zones : of_a.hosts > of_b.hosts;
+}
+
 /*
  * Divides the present copies: those that were read stay, the others go. (The present plan is not used: it prefers to take copies from the fullest server,
- * which may have changed since the reading.) false: a copy that was read is gone or bad by now, or too few were read.
+ * which may have changed since the reading.) false: a copy that was read is gone or bad by now, or too few were read, or
+ * one has appeared in a better failure domain.
  */
 static bool part(const struct dfs_meta *meta, const struct meta_trim *trim, const struct meta_trim_plan *now,
                  struct meta_trim_plan *ret_plan)
@@ -91,7 +110,8 @@ static bool part(const struct dfs_meta *meta, const struct meta_trim *trim, cons
                 ret_plan->keep[ret_plan->keep_count++] = copy;
         }
     }
-    return ret_plan->keep_count == trim->keep.count && ret_plan->keep_count == now->keep_count;
+    return ret_plan->keep_count == trim->keep.count && ret_plan->keep_count == now->keep_count &&
+           !keeps_more_domains(meta, now, ret_plan);
 }
 
 static void order_away(struct dfs_meta *meta, const struct meta_trim *trim, meta_copy_no copy)

@@ -21,6 +21,7 @@
 #include "core/meta/server/reply.h"
 #include "core/wire/version.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void refuse(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
@@ -168,6 +169,9 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     DFS_ASSERT(dfs_id_equal(&node->id, &join->node));
     if (node->forgotten || node->gone_ms != 0 || !dfs_text_equal(name, dfs_text_of(node->name)))
         meta_append(meta, META_RECORD_SERVER, &(struct meta_r_server){.number = node->index, .name = name});
+    (void)snprintf(node->host, sizeof node->host, "%.*s", (int)join->host.count,
+                   join->host.count > 0 ? join->host.at : "");
+    node->filesystem = join->filesystem;
     meta_member_begin(meta, node, peer, record.incarnation);
     node->version = peer->version;
     node->has_past = join->journal_seen > 0;

@@ -75,7 +75,7 @@ static void set_in_ring(struct dfs_meta *meta, struct meta_node *node)
     if (in == dfs_keyring_has(ring, node->index))
         return;
     if (in)
-        dfs_keyring_add(ring, node->index, &node->id, node->zone, node->capacity_bytes);
+        dfs_keyring_add(ring, node->index, &node->id, node->capacity_bytes);
     else
         dfs_keyring_remove(ring, node->index);
 }
@@ -258,6 +258,9 @@ void meta_member_begin(struct dfs_meta *meta, struct meta_node *node, struct met
     if (before == DFS_NODE_JOINING)
         node_enter(meta, node, DFS_NODE_JOINING, "join");
     meta_member_refresh(meta, node, "join");
+    /* Its domains may have changed. The end of its inventory has all of its blocks evaluated. */
+    meta_node_locate(meta->nodes, node);
+    meta_repair_domains_changed(meta->repair);
 }
 
 void meta_member_unlinked(struct dfs_meta *meta, struct meta_peer *peer)

@@ -94,16 +94,21 @@ static void members_grow(struct dfs_keyring *ring, uint16_t index)
     ring->members_room = room;
 }
 
-void dfs_keyring_add(struct dfs_keyring *ring, uint16_t index, const struct dfs_id *node, uint16_t zone,
-                     uint64_t capacity_bytes)
+void dfs_keyring_locate(struct dfs_keyring *ring, uint16_t index, struct dfs_domain domain)
+{
+    DFS_ASSERT(!dfs_keyring_has(ring, index) && domain.zone < DFS_ZONES_MAX && domain.host < DFS_NODES_MAX);
+    members_grow(ring, index);
+    ring->members[index].domain = domain;
+}
+
+void dfs_keyring_add(struct dfs_keyring *ring, uint16_t index, const struct dfs_id *node, uint64_t capacity_bytes)
 {
     members_grow(ring, index);
     struct dfs_keyring_member *member = &ring->members[index];
 
-    DFS_ASSERT(member->positions == NULL && zone < DFS_ZONES_MAX);
+    DFS_ASSERT(!dfs_keyring_has(ring, index));
     if (ring->members_count == 0 || ring->share_bytes == 0)
         ring->share_bytes = capacity_bytes;
-    member->zone = zone;
     member->positions_count = positions_for(ring, capacity_bytes);
     member->positions = dfs_alloc_zero_array(member->positions_count, sizeof *member->positions);
     for (uint32_t i = 0; i < member->positions_count; i++) {
@@ -118,8 +123,8 @@ void dfs_keyring_add(struct dfs_keyring *ring, uint16_t index, const struct dfs_
         DFS_ASSERT(other == NULL);
     }
     ring->members_count++;
-    if (ring->zone_members[zone]++ == 0)
-        ring->zones_count++;
+    ring->domains.zones += ring->zone_members[member->domain.zone]++ == 0;
+    ring->domains.hosts += ring->host_members[member->domain.host]++ == 0;
 }
 
 void dfs_keyring_remove(struct dfs_keyring *ring, uint16_t index)
@@ -133,8 +138,8 @@ void dfs_keyring_remove(struct dfs_keyring *ring, uint16_t index)
     member->positions = NULL;
     member->positions_count = 0;
     ring->members_count--;
-    if (--ring->zone_members[member->zone] == 0)
-        ring->zones_count--;
+    ring->domains.zones -= --ring->zone_members[member->domain.zone] == 0;
+    ring->domains.hosts -= --ring->host_members[member->domain.host] == 0;
 }
 
 void dfs_keyring_weigh(struct dfs_keyring *ring, uint16_t index, uint64_t capacity_bytes)
@@ -142,7 +147,6 @@ void dfs_keyring_weigh(struct dfs_keyring *ring, uint16_t index, uint64_t capaci
     DFS_ASSERT(dfs_keyring_has(ring, index));
     const struct dfs_keyring_member *member = &ring->members[index];
     const uint32_t before = member->positions_count;
-    const uint16_t zone = member->zone;
     const struct dfs_id node = member->positions[0].node;
     uint32_t after;
 
@@ -154,7 +158,7 @@ void dfs_keyring_weigh(struct dfs_keyring *ring, uint16_t index, uint64_t capaci
     if ((after > before ? after - before : before - after) <= before / POSITIONS_SLACK)
         return;
     dfs_keyring_remove(ring, index);
-    dfs_keyring_add(ring, index, &node, zone, capacity_bytes);
+    dfs_keyring_add(ring, index, &node, capacity_bytes);
 }
 
 bool dfs_keyring_has(const struct dfs_keyring *ring, uint16_t index)

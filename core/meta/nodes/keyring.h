@@ -36,10 +36,22 @@ struct dfs_keyring_position {
     uint16_t index; /* the node's, in the caller's table */
 };
 
+/* The failure domains of a server, by their numbers. */
+struct dfs_domain {
+    uint16_t zone; /* < DFS_ZONES_MAX */
+    uint16_t host; /* < DFS_NODES_MAX */
+};
+
+/* How many different failure domains some servers are in. */
+struct dfs_domains {
+    uint32_t zones;
+    uint32_t hosts;
+};
+
 struct dfs_keyring_member {
     struct dfs_keyring_position *positions; /* owned; NULL: not a member */
     uint32_t positions_count;
-    uint16_t zone;
+    struct dfs_domain domain; /* also while it is not a member */
 };
 
 struct dfs_keyring {
@@ -47,8 +59,9 @@ struct dfs_keyring {
     struct dfs_keyring_member *members; /* by node index */
     uint32_t members_room;
     uint32_t members_count;
-    uint32_t zone_members[DFS_ZONES_MAX];
-    uint32_t zones_count; /* zones with at least one member */
+    uint16_t zone_members[DFS_ZONES_MAX];
+    uint16_t host_members[DFS_NODES_MAX];
+    struct dfs_domains domains; /* with at least one member */
     uint32_t unit;
     uint64_t share_bytes; /* capacity that gets `unit` positions; 0: none is known yet */
 };
@@ -56,10 +69,17 @@ struct dfs_keyring {
 void dfs_keyring_init(struct dfs_keyring *ring, uint32_t unit);
 void dfs_keyring_close(struct dfs_keyring *ring);
 
-/* Adds the node under `index` (< DFS_NODES_MAX) in `zone` (< DFS_ZONES_MAX). Asserts that it is no member.
- * O(p log n). */
-void dfs_keyring_add(struct dfs_keyring *ring, uint16_t index, const struct dfs_id *node, uint16_t zone,
-                     uint64_t capacity_bytes);
+/* Sets the failure domains of the node under `index` (< DFS_NODES_MAX). Asserts that it is no member. */
+void dfs_keyring_locate(struct dfs_keyring *ring, uint16_t index, struct dfs_domain domain);
+
+/* As they were set last; zeros if they never were. */
+static inline struct dfs_domain dfs_keyring_domain(const struct dfs_keyring *ring, uint16_t index)
+{
+    return index < ring->members_room ? ring->members[index].domain : (struct dfs_domain){0, 0};
+}
+
+/* Adds the node under `index` (< DFS_NODES_MAX). Asserts that it is no member. O(p log n). */
+void dfs_keyring_add(struct dfs_keyring *ring, uint16_t index, const struct dfs_id *node, uint64_t capacity_bytes);
 
 /* Changes the member's number of positions with its capacity; those that it keeps stay where they are. A change of less than a sixteenth is ignored, and so
  * is a capacity of 0: that store cannot be read now. O(p log n). */

@@ -37,65 +37,124 @@ uint64_t dfs_placement_hash(const struct dfs_id *file, uint32_t block_index, uin
     return dfs_hash64(1, bytes, sizeof bytes);
 }
 
+unsigned dfs_placement_gain(const struct dfs_keyring *ring, const uint16_t *nodes, uint32_t count, uint16_t node)
+{
+    const struct dfs_domain own = dfs_keyring_domain(ring, node);
+    unsigned gain = DFS_GAINS_ZONE | DFS_GAINS_HOST;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct dfs_domain other = dfs_keyring_domain(ring, nodes[i]);
+
+        if (nodes[i] == node)
+            continue;
+        if (other.zone == own.zone)
+            gain &= ~DFS_GAINS_ZONE;
+        if (other.host == own.host)
+            gain &= ~DFS_GAINS_HOST;
+    }
+    return gain;
+}
+
+struct dfs_domains dfs_placement_domains(const struct dfs_keyring *ring, const uint16_t *nodes, uint32_t count)
+{
+    struct dfs_domains domains = {0, 0};
+
+    for (uint32_t i = 0; i < count; i++) {
+        const unsigned gain = dfs_placement_gain(ring, nodes, i, nodes[i]);
+
+        domains.zones += (gain & DFS_GAINS_ZONE) != 0;
+        domains.hosts += (gain & DFS_GAINS_HOST) != 0;
+    }
+    return domains;
+}
+
+/* One search. It goes round the ring at most once, and only as far as it has to. */
 struct walk {
     const struct dfs_keyring *ring;
-    uint64_t zones_used[DFS_ZONES_MAX / 64];
-    uint32_t zones_used_count;
-    uint16_t second[DFS_REPLICAS_MAX]; /* eligible, but in a zone that is used */
-    uint32_t second_count;
+    const struct dfs_placement_rule *rule;
+    const struct dfs_keyring_position *at;
+    struct seen seen;
+    uint32_t members_left;
+    uint16_t found[DFS_NODES_MAX]; /* the eligible servers so far, clockwise */
+    uint32_t found_count;
+    uint16_t taken[DFS_HOLDERS_MAX + DFS_REPLICAS_MAX]; /* the holders, then those that were chosen */
+    uint32_t taken_count;
+    struct dfs_domains unused; /* domains of the ring's members that none of `taken` is in */
 };
 
-/* true when the zone was free until now */
-static bool zone_take(struct walk *walk, uint16_t zone)
+/* Appends the next eligible server to `found`; false: there is none. */
+static bool walk_on(struct walk *walk)
 {
-    const uint64_t bit = UINT64_C(1) << (zone % 64);
+    while (walk->members_left > 0) {
+        const uint16_t index = walk->at->index;
 
-    if ((walk->zones_used[zone / 64] & bit) != 0)
+        walk->at = dfs_keyring_next(walk->ring, walk->at);
+        if (seen_before(&walk->seen, index))
+            continue;
+        walk->members_left--;
+        if (walk->rule->eligible(walk->rule->ctx, index)) {
+            walk->found[walk->found_count++] = index;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_taken(const struct walk *walk, uint16_t index)
+{
+    for (uint32_t i = 0; i < walk->taken_count; i++) {
+        if (walk->taken[i] == index)
+            return true;
+    }
+    return false;
+}
+
+/* Takes the server if it has at least the gains `needed`. */
+static bool take(struct walk *walk, uint16_t index, unsigned needed)
+{
+    const struct dfs_domain domain = dfs_keyring_domain(walk->ring, index);
+    const unsigned gain = dfs_placement_gain(walk->ring, walk->taken, walk->taken_count, index);
+
+    if ((gain & needed) != needed || is_taken(walk, index))
         return false;
-    walk->zones_used[zone / 64] |= bit;
-    if (walk->ring->zone_members[zone] > 0)
-        walk->zones_used_count++;
+    walk->unused.zones -= (gain & DFS_GAINS_ZONE) != 0 && walk->ring->zone_members[domain.zone] > 0;
+    walk->unused.hosts -= (gain & DFS_GAINS_HOST) != 0 && walk->ring->host_members[domain.host] > 0;
+    walk->taken[walk->taken_count++] = index;
     return true;
+}
+
+static bool can_gain(const struct walk *walk, unsigned gain)
+{
+    return ((gain & DFS_GAINS_ZONE) == 0 || walk->unused.zones > 0) &&
+           ((gain & DFS_GAINS_HOST) == 0 || walk->unused.hosts > 0);
 }
 
 uint32_t dfs_placement_choose(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
                               const struct dfs_placement_rule *rule, uint16_t ret_nodes[DFS_REPLICAS_MAX])
 {
-    struct seen seen;
-    struct walk walk = {.ring = ring};
+    struct walk walk; /* not zeroed: a small ring shall not pay for the largest */
     uint32_t chosen = 0;
-    uint32_t members_left = ring->members_count;
 
-    DFS_ASSERT(count <= DFS_REPLICAS_MAX);
-    seen_nobody(&seen, ring);
+    DFS_ASSERT(count <= DFS_REPLICAS_MAX && rule->holders_count <= DFS_HOLDERS_MAX);
+    walk.ring = ring;
+    walk.rule = rule;
+    walk.at = dfs_keyring_at(ring, hash);
+    walk.members_left = ring->members_count;
+    walk.found_count = 0;
+    walk.taken_count = 0;
+    walk.unused = ring->domains;
+    seen_nobody(&walk.seen, ring);
     for (uint32_t i = 0; i < rule->holders_count; i++) {
         const uint16_t index = rule->holders[i];
 
-        if (!dfs_keyring_has(ring, index) || seen_before(&seen, index))
-            continue;
-        members_left--;
-        (void)zone_take(&walk, ring->members[index].zone);
+        (void)take(&walk, index, 0);
+        walk.members_left -= dfs_keyring_has(ring, index) && !seen_before(&walk.seen, index);
     }
-    const struct dfs_keyring_position *at = dfs_keyring_at(ring, hash);
-
-    /* Ends when enough are chosen, when every member was seen, or when no zone is left that could still be
-     * better than what waits in `second`. */
-    while (at != NULL && chosen < count && members_left > 0 &&
-           (walk.zones_used_count < ring->zones_count || chosen + walk.second_count < count)) {
-        const uint16_t index = at->index;
-
-        at = dfs_keyring_next(ring, at);
-        if (seen_before(&seen, index))
-            continue;
-        members_left--;
-        if (!rule->eligible(rule->ctx, index))
-            continue;
-        if (zone_take(&walk, ring->members[index].zone))
-            ret_nodes[chosen++] = index;
-        else if (walk.second_count < DFS_REPLICAS_MAX)
-            walk.second[walk.second_count++] = index;
+    for (unsigned gain = (DFS_GAINS_ZONE | DFS_GAINS_HOST) + 1; gain-- > 0;) {
+        for (uint32_t i = 0; chosen < count && can_gain(&walk, gain) && (i < walk.found_count || walk_on(&walk)); i++) {
+            if (take(&walk, walk.found[i], gain))
+                ret_nodes[chosen++] = walk.found[i];
+        }
     }
-    for (uint32_t i = 0; i < walk.second_count && chosen < count; i++)
-        ret_nodes[chosen++] = walk.second[i];
     return chosen;
 }

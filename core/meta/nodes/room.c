@@ -22,7 +22,7 @@ struct meta_room *meta_room_need(struct meta_rooms *rooms, uint16_t index)
     if (count != rooms->count) {
         rooms->at = dfs_realloc_array(rooms->at, count, sizeof *rooms->at);
         for (uint32_t i = rooms->count; i < count; i++)
-            rooms->at[i] = (struct meta_room){0};
+            rooms->at[i] = (struct meta_room){.first = (uint16_t)i};
         rooms->count = count;
     }
     return &rooms->at[index];
@@ -38,6 +38,31 @@ void meta_room_rights_set(struct meta_rooms *rooms, uint16_t index, uint8_t righ
     }
     rooms->targets += (rights & META_RIGHT_TARGET) != 0;
     room->rights = rights;
+}
+
+static void firsts_set(struct meta_rooms *rooms, uint64_t filesystem)
+{
+    uint32_t first = rooms->count;
+
+    for (uint32_t i = 0; i < rooms->count; i++) {
+        if (rooms->at[i].filesystem != filesystem)
+            continue;
+        if (first == rooms->count || filesystem == 0)
+            first = i;
+        rooms->at[i].first = (uint16_t)first;
+    }
+}
+
+void meta_room_filesystem_set(struct meta_rooms *rooms, uint16_t index, uint64_t filesystem)
+{
+    struct meta_room *room = meta_room_need(rooms, index);
+    const uint64_t before = room->filesystem;
+
+    if (filesystem == before)
+        return;
+    room->filesystem = filesystem;
+    firsts_set(rooms, before);
+    firsts_set(rooms, filesystem);
 }
 
 void meta_room_reserve(struct meta_rooms *rooms, uint16_t index, uint32_t bytes)
@@ -61,43 +86,78 @@ uint64_t meta_rooms_reserved(const struct meta_rooms *rooms)
     return bytes;
 }
 
-static uint64_t free_at(const struct meta_rooms *rooms, uint32_t index)
-{
-    const struct meta_room *room = &rooms->at[index];
+/* A file system, and the servers on it that take blocks. */
+struct space {
+    uint64_t free_bytes;
+    uint32_t servers;
+};
 
-    if ((room->rights & META_RIGHT_TARGET) == 0 || room->free_bytes <= room->reserved_bytes)
-        return 0;
-    return room->free_bytes - room->reserved_bytes;
+/* One for each room, by meta_room.first. The caller frees them. `absent` may be NULL. */
+static struct space *spaces_of(const struct meta_rooms *rooms, const bool *absent)
+{
+    struct space *spaces = dfs_alloc_zero_array(rooms->count + 1, sizeof *spaces);
+
+    for (uint32_t i = 0; i < rooms->count; i++) {
+        const struct meta_room *room = &rooms->at[i];
+        struct space *space = &spaces[room->first];
+
+        if ((room->rights & META_RIGHT_TARGET) == 0 || room->free_bytes == 0 || (absent != NULL && absent[i]))
+            continue;
+        /* They measure at different moments. The lowest figure is the safe one. */
+        if (space->servers++ == 0 || room->free_bytes < space->free_bytes)
+            space->free_bytes = room->free_bytes;
+    }
+    for (uint32_t i = 0; i < rooms->count; i++) {
+        const uint64_t reserved = rooms->at[i].reserved_bytes;
+        struct space *space = &spaces[rooms->at[i].first];
+
+        space->free_bytes -= reserved < space->free_bytes ? reserved : space->free_bytes;
+    }
+    return spaces;
 }
 
-/* A server has at most one copy of each byte, so of `bytes` it takes min(its room, bytes). */
-static bool fits(const struct meta_rooms *rooms, uint64_t bytes, uint32_t copies)
+/* How many bytes of replicas they take of `bytes` of files. A server has at most one replica of each byte. */
+static uint64_t taken_of(const struct space *spaces, uint32_t count, uint64_t bytes)
 {
     uint64_t taken = 0;
 
-    for (uint32_t i = 0; i < rooms->count; i++) {
-        const uint64_t free_bytes = free_at(rooms, i);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct space *space = &spaces[i];
 
-        taken += free_bytes < bytes ? free_bytes : bytes;
+        if (space->servers == 0)
+            continue;
+        const uint64_t part = space->free_bytes / space->servers < bytes ? space->free_bytes : space->servers * bytes;
+
+        if (__builtin_add_overflow(taken, part, &taken))
+            return UINT64_MAX;
     }
-    return taken / copies >= bytes;
+    return taken;
+}
+
+uint64_t meta_rooms_free(const struct meta_rooms *rooms, const bool *absent)
+{
+    struct space *spaces = spaces_of(rooms, absent);
+    const uint64_t bytes = taken_of(spaces, rooms->count, UINT64_MAX);
+
+    dfs_free(spaces);
+    return bytes;
 }
 
 uint64_t meta_rooms_usable(const struct meta_rooms *rooms, uint32_t copies)
 {
-    uint64_t low = 0;
-    uint64_t high = 0;
-
     DFS_ASSERT(copies > 0);
-    for (uint32_t i = 0; i < rooms->count; i++)
-        high = free_at(rooms, i) > high ? free_at(rooms, i) : high;
+    struct space *spaces = spaces_of(rooms, NULL);
+    uint64_t low = 0;
+    uint64_t high = taken_of(spaces, rooms->count, UINT64_MAX) / copies;
+
     while (low < high) {
         const uint64_t middle = high - (high - low) / 2;
 
-        if (fits(rooms, middle, copies))
+        if (taken_of(spaces, rooms->count, middle) / copies >= middle)
             low = middle;
         else
             high = middle - 1;
     }
+    dfs_free(spaces);
     return low;
 }

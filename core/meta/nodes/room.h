@@ -19,6 +19,8 @@
 struct meta_room {
     uint64_t free_bytes;
     uint64_t reserved_bytes; /* of these, for copies under way to it */
+    uint64_t filesystem;     /* equal for servers that report the same free space; 0: its space is its own */
+    uint16_t first;          /* the lowest index of the servers on that file system */
     uint8_t rights;
 };
 
@@ -35,6 +37,9 @@ struct meta_room *meta_room_need(struct meta_rooms *rooms, uint16_t index);
 
 void meta_room_rights_set(struct meta_rooms *rooms, uint16_t index, uint8_t rights);
 
+/* O(data servers). */
+void meta_room_filesystem_set(struct meta_rooms *rooms, uint16_t index, uint64_t filesystem);
+
 /* One that nothing was said about has no rights. */
 static inline uint8_t meta_room_rights(const struct meta_rooms *rooms, uint16_t index)
 {
@@ -50,6 +55,10 @@ static inline bool meta_room_fits(const struct meta_rooms *rooms, uint16_t index
 /* Reserves bytes for a copy that begins, and gives them back when it ends. */
 void meta_room_reserve(struct meta_rooms *rooms, uint16_t index, uint32_t bytes);
 void meta_room_release(struct meta_rooms *rooms, uint16_t index, uint32_t bytes);
+
+/* The free bytes of the servers that take blocks, without those that are `absent` (by index). A file system counts
+ * once. */
+uint64_t meta_rooms_free(const struct meta_rooms *rooms, const bool *absent);
 
 /* How many bytes could still be stored on the servers that take blocks, with `copies` of each on different ones. */
 uint64_t meta_rooms_usable(const struct meta_rooms *rooms, uint32_t copies);

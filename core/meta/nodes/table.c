@@ -152,6 +152,60 @@ bool meta_zone_number(struct meta_nodes *nodes, struct dfs_text text, uint16_t *
     return true;
 }
 
+static bool is_same_host(const struct meta_node *a, const struct meta_node *b)
+{
+    if (a->host[0] != '\0' || b->host[0] != '\0')
+        return strcmp(a->host, b->host) == 0;
+    return memcmp(a->addr.ip, b->addr.ip, sizeof a->addr.ip) == 0;
+}
+
+/* That of another server on the same host, or one that no other server has. So addresses may change for ever. */
+static uint16_t host_number(const struct meta_nodes *nodes, const struct meta_node *node)
+{
+    bool is_used[DFS_NODES_MAX] = {false};
+    uint16_t number = 0;
+
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const struct meta_node *other = nodes->by_index[i];
+        const uint16_t host = dfs_keyring_domain(&nodes->ring, other->index).host;
+
+        if (other == node || !other->is_located)
+            continue;
+        if (is_same_host(node, other))
+            return host;
+        is_used[host] = true;
+    }
+    while (is_used[number])
+        number++;
+    return number;
+}
+
+void meta_node_locate(struct meta_nodes *nodes, struct meta_node *node)
+{
+    const struct dfs_domain domain = {.zone = node->zone, .host = host_number(nodes, node)};
+
+    dfs_keyring_locate(&nodes->ring, node->index, domain);
+    meta_room_filesystem_set(&nodes->rooms, node->index, node->filesystem);
+    node->is_located = true;
+}
+
+bool meta_nodes_span_hosts(const struct meta_nodes *nodes)
+{
+    const struct meta_node *first = NULL;
+
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const struct meta_node *node = nodes->by_index[i];
+
+        if (node->forgotten || node->member.draining)
+            continue;
+        if (first == NULL)
+            first = node;
+        else if (!is_same_host(first, node))
+            return true;
+    }
+    return false;
+}
+
 /* Records ------------------------------------------------------------------------------------------------ */
 
 void meta_nodes_apply_node(struct dfs_meta *meta, const struct meta_r_node *record)

@@ -57,6 +57,10 @@ struct meta_node {
 
     struct dfs_addr addr;
     uint16_t zone;
+    /* From its last JOIN since this start. */
+    char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": the IP address of `addr` names the host */
+    uint64_t filesystem;                    /* room.h */
+    bool is_located;                        /* the ring and the rooms know its domains and its file system */
     uint64_t capacity_bytes;
     uint64_t free_bytes;
 
@@ -129,6 +133,11 @@ const char *meta_node_label(const struct dfs_meta *meta, const struct meta_node 
 
 /* The number of a zone, made if need be; false: DFS_ZONES_MAX. */
 bool meta_zone_number(struct meta_nodes *nodes, struct dfs_text text, uint16_t *ret_zone);
+
+/* Tells the ring and the rooms where a server is that joins. O(data servers). */
+void meta_node_locate(struct meta_nodes *nodes, struct meta_node *node);
+/* Are the servers that belong to the cluster, running or not, on more than one host? Drained ones do not count. */
+bool meta_nodes_span_hosts(const struct meta_nodes *nodes);
 
 /* State -------------------------------------------------------------------------------------------------- */
 

@@ -3,6 +3,7 @@
  * page; the asker adds them up.
  */
 #include "core/base/assert.h"
+#include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
@@ -21,6 +22,7 @@ struct verdict {
     bool lost;
     bool under;
     bool corrupt;
+    bool misplaced;
     bool closed; /* no copy of one of its blocks opens */
 };
 
@@ -68,26 +70,28 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
         verdict.under = verdict.under || live < wanted;
         verdict.corrupt = verdict.corrupt || bad;
         verdict.closed = verdict.closed || none_opens;
+        verdict.misplaced = verdict.misplaced || meta_repair_is_misplaced(meta->repair, number);
     }
     return verdict;
 }
 
 /* Whole files are counted, the others are named: DATA_LOST, BLOCK_LOST (the writer sent a block that does not open), BLOCK_CORRUPT, BLOCK_MISSING
- * (copies are missing). */
+ * (copies are missing), OK (whole, but replicas are misplaced). */
 static void path_check(struct dfs_meta *meta, const struct meta_path *path, struct dfs_m_fsck_page *page)
 {
     const struct verdict verdict = file_check(meta, meta_path_current(meta->ns, path), page);
     struct dfs_w_fsck_path *named;
 
     page->files++;
-    if (!verdict.lost && !verdict.under && !verdict.corrupt)
+    if (!verdict.lost && !verdict.under && !verdict.corrupt && !verdict.misplaced)
         return;
     named = &page->paths[page->paths_count++];
     named->path = meta_path_text(meta, path);
     named->status = verdict.lost      ? DFS_DATA_LOST
                     : verdict.closed  ? DFS_BLOCK_LOST
                     : verdict.corrupt ? DFS_BLOCK_CORRUPT
-                                      : DFS_BLOCK_MISSING;
+                    : verdict.under   ? DFS_BLOCK_MISSING
+                                      : DFS_OK;
 }
 
 /* Moves on to the folder's own name, or to what lies below it; false: there is nothing more. Names that only begin like the folder, such as "docs-old" and
@@ -133,11 +137,13 @@ void meta_on_fsck(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         path_check(meta, walk.path, &page);
         examined = walk.path;
     }
-    /* The next page begins after the last path examined, so that one has to be named, whole or not. */
+    /* The next page begins after the last path examined, so that one has to be named, whole or not. A misplaced one is
+     * named again, because a last entry with OK is only this mark. */
     if (page.more != 0 && examined != NULL) {
         const struct dfs_text last = meta_path_text(meta, examined);
 
-        if (page.paths_count == 0 || !dfs_text_equal(page.paths[page.paths_count - 1].path, last))
+        if (page.paths_count == 0 || page.paths[page.paths_count - 1].status == DFS_OK ||
+            !dfs_text_equal(page.paths[page.paths_count - 1].path, last))
             page.paths[page.paths_count++] = (struct dfs_w_fsck_path){.path = last, .status = DFS_OK};
     }
     meta_reply(meta, peer, request, DFS_MSG_FSCK_PAGE, &page);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/safety.h"
+#include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
@@ -43,14 +44,21 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost)
     return "well";
 }
 
-/* The fewest losses of data servers that could lose data, by the blocks with the fewest copies. */
-static uint32_t losses_survivable(const struct dfs_meta *meta, uint64_t lost)
+/* How many failure domains every block can lose. Nothing is promised while the replicas are still being counted. */
+static void add_domains(const struct dfs_meta *meta, uint64_t lost, struct dfs_m_health_2_done *done)
 {
     const struct meta_repair *repair = meta->repair;
+    const struct meta_least least = meta_repair_least(repair, meta->config.replication);
 
-    if (repair->one_copy > 0 || lost > 0 || meta->config.replication == 1)
-        return 0;
-    return repair->under > repair->lost ? 1 : meta->config.replication - 1;
+    done->hosts = repair->census.domains.hosts;
+    done->zones = repair->census.domains.zones;
+    done->misplaced = repair->census.misplaced;
+    if (!meta->nodes->warm || meta->scans->block != 0 || lost > 0 || repair->one_copy > 0 || least.servers == 0)
+        return;
+    done->host_losses = least.domains.hosts - 1;
+    done->zone_losses = least.domains.zones - 1;
+    /* A cluster on a single host can only be protected against the loss of disks. A note says so. */
+    done->losses_survivable = meta_nodes_span_hosts(meta->nodes) ? done->host_losses : least.servers - 1;
 }
 
 /* Notes: what an operator should know beside the figures. Each function writes one sentence, or returns false. --------- */
@@ -108,8 +116,37 @@ static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
     return true;
 }
 
+static bool note_few_hosts(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint32_t hosts = meta->repair->census.domains.hosts;
+
+    if (hosts == 1)
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "all data servers are on one host: replicas protect against the loss of a data server, but not "
+                       "of that host; add data servers on other hosts");
+    else
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "%u hosts have data servers, so some of a block's %u replicas share a host; add data servers on "
+                       "other hosts",
+                       hosts, meta->config.replication);
+    return meta->nodes->warm && hosts > 0 && hosts < meta->config.replication && meta->repair->census.servers > hosts;
+}
+
+static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint64_t misplaced = meta->repair->census.misplaced;
+
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%llu blocks have replicas that share a host or zone; %s",
+                   (unsigned long long)misplaced,
+                   meta->rebalance->is_stuck
+                       ? "they cannot be moved now: the other hosts or zones lack free space, or these blocks wait "
+                         "for a data server or a repair"
+                       : "they are being moved in the background, at rebalance_bandwidth");
+    return misplaced > 0;
+}
+
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals, note_history, note_stopped, note_plain};
+    note_no_changes, note_refusals, note_history, note_stopped, note_few_hosts, note_misplaced, note_plain};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */
@@ -141,14 +178,21 @@ static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id
 
 static void add_room(const struct dfs_meta *meta, struct dfs_m_health_2_done *done)
 {
+    bool is_counted[DFS_NODES_MAX] = {false}; /* file systems, by meta_room.first */
+
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
 
         if (!node->member.present)
             continue;
+        const uint16_t first = meta->nodes->rooms.at[i].first;
+
+        done->own_bytes += meta_blockmap_node(meta->map, node->index).bytes;
+        if (is_counted[first])
+            continue;
+        is_counted[first] = true;
         done->capacity_bytes += node->capacity_bytes;
         done->free_bytes += node->free_bytes;
-        done->own_bytes += meta_blockmap_node(meta->map, node->index).bytes;
     }
     done->rebalances = meta_rebalance_runs(meta);
     done->rebalance_bytes = done->rebalances != 0 ? meta_rebalance_look(meta) : 0;
@@ -206,7 +250,6 @@ static void reply_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
         .nodes_count = DFS_NODE_STATE_COUNT,
         .under = meta->repair->under - (meta->repair->lost - lost), /* without blocks of removed files */
         .one_copy = meta->repair->one_copy,
-        .losses_survivable = losses_survivable(meta, lost),
         .repair_running = meta->repair->running,
         .repair_bytes_per_s = meta->transfers->rate_per_s,
         .epoch = meta->epoch,
@@ -227,6 +270,7 @@ static void reply_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     meta_checks(meta, add_check, &found);
     done.checks_count = found.count;
     add_room(meta, &done);
+    add_domains(meta, lost, &done);
     add_metadata(meta, metadata, &done);
     /* It does not wait for the journal: a disk that takes nothing is what an operator has to hear of, and so is a shared journal that does not answer.
      * HEALTH_DONE has no checks that could say the latter, so it waits for that. */

@@ -81,9 +81,8 @@ static void look_at_servers(const struct dfs_meta *meta, const struct absent *ab
 
         page->keepers += (rights & META_RIGHT_STAYS) != 0;
         targets += (rights & META_RIGHT_TARGET) != 0;
-        if ((rights & META_RIGHT_TARGET) != 0 && rooms->at[i].free_bytes > rooms->at[i].reserved_bytes)
-            page->room_bytes += rooms->at[i].free_bytes - rooms->at[i].reserved_bytes;
     }
+    page->room_bytes = meta_rooms_free(rooms, absent->at);
     if (targets >= needed || meta_nodes_placeable(meta) < needed)
         return;
     (void)snprintf(words, DFS_WORDS_BYTES_MAX,

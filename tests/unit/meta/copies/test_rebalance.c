@@ -105,12 +105,50 @@ static void the_target_goes_in_the_middle(void **state)
     nrig_assert_sound(&r);
 }
 
+static uint64_t left_bytes(void)
+{
+    const dfs_conn conn = nrig_client(&r, "a:/");
+
+    fake_receive(&r.f, conn, 5, DFS_MSG_HEALTH_2, &(struct dfs_m_health_2){0}, NULL, 0);
+    fake_disk_run(&r.f);
+    return fake_expect(&r.f, conn, DFS_MSG_HEALTH_DONE).newest->health_2_done.rebalance_bytes;
+}
+
+/* Only META_MOVES_MAX are under way at a time, so a wait of each would limit how many small blocks are moved. */
+static void a_move_does_not_wait_for_the_grace_period(void **state)
+{
+    (void)state;
+    r.config.repair_grace_ns = 600 * I;
+    start();
+    assert_true(ask(DFS_REBALANCE_BEGIN));
+    live(10, 3);
+    assert_false(meta_rebalance_runs(r.meta));
+    assert_int_equal(blocks_of(0) + blocks_of(1) + blocks_of(2) + blocks_of(3) + blocks_of(4), 3 * BLOCKS);
+}
+
+static void moves_under_way_are_still_left(void **state)
+{
+    (void)state;
+    start();
+    assert_true(ask(DFS_REBALANCE_BEGIN));
+    const uint64_t all = left_bytes();
+
+    for (unsigned n = 0; n < 3; n++)
+        r.nodes[n].slow = true;
+    live(8, 3);
+    assert_in_range(r.meta->repair->moves.count, BLOCKS / 2, BLOCKS);
+    assert_true(all > 0);
+    assert_int_equal(left_bytes(), all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_empty_server_gets_its_share, set_up, tear_down),
         cmocka_unit_test_setup_teardown(it_stops_and_goes_on_after_a_restart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_target_goes_in_the_middle, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_move_does_not_wait_for_the_grace_period, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(moves_under_way_are_still_left, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

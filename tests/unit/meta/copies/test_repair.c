@@ -66,7 +66,8 @@ static void world_init(const char *zones, const struct meta_repair_policy *polic
     for (uint16_t i = 0; zones[i] != '\0'; i++) {
         const struct dfs_id id = {{1, (uint8_t)i}};
 
-        dfs_keyring_add(&w.ring, i, &id, (uint16_t)(zones[i] - 'a'), 1000);
+        dfs_keyring_locate(&w.ring, i, (struct dfs_domain){.zone = (uint16_t)(zones[i] - 'a'), .host = i});
+        dfs_keyring_add(&w.ring, i, &id, 1000);
         meta_repair_rights(&w.repair, i, ALL, w.now);
         meta_repair_room(&w.repair, i, ROOM, w.now);
     }

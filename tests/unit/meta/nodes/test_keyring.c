@@ -33,7 +33,8 @@ static void add(struct dfs_keyring *ring, uint16_t index, uint64_t capacity)
 {
     const struct dfs_id id = node_id(index);
 
-    dfs_keyring_add(ring, index, &id, index % 5, capacity);
+    dfs_keyring_locate(ring, index, (struct dfs_domain){.zone = index % 5, .host = index});
+    dfs_keyring_add(ring, index, &id, capacity);
 }
 
 /* The simple model: a sorted array of all positions. */
@@ -117,7 +118,8 @@ static void random_joins_and_leaves_keep_the_ring_consistent(void **state)
     }
     assert_int_equal(ring.tree.count, 0);
     assert_int_equal(ring.members_count, 0);
-    assert_int_equal(ring.zones_count, 0);
+    assert_int_equal(ring.domains.zones, 0);
+    assert_int_equal(ring.domains.hosts, 0);
     assert_true(dfs_keyring_is_sound(&ring));
     dfs_keyring_close(&ring);
 }
@@ -350,7 +352,7 @@ static void remove_absent(void)
 static void misuse_is_a_panic(void **state)
 {
     (void)state;
-    assert_true(panics(add_twice, "positions == NULL"));
+    assert_true(panics(add_twice, "!dfs_keyring_has"));
     assert_true(panics(remove_absent, "dfs_keyring_has"));
 }
 

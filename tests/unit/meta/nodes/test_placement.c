@@ -26,7 +26,8 @@ static void members(const char *zones)
     for (uint16_t i = 0; zones[i] != '\0'; i++) {
         struct dfs_id id = {{1, (uint8_t)i}};
 
-        dfs_keyring_add(&ring, i, &id, (uint16_t)(zones[i] - 'a'), 1000);
+        dfs_keyring_locate(&ring, i, (struct dfs_domain){.zone = (uint16_t)(zones[i] - 'a'), .host = i});
+        dfs_keyring_add(&ring, i, &id, 1000);
     }
     allowed = UINT64_MAX;
 }
@@ -192,6 +193,65 @@ static void index_and_generation_change_the_placement(void **state)
     assert_true(dfs_placement_hash(&file, 0, 1) != dfs_placement_hash(&other, 0, 1));
 }
 
+/* One node for each pair of characters: its zone and its host. */
+static void members_on_hosts(const char *places)
+{
+    dfs_keyring_init(&ring, 32);
+    for (uint16_t i = 0; *places != '\0'; i++, places += 2) {
+        const struct dfs_id id = {{1, (uint8_t)i}};
+
+        dfs_keyring_locate(&ring, i, (struct dfs_domain){(uint16_t)(places[0] - 'a'), (uint16_t)(places[1] - '0')});
+        dfs_keyring_add(&ring, i, &id, 1000);
+    }
+    allowed = UINT64_MAX;
+}
+
+static void replicas_are_spread_over_zones_and_then_over_hosts(void **state)
+{
+    static const struct {
+        const char *places;
+        uint64_t allowed;
+        struct dfs_domains best;
+    } cases[] = {
+        {"a0a0a0a1a1a1a2a2a2", UINT64_MAX, {1, 3}}, {"a0a0a0a1a1a1a2a2a2", 0x3f, {1, 2}}, /* the third host is full */
+        {"a0a0a0a0", UINT64_MAX, {1, 1}},           {"a0a0a0a0a1b2b2b2", UINT64_MAX, {2, 3}},
+        {"a0a1a2a3b0c0", UINT64_MAX, {3, 0}}, /* zones come first, even on one host */
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        members_on_hosts(cases[i].places);
+        allowed = cases[i].allowed;
+        for (uint64_t step = 0; step < 500; step++) {
+            uint16_t nodes[DFS_REPLICAS_MAX];
+
+            assert_int_equal(choose(step * (UINT64_MAX / 500), 3, NULL, 0, nodes), 3);
+            const struct dfs_domains has = dfs_placement_domains(&ring, nodes, 3);
+
+            assert_true(nodes[0] != nodes[1] && nodes[0] != nodes[2] && nodes[1] != nodes[2]);
+            assert_int_equal(has.zones, cases[i].best.zones);
+            assert_true(has.hosts >= cases[i].best.hosts);
+        }
+        dfs_keyring_close(&ring);
+    }
+}
+
+static void a_holder_that_is_stopped_still_uses_its_host(void **state)
+{
+    const uint16_t holders[] = {0, 2};
+
+    (void)state;
+    members_on_hosts("a0a0a1a1a2a2");
+    dfs_keyring_remove(&ring, 0);
+    for (uint64_t step = 0; step < 100; step++) {
+        uint16_t nodes[DFS_REPLICAS_MAX];
+
+        assert_int_equal(choose(step * (UINT64_MAX / 100), 1, holders, 2, nodes), 1);
+        assert_in_range(nodes[0], 4, 5);
+    }
+    dfs_keyring_close(&ring);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -202,6 +262,8 @@ int main(void)
         cmocka_unit_test(a_zone_that_cannot_take_a_copy_does_not_count),
         cmocka_unit_test(load_is_spread),
         cmocka_unit_test(index_and_generation_change_the_placement),
+        cmocka_unit_test(replicas_are_spread_over_zones_and_then_over_hosts),
+        cmocka_unit_test(a_holder_that_is_stopped_still_uses_its_host),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
