@@ -12,13 +12,11 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/run/random.h"
 #include "sim/run/workload.h"
+#include "sim/scenario/scale.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-/* Of a scaled run: smaller frames cost time and show nothing. */
-#define FRAME_BYTES_LEAST 1000
 
 /* How often the run checks whether everything is at rest. */
 #define SETTLE_SLICE_NS (100 * DFS_MILLISECONDS)
@@ -292,19 +290,6 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
     return host;
 }
 
-/* The settings that say how data is cut. What says how fast it passes stays, as links and disks count it in full. */
-static void settings_scale(struct dfs_settings *settings, int64_t scale)
-{
-    if (scale == 1)
-        return;
-    settings->block_min_bytes = (settings->block_min_bytes + scale - 1) / scale;
-    settings->block_max_bytes = (settings->block_max_bytes + scale - 1) / scale;
-    settings->repair_bandwidth_bytes_per_s = (settings->repair_bandwidth_bytes_per_s + scale - 1) / scale;
-    settings->frame_bytes = (settings->frame_bytes + scale - 1) / scale;
-    if (settings->frame_bytes < FRAME_BYTES_LEAST)
-        settings->frame_bytes = FRAME_BYTES_LEAST;
-}
-
 static struct sim_cluster_options cluster_options(const struct sim_scenario *scenario)
 {
     struct sim_cluster_options options = {
@@ -312,8 +297,8 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .metadata = (uint32_t)scenario->cluster.metadata,
         .clients = (uint32_t)scenario->cluster.clients,
         .mounts = sim_scenario_mounts(scenario),
-        .mount = {.stage_bytes = (uint64_t)scenario->cluster.mount.stage_bytes,
-                  .memory_bytes = (uint64_t)scenario->cluster.mount.memory_bytes,
+        .mount = {.stage_bytes = (uint64_t)sim_scaled(scenario->cluster.mount.stage_bytes, scenario->cluster.scale),
+                  .memory_bytes = (uint64_t)sim_scaled(scenario->cluster.mount.memory_bytes, scenario->cluster.scale),
                   .keep_ns = (dfs_duration_ns)scenario->cluster.mount.names_kept_ns},
         .zones = (uint32_t)scenario->cluster.zones,
         .sites = (uint32_t)scenario->cluster.sites,
@@ -325,7 +310,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .host_arg = scenario,
     };
 
-    settings_scale(&options.settings, scenario->cluster.scale);
+    sim_settings_scale(&options.settings, scenario->cluster.scale);
     return options;
 }
 
