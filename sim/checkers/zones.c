@@ -1,7 +1,11 @@
 /*
- * zones: a write grant, and a copy by repair, uses as many zones as it can. The checker counts a zone only if it has a
- * server that metadata could certainly have chosen: ACTIVE for a while, not suspected, without a fault of its own or of
- * metadata, and with half of its disk free. Suspected servers get no blocks, but no server may stay a suspect for ever.
+ * zones: a write grant, and a copy by repair, uses as many zones as it can. The removal of a surplus replica, which
+ * ends every move, keeps as many as it can. At rest, no block is left in fewer zones than it could be in. All of this
+ * also holds for hosts, where data servers share them.
+ *
+ * The checker counts a domain only if it has a server that metadata could certainly have chosen: ACTIVE for a while,
+ * not suspected, without a fault of its own or of metadata, and with half of its disk free. Suspected servers get no
+ * blocks, but no server may stay a suspect for ever.
  */
 #include "core/base/hash.h"
 #include "core/base/mem.h"
@@ -10,6 +14,7 @@
 #include "sim/model/copies.h"
 #include "sim/nemesis/nemesis.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* A server must have been free of faults and suspicion for this many intervals. */
@@ -24,9 +29,21 @@
  * judged for this time. */
 #define AVOIDED_NS (60 * DFS_SECONDS)
 
-#define ZONES_MAX 64 /* a set of zones has this many bits */
+#define DOMAINS_MAX 64 /* a set of zones, or of hosts, has this many bits */
 
-/* Copies of the same block that may be running. Their targets' zones are taken. */
+/* Misplaced blocks count as abandoned when no copy was ordered for this time. To that come the intervals for which safe
+ * mode lasts, those for which metadata pauses between two passes, and the time of one block at rebalance_bandwidth. */
+#define ABANDONED_NS (30 * DFS_SECONDS)
+#define ABANDONED_INTERVALS 20
+
+/* Pause between two scans of the disks while the run waits for blocks to be moved. */
+#define SCAN_AGAIN_NS (1 * DFS_SECONDS)
+
+/* A simulated host lies within one zone, so the best placement is the best on both levels. */
+enum level { ZONES, HOSTS, LEVELS };
+static const char *const level_names[LEVELS] = {"zone", "host"};
+
+/* Copies of the same block that may be running. Their targets' domains are taken. */
 #define ORDERS_MAX 256
 
 struct order {
@@ -43,7 +60,20 @@ struct grant_set {
     struct dfs_block_id blocks[GRANT_WAYS]; /* most recently sent first */
 };
 
+/* What a scan at rest has found. */
+struct misplaced {
+    uint64_t fit[LEVELS];        /* domains that have a certain server */
+    struct sim_host_set certain; /* by index of the data server */
+    uint64_t count;
+    uint32_t longest_bytes;
+    const char *path; /* of the first one, and the level on which it is misplaced */
+    enum level level;
+    struct sim_run *run;
+    const struct state *state;
+};
+
 struct state {
+    bool judges[LEVELS];
     struct grant_set grants[GRANT_SETS];
     struct order orders[ORDERS_MAX];
     size_t orders_next;
@@ -53,6 +83,10 @@ struct state {
         uint64_t before;
     } * rooms;
     dfs_time_ns copy_failed_at;
+    dfs_time_ns moved_at; /* when a copy was last ordered, or the fit domains changed */
+    dfs_time_ns scan_at;  /* the run waits for misplaced blocks, and looks again then */
+    struct misplaced misplaced;
+    bool is_abandoned;
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -64,6 +98,12 @@ static void init(struct sim_run *run, void *arg)
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         state->suspected_at[i] = DFS_NEVER;
     state->copy_failed_at = DFS_NEVER;
+    state->judges[ZONES] = run->cluster->options.zones > 1 && run->cluster->options.zones <= DOMAINS_MAX;
+    state->judges[HOSTS] = run->scenario->cluster.servers_per_host > 1 && run->cluster->options.data <= DOMAINS_MAX;
+    for (size_t i = 0; i < run->scenario->faults_count; i++) {
+        if (run->scenario->faults[i].kind == SIM_FAULT_IMPERSONATE) /* a server moves to another address */
+            state->judges[HOSTS] = false;
+    }
 }
 
 static void close_state(struct sim_run *run, void *arg)
@@ -75,9 +115,16 @@ static void close_state(struct sim_run *run, void *arg)
     dfs_free(state->rooms);
 }
 
-static uint64_t zone_bit(const struct sim_run *run, uint32_t data)
+static uint64_t domain_bit(const struct sim_run *run, enum level level, uint32_t data)
 {
-    return UINT64_C(1) << run->cluster->data[data].has.zone;
+    const struct sim_cluster_host *has = &run->cluster->data[data].has;
+
+    return UINT64_C(1) << (level == ZONES ? has->zone : has->first - 2);
+}
+
+static uint32_t count_of(uint64_t domains)
+{
+    return (uint32_t)__builtin_popcountll(domains);
 }
 
 /* As metadata sees the server; ACTIVE when it does not know it. */
@@ -128,9 +175,19 @@ static bool is_certain(struct sim_run *run, const struct state *state, uint32_t 
     return state->rooms[data].now >= enough && state->rooms[data].before >= enough && !is_excused(run, state, data);
 }
 
-static bool is_judged(const struct sim_run *run)
+/* The domains that have a certain server. */
+static uint64_t fit_domains(struct sim_run *run, const struct state *state, enum level level)
 {
-    return run->zero != DFS_NEVER && run->cluster->options.zones > 1 && run->cluster->options.zones <= ZONES_MAX;
+    uint64_t domains = 0;
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++)
+        domains |= is_certain(run, state, i) ? domain_bit(run, level, i) : 0;
+    return domains;
+}
+
+static bool is_judged(const struct sim_run *run, const struct state *state)
+{
+    return run->zero != DFS_NEVER && (state->judges[ZONES] || state->judges[HOSTS]);
 }
 
 /* Tells whether a grant for this block was sent before, and remembers it. */
@@ -154,28 +211,35 @@ static bool is_first_choice(const struct sim_run *run, const struct dfs_block_id
     return block->generation == 1 && copies >= (uint32_t)run->cluster->options.settings.replication;
 }
 
-static void check_grant(struct sim_run *run, struct state *state, const struct dfs_w_grant *grant)
+static void check_grant_on(struct sim_run *run, const struct state *state, enum level level,
+                           const struct dfs_w_grant *grant)
 {
-    const struct dfs_block_id block = {grant->block.file, grant->block.index, grant->block.generation};
     uint64_t used = 0;
-    uint64_t there = 0;
 
     for (uint32_t i = 0; i < grant->replicas_count; i++) {
         const uint32_t node = sim_checker_data_index(run, &grant->replicas[i].node);
 
-        used |= node != UINT32_MAX ? zone_bit(run, node) : 0;
+        used |= node != UINT32_MAX ? domain_bit(run, level, node) : 0;
     }
-    const uint32_t has = (uint32_t)__builtin_popcountll(used);
-
-    if (is_sent_again(state, &block) || has >= grant->replicas_count || has >= run->cluster->options.zones ||
-        !is_first_choice(run, &block, grant->replicas_count))
+    if (count_of(used) >= grant->replicas_count || (level == ZONES && count_of(used) >= run->cluster->options.zones))
         return;
-    for (uint32_t i = 0; i < run->cluster->options.data; i++)
-        there |= is_certain(run, state, i) ? zone_bit(run, i) : 0;
-    if ((there & ~used) != 0)
+    if ((fit_domains(run, state, level) & ~used) != 0)
         sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
-                          "block %u was placed in %u zones for %u copies, though another zone has a server that is fit",
-                          grant->block.index, has, grant->replicas_count);
+                          "block %u was placed in %u %ss for %u copies, though another %s has a server that is fit",
+                          grant->block.index, count_of(used), level_names[level], grant->replicas_count,
+                          level_names[level]);
+}
+
+static void check_grant(struct sim_run *run, struct state *state, const struct dfs_w_grant *grant)
+{
+    const struct dfs_block_id block = {grant->block.file, grant->block.index, grant->block.generation};
+
+    if (is_sent_again(state, &block) || !is_first_choice(run, &block, grant->replicas_count))
+        return;
+    for (enum level level = 0; level < LEVELS; level++) {
+        if (state->judges[level])
+            check_grant_on(run, state, level, grant);
+    }
 }
 
 static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -183,7 +247,7 @@ static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen,
     const struct dfs_m_put_plan *plan = seen->body;
 
     (void)when;
-    for (uint32_t i = 0; plan != NULL && is_judged(run) && i < plan->grants_count; i++)
+    for (uint32_t i = 0; plan != NULL && is_judged(run, arg) && i < plan->grants_count; i++)
         check_grant(run, arg, &plan->grants[i]);
 }
 
@@ -192,19 +256,8 @@ static void on_placed(struct sim_run *run, void *arg, const struct sim_seen *see
     const struct dfs_m_put_placed *placed = seen->body;
 
     (void)when;
-    for (uint32_t i = 0; placed != NULL && is_judged(run) && i < placed->grants_count; i++)
+    for (uint32_t i = 0; placed != NULL && is_judged(run, arg) && i < placed->grants_count; i++)
         check_grant(run, arg, &placed->grants[i]);
-}
-
-static uint64_t ordered(const struct sim_run *run, const struct state *state, const struct dfs_block_id *block)
-{
-    uint64_t zones = 0;
-
-    for (size_t i = 0; i < ORDERS_MAX; i++) {
-        if (memcmp(&state->orders[i].block, block, sizeof *block) == 0)
-            zones |= zone_bit(run, state->orders[i].target);
-    }
-    return zones;
 }
 
 /* The servers that have the block, or were told to get it. */
@@ -221,50 +274,49 @@ static struct sim_host_set servers_of(const struct state *state, const struct si
     return servers;
 }
 
-/* Zones of those of the servers on which metadata counts, without `but`. */
-static uint64_t zones_of_copies(struct sim_run *run, const struct sim_host_set *servers, uint32_t but,
-                                uint32_t *ret_count)
+/* Whether the block has all its replicas without `target`, or they are on their way. Then a copy to it is a move, and is
+ * judged when the replica that it replaces is removed. */
+static bool is_move(struct sim_run *run, const struct sim_host_set *servers, uint32_t target)
 {
-    uint64_t zones = 0;
+    uint32_t count = 0;
 
-    *ret_count = 0;
-    for (uint32_t holder = 0; holder < run->cluster->options.data; holder++) {
-        if (holder == but || !sim_host_set_has(servers, holder) || state_of(run, holder) == DFS_NODE_EVICTED)
-            continue;
-        zones |= zone_bit(run, holder);
-        ++*ret_count;
-    }
-    return zones;
+    for (uint32_t i = 0; i < run->cluster->options.data; i++)
+        count += i != target && sim_host_set_has(servers, i) && state_of(run, i) != DFS_NODE_EVICTED;
+    return count >= (uint32_t)run->cluster->options.settings.replication;
 }
 
-/* The block has all its copies, or they are on their way. So this one replaces another. true: the copies can be in as many zones as before. */
-static bool is_good_move(struct sim_run *run, const struct state *state, const struct sim_block *block, uint32_t target)
+static void check_copy_on(struct sim_run *run, const struct state *state, enum level level,
+                          const struct sim_block *block, uint32_t target)
 {
-    const struct sim_host_set servers = servers_of(state, block);
-    uint32_t count;
-    const uint64_t before = zones_of_copies(run, &servers, target, &count);
+    bool beside = false; /* a replica on a server without any doubt is in the target's domain */
 
-    if (count < (uint32_t)run->cluster->options.settings.replication)
-        return false;
     for (uint32_t i = 0; i < block->holders_count; i++) {
-        const uint64_t after = zones_of_copies(run, &servers, block->holders[i].data, &count) | zone_bit(run, target);
+        const uint32_t holder = block->holders[i].data;
 
-        if (__builtin_popcountll(after) >= __builtin_popcountll(before))
-            return true;
+        beside = beside || (holder != target && domain_bit(run, level, holder) == domain_bit(run, level, target) &&
+                            is_certain(run, state, holder) && sim_copies_has(run, holder, block));
     }
-    return false;
+    if (!beside)
+        return;
+    const struct sim_host_set servers = servers_of(state, block);
+    uint64_t used = 0; /* metadata may still count on a replica in these; another one there is not wanted either */
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++)
+        used |= sim_host_set_has(&servers, i) ? domain_bit(run, level, i) : 0;
+    if (!is_move(run, &servers, target) && (fit_domains(run, state, level) & ~used) != 0)
+        sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
+                          "block %u is copied into the %s of another copy, though another %s has a server that is fit",
+                          block->id.index, level_names[level], level_names[level]);
 }
 
 static void on_copy(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct dfs_m_copy *copy = seen->body;
     struct state *state = arg;
-    uint64_t used = 0;
-    uint64_t maybe = 0;
-    uint64_t there = 0;
 
     (void)when;
-    if (copy == NULL || !is_judged(run) ||
+    state->moved_at = sim_world_now(run->world);
+    if (copy == NULL || !is_judged(run, state) ||
         (state->copy_failed_at != DFS_NEVER && sim_world_now(run->world) - state->copy_failed_at < AVOIDED_NS))
         return;
     const struct dfs_w_block *id = &copy->order.block;
@@ -272,32 +324,138 @@ static void on_copy(struct sim_run *run, void *arg, const struct sim_seen *seen,
     const struct sim_block *block = sim_copies_block(run->copies, &block_id);
     const uint32_t target = sim_checker_data_index(run, &copy->order.target);
 
-    /* `used`: zones of copies on servers without any doubt. `maybe`: zones of copies that metadata may still count on;
-     * another copy there is not wanted either. */
-    for (uint32_t i = 0; block != NULL && i < block->holders_count; i++) {
-        const uint32_t holder = block->holders[i].data;
-
-        if (holder == target)
-            continue;
-        maybe |= zone_bit(run, holder);
-        if (is_certain(run, state, holder) && sim_copies_has(run, holder, block))
-            used |= zone_bit(run, holder);
-    }
     if (target == UINT32_MAX)
         return;
-    const bool beside = (used & zone_bit(run, target)) != 0;
-
-    used |= maybe | (beside ? ordered(run, state, &block_id) : 0);
     state->orders[state->orders_next++ % ORDERS_MAX] = (struct order){block_id, target};
-    if (beside && is_good_move(run, state, block, target))
+    for (enum level level = 0; block != NULL && level < LEVELS; level++) {
+        if (state->judges[level])
+            check_copy_on(run, state, level, block, target);
+    }
+}
+
+/* The replicas that stay are among those on the other disks. If all of those are in fewer domains than a block has
+ * replicas, two that stay share one, and one of these should have gone. A replica that a reader rejected goes first. */
+static void check_trim_on(struct sim_run *run, enum level level, const struct sim_block *block, uint32_t victim)
+{
+    const uint32_t wanted = (uint32_t)run->cluster->options.settings.replication;
+    uint64_t left = 0;
+    uint32_t others = 0;
+
+    for (uint32_t i = 0; i < block->holders_count; i++) {
+        const uint32_t holder = block->holders[i].data;
+
+        if (holder != victim && sim_copies_has(run, holder, block)) {
+            left |= domain_bit(run, level, holder);
+            others++;
+        }
+    }
+    if (others < wanted || count_of(left) >= wanted || (left & domain_bit(run, level, victim)) != 0 ||
+        block->found_bad || sim_copies_was_taken(run, block))
         return;
-    for (uint32_t i = 0; beside && i < run->cluster->options.data; i++)
-        there |= is_certain(run, state, i) ? zone_bit(run, i) : 0;
-    if ((there & ~used) != 0)
-        sim_run_violation(
-            run, "zones", sim_cluster_meta_host(run->cluster),
-            "block %u is copied into the zone of another copy, though another zone has a server that is fit",
-            id->index);
+    sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
+                      "block %u loses its only replica in the %s of d%u, though two that stay share a %s",
+                      block->id.index, level_names[level], victim + 1, level_names[level]);
+}
+
+static void check_trim(struct sim_run *run, const struct state *state, const struct dfs_block_id *id, uint32_t victim)
+{
+    const struct sim_block *block = is_judged(run, state) ? sim_copies_block(run->copies, id) : NULL;
+
+    for (enum level level = 0; block != NULL && level < LEVELS; level++) {
+        if (state->judges[level])
+            check_trim_on(run, level, block, victim);
+    }
+}
+
+static void scan_block(void *arg, const struct sim_version *version, const struct sim_block *block,
+                       const struct sim_block_copies *copies)
+{
+    struct misplaced *found = arg;
+    const uint32_t wanted = (uint32_t)found->run->cluster->options.settings.replication;
+
+    if (copies->good != wanted || copies->anywhere != wanted || copies->maintained > 0 || block->found_bad)
+        return;
+    for (enum level level = 0; level < LEVELS; level++) {
+        uint64_t used = 0;
+
+        for (uint64_t places = copies->places; places != 0 && found->state->judges[level]; places &= places - 1) {
+            const uint32_t holder = block->holders[__builtin_ctzll(places)].data;
+
+            if (!sim_host_set_has(&found->certain, holder))
+                return;
+            used |= domain_bit(found->run, level, holder);
+        }
+        if (count_of(used) >= wanted || (found->fit[level] & ~used) == 0)
+            continue;
+        if (found->count++ == 0) {
+            found->path = version->path;
+            found->level = level;
+        }
+        if (block->length_bytes > found->longest_bytes)
+            found->longest_bytes = block->length_bytes;
+        return;
+    }
+}
+
+static void scan(struct sim_run *run, struct state *state)
+{
+    struct misplaced found = {.run = run, .state = state};
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (is_certain(run, state, i))
+            sim_host_set_add(&found.certain, i);
+    }
+    for (enum level level = 0; level < LEVELS; level++)
+        found.fit[level] = state->judges[level] ? fit_domains(run, state, level) : 0;
+    (void)sim_copies_each(run, scan_block, &found);
+    if (memcmp(&found.certain, &state->misplaced.certain, sizeof found.certain) != 0)
+        state->moved_at = sim_world_now(run->world);
+    state->misplaced = found;
+}
+
+static dfs_duration_ns patience(const struct sim_run *run, const struct state *state)
+{
+    const struct dfs_settings *settings = &run->cluster->options.settings;
+
+    return ABANDONED_NS +
+           (dfs_duration_ns)((ABANDONED_INTERVALS + settings->brake_release_intervals) *
+                             settings->heartbeat_interval_ns) +
+           state->misplaced.longest_bytes * DFS_SECONDS / (uint64_t)settings->rebalance_bandwidth_bytes_per_s;
+}
+
+/* Moving is slow by design, so it need not end within `settle`. But it must not stop. */
+static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
+{
+    struct state *state = arg;
+    const dfs_time_ns now = sim_world_now(run->world);
+    const dfs_time_ns end =
+        sim_run_world_time(run, (dfs_time_ns)(run->scenario->duration_ns + run->scenario->settle_ns));
+
+    /* Metadata removes nothing while data servers refuse its journal. */
+    if (!is_judged(run, state) || now + SCAN_AGAIN_NS >= end || sim_cluster_meta(run->cluster) == NULL ||
+        sim_nemesis_was_outdated(run->nemesis, 0))
+        return true;
+    if (now >= state->scan_at) {
+        scan(run, state);
+        state->is_abandoned = state->misplaced.count > 0 && now - state->moved_at >= patience(run, state);
+        if (state->misplaced.count == 0 || state->is_abandoned)
+            return true;
+        state->scan_at = now + SCAN_AGAIN_NS;
+    }
+    (void)snprintf(why, room, "%llu blocks are misplaced", (unsigned long long)state->misplaced.count);
+    return false;
+}
+
+static void end(struct sim_run *run, void *arg, bool settled)
+{
+    const struct state *state = arg;
+    const struct misplaced *found = &state->misplaced;
+
+    if (settled && state->is_abandoned)
+        sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
+                          "at rest, %llu blocks are misplaced and none is moved; replicas of \"%s\" share a %s, though "
+                          "another one has a server that is fit",
+                          (unsigned long long)found->count, found->path, level_names[found->level]);
 }
 
 static void on_copy_done(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -332,6 +490,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     if (trace->kind == DFS_TRACE_REPAIR_DONE) {
         if (trace->status != DFS_OK)
             state->copy_failed_at = sim_world_now(run->world);
+    } else if (index != UINT32_MAX && trace->kind == DFS_TRACE_TRIMMED) {
+        check_trim(run, state, &trace->block, index);
     } else if (index != UINT32_MAX) {
         state->suspected_at[index] = sim_world_now(run->world);
     }
@@ -350,7 +510,9 @@ const struct sim_checker sim_checker_zones = {
     .state_bytes = sizeof(struct state),
     .hooks = {.init = init,
               .close = close_state,
-              .traces = 1u << DFS_TRACE_SUSPECTED | 1u << DFS_TRACE_REPAIR_DONE,
+              .traces = 1u << DFS_TRACE_SUSPECTED | 1u << DFS_TRACE_REPAIR_DONE | 1u << DFS_TRACE_TRIMMED,
               .trace = on_trace,
+              .at_rest = at_rest,
+              .end = end,
               .messages = messages,
               .messages_count = sizeof messages / sizeof messages[0]}};

@@ -9,7 +9,7 @@
  * sockets; events come from their event logs.
  *
  * A scenario with a fault, trigger or step that real daemons cannot do ends with exit code 2, before anything is
- * started. "network", "disk", "zones", "sites", "uplink" and "capacity" have no effect: the run uses loopback and the disk of the machine.
+ * started. "network", "disk", "zones", "servers_per_host", "sites", "uplink" and "capacity" have no effect: the run uses loopback and the disk of the machine.
  */
 #ifndef DFS_SIM_REAL_H
 #define DFS_SIM_REAL_H

@@ -99,5 +99,7 @@ function dfs.dissector(b, info, root)
   return 16 + body
 end
 
-DissectorTable.get("tcp.port"):add(port, dfs)
-DissectorTable.get("udp.port"):add(port, dfs)
+for each = port, last_port do
+  DissectorTable.get("tcp.port"):add(each, dfs)
+  DissectorTable.get("udp.port"):add(each, dfs)
+end

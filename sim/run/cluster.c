@@ -277,12 +277,14 @@ static void node_add(struct sim_cluster *cluster, struct sim_node *node, enum df
                      uint32_t index, const struct sim_local_ops *local)
 {
     struct sim_host_options options = sim_host_options_default();
-    const struct dfs_addr addr = sim_cluster_addr(index);
+    const struct sim_cluster_host has = cluster->options.host(cluster->options.host_arg, index - 1);
+    struct dfs_addr addr = sim_cluster_addr(has.slot > 0 ? has.first + 1 : index);
 
+    addr.port += (uint16_t)has.slot;
     node->cluster = cluster;
     node->role = role;
     node->id = id_of(cluster, "node", index);
-    node->has = cluster->options.host(cluster->options.host_arg, index - 1);
+    node->has = has;
     place(&node->has, &options);
     options.listens = role != DFS_ROLE_CLIENT;
     options.local = local;

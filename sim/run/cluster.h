@@ -28,13 +28,16 @@
 #define SIM_STOP_COMMAND (UINT64_C(1) << 62)
 #define SIM_AUTH_ROTATE_COMMAND (SIM_STOP_COMMAND + 1)
 
-/* All hosts listen on this port, each at its own address. */
+/* Hosts listen on this port. Further data servers at the same address use the next ones. */
 #define SIM_PORT 7000
 
 /* What one host has. */
 struct sim_cluster_host {
     uint32_t zone; /* SIM_ZONE_NONE: none */
     uint32_t site;
+    /* A data server with a slot above 0 has the IP address of the host numbered `first`, and port SIM_PORT + slot. */
+    uint32_t slot;
+    uint32_t first;
     uint64_t port_bytes_per_second; /* 0: as the others */
     struct sim_disk_options disk;
     dfs_duration_ns joins_ns; /* of a data server: after time 0; 0: it is there from the beginning */

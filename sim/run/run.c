@@ -286,6 +286,8 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
     }
     host.zone = sim_host_zone(sim_scenario_hosts(scenario), number);
     host.site = sim_host_site(sim_scenario_hosts(scenario), number);
+    host.slot =
+        sim_host_slot(sim_scenario_hosts(scenario), (uint32_t)scenario->cluster.servers_per_host, number, &host.first);
     host.port_bytes_per_second = (uint64_t)has.bandwidth_bytes_per_s;
     return host;
 }

@@ -102,6 +102,20 @@ uint32_t sim_host_zone(struct sim_host_counts counts, uint32_t number)
     return number >= 2 && number < 2 + counts.data ? (number - 2) % zones_of(counts) : SIM_ZONE_NONE;
 }
 
+uint32_t sim_host_slot(struct sim_host_counts counts, uint32_t per_host, uint32_t number, uint32_t *ret_first)
+{
+    uint32_t before = 0;
+
+    *ret_first = number;
+    if (per_host <= 1 || number < 2 || number >= 2 + counts.data)
+        return 0;
+    for (uint32_t other = 2; other <= number; other++) {
+        if (sim_host_zone(counts, other) == sim_host_zone(counts, number) && before++ % per_host == 0)
+            *ret_first = other;
+    }
+    return (before - 1) % per_host;
+}
+
 static uint32_t sites_of(struct sim_host_counts counts)
 {
     return counts.sites > 0 ? counts.sites : 1;

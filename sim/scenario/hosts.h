@@ -143,6 +143,13 @@ static inline uint32_t sim_host_places(struct sim_host_counts counts)
 #define SIM_ZONE_NONE UINT16_MAX
 uint32_t sim_host_zone(struct sim_host_counts counts, uint32_t number);
 
+/* Data servers that share an IP address; each listens on its own port. */
+#define SIM_PER_HOST_MAX 16
+
+/* The place of a data server among those that share its address, if `per_host` of a zone do. *ret_first: the number of
+ * the one in place 0. All other hosts are alone. */
+uint32_t sim_host_slot(struct sim_host_counts counts, uint32_t per_host, uint32_t number, uint32_t *ret_first);
+
 /* Returns its site: that of its zone, which is zone mod sites. Without a zone, client i and metadata server i (from 0)
  * are in site i mod sites, and auth is in site 0. */
 uint32_t sim_host_site(struct sim_host_counts counts, uint32_t number);

@@ -177,6 +177,7 @@ struct sim_cluster_words {
     struct sim_journal_words journal;
     int64_t replication;
     int64_t zones;
+    int64_t servers_per_host;
     int64_t uplink_bytes_per_s; /* 0: without limit */
     int64_t sites;
     int64_t capacity_bytes;

@@ -346,7 +346,7 @@ static bool own_less(struct sim_scenario *scenario, size_t number)
 static size_t of_world(const struct sim_scenario *scenario)
 {
     (void)scenario;
-    return 5;
+    return 6;
 }
 
 static bool plain_world(struct sim_scenario *scenario, size_t number)
@@ -362,6 +362,8 @@ static bool plain_world(struct sim_scenario *scenario, size_t number)
         scenario->expects_count = 0;
     else if (number == 3)
         scenario->without = plain.without;
+    else if (number == 4)
+        scenario->cluster.servers_per_host = 1;
     else
         scenario->settle_ns = plain.settle_ns;
     return true;
