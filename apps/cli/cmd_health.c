@@ -100,8 +100,8 @@ static void print_fsck(struct fsck *fsck, bool as_json)
             json_array_size(fsck->misplaced));
     if (fsck->has_closed)
         (void)printf(
-            "BLOCK_LOST: readers could open no copy of a sealed block. Each data server has checked that it got the\n"
-            "writer's bytes, so the client that stored the file is to blame. Store the file again.\n");
+            "BLOCK_LOST: readers could decrypt no replica of a sealed block. Either all replicas were altered, or\n"
+            "the client that stored the file sent invalid data. Store the file again.\n");
     (void)printf(
         "%llu files, %llu blocks: %llu whole, %llu with copies missing, %llu without a copy, %llu with a bad copy\n",
         (unsigned long long)fsck->files, (unsigned long long)fsck->blocks, (unsigned long long)fsck->whole,
