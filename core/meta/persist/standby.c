@@ -168,11 +168,12 @@ static void claim(struct dfs_meta *meta)
     meta->standby->read_at = meta->now; /* as soon as the log has answered */
 }
 
-/* An empty log is most often the wrong one, or an engine that has lost its disks. A server with state is no new
- * cluster, whatever its options say: another one may have more. */
+/* An empty log is most often the wrong one, or an engine that has lost its disks. A server that has followed a
+ * shared journal begins no new cluster, whatever its options say: another one may have more. */
 static bool may_begin_new(const struct dfs_meta *meta)
 {
-    return (meta->config.fresh_store && meta->epoch == 0) || meta->config.journal_move == DFS_META_MOVE_TO_SHARED;
+    return (meta->config.fresh_store && meta->journal->mirror.files_count == 0) ||
+           meta->config.journal_move == DFS_META_MOVE_TO_SHARED;
 }
 
 /* All batches that the log has are applied. */
