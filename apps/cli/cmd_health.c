@@ -3,6 +3,7 @@
  */
 #include "apps/cli/deadline.h"
 #include "apps/cli/servers.h"
+#include "apps/common/output.h"
 #include "core/conf/units.h"
 #include "core/wire/version.h"
 
@@ -548,7 +549,7 @@ int cli_status(int argc, char **argv)
     if (rc == 0 && !is_well(health))
         rc = 1; /* the command worked, but the answer is no */
     json_decref(health);
-    if (fflush(stdout) == 0) /* otherwise main reports the lost output */
+    if (dfs_output_flush()) /* otherwise main reports the lost output */
         cli_deadline_set(dfs_time_add(dfs_time_max(cli.deadline, dfs_real_mono()), STATUS_CLOSE_NS), "", rc);
     cli_session_close(&session);
     cli_deadline_clear();

@@ -33,13 +33,24 @@ bool dfs_output_is_closed(void)
     return poll(&output, 1, 0) == 1 && (output.revents & (POLLERR | POLLHUP)) != 0;
 }
 
-/* Returns NULL, or what went wrong. The reason of an earlier failed write is not known any more. */
+static int flush_error;
+
+bool dfs_output_flush(void)
+{
+    if (fflush(stdout) != 0)
+        flush_error = errno;
+    return ferror(stdout) == 0;
+}
+
+/* Returns NULL, or what went wrong. The reason of an earlier failed write is known only from dfs_output_flush. */
 static const char *close_output(void)
 {
     const bool has_failed = ferror(stdout) != 0;
 
     if (fclose(stdout) != 0)
         return strerror(errno);
+    if (flush_error != 0)
+        return strerror(flush_error);
     return has_failed ? "a write failed" : NULL;
 }
 

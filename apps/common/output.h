@@ -28,4 +28,7 @@ int dfs_output_end(const char *program, int rc);
 /* true: standard output is a pipe or terminal that has no reader any more. */
 bool dfs_output_is_closed(void);
 
+/* Flushes standard output. false: some output was lost, which dfs_output_end reports. */
+bool dfs_output_flush(void);
+
 #endif
