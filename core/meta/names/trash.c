@@ -15,14 +15,14 @@
 /* An entry on the wire without its path. */
 #define ENTRY_BYTES 35
 
-/* NULL: this number of the pool is free, its version is expiring, or the sender may not see it. */
+/* NULL: this number of the pool is free, or the sender may not see it. */
 static const struct meta_version *version_shown(const struct dfs_meta *meta, const struct meta_peer *peer,
                                                 struct dfs_text prefix, meta_trash_no number)
 {
     const struct meta_trash *trash = meta_trash_at(meta->ns, number);
     const struct meta_version *version = trash->version == 0 ? NULL : meta_version_at(meta->ns, trash->version);
 
-    if (version == NULL || (version->file.flags & META_FILE_EXPIRING) != 0)
+    if (version == NULL)
         return NULL;
     char path[DFS_PATH_BYTES_MAX];
     const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, version), path);

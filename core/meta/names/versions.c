@@ -40,8 +40,7 @@ void meta_on_versions(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         const struct meta_trash *trash = meta_trash_at(meta->ns, no);
         const struct meta_version *version = meta_version_at(meta->ns, trash->version);
 
-        if ((version->file.flags & META_FILE_EXPIRING) == 0)
-            version_put(meta, &page, version);
+        version_put(meta, &page, version);
         no = trash->older;
     }
     if (page.versions_count == 0)

@@ -181,7 +181,7 @@ static const struct meta_version *version_by_id(struct dfs_meta *meta, struct me
     const struct meta_version *version = meta_namespace_file(meta->ns, file);
     struct dfs_text path;
 
-    if (version == NULL || version->path == 0 || (version->file.flags & META_FILE_EXPIRING) != 0) {
+    if (version == NULL || version->path == 0) {
         meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
         return NULL;
     }

@@ -313,7 +313,7 @@ static void a_server_fails_when_the_log_is_an_older_copy(void **state)
     append(r);
     answer(r, DFS_NOT_FOUND);
     assert_true(r->journal.failed);
-    assert_non_null(strstr(r->journal.failed_words, "older copy"));
+    assert_true(r->journal.is_ahead);
 }
 
 static void a_server_that_cannot_append_gives_no_sign_of_life(void **state)

@@ -176,9 +176,6 @@ static void a_replaced_version_waits_in_the_trash_and_comes_back(void **state)
     assert_ptr_equal(meta_namespace_version(&ns, "p", 1, 1), one);
     assert_ptr_equal(meta_namespace_version(&ns, "p", 1, 2), two);
     assert_null(meta_namespace_version(&ns, "p", 1, 3));
-    one->file.flags |= META_FILE_EXPIRING;
-    assert_null(meta_namespace_version(&ns, "p", 1, 1));
-    one->file.flags &= (uint8_t)~META_FILE_EXPIRING;
 
     trash(two, "p", 200);
     assert_string_equal(dump(), "p~1 p~2");
@@ -225,6 +222,7 @@ static void the_earliest_version_expires_first_in_any_order_of_insertion(void **
         trash(versions[i], "p", removed_ms[i]);
     assert_int_equal(meta_namespace_due(&ns)->version, versions[1]->number);
     meta_namespace_expiring(&ns, versions[1]);
+    assert_null(meta_namespace_version(&ns, "p", 1, versions[1]->version));
     assert_int_equal(meta_namespace_due(&ns)->version, versions[2]->number);
     place(versions[2], "q", 4);
     assert_int_equal(meta_namespace_due(&ns)->version, versions[0]->number);
