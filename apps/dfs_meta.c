@@ -13,8 +13,6 @@ static enum dfs_meta_move move_of(const char *word)
         return DFS_META_MOVE_NONE;
     if (strcmp(word, DFS_JOURNAL_RECOVER) == 0)
         return DFS_META_RECOVER;
-    if (strcmp(word, DFS_JOURNAL_RECOVER_FORCED) == 0)
-        return DFS_META_RECOVER_FORCED;
     return strcmp(word, "etcd") == 0 ? DFS_META_MOVE_TO_SHARED : DFS_META_MOVE_TO_LOCAL;
 }
 
@@ -32,6 +30,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     void *machine;
 
     config.journal_move = move_of(start->move_journal);
+    config.force = start->force;
     dfs_setup_meta(&start->config->settings, &config);
     (void)snprintf(config.auth_name, sizeof config.auth_name, "%s", start->auth.name);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);

@@ -99,9 +99,10 @@ int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *r
         for (uint64_t unit = 100; unit > 0 && *end >= '0' && *end <= '9'; unit /= 10)
             ms += unit * (uint64_t)(*end++ - '0');
     }
+    const int day = tm.tm_mday; /* mktime would take February 31 for a day in March */
     const time_t seconds = end != NULL && *end == '\0' ? mktime(&tm) : -1;
 
-    if (seconds < 0)
+    if (seconds < 0 || tm.tm_mday != day)
         return cli_bad_usage(cli,
                              "--%s: \"%s\" is no time such as \"2026-03-01 12:00:00\" or \"2026-03-01 12:00:00.250\"",
                              option, dfs_quote_text(cli->options.value).text);

@@ -39,6 +39,7 @@ struct daemon {
     bool runs;                /* the same, while a server with this directory runs: that has the ports */
     bool make_store;          /* ends as soon as the machine has made its store, and serves nobody */
     const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
+    bool force;
 
     struct dfs_real *real;
     void *machine; /* NULL before the start and after the end */
@@ -91,6 +92,8 @@ static void on_answer(void *ctx, uint64_t command, const void *result)
     if (command == COMMAND_STOP) {
         dfs_log(status == DFS_OK ? DFS_LOG_INFO : DFS_LOG_WARNING, "stopped", "%s%s%s", dfs_status_name(status),
                 words != NULL ? ": " : "", words != NULL ? words : "");
+        if (daemon->move_journal != NULL && daemon->failure == DFS_OK)
+            daemon->failure = status; /* it was interrupted, or not completed */
         dfs_real_stop(daemon->real);
     } else {
         dfs_log(status == DFS_OK ? DFS_LOG_INFO : DFS_LOG_ERROR, "reloaded", "%s%s%s", dfs_status_name(status),
@@ -625,7 +628,8 @@ static int serve(struct daemon *daemon)
     struct dfs_daemon_start start = {.config = &daemon->config,
                                      .fresh_store = daemon->fresh_store,
                                      .accept_older_journal = daemon->accept_older_journal,
-                                     .move_journal = daemon->move_journal};
+                                     .move_journal = daemon->move_journal,
+                                     .force = daemon->force};
     struct dfs_why why;
     struct dfs_env env;
     void *machine;
@@ -730,7 +734,8 @@ static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION
           "move the journal from this directory to etcd, or back, and end; no other metadata server may run"},
          {"recover-journal", 0, NULL,
           "after etcd lost data: compare the metadata servers, rebuild the journal if this one is the newest, and exit"},
-         {"force", 0, NULL, "with --recover-journal: recover from this server even if another one may have more"}},
+         {"force", 0, NULL,
+          "with --recover-journal or --move-journal etcd: continue even if newer changes may be lost"}},
 };
 
 static void help(const struct dfs_daemon_role *role, const struct dfs_option *list, size_t options)
@@ -772,16 +777,16 @@ static int take_own(struct daemon *daemon, const char *value)
 }
 
 /* -1: go on. */
-static int take_recovery(struct daemon *daemon, bool recovers, bool forces)
+static int take_recovery(struct daemon *daemon, bool recovers)
 {
     const char *mistake = NULL;
 
-    if (forces && !recovers)
-        mistake = "--force requires --recover-journal";
+    if (daemon->force && !recovers && (daemon->move_journal == NULL || strcmp(daemon->move_journal, "etcd") != 0))
+        mistake = "--force requires --recover-journal or --move-journal etcd";
     else if (recovers && (daemon->move_journal != NULL || daemon->fresh_store || daemon->rehearses))
         mistake = "--recover-journal cannot be combined with another action";
     else if (recovers)
-        daemon->move_journal = forces ? DFS_JOURNAL_RECOVER_FORCED : DFS_JOURNAL_RECOVER;
+        daemon->move_journal = DFS_JOURNAL_RECOVER;
     if (mistake == NULL)
         return -1;
     (void)fprintf(stderr, "%s: %s; see --help\n", daemon->role->program, mistake);
@@ -796,7 +801,6 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
     struct dfs_options options = {.program = role->program, .list = list, .count = options_of(role->role, list)};
     const char *config = NULL;
     bool recovers = false;
-    bool forces = false;
     int at;
     int rc;
 
@@ -844,7 +848,7 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
             recovers = true;
             break;
         case OPTION_FORCE:
-            forces = true;
+            daemon->force = true;
             break;
         case OPTION_HELP_CONFIG:
             dfs_config_help(role->role);
@@ -872,7 +876,7 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     }
     daemon->config_file = dfs_path_beside("", config);
-    return take_recovery(daemon, recovers, forces);
+    return take_recovery(daemon, recovers);
 }
 
 int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)

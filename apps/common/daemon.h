@@ -30,7 +30,6 @@ struct dfs_real_config;
 #define DFS_DAEMON_STOP_MS 8000
 
 #define DFS_JOURNAL_RECOVER "recover"
-#define DFS_JOURNAL_RECOVER_FORCED "recover-forced"
 
 /* The machine of a role is made from these, beside its settings. Valid only during the call of `make`. */
 struct dfs_daemon_start {
@@ -42,8 +41,9 @@ struct dfs_daemon_start {
     struct dfs_data_secrets data_secrets; /* metadata */
     bool fresh_store;
     bool accept_older_journal;
-    /* Metadata: "etcd" or "local", where the journal goes, or DFS_JOURNAL_RECOVER...; NULL: it stays. */
+    /* Metadata: "etcd" or "local", where the journal goes, or DFS_JOURNAL_RECOVER; NULL: it stays. */
     const char *move_journal;
+    bool force; /* with move_journal */
 };
 
 typedef void (*dfs_daemon_emit)(void *ctx, const char *name, const char *help, uint64_t value);

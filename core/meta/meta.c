@@ -216,6 +216,7 @@ static void on_stop(struct dfs_meta *meta, uint64_t id)
     case META_FOLLOWING:
     case META_OPENING:
         meta->commands->stops = true; /* nothing was promised yet, so no checkpoint is needed */
+        meta->commands->stops_status = meta->config.journal_move != DFS_META_MOVE_NONE ? DFS_ABORTED : DFS_OK;
         stop_when_done(meta);
         return;
     case META_SERVING:

@@ -18,8 +18,7 @@ enum dfs_meta_move {
     DFS_META_MOVE_NONE,
     DFS_META_MOVE_TO_SHARED, /* the local journal begins the shared one, which must be empty */
     DFS_META_MOVE_TO_LOCAL, /* the shared journal is copied to the directory. No server can write the shared one any more */
-    DFS_META_RECOVER,       /* the directory replaces a shared journal that has lost batches (persist/recovery.h) */
-    DFS_META_RECOVER_FORCED /* the same, even if another server may have more */
+    DFS_META_RECOVER        /* the directory replaces a shared journal that has lost batches (persist/recovery.h) */
 };
 
 /* One is made when an old one may be known to others, so few are needed. */
@@ -72,6 +71,7 @@ struct dfs_meta_config {
     uint32_t checkpoint_copies;
     uint64_t journal_room_bytes;
     enum dfs_meta_move journal_move;
+    bool force; /* that move or recovery replaces the shared journal even if newer changes may exist */
 
     uint32_t journal_batch; /* records of one group commit */
     uint32_t ring_weight_unit;

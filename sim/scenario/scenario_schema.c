@@ -141,8 +141,10 @@ static const struct {
                    ALL_OF(HAS_NOT("from") "," HAS_NOT("to") "," HAS_NOT("message")))},
     {"trigger", IF(IS("event", "\"type\":\"string\",\"not\":{\"enum\":[\"disk_operation\",\"journal_operation\"]}"),
                    HAS_NOT("operation"))},
-    {"journal", IF(IS("is", "\"type\":\"string\",\"not\":{\"const\":\"put back\"}"), HAS_NOT("taken"))},
-    {"journal", IF(ANY_OF(HAS_NOT("is") "," IS("is", "\"enum\":[\"without majority\",\"full\",\"put back\"]")),
+    {"journal",
+     IF(IS("is", "\"type\":\"string\",\"not\":{\"enum\":[\"put back\",\"lost and recovered\"]}"), HAS_NOT("taken"))},
+    {"journal", IF(ANY_OF(HAS_NOT("is") "," IS(
+                       "is", "\"enum\":[\"without majority\",\"full\",\"put back\",\"lost and recovered\"]")),
                    ALL_OF(HAS_NOT("host") "," HAS_NOT("operation") "," HAS_NOT("count") "," HAS_NOT("probability")))},
     {"forge", IS("message", DATAGRAM)},
     {"replay", IS("message", DATAGRAM)},

@@ -74,6 +74,11 @@ def test_there_and_back() -> None:
         use_none(cluster)
         cluster.up()
         expect(files_of(cluster) == there, "the files are whole with the journal in the directory again")
+        cluster.good("rm", "moved")
+        del there["moved"]
+        share_journal(cluster, etcd)
+        cluster.up()
+        expect(files_of(cluster) == there, "the journal moves into the same etcd a second time")
 
 
 def test_backup() -> None:
@@ -92,6 +97,15 @@ def test_backup() -> None:
         cluster.good("meta", "restore", cluster.file("backup.tar"), "--dir", cluster.path("restored"))
         cluster.up()
         expect(files_of(cluster) == before, "the files of the backup are whole")
+
+        cluster.stop("meta")
+        use_etcd(cluster, etcd)
+        command = (program("dfs-meta"), "--config", cluster.path("meta.json"), "--move-journal", "etcd")
+        code, _, err = run(*command)
+        expect(code != 0 and b"--force" in err, f"the newer journal in etcd is kept: exit {code}: {err.decode()}")
+        expect(run(*command, "--force")[0] == 0, "--force replaces it")
+        cluster.up()
+        expect(files_of(cluster) == before, "the newer journal is not replayed over the backup")
 
         with Etcd(members=1) as other:
             cluster.stop("meta")

@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 
 import harness
 from etcd_rig import is_installed
@@ -190,6 +191,35 @@ def test_refusals():
         expect("it has changes that the cluster lacks" in cluster.log(first), cluster.log(first))
         code, words = run(program("dfs-meta"), "--config", cluster.path(f"{first}.json"), "--recover-journal")[::2]
         expect(code != 0 and b"--force" in words, words.decode())
+
+
+def test_stale_standby_does_not_lead():
+    """It has been down since before the snapshot, so only the other server's report tells it that etcd is old."""
+    with Cluster(data=3, metadata=2, config=[harness.NEVER_EVICTS, "lead_timeout=10s"]) as cluster:
+        first = leader(cluster)
+        second = next(name for name in SERVERS if name != first)
+        cluster.good("put", "-", "old", stdin=b"old")
+        cluster.stop(second)
+        snapshot_etcd(cluster)
+        cluster.good("mv", "old", "new")
+        destroy_etcd(cluster)
+        cluster.stop(first)
+        for name in SERVERS:
+            cluster.up_without_waiting(name)
+        start_etcd(cluster)
+        wait_until(lambda: advices(cluster)[first] > 0, 30, f"{first} names the remedy")
+        time.sleep(12)  # long enough for a takeover
+        recover(cluster, [first, second])
+        expect(cluster.good("ls") == b"new\n", "the rename has survived")
+
+
+def test_interrupted():
+    with Cluster(data=1, metadata=2, config=["replication=1"]) as cluster:
+        cluster.stop("meta2")
+        process = cluster.up_without_waiting("meta2", "--recover-journal")
+        wait_until(lambda: "comparing" in cluster.log("meta2"), 30, "the recovery has begun")
+        process.send_signal(signal.SIGINT)
+        expect(process.wait(harness.COMMAND_S) != 0, "an interrupted recovery does not report success")
 
 
 def serve_alone(cluster, source):

@@ -193,11 +193,11 @@
 
 /* What a metadata server tells the others. applied: its newest batch. checkpoint: replay over its newest checkpoint begins with this batch; 0: it has none.
  * count: grows each time. nodes: data servers that it hears. certificate_s: when its certificate for etcd expires (wall time); 0: not known. settings:
- * fingerprints of those that all servers should share (persist/agreement.h); zeros: not known. */
+ * fingerprints of those that all servers should share (persist/agreement.h); zeros: not known. ahead: it has batches that the journal has lost. */
 #define META_TOLD_SETTINGS_BYTES 80
 #define META_FIELDS_R_TOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ADDR(S, addr) DFS_U64(NUM, S, applied) DFS_U64(NUM, S, checkpoint) DFS_U64(NUM, S, count) DFS_U32(NUM, S, nodes) DFS_BOOL(NUM, S, leads) \
-    DFS_U64(NUM, S, certificate_s) FIXED(S, settings, META_TOLD_SETTINGS_BYTES)
+    DFS_U64(NUM, S, certificate_s) FIXED(S, settings, META_TOLD_SETTINGS_BYTES) DFS_BOOL(NUM, S, ahead)
 
 /* clang-format on */
 

@@ -82,7 +82,7 @@ void meta_agreement_print(const struct dfs_meta_config *config, uint8_t ret_prin
 bool meta_agreement_differs(const struct dfs_meta_config *config, const uint8_t prints[META_TOLD_SETTINGS_BYTES],
                             char ret_names[META_AGREEMENT_NAMES_BYTES])
 {
-    uint8_t own[META_TOLD_SETTINGS_BYTES];
+    uint8_t own[META_TOLD_SETTINGS_BYTES] = {0};
     struct dfs_rd ours = dfs_rd_make(own, sizeof own);
     struct dfs_rd theirs = dfs_rd_make(prints, META_TOLD_SETTINGS_BYTES);
     size_t count = 0;

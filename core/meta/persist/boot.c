@@ -385,6 +385,7 @@ static void shared_begin(struct dfs_meta *meta)
         meta_checkpoint_batch_set(meta, boot->scan.expected);
     if (boot->scan.epoch_seen > meta->epoch)
         meta->epoch = boot->scan.epoch_seen;
+    meta->moves_local_journal = moves_to_shared(meta) && meta->journal->mirror.files_count == 0;
     boot->phase = BOOT_MIRROR;
     boot->at = 0;
     boot->bytes = 0;

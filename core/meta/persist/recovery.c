@@ -91,8 +91,8 @@ static void refuse_risks(struct dfs_meta *meta, const struct meta_recovery_facts
 
     if (others->leader != NULL || facts->diverges)
         report(meta, DFS_REFUSED,
-               "etcd has changes that this server lacks, and a recovery would discard them; "
-               "start this server normally (with an empty directory if it exits), " FORCE_HINT);
+               "etcd has batches that this server lacks. If another server has led since etcd lost data, only one "
+               "history can stay: add --force to keep this server's, and to discard what was stored since");
     else if (others->silent != NULL)
         report(meta, DFS_REFUSED, "the server at %s may have newer changes; start it, " FORCE_HINT,
                dfs_addr_text(&others->silent->told.addr, host));
@@ -110,7 +110,7 @@ static void decide(struct dfs_meta *meta, const struct meta_recovery_facts *fact
     const struct others others = compare(meta, facts);
     const bool is_ahead =
         meta->epoch != 0 && (facts->diverges || facts->last < facts->applied || facts->last < facts->needed);
-    const bool is_forced = is_ahead && meta->config.journal_move == DFS_META_RECOVER_FORCED;
+    const bool is_forced = is_ahead && meta->config.force;
     char host[DFS_HOST_TEXT_BYTES];
 
     if (!is_forced && others.newest != NULL && others.newest->told.applied > facts->applied &&
@@ -151,7 +151,7 @@ bool meta_recovery_may_begin(struct dfs_meta *meta, const struct meta_recovery_f
 void meta_recovery_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
 {
     if (done->status == DFS_OK || done->status == DFS_EXISTS)
-        meta->recovery->marked = true;
+        meta->restored = meta->recovery->marked = true;
     else
         report(meta, done->status, "cannot create the file \"" META_RESTORED_NAME "\" in this server's directory");
 }

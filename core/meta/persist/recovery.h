@@ -13,8 +13,8 @@
 
 #define META_REMEDY_RECOVER "stop dfs-meta on one metadata host, and run dfs-meta --recover-journal there"
 #define META_REMEDY_OTHER_HISTORY \
-    "it has changes that the cluster lacks. To drop them, empty its directory; to replace the cluster's journal, run " \
-    "dfs-meta --recover-journal"
+    "it has changes that the cluster lacks. To keep them, run dfs-meta --recover-journal --force here; to rejoin " \
+    "without them, move its data_dir away"
 
 /* What this server has, and what the shared journal has. */
 struct meta_recovery_facts {
@@ -29,7 +29,7 @@ void meta_recovery_close(struct dfs_meta *meta);
 
 static inline bool meta_recovery_is_wanted(const struct dfs_meta *meta)
 {
-    return meta->config.journal_move == DFS_META_RECOVER || meta->config.journal_move == DFS_META_RECOVER_FORCED;
+    return meta->config.journal_move == DFS_META_RECOVER;
 }
 
 /*

@@ -45,7 +45,8 @@ static void tell(struct dfs_meta *meta)
                                .count = ++servers->tells,
                                .nodes = meta->nodes->states[DFS_NODE_ACTIVE],
                                .leads = meta->lead->phase == META_LEAD_LEADING,
-                               .certificate_s = servers->certificate_s};
+                               .certificate_s = servers->certificate_s,
+                               .ahead = meta->journal->is_ahead && meta->config.journal_move == DFS_META_MOVE_NONE};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 

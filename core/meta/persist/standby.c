@@ -10,6 +10,7 @@
 #include "core/meta/persist/recovery.h"
 #include "core/meta/persist/replay.h"
 #include "core/meta/persist/seal.h"
+#include "core/meta/persist/servers.h"
 
 #include <stdio.h>
 
@@ -26,7 +27,9 @@ struct meta_standby {
     struct dfs_buf *buf;
     struct dfs_arena arena;
     bool reading;
-    bool cut_off; /* the last read had no answer */
+    bool is_verified; /* the log was seen to have the same newest batch as this server, or to be past it */
+    bool diverges;    /* it has another one with that number */
+    bool cut_off;     /* the last read had no answer */
     dfs_time_ns read_at;
     struct dfs_trouble trouble; /* why it cannot read, or may not lead */
 };
@@ -53,6 +56,7 @@ void meta_standby_begin(struct dfs_meta *meta, uint64_t next, uint64_t needed, u
     DFS_ASSERT(standby->next == 0 && next >= META_SHARED_FIRST);
     standby->next = next;
     standby->needed = needed;
+    standby->is_verified = meta->epoch == 0;
     standby->buf = dfs_buf_new(&meta->journal->pool, DFS_FRAME_BULK_BYTES_MAX);
     DFS_ASSERT(standby->buf != NULL);
     standby->read_at = meta->now;
@@ -80,6 +84,30 @@ static bool continues(struct dfs_meta *meta, const uint8_t *bytes, size_t count,
            ret_batch->epoch >= meta->journal->epoch && meta_shared_check(meta->journal, bytes, *ret_count, meta->mark);
 }
 
+static void fail_other_history(struct dfs_meta *meta, uint64_t number)
+{
+    char words[DFS_WORDS_BYTES_MAX];
+
+    (void)snprintf(words, sizeof words, "batch %llu in etcd does not fit this server: %s", (unsigned long long)number,
+                   META_REMEDY_OTHER_HISTORY);
+    meta_fail(meta, DFS_IO, words);
+}
+
+/* Of a read from this server's newest batch on: whether the log has another batch with that number. Without this, two
+ * histories of equal length would pass for one. */
+static bool has_other_newest(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    const uint8_t *bytes = meta->standby->buf->bytes;
+    struct meta_batch batch;
+    size_t count;
+
+    if (!meta_shared_parse(bytes, done->count, &batch, &count) || batch.number != meta->standby->next - 1)
+        return false;              /* it is empty, or trimmed */
+    if (batch.number == batch.own) /* its tag has the mark of the epoch before */
+        return batch.epoch > meta->epoch;
+    return !meta_shared_check(meta->journal, bytes, count, meta->mark);
+}
+
 /* Applies the batches that were read. false: the service has failed. */
 static bool apply(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
@@ -94,11 +122,7 @@ static bool apply(struct dfs_meta *meta, const struct dfs_log_done *done)
 
         (void)snprintf(where, sizeof where, "batch %llu of the shared journal", (unsigned long long)standby->next);
         if (!continues(meta, bytes + at, done->count - at, &batch, &count)) {
-            char words[DFS_WORDS_BYTES_MAX];
-
-            (void)snprintf(words, sizeof words, "%s does not fit this server's state: %s", where,
-                           META_REMEDY_OTHER_HISTORY);
-            meta_fail(meta, DFS_IO, words);
+            fail_other_history(meta, standby->next);
             return false;
         }
         if (!meta_replay_records(meta, &standby->arena, bytes + at + META_BATCH_HEADER_BYTES, batch.bytes, where))
@@ -176,6 +200,19 @@ static bool may_begin_new(const struct dfs_meta *meta)
            meta->config.journal_move == DFS_META_MOVE_TO_SHARED;
 }
 
+/* Whether a running server has batches that the log has lost. A takeover would then start another history. */
+static bool is_other_ahead(const struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (server->told.ahead != 0 && server->told.applied >= meta->standby->next &&
+            meta_server_is_heard(meta, server) && !dfs_id_equal(&server->id, &meta->config.node))
+            return true;
+    }
+    return false;
+}
+
 /* All batches that the log has are applied. */
 static void on_end(struct dfs_meta *meta)
 {
@@ -195,42 +232,70 @@ static void on_end(struct dfs_meta *meta)
     const dfs_time_ns claim_at = meta_lead_claim_at(lead);
 
     later(meta);
-    if (claim_at <= meta->now && can_begin(meta))
+    if (claim_at <= meta->now && !is_other_ahead(meta) && can_begin(meta))
         claim(meta);
     else if (claim_at > meta->now)
         meta->standby->read_at = dfs_time_min(meta->standby->read_at, claim_at);
 }
 
-/* Replaces the log with one that begins at this server's state, if recovery.c agrees. */
-static void recover(struct dfs_meta *meta, const struct dfs_log_done *done)
+static bool may_recover(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
-    struct meta_standby *standby = meta->standby;
+    const struct meta_standby *standby = meta->standby;
     struct meta_batch batch;
     size_t count;
+    const struct meta_recovery_facts facts = {
+        .applied = standby->next - 1,
+        .needed = standby->needed,
+        .last = done->last,
+        .diverges = standby->diverges || done->first > standby->next ||
+                    (done->count > 0 && !continues(meta, standby->buf->bytes, done->count, &batch, &count))};
+
+    meta->journal->is_ahead = true; /* so that this server reports, and hears the others */
+    return meta_recovery_may_begin(meta, &facts);
+}
+
+/* A journal that was moved out of the log has closed it for ever. Any other one may have newer changes. */
+static bool may_move_over(struct dfs_meta *meta)
+{
+    if (meta->lead->term.timeout_ns == DFS_NEVER || meta->config.force)
+        return true;
+    meta_fail(meta, DFS_EXISTS,
+              "etcd already has a journal of this cluster; to discard it, as after the restore of a backup, stop the "
+              "other metadata servers and add --force");
+    return false;
+}
+
+/* Whether this start is to put its own state in the place of the log. */
+static bool replaces_log(const struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    if (meta_lead_has_term(meta->lead))
+        return false;
+    return meta_recovery_is_wanted(meta) || meta->lead->replaces ||
+           (meta->phase == META_BOOTING && meta->moves_local_journal && done->term.count > 0);
+}
+
+static void replace_log(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    struct meta_standby *standby = meta->standby;
 
     later(meta);
     if (meta->phase == META_BOOTING) {
-        const struct meta_recovery_facts facts = {
-            .applied = standby->next - 1,
-            .needed = standby->needed,
-            .last = done->last,
-            .diverges = done->first > standby->next ||
-                        (done->count > 0 && !continues(meta, standby->buf->bytes, done->count, &batch, &count))};
-
-        meta->journal->is_ahead = true; /* so that this server reports, and hears the others */
-        if (!meta_recovery_may_begin(meta, &facts))
+        if (meta_recovery_is_wanted(meta) ? !may_recover(meta, done) : !may_move_over(meta))
             return;
-        meta->restored = true;
-        standby->needed = 0;
         if (!meta_replay_end(meta))
             return;
         meta_enter(meta, META_FOLLOWING, "log");
-        standby->skipped = RECOVERY_GAP + (done->last > facts.applied ? done->last - facts.applied : 0);
+        standby->needed = 0;
+        standby->is_verified = true;
+        standby->diverges = false;
+        standby->skipped = RECOVERY_GAP + (done->last >= standby->next ? done->last + 1 - standby->next : 0);
         standby->next += standby->skipped;
         meta_shared_applied(meta->journal, meta->journal->epoch, standby->next, 0);
         meta->lead->replaces = true;
     }
-    if (meta_seal_check(meta) && has_checkpoint(meta))
+    if (done->last >= standby->next - 1)
+        meta_fail(meta, DFS_EXISTS, "another server has rebuilt the journal meanwhile; start this one normally");
+    else if (meta_seal_check(meta) && has_checkpoint(meta))
         claim(meta);
 }
 
@@ -293,12 +358,24 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
     }
     if (!is_ours(meta, done))
         return;
-    if (meta_recovery_is_wanted(meta) && !meta_lead_has_term(meta->lead)) {
-        recover(meta, done);
+    if (!standby->is_verified && done->last + 1 >= standby->next) {
+        standby->is_verified = true;
+        standby->diverges = has_other_newest(meta, done);
+        standby->read_at = meta->now;
         return;
     }
-    if (!can_follow(meta, done))
+    if (replaces_log(meta, done)) {
+        replace_log(meta, done);
         return;
+    }
+    if (standby->diverges) {
+        fail_other_history(meta, standby->next - 1);
+        return;
+    }
+    if (!can_follow(meta, done)) {
+        standby->is_verified = standby->is_verified && !meta->journal->is_ahead;
+        return;
+    }
     dfs_trouble_over(&standby->trouble, &meta->env);
     if (!apply(meta, done))
         return;
@@ -333,7 +410,7 @@ dfs_time_ns meta_standby_step(struct dfs_meta *meta)
         return standby->read_at;
     const struct dfs_log_op op = {.verb = DFS_LOG_READ,
                                   .token = META_LOG_TOKEN(META_LOG_STANDBY, 0),
-                                  .number = standby->next,
+                                  .number = standby->is_verified ? standby->next : standby->next - 1,
                                   .buf = standby->buf,
                                   .length = DFS_FRAME_BULK_BYTES_MAX};
 

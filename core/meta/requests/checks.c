@@ -326,6 +326,17 @@ static void check_etcd(const struct saying *saying)
     check_etcd_certificate(saying, &meta->config.addr, servers->certificate_s);
 }
 
+/* A report from before a recovery is far behind this leader's first batch. */
+static void check_lost_data(const struct saying *saying, const struct meta_server *server)
+{
+    char host[DFS_HOST_TEXT_BYTES];
+
+    if (server->told.ahead != 0 && server->told.applied >= saying->meta->journal->own &&
+        meta_server_is_heard(saying->meta, server))
+        say(saying, META_CHECK_ETCD_LOST_DATA, NULL, "etcd has lost changes that the metadata server at %s has",
+            dfs_addr_text(&server->told.addr, host));
+}
+
 /* The metadata servers, and the journal that they share. */
 static void check_shared(const struct saying *saying)
 {
@@ -338,6 +349,7 @@ static void check_shared(const struct saying *saying)
     for (uint32_t i = 0; i < servers->count; i++) {
         if (!dfs_id_equal(&servers->at[i].id, &meta->config.node))
             check_standby(saying, &servers->at[i]);
+        check_lost_data(saying, &servers->at[i]);
     }
     check_etcd(saying);
     if (used >= meta_servers_room(meta) / 2)

@@ -33,6 +33,7 @@
     X(METADATA_FILES_GONE, "leave the directory of metadata alone; all is written anew") \
     X(OTHER_JOURNAL, "put the newest directory of metadata back, or restore a backup: dfs meta restore") \
     X(STANDBY_GONE, "start it again; its log says what is wrong; if it never comes back: dfs node forget") \
+    X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
     X(JOURNAL_AWAY, \
       "start the members of etcd that are gone; look at their logs, and at the network between them and metadata") \
     X(JOURNAL_MEMBERS, \
