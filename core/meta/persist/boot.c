@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/env/directory.h"
+#include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
@@ -337,6 +338,15 @@ static void mirror_next(struct dfs_meta *meta)
     meta_boot_close(meta);
 }
 
+/* The files have no tags, so the epochs must show that a batch belongs to this state. */
+static bool mirror_fits(const struct dfs_meta *meta, const struct meta_batch *batch)
+{
+    const struct meta_epoch *in_force = meta_epochs_find(meta->epochs, meta->mark);
+    const uint64_t epoch = in_force == NULL ? 0 : in_force->number;
+
+    return batch->epoch >= meta->epoch && (batch->number == batch->own ? epoch < batch->epoch : epoch == batch->epoch);
+}
+
 /* Damage ends the file and is no error: the shared journal has the rest. */
 static void on_mirror(struct dfs_meta *meta, const uint8_t *bytes, size_t count)
 {
@@ -345,7 +355,8 @@ static void on_mirror(struct dfs_meta *meta, const uint8_t *bytes, size_t count)
     size_t at = 0;
 
     while (at < count && meta_batch_parse(bytes + at, count - at, META_MAGIC_JOURNAL, &batch) == META_BATCH_GOOD &&
-           batch.segment == 0 && batch.number <= boot->scan.expected) {
+           batch.segment == 0 &&
+           (batch.number < boot->scan.expected || (batch.number == boot->scan.expected && mirror_fits(meta, &batch)))) {
         if (batch.number == boot->scan.expected) {
             if (!meta_replay_records(meta, &boot->arena, bytes + at + META_BATCH_HEADER_BYTES, batch.bytes,
                                      "the local copy of the shared journal"))

@@ -52,11 +52,12 @@ struct others {
     const struct meta_server *newest; /* of those that run */
     const struct meta_server *leader; /* serves the journal as it is now */
     const struct meta_server *silent;
+    bool silent_is_ahead; /* one of those had reported more than the journal has */
 };
 
 static struct others compare(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
 {
-    struct others others = {NULL, NULL, NULL};
+    struct others others = {.newest = NULL};
     char host[DFS_HOST_TEXT_BYTES];
 
     if (facts->last == 0)
@@ -73,6 +74,7 @@ static struct others compare(struct dfs_meta *meta, const struct meta_recovery_f
         if (server->heard_at <= meta->recovery->since) {
             report(meta, DFS_OK, "the server at %s does not report", host);
             others.silent = server;
+            others.silent_is_ahead = others.silent_is_ahead || server->told.applied > facts->last;
             continue;
         }
         report(meta, DFS_OK, "the server at %s has batch %llu", host, (unsigned long long)server->told.applied);
@@ -108,8 +110,8 @@ static void refuse_risks(struct dfs_meta *meta, const struct meta_recovery_facts
 static void decide(struct dfs_meta *meta, const struct meta_recovery_facts *facts)
 {
     const struct others others = compare(meta, facts);
-    const bool is_ahead =
-        meta->epoch != 0 && (facts->diverges || facts->last < facts->applied || facts->last < facts->needed);
+    const bool is_ahead = meta->epoch != 0 && (facts->diverges || facts->last < facts->applied ||
+                                               facts->last < facts->needed || others.silent_is_ahead);
     const bool is_forced = is_ahead && meta->config.force;
     char host[DFS_HOST_TEXT_BYTES];
 
@@ -136,6 +138,7 @@ bool meta_recovery_may_begin(struct dfs_meta *meta, const struct meta_recovery_f
 {
     struct meta_recovery *recovery = meta->recovery;
 
+    meta->servers->is_comparing = true;
     if (!recovery->listens && meta->servers->count > 0) {
         recovery->listens = true;
         recovery->since = meta->now;

@@ -46,7 +46,7 @@ static void tell(struct dfs_meta *meta)
                                .nodes = meta->nodes->states[DFS_NODE_ACTIVE],
                                .leads = meta->lead->phase == META_LEAD_LEADING,
                                .certificate_s = servers->certificate_s,
-                               .ahead = meta->journal->is_ahead && meta->config.journal_move == DFS_META_MOVE_NONE};
+                               .ahead = meta->journal->is_ahead};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
@@ -287,7 +287,9 @@ dfs_time_ns meta_servers_step(struct dfs_meta *meta)
 {
     struct meta_servers *servers = meta->servers;
 
-    if (meta_lead_is_alone(meta->lead) || (meta->phase == META_BOOTING && !meta->journal->is_ahead) || servers->telling)
+    const bool is_silent = meta->phase == META_BOOTING && !meta->journal->is_ahead && !servers->is_comparing;
+
+    if (meta_lead_is_alone(meta->lead) || is_silent || servers->telling)
         return DFS_NEVER;
     if (servers->tells == 0)
         servers->begun_at = meta->now;

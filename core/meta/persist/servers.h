@@ -40,6 +40,7 @@ struct meta_servers {
     struct meta_server at[DFS_METADATA_MAX]; /* by id, this one too */
     uint32_t count;
     bool telling;
+    bool is_comparing; /* for a recovery, so this server reports although it is still starting */
     dfs_time_ns tell_at;
     uint64_t tells;
     dfs_time_ns begun_at; /* when this server said something first */

@@ -27,6 +27,7 @@ struct meta_standby {
     struct dfs_buf *buf;
     struct dfs_arena arena;
     bool reading;
+    bool has_yielded; /* it has logged why it does not take over */
     bool is_verified; /* the log was seen to have the same newest batch as this server, or to be past it */
     bool diverges;    /* it has another one with that number */
     bool cut_off;     /* the last read had no answer */
@@ -145,6 +146,7 @@ static void take_over(struct dfs_meta *meta)
     meta->recovered = meta->journal->epoch << 40 | (standby->next - 1 - standby->skipped);
     DFS_ASSERT(lead->term.epoch > meta->epoch);
     meta->epoch = lead->term.epoch;
+    meta->journal->is_ahead = false;
     meta_lead_begin(lead);
     meta_shared_open(meta->journal, meta->epoch, standby->next, meta->mark);
     dfs_buf_unref(standby->buf);
@@ -200,15 +202,26 @@ static bool may_begin_new(const struct dfs_meta *meta)
            meta->config.journal_move == DFS_META_MOVE_TO_SHARED;
 }
 
-/* Whether a running server has batches that the log has lost. A takeover would then start another history. */
-static bool is_other_ahead(const struct dfs_meta *meta)
+/* Whether another server has reported batches that the log has lost. A takeover would start another history. */
+static bool is_other_ahead(struct dfs_meta *meta)
 {
+    char words[DFS_WORDS_BYTES_MAX];
+    char host[DFS_HOST_TEXT_BYTES];
+
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const struct meta_server *server = &meta->servers->at[i];
 
-        if (server->told.ahead != 0 && server->told.applied >= meta->standby->next &&
-            meta_server_is_heard(meta, server) && !dfs_id_equal(&server->id, &meta->config.node))
-            return true;
+        if (server->told.ahead == 0 || server->told.applied < meta->standby->next ||
+            dfs_id_equal(&server->id, &meta->config.node))
+            continue;
+        (void)snprintf(words, sizeof words,
+                       "not taking over: etcd has lost changes that the server at %.64s has; run dfs-meta "
+                       "--recover-journal there, or here with --force if it is gone",
+                       dfs_addr_text(&server->told.addr, host));
+        if (!meta->standby->has_yielded)
+            dfs_trace_note(&meta->env, DFS_OLDER_JOURNAL, words);
+        meta->standby->has_yielded = true;
+        return true;
     }
     return false;
 }
@@ -250,7 +263,7 @@ static bool may_recover(struct dfs_meta *meta, const struct dfs_log_done *done)
         .diverges = standby->diverges || done->first > standby->next ||
                     (done->count > 0 && !continues(meta, standby->buf->bytes, done->count, &batch, &count))};
 
-    meta->journal->is_ahead = true; /* so that this server reports, and hears the others */
+    meta->journal->is_ahead = facts.last < facts.applied && meta->epoch != 0;
     return meta_recovery_may_begin(meta, &facts);
 }
 
