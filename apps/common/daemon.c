@@ -776,7 +776,7 @@ static int take_own(struct daemon *daemon, const char *value)
     return -1;
 }
 
-/* -1: go on. */
+/* Returns -1, or the exit code of a usage error. */
 static int take_recovery(struct daemon *daemon, bool recovers)
 {
     const char *mistake = NULL;
