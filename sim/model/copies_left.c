@@ -84,13 +84,15 @@ bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *ve
 }
 
 /* Since when the copy does not count any more. DFS_NEVER: it counts. 0: it is bad, and metadata should have known. */
-static dfs_time_ns lost_since(struct sim_run *run, const struct sim_member *member, const struct sim_disk *disk,
+static dfs_time_ns lost_since(struct sim_run *run, uint32_t data, const struct sim_disk *disk,
                               const struct sim_block *block, const struct sim_file *file)
 {
+    const struct sim_member *member = &run->copies->members[data];
     dfs_time_ns since = dfs_time_min(member->away_since, member->drained_since);
 
     since = dfs_time_min(since, sim_disk_vanished_at(disk));
-    if (sim_block_is_file(run->copies, block, file))
+    /* No server can tell a forged copy from a good one until a reader reports it. */
+    if (sim_block_is_file(run->copies, block, file) || sim_forged_state(run, block, data) == SIM_FORGED_UNKNOWN)
         return since;
     /* Before a surplus copy is removed, the other copies are read. Metadata cannot know of rot after that. */
     const dfs_time_ns rotted_at = sim_disk_rotted_at(disk, file);
@@ -160,7 +162,7 @@ bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_dis
         }
         if (file == NULL)
             continue;
-        const dfs_time_ns since = lost_since(run, &run->copies->members[other], its, block, file);
+        const dfs_time_ns since = lost_since(run, other, its, block, file);
 
         ret_left->members += since == DFS_NEVER || (since > 0 && sim_world_now(run->world) - since < good_faith);
         ret_left->anywhere += sim_copies_has(run, other, block);

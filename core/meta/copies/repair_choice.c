@@ -184,6 +184,7 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
     const uint16_t avoid = trouble == NULL ? META_NODE_NONE : trouble->avoid[META_SOURCE];
     const struct meta_repair_node *best = NULL;
     const struct meta_repair_node *busy = NULL;
+    const struct meta_move *move = meta_repair_move_of(repair, number);
 
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
          no = meta_blockmap_next(repair->map, no)) {
@@ -192,6 +193,11 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
 
         if (!may_be_source(repair, copy) || (copy->stays_closed && has_source_that_opens(repair, number)))
             continue;
+        /* A move copies the replica that it removes: another one may be damaged in a way that only a reader sees. */
+        if (move != NULL && copy->node == move->from && copy->node != avoid) {
+            *ret_park = copy->node;
+            return meta_repair_side_is_free(repair, node, META_SOURCE, now) ? copy->node : META_NODE_NONE;
+        }
         if (!meta_repair_side_is_free(repair, node, META_SOURCE, now)) {
             if (busy == NULL || node->sides[META_SOURCE].running < busy->sides[META_SOURCE].running)
                 busy = node;

@@ -117,7 +117,8 @@ void meta_census_forget(struct meta_repair *repair, meta_block_no number);
 /* The target, or META_NODE_NONE and *ret_park: the server to wait for (META_NODE_NONE: there is no target at all). `trouble` may be NULL. */
 uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_no number,
                                    const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park);
-/* The source with least to do; the one that failed only if there is no other. META_NODE_NONE and *ret_park as above. */
+/* The source with least to do; the one that failed only if there is no other. A move takes the server that it leaves.
+ * META_NODE_NONE and *ret_park as above. */
 uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_no number,
                                    const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park);
 /* A bad copy (its removal not yet ordered) on a server with these rights; 0: none. `unread`: also one that may be good. */
