@@ -622,7 +622,8 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
     {
         struct operation *operation = dfs_container_of(at, struct operation, link);
 
-        operation->is_answered = operation->is_answered && operation->answered_at <= back_to;
+        /* On its own directory again, metadata remembers what the older copy did not know. */
+        operation->is_answered = operation->answered_at != 0 && operation->answered_at <= back_to;
     }
 }
 

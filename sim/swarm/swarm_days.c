@@ -75,7 +75,12 @@ static void protect_all(const struct day *day, int64_t length_ns)
  * for all copies: a majority could be on these servers alone. */
 static void others_die(const struct day *day, int64_t after_ns)
 {
-    day->swarm->scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
+    struct sim_cluster_words *words = &day->swarm->scenario->cluster;
+
+    words->settings.ack = DFS_SETTING_ACK_ALL;
+    /* Repair gets its usual time before the crashes. That is too short for servers that refuse most copies. */
+    words->bounds.data_writes = 256;
+    words->bounds.data_copies = 16;
     for (uint32_t i = 1; i < day->swarm->replication; i++) {
         struct sim_fault *crash =
             fault_of_host(day, SIM_FAULT_CRASH, after_ns + ms(day, 50 + i, 0, 100), 0, other_host(day, i));

@@ -65,7 +65,10 @@ void sim_swarm_async(struct swarm *swarm)
     struct sim_fault *reboot = sim_swarm_fault(swarm, SIM_FAULT_CRASH, MS(700), MS(50));
 
     reboot->unsynced = SIM_UNSYNCED_TORN;
-    sim_host_refs_add(&reboot->hosts, SIM_HOST_DATA, (uint32_t)between(swarm, DRAW_DURABILITY, 9, 0, swarm->data - 1));
+    /* A fault that is drawn later may shrink the cluster, but not below the replication. */
+    const int64_t host = between(swarm, DRAW_DURABILITY, 9, 0, swarm->data - 1) % scenario->cluster.replication;
+
+    sim_host_refs_add(&reboot->hosts, SIM_HOST_DATA, (uint32_t)host);
 }
 
 bool sim_swarm_forged(struct swarm *swarm)
