@@ -36,9 +36,13 @@ class Client(threading.Thread):
         self.unsure = None  # the same if the command that failed has taken effect
         self.changes = 0
         self.done = threading.Event()
+        self.paused = False
 
     def run(self):
         while not self.done.is_set() and self.unsure is None:
+            if self.paused:
+                self.done.wait(0.05)
+                continue
             path, other = (f"{self.name}/{number}" for number in self.random.sample(range(8), 2))
             after = dict(self.files)
             kind = self.random.choice(("put", "put", "mv", "rm")) if path in after else "put"
@@ -126,6 +130,15 @@ def has_standby(cluster):
     return len(servers) == 2 and all(server["behind"] == 0 for server in servers)
 
 
+def let_standby_catch_up(cluster, clients):
+    """A standby reports its position every few seconds, so under load it always appears to be behind."""
+    for client in clients:
+        client.paused = True
+    wait_until(lambda: has_standby(cluster), 20, "the standby is past the snapshot")
+    for client in clients:
+        client.paused = False
+
+
 def test_under_load():
     draws = random.Random(1)
     everybody = []
@@ -143,8 +156,8 @@ def test_under_load():
                 if number % 2 == 1:
                     snapshot_etcd(cluster)
                     work(clients, draws.randrange(10, 30))
-                    wait_until(lambda: all(server["behind"] < 5 for server in cluster.status()["metadata"]),
-                               20, "the standby is past the snapshot")
+                    let_standby_catch_up(cluster, clients)
+                    work(clients, draws.randrange(1, 10))
                 destroy_etcd(cluster)
                 for client in clients:
                     client.done.set()

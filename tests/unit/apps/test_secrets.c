@@ -95,7 +95,8 @@ static void names_the_wrong_line(void **state)
         {"\n256 " HEX_A, number},
         {"\n4294967297 " HEX_A, number},
         {"#\n5 " HEX_A "\n5 " HEX_B,
-         ":3: number 5 is in line 2 already; give a new secret a higher number than all others"},
+         ":3: number 5 is in line 2 already; give a new secret a higher number than all others, and remove the "
+         "\"lost\" line of one that was found again"},
         {"5 " HEX_A "\n6 " HEX_A,
          ":2: is the secret of line 1 again; remove this line, and make a new secret with: dfs cluster secret"},
     };
