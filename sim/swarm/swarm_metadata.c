@@ -97,6 +97,18 @@ static bool may_have_troubles(const struct sim_scenario *scenario)
     return lasting < 2;
 }
 
+/* The other faults were drawn for a single server, which resumes after a pause. Here a long pause is a takeover. */
+static void shorten_pauses(struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        struct sim_fault *pause = &scenario->faults[i];
+
+        if (pause->kind == SIM_FAULT_PAUSE && pause->hosts.count > 0 && pause->hosts.refs[0].kind == SIM_HOST_META &&
+            pause->for_ns > MS(500))
+            pause->for_ns = MS(500);
+    }
+}
+
 void sim_swarm_metadata(uint64_t seed, uint32_t servers, struct sim_scenario *scenario)
 {
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x6d6574616461))};
@@ -104,8 +116,12 @@ void sim_swarm_metadata(uint64_t seed, uint32_t servers, struct sim_scenario *sc
     scenario->cluster.metadata = servers;
     if (servers > 1 && chance(&swarm, DRAW_METADATA, 4, QUOTA_PERCENT))
         small_quota(&swarm);
-    if (servers < 2 || !may_have_troubles(scenario))
+    if (servers < 2)
         return;
+    if (!may_have_troubles(scenario)) {
+        shorten_pauses(scenario);
+        return;
+    }
     if (has_late_commits(scenario))
         forget_tree(scenario);
     if (chance(&swarm, DRAW_METADATA, 1, JOURNAL_PERCENT))
