@@ -304,6 +304,21 @@ static void on_deleted(struct sim_run *run, void *arg, struct sim_host *host, co
     }
 }
 
+/* Orders end with the process. What it removes after its next start, such as a torn file, is its own decision. */
+static void orders_host_changed(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
+{
+    const struct sim_node *node = sim_cluster_node(run->cluster, host);
+    const uint32_t data = node == NULL ? UINT32_MAX : sim_checker_data_index(run, &node->id);
+    struct orders *orders = arg;
+
+    if (change != SIM_HOST_CRASHED || orders->all == NULL || data == UINT32_MAX)
+        return;
+    for (size_t i = 0; i < ORDERS_MAX; i++) {
+        if (orders->all[i].data == data)
+            orders->all[i].data = UINT32_MAX;
+    }
+}
+
 static const struct sim_message_hook order_messages[] = {
     {.number = DFS_MSG_REMOVE_BLOCK, .when = SIM_DELIVERED, .seen = on_order},
     {.number = DFS_MSG_INVENTORY_END, .when = SIM_SENT | SIM_BLIND, .seen = on_told},
@@ -316,6 +331,7 @@ const struct sim_checker sim_checker_orders = {
     .hooks = {.init = orders_init,
               .close = orders_close,
               .log_happened = orders_happened,
+              .host_changed = orders_host_changed,
               .traces = 1u << DFS_TRACE_DELETED,
               .trace = on_deleted,
               .messages = order_messages,
