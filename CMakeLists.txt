@@ -106,7 +106,7 @@ if(DFS_SANITIZE)
 endif()
 
 if(DFS_COVERAGE)
-  add_compile_options(-O0 -g --coverage)
+  add_compile_options(-O0 -g --coverage -fprofile-update=atomic) # racing threads make counts that gcovr rejects
   add_link_options(--coverage)
 endif()
 

@@ -218,8 +218,10 @@ static void the_earliest_version_expires_first_in_any_order_of_insertion(void **
 
     (void)state;
     assert_null(meta_namespace_due(&ns));
-    for (unsigned i = 0; i < 3; i++)
+    for (unsigned i = 0; i < 3; i++) {
+        versions[i]->version = i + 1;
         trash(versions[i], "p", removed_ms[i]);
+    }
     assert_int_equal(meta_namespace_due(&ns)->version, versions[1]->number);
     meta_namespace_expiring(&ns, versions[1]);
     assert_null(meta_namespace_version(&ns, "p", 1, versions[1]->version));
