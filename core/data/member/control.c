@@ -40,7 +40,7 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_WAITING, "disk", TO(WAITING)},
     {DATA_NODE_WAITING, "command", TO(LEFT)},
     {DATA_NODE_JOINING, "joined", TO(REPORTING) | TO(WAITING)},
-    {DATA_NODE_JOINING, "status", TO(WAITING) | TO(STOPPED)},
+    {DATA_NODE_JOINING, "status", TO(JOINING) | TO(WAITING) | TO(STOPPED)},
     {DATA_NODE_JOINING, "closed timeout disk", TO(WAITING)},
     {DATA_NODE_JOINING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_RESUMING, "resumed", TO(SERVING) | TO(WAITING) | TO(STOPPED)},
