@@ -107,6 +107,15 @@ def advices(cluster):
     return {name: cluster.log(name).count("--recover-journal") for name in SERVERS}
 
 
+def wait_for_advice(cluster, before):
+    try:
+        wait_until(lambda: any(advices(cluster)[name] > before[name] for name in SERVERS), 30,
+                   "a server names the remedy")
+    except harness.Failed as failure:
+        logs = "".join(f"\n{name}: ...{cluster.log(name)[-2000:]}" for name in (*SERVERS, *MEMBERS))
+        raise harness.Failed(f"{failure}{logs}") from None
+
+
 def try_recovery(cluster, name, *options):
     cluster.stop(name)
     code, _, err = run(program("dfs-meta"), "--config", cluster.path(f"{name}.json"), "--recover-journal", *options)
@@ -162,8 +171,7 @@ def test_under_load():
                 for client in clients:
                     client.done.set()
                 start_etcd(cluster)
-                wait_until(lambda: any(advices(cluster)[name] > before[name] for name in SERVERS), 30,
-                           "a server names the remedy")
+                wait_for_advice(cluster, before)
                 recover(cluster, draws.sample(SERVERS, 2))
             finally:
                 for client in clients:
