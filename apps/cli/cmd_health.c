@@ -503,7 +503,7 @@ static const struct dfs_option status_list[] = {
     CLI_OPTIONS,
 };
 
-/* Sets cli->deadline. -1: go on. */
+/* Sets cli->deadline. Returns an exit code, or -1 to continue. */
 static int take_status_options(struct cli_options *cli, int argc, char **argv)
 {
     const char *timeout = STATUS_TIMEOUT;

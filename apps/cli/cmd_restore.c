@@ -219,7 +219,7 @@ static int restore_file(struct restore *restore)
     return trash_change(&restore->session, &restore->cli, DFS_CLIENT_RESTORE, &one, &done);
 }
 
-/* -1: go on. */
+/* Returns an exit code, or -1 to continue. */
 static int take_options(struct restore *restore, int argc, char **argv)
 {
     struct cli_options *cli = &restore->cli;
