@@ -138,7 +138,7 @@ static void insert_at(struct dfs_accounts *accounts, size_t place, const struct 
 
 enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user, const char *password,
                                  const char *scope, uint64_t expires_s, uint64_t scrypt_n,
-                                 const uint8_t salt[DFS_SALT_BYTES], uint64_t now_s, const char **ret_words)
+                                 const uint8_t salt[DFS_SALT_BYTES], uint64_t since_s, const char **ret_words)
 {
     struct dfs_account *account;
 
@@ -176,7 +176,7 @@ enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user
     }
     if (password != NULL) {
         account->scrypt_n = scrypt_n;
-        account->since_s = now_s;
+        account->since_s = since_s;
         account->expires_s = expires_s;
         memcpy(account->salt, salt, DFS_SALT_BYTES);
         scrypt(password, strlen(password), account->salt, scrypt_n, account->hash);
@@ -202,13 +202,14 @@ void dfs_accounts_expire(struct dfs_accounts *accounts, uint64_t now_s)
     accounts->count = kept;
 }
 
-enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t now_s)
+enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t since_s)
 {
     struct dfs_account *account = find_mutable(accounts, user);
 
     if (account == NULL)
         return DFS_NOT_FOUND;
-    account->since_s = now_s + 1; /* what was given in this second ends too */
+    /* Refresh credentials are never dated before the previous revocation, however far ahead that is. */
+    account->since_s = since_s > account->since_s ? since_s : account->since_s + 1;
     return DFS_OK;
 }
 

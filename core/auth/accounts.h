@@ -59,11 +59,11 @@ bool dfs_user_is_valid(const char *user, size_t user_bytes);
  */
 enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user, const char *password,
                                  const char *scope, uint64_t expires_s, uint64_t scrypt_n,
-                                 const uint8_t salt[DFS_SALT_BYTES], uint64_t now_s,
+                                 const uint8_t salt[DFS_SALT_BYTES], uint64_t since_s,
                                  const char **ret_words) DFS_MUST_CHECK;
 
-/* Ends what was given to this user before now: kept logins, and the renewal of tokens. NOT_FOUND. */
-enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t now_s) DFS_MUST_CHECK;
+/* Revokes the refresh credentials dated before `since_s`, and the renewal of such tokens. NOT_FOUND. */
+enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t since_s) DFS_MUST_CHECK;
 
 /* NOT_FOUND. */
 enum dfs_status dfs_accounts_remove(struct dfs_accounts *accounts, const char *user) DFS_MUST_CHECK;

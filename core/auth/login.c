@@ -64,22 +64,21 @@ static bool may_serve(const struct dfs_auth_registry *registry, struct dfs_link 
     return true;
 }
 
-/* The time of issue of a token or credential. Another auth server may have changed the account, by a clock that is up to `ahead_s` ahead of this one. A token
- * that is issued after the change must not look older than it, because then it would not count. */
-static uint64_t issue_time_s(const struct dfs_auth_registry *registry, const struct dfs_account *account,
-                             uint64_t ahead_s)
+/* Dates a token or credential. It must not look older than the account's last revocation, which can be up to `ahead_s`
+ * in the future: this clock may have stepped back, or be behind that of the server which made the change. */
+static uint64_t issue_time_s(struct dfs_auth_registry *registry, const struct dfs_account *account, uint64_t ahead_s)
 {
     const uint64_t now_s = dfs_auth_registry_now_s(registry);
-    const bool has_one_clock = registry->rank.place == DFS_AUTH_FIRST && registry->rank.turn == 0;
 
-    return !has_one_clock && account->since_s > now_s && account->since_s - now_s <= ahead_s ? account->since_s : now_s;
+    registry->issued_s = dfs_auth_registry_not_before(registry, registry->issued_s);
+    return account->since_s > now_s && account->since_s - now_s <= ahead_s ? account->since_s : now_s;
 }
 
 /* Sends a token for this account, bound to the certificate of the connection. */
 static void issue(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
                   const struct dfs_account *account)
 {
-    const struct dfs_auth_registry *registry = logins->registry;
+    struct dfs_auth_registry *registry = logins->registry;
     const uint64_t now_s = dfs_auth_registry_now_s(registry);
     const struct dfs_signing_key *key = dfs_signing_keys_signer(&registry->keys, now_s);
     const uint64_t lifetime_s = registry->config->token_lifetime_ns / DFS_SECONDS;
@@ -236,9 +235,12 @@ static const struct dfs_account *token_account(struct dfs_auth_registry *registr
         return NULL;
     }
     const struct dfs_account *account = dfs_accounts_find(&registry->accounts, claims.subject, strlen(claims.subject));
+    /* A token renewed while a revocation is being written would be too new for it. */
+    const struct dfs_account *next =
+        dfs_accounts_find(&registry->accounts_next, claims.subject, strlen(claims.subject));
 
     if (account == NULL || !dfs_account_is_live(account, dfs_auth_registry_now_s(registry)) ||
-        claims.issued_s < account->since_s) {
+        claims.issued_s < account->since_s || (next != NULL && claims.issued_s < next->since_s)) {
         refuse_refresh(registry, link, request, DFS_TOKEN_REVOKED,
                        "the account was removed or its password has changed; log in again");
         return NULL;

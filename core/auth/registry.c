@@ -109,6 +109,20 @@ static struct dfs_auth_store *store_of(struct dfs_auth_registry *registry, enum 
                                      : &registry->accounts_store;
 }
 
+/* A time after the date of every token that the user has, even if it was issued in this second or the clock has stepped
+ * back since. */
+static uint64_t revocation_time_s(const struct dfs_auth_registry *registry, const char *user)
+{
+    const struct dfs_account *account = dfs_accounts_find(&registry->accounts, user, strlen(user));
+    const uint64_t issued_s = dfs_auth_registry_not_before(registry, registry->issued_s);
+
+    if (account == NULL)
+        return issued_s;
+    const uint64_t since_s = dfs_auth_registry_not_before(registry, account->since_s);
+
+    return 1 + (issued_s > since_s ? issued_s : since_s);
+}
+
 /* Each of these begins a job. true: it waits for the disk. false: it was answered, and changed nothing. */
 
 static bool start_user_set(struct dfs_auth_registry *registry, const struct job *job)
@@ -122,7 +136,7 @@ static bool start_user_set(struct dfs_auth_registry *registry, const struct job 
     dfs_accounts_expire(&registry->accounts_next, dfs_auth_registry_now_s(registry));
     const enum dfs_status status =
         dfs_accounts_set(&registry->accounts_next, job->user, job->password, job->scope, job->expires_s,
-                         registry->config->scrypt_n, salt, dfs_auth_registry_now_s(registry), &words);
+                         registry->config->scrypt_n, salt, revocation_time_s(registry, job->user), &words);
 
     if (status != DFS_OK) {
         dfs_accounts_close(&registry->accounts_next);
@@ -141,7 +155,7 @@ static bool start_user_end(struct dfs_auth_registry *registry, const struct job 
     dfs_accounts_copy(&registry->accounts, &registry->accounts_next);
     const enum dfs_status status =
         job->code == DFS_AUTH_USER_LOGOUT
-            ? dfs_accounts_logout(&registry->accounts_next, job->user, dfs_auth_registry_now_s(registry))
+            ? dfs_accounts_logout(&registry->accounts_next, job->user, revocation_time_s(registry, job->user))
             : dfs_accounts_remove(&registry->accounts_next, job->user);
 
     if (status != DFS_OK) {

@@ -32,6 +32,7 @@ struct dfs_auth_registry {
     enum dfs_status refused; /* not OK: the directory belongs to another server or cluster */
     char refused_words[DFS_WORDS_BYTES_MAX];
     struct dfs_verifier *verifier; /* of tokens that are to be renewed */
+    uint64_t issued_s;             /* the latest clock reading at which a token or credential was issued */
 
     struct dfs_auth_rank rank;
     bool rank_known;
@@ -98,6 +99,14 @@ bool dfs_auth_registry_is_ready(const struct dfs_auth_registry *registry);
 static inline uint64_t dfs_auth_registry_now_s(const struct dfs_auth_registry *registry)
 {
     return registry->clock->wall / DFS_SECONDS;
+}
+
+/* The later of now and `time_s`. A time more than token_leeway ahead came from a wrong clock, and is ignored. */
+static inline uint64_t dfs_auth_registry_not_before(const struct dfs_auth_registry *registry, uint64_t time_s)
+{
+    const uint64_t now_s = dfs_auth_registry_now_s(registry);
+
+    return time_s > now_s && time_s - now_s <= registry->config->token_leeway_ns / DFS_SECONDS ? time_s : now_s;
 }
 
 /* Whether tokens that this key signed may still be valid. */

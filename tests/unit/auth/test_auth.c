@@ -389,6 +389,28 @@ static void a_removed_user_or_a_new_password_ends_the_renewals(void **state)
     assert_int_equal(command(desk, DFS_AUTH_USER_REMOVE, "ann", NULL, NULL), DFS_NOT_FOUND);
 }
 
+static void revocation_separates_old_and_new_tokens_if_the_clock_stands_or_steps_back(void **state)
+{
+    struct desk *desk = *state;
+
+    add_ann(desk);
+    desk->config.token_leeway_ns = 30 * DFS_SECONDS;
+    reboot(desk);
+    for (unsigned round = 0; round < 8; round++) {
+        const bool is_logout = (round & 1) != 0;
+
+        desk->f.wall += (round & 4) != 0 ? 60 * DFS_SECONDS : 0;
+        const struct dfs_text token = keep(login(desk, "ann", "secret").body->token.token);
+
+        desk->f.wall -= (round & 2) != 0 ? 5 * DFS_SECONDS : 0;
+        assert_int_equal(refresh_status(desk, token), DFS_OK);
+        assert_int_equal(is_logout ? command(desk, DFS_AUTH_USER_LOGOUT, "ann", NULL, NULL)
+                                   : command(desk, DFS_AUTH_USER_SET, "ann", "secret", NULL),
+                         DFS_OK);
+        assert_int_equal(refresh_status(desk, token), DFS_TOKEN_REVOKED);
+    }
+}
+
 /* A CA of the test: the "certificate" says for whom it is. */
 static enum dfs_status issue(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
                              char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s)
@@ -989,6 +1011,7 @@ int main(void)
         STORY(one_address_cannot_guess_for_all_users),
         STORY(a_token_is_renewed_only_for_its_owner),
         STORY(a_removed_user_or_a_new_password_ends_the_renewals),
+        STORY(revocation_separates_old_and_new_tokens_if_the_clock_stands_or_steps_back),
         STORY(a_join_token_admits_data_servers_and_nothing_else),
         STORY(a_node_renews_its_own_certificate_only),
         STORY(a_kept_login_needs_no_password_for_its_time),
