@@ -11,6 +11,8 @@
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
 
+#include <stdio.h>
+
 /* The trash is emptied in time that metadata has served, and removals are ordered and carried out after that. */
 #define SLACK_NS (30 * DFS_SECONDS)
 #define SLACK_INTERVALS 20
@@ -78,16 +80,37 @@ static void on_shared(void *arg, const struct sim_block *block)
     }
 }
 
-static void end(struct sim_run *run, void *arg, bool settled)
+static struct left leftovers(struct sim_run *run)
 {
     struct left left = {.run = run};
+
+    if (!sim_nemesis_was_outdated(run->nemesis, 0) &&
+        sim_world_now(run->world) - sim_copies_metadata_since(run) >= patience(run))
+        sim_copies_shared_each(run, on_shared, &left);
+    return left;
+}
+
+/* A program may have kept a removed file open until now, so its blocks get the time that deletion takes. */
+static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
+{
+    dfs_time_ns *waits_since = arg;
+
+    if (run->cluster->options.mounts == 0 || leftovers(run).count == 0)
+        return true;
+    *waits_since = *waits_since == 0 ? sim_world_now(run->world) : *waits_since;
+    (void)snprintf(why, room, "shared blocks that no file version needs are still on disk");
+    return sim_world_now(run->world) - *waits_since >= SLACK_NS;
+}
+
+static void end(struct sim_run *run, void *arg, bool settled)
+{
     char file[DFS_ID_TEXT_BYTES];
 
     (void)arg;
-    if (!settled || sim_nemesis_was_outdated(run->nemesis, 0) ||
-        sim_world_now(run->world) - sim_copies_metadata_since(run) < patience(run))
+    if (!settled)
         return;
-    sim_copies_shared_each(run, on_shared, &left);
+    const struct left left = leftovers(run);
+
     if (left.count == 0)
         return;
     dfs_id_print(&left.first->id.file, file);
@@ -97,4 +120,5 @@ static void end(struct sim_run *run, void *arg, bool settled)
                       (unsigned long long)left.count, left.first->id.index, file);
 }
 
-const struct sim_checker sim_checker_references = {.name = "references", .hooks = {.end = end}};
+const struct sim_checker sim_checker_references = {
+    .name = "references", .state_bytes = sizeof(dfs_time_ns), .hooks = {.at_rest = at_rest, .end = end}};
