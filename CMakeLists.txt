@@ -12,6 +12,7 @@ option(DFS_BUILD_SIM "Build net_sim and dfs-sim" ON)
 option(DFS_BUILD_APPS "Build net_real, the daemons and the command line" ON)
 option(DFS_WERROR "Treat warnings as errors (for development: a newer compiler may find more)" OFF)
 option(DFS_COVERAGE "Instrument for gcov (-O0 --coverage)" OFF)
+option(DFS_COVERAGE_CORE "Instrument only core for gcov, so that the simulator stays fast" OFF)
 option(DFS_FUZZ "Build the libFuzzer targets of tests/fuzz (clang only)" OFF)
 option(DFS_COUNT_COPIES "Count the bytes that memcpy and memmove move in our objects (tests/bench/copies.c)" OFF)
 set(DFS_SANITIZE "" CACHE STRING "Sanitizers: 'address;undefined' or 'thread'")
@@ -107,6 +108,8 @@ endif()
 
 if(DFS_COVERAGE)
   add_compile_options(-O0 -g --coverage -fprofile-update=atomic) # racing threads make counts that gcovr rejects
+endif()
+if(DFS_COVERAGE OR DFS_COVERAGE_CORE)
   add_link_options(--coverage)
 endif()
 

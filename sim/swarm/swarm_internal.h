@@ -40,7 +40,13 @@ enum draw {
     DRAW_METADATA,
     DRAW_SEALED,
     DRAW_DURABILITY,
-    DRAW_CALLS
+    DRAW_CALLS,
+    DRAW_OPERATOR,
+    DRAW_ACCOUNTS,
+    DRAW_RELEASES,
+    DRAW_MOUNTS,
+    DRAW_AIMED,
+    DRAW_STORM
 };
 
 /* Faults beside the main crash. */
