@@ -75,6 +75,8 @@ static void move_folder(struct dfs_meta *meta, const struct dfs_m_rename *body, 
     if (there != NULL && there->names > 0)
         meta_folder_set_aside(meta, there);
     meta_folder_record(meta->ns, folder, &record);
+    if (record.parent != spot.folder)
+        meta_lease_note_move(meta, body->session, folder);
     record.from = record.parent;
     record.parent = spot.folder;
     record.name = spot.name;

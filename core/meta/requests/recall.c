@@ -51,7 +51,7 @@ struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *
     const struct meta_lease *contention = meta_leases_find(leases, folder->entry, 0);
     struct meta_lease *lease = meta_leases_find(leases, folder->entry, session->id);
 
-    if ((contention != NULL && meta->now - contention->used_at < CONTENDED_NS) ||
+    if ((contention != NULL && meta->now < contention->contended_until) ||
         (lease != NULL ? lease->recalled_at != 0 && meta->now - lease->used_at < LEASE_NS
                        : session->leases >= META_SESSION_LEASES_MAX))
         return granted;
@@ -64,6 +64,14 @@ struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *
     return granted;
 }
 
+static struct meta_lease *mark_contended(struct dfs_meta *meta, uint64_t folder)
+{
+    struct meta_lease *contention = meta_leases_use(&meta->clients->leases, folder, 0, meta->now);
+
+    contention->contended_until = meta->now + CONTENDED_NS;
+    return contention;
+}
+
 void meta_on_lease_return(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                           const struct dfs_m_lease_return *body)
 {
@@ -74,7 +82,7 @@ void meta_on_lease_return(struct dfs_meta *meta, struct meta_peer *peer, uint32_
         return;
     if (lease != NULL && lease->id == body->lease) {
         lease_drop(meta, lease);
-        meta_leases_use(leases, body->entry, 0, meta->now)->recalled_at = meta->now;
+        mark_contended(meta, body->entry)->recalled_at = meta->now;
         meta_parked_wake(meta);
     }
     meta_reply_status(meta, peer, request, DFS_OK, NULL);
@@ -82,11 +90,35 @@ void meta_on_lease_return(struct dfs_meta *meta, struct meta_peer *peer, uint32_
 
 /* Changes ------------------------------------------------------------------------------------------------ */
 
-/* Recalls the leases of others. Returns when the change may be tried next; 0: now. */
-static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_t changer, bool changes_directory)
+void meta_lease_note_move(struct dfs_meta *meta, uint64_t session, const struct meta_folder *folder)
+{
+    const struct meta_session *mover = meta_sessions_find(meta->sessions, session);
+
+    if (mover == NULL || !mover->is_mount)
+        return;
+    struct meta_lease *move = meta_leases_use(&meta->clients->leases, folder->entry, 0, meta->now);
+
+    move->moved_at = meta->now;
+    move->moved_by = session;
+}
+
+/* When the kernel of another mount that has moved this directory forgets its name; 0: it has. */
+static dfs_time_ns moved_name_expiry(const struct dfs_meta *meta, const struct meta_folder *folder, uint64_t changer)
+{
+    const struct meta_lease *move = meta_leases_find(&meta->clients->leases, folder->entry, 0);
+
+    if (move == NULL || move->moved_at == 0 || move->moved_by == changer || meta->now - move->moved_at >= DENTRY_NS)
+        return 0;
+    return move->moved_at + DENTRY_NS;
+}
+
+/* Recalls the leases of others. Returns when the change may be tried next; 0: now.
+ * `child`: the subdirectory whose name changes, or NULL. */
+static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_t changer,
+                                 const struct meta_folder *child)
 {
     struct meta_leases *leases = &meta->clients->leases;
-    dfs_time_ns until = 0;
+    dfs_time_ns until = child != NULL ? moved_name_expiry(meta, child, changer) : 0;
     struct meta_lease *lease;
 
     for (uint64_t holder = 0; (lease = meta_leases_after(leases, folder, holder)) != NULL;) {
@@ -108,11 +140,11 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
     const struct meta_lease *contention = meta_leases_find(leases, folder, 0);
 
     /* A holder returns its lease at once, but its kernel may still have the names of subdirectories. */
-    if (changes_directory && contention != NULL && contention->recalled_at != 0 &&
+    if (child != NULL && contention != NULL && contention->recalled_at != 0 &&
         meta->now - contention->recalled_at < DENTRY_NS)
         until = dfs_time_max(until, contention->recalled_at + DENTRY_NS);
     if (until != 0)
-        (void)meta_leases_use(leases, folder, 0, meta->now);
+        (void)mark_contended(meta, folder);
     return until;
 }
 
@@ -133,12 +165,13 @@ static dfs_time_ns recall_path(struct dfs_meta *meta, struct dfs_text path, uint
         return 0;
     meta_namespace_follow(ns, path.at, path.count, &place);
     const struct meta_folder *folder = meta_folder_at(&ns->folders, place.folder);
-    dfs_time_ns until =
-        recall_folder(meta, folder->entry, changer, meta_namespace_folder(ns, path.at, path.count) != NULL);
+    dfs_time_ns until = recall_folder(meta, folder->entry, changer, meta_namespace_folder(ns, path.at, path.count));
 
     while (folder->path != 0 && may_appear_or_go(ns, folder)) {
+        const struct meta_folder *child = folder;
+
         folder = meta_folder_at(&ns->folders, meta_path_at(&ns->paths, folder->path)->folder);
-        until = dfs_time_max(until, recall_folder(meta, folder->entry, changer, true));
+        until = dfs_time_max(until, recall_folder(meta, folder->entry, changer, child));
     }
     return until;
 }

@@ -21,6 +21,10 @@ struct meta_touch {
  * reservations are in the way. true: the request was parked or answered, and the handler must return. */
 bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_touch touch);
 
+/* Call this when a session moves a directory to another parent. Its kernel keeps the cached name across the move,
+ * although the session may have no lease on the new parent, so others must wait before they change that name. */
+void meta_lease_note_move(struct dfs_meta *meta, uint64_t session, const struct meta_folder *folder);
+
 /* Ends the lapsed sessions, other than `changer`, that reserve this path, or all that is left in the directory at
  * it. */
 void meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer);

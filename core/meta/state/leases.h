@@ -12,15 +12,19 @@
 
 #include <stdint.h>
 
-/* Session 0 stands for the directory itself: it exists for a while after a recall, and prevents new leases. */
+/* Session 0 stands for the directory itself: it exists for a while after a recall or a move. */
 struct meta_lease {
     struct dfs_avl_node at;
     struct dfs_list age;
     uint64_t folder;
     uint64_t session;
     uint64_t id;
-    dfs_time_ns used_at;     /* mono: when it was last granted; of session 0: when a change last waited */
+    dfs_time_ns used_at;     /* mono: when it was last granted or updated */
     dfs_time_ns recalled_at; /* mono; 0: it was not. Of session 0: when a holder last stopped using the directory */
+    /* Only of session 0: */
+    dfs_time_ns contended_until; /* mono: no lease is granted before this */
+    dfs_time_ns moved_at;        /* mono: when a mount last moved the directory to another parent; 0: none has */
+    uint64_t moved_by;           /* that mount's session */
 };
 
 struct meta_leases {

@@ -98,6 +98,31 @@ static void libdfs_gets_no_lease_and_a_mount_only_so_many(void **state)
     assert_ok(r.status);
 }
 
+static void move_directory(const struct fake_mount *mount, const char *from, const char *to)
+{
+    const struct dfs_m_rename rename = {.operation = crig_operation(&r),
+                                        .path = dfs_text_of(from),
+                                        .kind = DFS_KIND_FOLDER,
+                                        .to_path = dfs_text_of(to),
+                                        .session = mount->session};
+
+    (void)crig_ask(&r, mount->conn, DFS_MSG_RENAME, &rename);
+}
+
+static void only_others_wait_for_the_cached_name_of_a_moved_directory(void **state)
+{
+    (void)state;
+    nrig_live(&r.n, 2 * DFS_LEASE_NS);
+    move_directory(&one, "dir", "a/dir");
+    move_directory(&one, "a/dir", "b/dir");
+    assert_non_null(current("b/dir/file"));
+    move_directory(&two, "b/dir", "dir");
+    nrig_live(&r.n, DFS_DENTRY_NS);
+    assert_null(current("dir/file"));
+    nrig_live(&r.n, DFS_DENTRY_NS);
+    assert_non_null(current("dir/file"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +132,7 @@ int main(void)
         test(a_restarted_server_waits_for_the_leases_that_it_has_forgotten),
         test(the_id_changes_only_with_what_others_do_in_the_directory),
         test(libdfs_gets_no_lease_and_a_mount_only_so_many),
+        test(only_others_wait_for_the_cached_name_of_a_moved_directory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
