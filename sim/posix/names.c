@@ -36,6 +36,7 @@ struct event {
     uint64_t host; /* as a bit; 0: a client without a session */
     bool is_exclusive;
     bool is_optional;
+    uint64_t bit;        /* identifies one of the first 64 optional events; 0: any other */
     uint64_t first_seen; /* when the first step that returned this entry ended */
     uint64_t doubters;   /* hosts that may have lost their reservation of this entry */
     struct event *previous;
@@ -48,16 +49,22 @@ struct choice {
     bool is_forced;
 };
 
+struct configuration {
+    uint64_t hash; /* of the tree and the ordered events without a bit; 0: an empty slot */
+    uint64_t used; /* the bits of the other ordered events */
+};
+
 struct search {
     const struct sim_posix_history *history;
     struct event *events;
     size_t count;
     struct event head;
     size_t required;  /* events that are not optional and not ordered yet */
-    uint64_t ordered; /* a hash of the set of the others */
+    uint64_t ordered; /* a hash of the set of ordered events without a bit */
+    uint64_t used;    /* the bits of the other ordered events */
     struct choice *choices;
     size_t depth;
-    uint64_t *visited;
+    struct configuration *visited;
     size_t visited_room;
     size_t visited_count;
     const struct event *obstacle; /* the latest event that could not be ordered */
@@ -313,10 +320,15 @@ static void link_events(struct search *search)
 {
     struct event **sorted = sim_posix_alloc(search->count, sizeof(struct event *));
     struct event *last = &search->head;
+    uint64_t bit = 1;
 
     for (size_t i = 0; i < search->count; i++) {
         sorted[i] = &search->events[i];
         search->required += !sorted[i]->is_optional;
+        if (sorted[i]->is_optional) {
+            sorted[i]->bit = bit;
+            bit <<= 1;
+        }
     }
     qsort(sorted, search->count, sizeof(struct event *), by_beginning);
     sorted[search->count] = &search->head;
@@ -339,22 +351,24 @@ static uint64_t mix(uint64_t x)
 
 static uint64_t event_hash(const struct search *search, const struct event *event)
 {
-    return mix((uint64_t)(event - search->events) + 1);
+    return event->bit != 0 ? 0 : mix((uint64_t)(event - search->events) + 1);
 }
 
-static bool set_insert(uint64_t *set, size_t room, uint64_t hash)
+/* An optional event has no deadline, so leaving it unused never hurts. A configuration is therefore redundant if the
+ * same tree was reached with a subset of its optional events. */
+static bool set_insert(struct configuration *set, size_t room, struct configuration added)
 {
-    size_t at = (size_t)(hash >> 1) % room;
+    size_t at = (size_t)(added.hash >> 1) % room;
 
-    for (; set[at] != 0; at = (at + 1) % room) {
-        if (set[at] == hash)
+    for (; set[at].hash != 0; at = (at + 1) % room) {
+        if (set[at].hash == added.hash && (set[at].used & ~added.used) == 0)
             return false;
     }
-    set[at] = hash;
+    set[at] = added;
     return true;
 }
 
-/* false: this configuration was visited before. */
+/* false: this configuration was visited before, or is redundant. */
 static bool visit(struct search *search, const struct tree *tree, const struct event *event)
 {
     uint64_t hash = search->ordered ^ event_hash(search, event);
@@ -365,17 +379,18 @@ static bool visit(struct search *search, const struct tree *tree, const struct e
     }
     if (2 * search->visited_count >= search->visited_room) {
         const size_t room = 4 * search->visited_room + 1024;
-        uint64_t *larger = sim_posix_alloc(room, sizeof *larger);
+        struct configuration *larger = sim_posix_alloc(room, sizeof *larger);
 
         for (size_t i = 0; i < search->visited_room; i++) {
-            if (search->visited[i] != 0)
+            if (search->visited[i].hash != 0)
                 (void)set_insert(larger, room, search->visited[i]);
         }
         free(search->visited);
         search->visited = larger;
         search->visited_room = room;
     }
-    const bool is_new = set_insert(search->visited, search->visited_room, hash | 1);
+    const bool is_new =
+        set_insert(search->visited, search->visited_room, (struct configuration){hash | 1, search->used | event->bit});
 
     search->visited_count += is_new;
     return is_new;
@@ -408,6 +423,7 @@ static void order(struct search *search, struct tree *tree, const struct tree *a
     event->previous->next = event->next;
     event->next->previous = event->previous;
     search->ordered ^= event_hash(search, event);
+    search->used ^= event->bit;
     search->required -= !event->is_optional;
 }
 
@@ -419,6 +435,7 @@ static const struct choice *take_back(struct search *search, struct tree *tree)
     *tree = choice->tree;
     event->previous->next = event->next->previous = event;
     search->ordered ^= event_hash(search, event);
+    search->used ^= event->bit;
     search->required += !event->is_optional;
     return choice;
 }
