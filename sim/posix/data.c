@@ -327,10 +327,28 @@ static bool may_be_undone(const struct check *check, const struct change *change
     return false;
 }
 
+/* A truncation that extends the file cuts nothing. If an earlier append is still being committed, another host's
+ * commit may come first and move that append beyond the new size. */
+static bool may_have_moved_past(const struct check *check, const struct change *append, const struct change *truncation)
+{
+    const struct sim_posix_call *call = truncation->call;
+
+    if (append->kind != APPEND || truncation->kind != TRUNCATION || truncation->from < append->call->request.count ||
+        append->certain_at < call->began)
+        return false;
+    for (size_t i = 0; i < check->count; i++) {
+        const struct change *other = check->file[i];
+
+        if (!is_local(other, call) && other->may_at < append->certain_at && other->certain_at > call->began)
+            return true;
+    }
+    return false;
+}
+
 /* A writer that has not revalidated need not know of foreign appends, and then keeps them behind its own changes. */
 static bool overwrites(const struct check *check, const struct change *change, const struct change *old)
 {
-    if (old == change || !is_before(old, change))
+    if (old == change || !is_before(old, change) || may_have_moved_past(check, old, change))
         return false;
     return old->kind != APPEND || is_replacement(change) || is_same_node(old->call, change->call) ||
            old->certain_at < revalidated_at(check->history, change->call);
@@ -446,11 +464,26 @@ static uint64_t pinned_at(const struct sim_posix_history *history, const struct 
     return at;
 }
 
+/* As on a local disk, a reader sees its own host's truncation, even one through another kernel inode of the file. */
+static bool may_be_replaced_locally(const struct check *check, const struct sim_posix_call *read)
+{
+    for (size_t i = 0; i < check->count; i++) {
+        const struct change *change = check->file[i];
+
+        if (change->kind == TRUNCATION && change->from == 0 && is_local(change, read) &&
+            change->call->began < read->ended && change->certain_at > check->history->calls[read->open].began)
+            return true;
+    }
+    return false;
+}
+
 static enum sim_posix_verdict check_old_content(const struct check *check, const struct view *view)
 {
     const struct sim_posix_call *read = view->call;
     const uint64_t pinned = pinned_at(check->history, read);
 
+    if (may_be_replaced_locally(check, read))
+        return SIM_POSIX_HOLDS;
     if (pinned < read->began && view->ends_file && view->to == 0)
         return sim_posix_violated(
             check->history, read, check->ret,
