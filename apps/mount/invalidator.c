@@ -7,6 +7,7 @@
 #include <linux/fuse.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #define DRAIN_POLL_MS 10
@@ -14,7 +15,33 @@
 struct job {
     struct dfs_files_node argument; /* first: the loop frees the job by this address */
     struct dfs_list link;
+    uint64_t grown_to; /* 0: the file has not grown */
 };
+
+/* A write beyond the size that the kernel knows zeroes the cached bytes in between, without asking for the size first.
+ * FUSE has no notification for a size, but a nonempty store raises it before copying the data. This store's byte is
+ * unreadable on purpose: it fails with EFAULT after that, and so cannot overwrite what a program has just written. */
+static void raise_size(struct fuse_session *session, uint64_t node, uint64_t size_bytes)
+{
+    struct fuse_notify_store_out store = {.nodeid = node, .offset = size_bytes - 1, .size = 1};
+    struct fuse_out_header header = {.len = sizeof header + sizeof store + 1, .error = FUSE_NOTIFY_STORE};
+    const struct iovec parts[] = {{&header, sizeof header}, {&store, sizeof store}, {NULL, 1}};
+
+    (void)!writev(fuse_session_fd(session), parts, sizeof parts / sizeof parts[0]);
+}
+
+static void invalidate(struct fuse_session *session, const struct job *job)
+{
+    const uint64_t node = job->argument.node;
+
+    if (job->grown_to != 0) {
+        /* The old last page must go first, or readers would see its padding. */
+        (void)fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+        raise_size(session, node, job->grown_to);
+    }
+    /* It fails only if the kernel does not have the inode, and then nothing is cached. */
+    (void)fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+}
 
 static void *work(void *ctx)
 {
@@ -32,8 +59,7 @@ static void *work(void *ctx)
         struct job *job = dfs_container_of(link, struct job, link);
 
         (void)pthread_mutex_unlock(&pool->mutex);
-        /* It fails only if the kernel does not have the inode, and then nothing is cached. */
-        (void)fuse_lowlevel_notify_inval_inode(mount->session, job->argument.node, 0, 0);
+        invalidate(mount->session, job);
         (void)pthread_mutex_lock(&pool->mutex);
         pool->unfinished--;
         if (pool->is_closing)
@@ -70,12 +96,13 @@ int mount_invalidator_open(struct mount *mount)
     return add_thread(mount);
 }
 
-void mount_invalidate(struct mount *mount, uint64_t node)
+void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to)
 {
     struct mount_invalidator *pool = &mount->invalidator;
     struct job *job = dfs_alloc_zero(sizeof *job);
 
     job->argument.node = node;
+    job->grown_to = grown_to;
     if (pool->threads_count == 0) { /* not mounted yet */
         dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
         return;

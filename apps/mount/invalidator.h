@@ -32,7 +32,7 @@ int mount_invalidator_open(struct mount *mount);
 /* Call this after the receiver has stopped, and before the FUSE session is destroyed. Harmless if it is not open. */
 void mount_invalidator_close(struct mount *mount);
 
-/* Sends DFS_FILES_INVALIDATED to the machine when it is done. */
-void mount_invalidate(struct mount *mount, uint64_t node);
+/* Sends DFS_FILES_INVALIDATED to the machine when it is done. `grown_to`: the new size of the file, or 0. */
+void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to);
 
 #endif

@@ -170,7 +170,7 @@ void mount_on_answer(void *ctx, uint64_t id, const void *answer)
     if (lib_keeper_on_answer(&mount->login.keeper, id, answer))
         return;
     if (id == DFS_FILES_INVALIDATE) {
-        mount_invalidate(mount, result->attributes.node);
+        mount_invalidate(mount, result->attributes.node, result->attributes.size_bytes);
         return;
     }
     call = dfs_map_remove(&mount->calls, &id);

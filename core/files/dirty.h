@@ -160,4 +160,10 @@ void dfs_files_dirty_copy(struct files_dirty *dirty, const struct files_extents 
 
 extern const struct dfs_gate dfs_files_dirty_gate;
 
+/* The size that programs on this host see. */
+static inline uint64_t dfs_files_visible_size(const struct files_node *node)
+{
+    return node->dirty != NULL ? node->dirty->size_bytes : node->size_bytes;
+}
+
 #endif

@@ -15,6 +15,7 @@
  * - Each use of a path looks up every name, except for as long as `name_keep_ns` allows. OPEN does not check the name.
  * - An answer with the id DFS_FILES_INVALIDATE asks the caller to write back modified pages of `attributes.node`, drop
  *   its pages and attributes, and then send INVALIDATED. Meanwhile it must keep passing on READs and WRITEs.
+ *   If the size that it has cached is below `attributes.size_bytes`, it must also raise it to that.
  */
 #ifndef DFS_CORE_FILES_FILES_H
 #define DFS_CORE_FILES_FILES_H

@@ -46,7 +46,7 @@ void dfs_files_attributes(const struct dfs_files *files, const struct files_node
         .mode = node->attributes.mode,
         .uid = node->attributes.uid == DFS_NOBODY ? files->config.uid : node->attributes.uid,
         .gid = node->attributes.gid == DFS_NOBODY ? files->config.gid : node->attributes.gid,
-        .size_bytes = node->dirty != NULL ? node->dirty->size_bytes : node->size_bytes,
+        .size_bytes = dfs_files_visible_size(node),
         .modified_ns = node->attributes.modified_ns,
         .changed_ns = node->changed_ns,
         .keep_ns = may_keep ? attributes_left(files, node) : 0,

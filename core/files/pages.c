@@ -1,5 +1,7 @@
 #include "core/files/pages.h"
 
+#include "core/files/dirty.h"
+
 static bool has_kernel(const struct dfs_files *files)
 {
     return files->config.is_mount && !files->is_stopping;
@@ -12,6 +14,9 @@ static void invalidate(struct dfs_files *files, struct files_node *node)
 
     if (node->invalidating != 0 || node->pages == node->content || !has_kernel(files))
         return;
+    if (node->has_grown && !files->config.has_writeback_cache)
+        notice.attributes.size_bytes = dfs_files_visible_size(node);
+    node->has_grown = false;
     dfs_files_node_use(node)->invalidating = node->content;
     dfs_files_answer(files, DFS_FILES_INVALIDATE, &notice);
 }

@@ -49,16 +49,20 @@ static void rebase(struct files_dirty *dirty)
         dirty->committed = dirty->change;
         dirty->sets = 0;
     }
-    dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
 }
 
 static void follow(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
 {
+    const uint64_t size_before = dfs_files_visible_size(node);
+
     take(node, seen);
     node->newest_seen = 0;
-    dfs_files_pages_stale(files, node);
     if (node->dirty != NULL)
         rebase(node->dirty);
+    node->has_grown |= dfs_files_visible_size(node) > size_before;
+    dfs_files_pages_stale(files, node);
+    if (node->dirty != NULL)
+        dfs_files_wake(&node->dirty->waiting, DFS_OK, NULL);
 }
 
 /* Whether the node must keep its content although the file has this other version. */
@@ -92,6 +96,7 @@ static void move_appends(struct dfs_files *files, struct files_node *from, struc
     from->dirty = NULL;
     dirty->node = dfs_files_node_use(to);
     rebase(dirty);
+    dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
     dfs_files_pages_stale(files, from);
     dfs_files_node_leave(&files->nodes, from);
 }

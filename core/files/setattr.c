@@ -35,7 +35,7 @@ static void set_end(struct files_request *request, enum dfs_status status, const
 static bool extends(const struct set *set)
 {
     const struct files_node *node = set->base.node;
-    const uint64_t size_bytes = node->dirty != NULL ? node->dirty->size_bytes : node->size_bytes;
+    const uint64_t size_bytes = dfs_files_visible_size(node);
 
     return set->wanted.size_bytes > size_bytes ||
            (set->wanted.size_bytes == size_bytes && size_bytes > 0 && !set->wanted.only_extends);

@@ -59,6 +59,7 @@ static bool append_is_visible(struct write *write)
     struct files_node *target = write->dirty->node;
     const bool is_direct = dfs_files_is_direct(files, write->base.handle);
 
+    target->has_grown |= target != node || write->offset > write->wanted.offset;
     if (!is_direct) {
         if (write->offset != write->wanted.offset || target != node)
             dfs_files_pages_stale(files, node); /* the writer holds pages, so it cannot wait for this */

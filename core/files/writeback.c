@@ -155,6 +155,7 @@ void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status stat
     upload_abort(dirty);
     dfs_files_fills_drop(dirty);
     dfs_files_layout_drop(&dirty->layout);
+    node->has_grown |= node->size_bytes > dirty->size_bytes;
     dfs_files_dirty_reset(dirty);
     if (dirty->phase != FILES_DIRTY_IDLE)
         enter(dirty, FILES_DIRTY_IDLE, "aborted");

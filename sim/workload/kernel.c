@@ -20,6 +20,7 @@ struct timer {
     void (*fire)(struct timer *timer); /* NULL: the host went down meanwhile */
     struct sim_call *call;
     struct sim_open file;
+    uint64_t grown_to;
 };
 
 static bool has_path(const struct sim_call *call)
@@ -184,16 +185,18 @@ void sim_kernel_release_later(struct sim_kernel *kernel, const struct sim_open *
 
 static void invalidate(struct timer *timer)
 {
-    sim_inode_invalidate(timer->kernel, timer->file.node);
+    sim_inode_invalidate(timer->kernel, timer->file.node, timer->grown_to);
 }
 
-static void invalidate_later(struct sim_kernel *kernel, uint64_t node)
+static void invalidate_later(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to)
 {
+    struct timer *timer = timer_add(kernel, INVALIDATE_NS, invalidate);
     struct inode *inode = sim_inode_find(kernel, node);
 
     if (inode != NULL)
         inode->invalidations_due++;
-    timer_add(kernel, INVALIDATE_NS, invalidate)->file.node = node;
+    timer->file.node = node;
+    timer->grown_to = grown_to;
 }
 
 /* Interface ---------------------------------------------------------------------------------------------------------- */
@@ -214,7 +217,7 @@ void sim_kernel_call(struct sim_kernel *kernel, struct sim_call *call)
 bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const struct dfs_files_result *result)
 {
     if (command == DFS_FILES_INVALIDATE) {
-        invalidate_later(kernel, result->attributes.node);
+        invalidate_later(kernel, result->attributes.node, result->attributes.size_bytes);
         return true;
     }
     dfs_list_each(at, &kernel->calls)

@@ -58,7 +58,7 @@ void sim_pages_unlock(struct sim_kernel *kernel, struct inode *inode, struct sim
     sim_kernel_wake(kernel);
 }
 
-void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node)
+void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to)
 {
     struct inode *inode = sim_inode_find(kernel, node);
 
@@ -68,6 +68,8 @@ void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node)
     }
     inode->invalidations_due -= inode->invalidations_due > 0; /* the inode may be newer than the request */
     inode->invalidations_waiting++;
+    if (grown_to > inode->size_bytes)
+        inode->size_bytes = grown_to;
     sim_inode_outdate(kernel, inode);
     sim_pages_drop(kernel, inode);
     end_invalidations(kernel, inode);

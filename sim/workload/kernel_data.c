@@ -147,6 +147,15 @@ static bool has_locked_page(const struct inode *inode, uint64_t offset, size_t b
     return false;
 }
 
+/* Linux takes the bytes between its size and a write beyond it for a hole, even if that size is stale. */
+static void zero_gap(struct inode *inode, uint64_t offset)
+{
+    const size_t end = least(offset, inode->pages_count * PAGE_BYTES);
+
+    if (end > inode->size_bytes)
+        memset(inode->bytes + inode->size_bytes, 0, end - inode->size_bytes);
+}
+
 static void write_file(struct sim_kernel *kernel, struct sim_call *call, struct inode *inode)
 {
     struct sim_call_state *state = &call->state;
@@ -156,6 +165,7 @@ static void write_file(struct sim_kernel *kernel, struct sim_call *call, struct 
         state->has_begun = true;
         state->position = call->file.appends ? inode->size_bytes : call->offset;
         inode->is_resizing = !call->file.is_direct && state->position + call->count > inode->size_bytes;
+        zero_gap(inode, state->position);
     }
     if (!call->file.is_direct) {
         state->is_blocked = has_locked_page(inode, state->position, bytes);
