@@ -129,6 +129,10 @@ static void recall(struct dfs_meta *meta, struct meta_node *node)
 {
     if (!node->removals->forgot || node->removals->count > 0)
         return;
+    if (meta->repair->under > 0 && meta->repair->running > 0) { /* a rejoin would abort the server's transfers */
+        meta_removals_recall_later(meta, node);
+        return;
+    }
     node->removals->forgot = false;
     meta_node_ask_rejoin(
         meta, node,

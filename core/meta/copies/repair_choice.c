@@ -178,6 +178,17 @@ static bool has_source_that_opens(const struct meta_repair *repair, meta_block_n
     return false;
 }
 
+/* A throttled source is busy although nothing is running, so the blocks that wait for it count too. */
+static uint64_t backlog_of(const struct meta_repair_node *node)
+{
+    const struct meta_repair_side *side = &node->sides[META_SOURCE];
+    uint64_t blocks = side->running;
+
+    for (unsigned level = 0; level < META_PARK_LEVELS; level++)
+        blocks += side->parked[level].count;
+    return blocks;
+}
+
 uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_no number,
                                    const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park)
 {
@@ -199,7 +210,7 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
             return meta_repair_side_is_free(repair, node, META_SOURCE, now) ? copy->node : META_NODE_NONE;
         }
         if (!meta_repair_side_is_free(repair, node, META_SOURCE, now)) {
-            if (busy == NULL || node->sides[META_SOURCE].running < busy->sides[META_SOURCE].running)
+            if (busy == NULL || backlog_of(node) < backlog_of(busy))
                 busy = node;
         } else if (best == NULL || best->index == avoid ||
                    (node->index != avoid && node->sides[META_SOURCE].running < best->sides[META_SOURCE].running)) {
