@@ -324,7 +324,7 @@ static void on_timer(struct client_timer *timer)
         disconnected(session, "timeout");
         return;
     case CLIENT_SESSION_OPEN:
-        if (session->hello != 0 && has_others(session))
+        if (session->hello != 0) /* requests that wait for the reply to HELLO have no timers of their own */
             leave_silent(session);
         else if (!dfs_list_empty(&session->requests))
             dfs_client_timer_set_after(timer, CLIENT_IDLE_NS);
@@ -650,6 +650,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
     struct refusal refusal;
 
     session->hello = 0;
+    dfs_client_timer_set_after(&session->timer, CLIENT_IDLE_NS);
     if (has_others(session) && dfs_client_is_status(in, &answer) && answer.status == DFS_UNAVAILABLE) { /* a standby */
         server_failed(session, answer.status, answer.words);
         reset(session, "hello");
@@ -784,7 +785,7 @@ void dfs_client_session_on_event(struct client_session *session, const struct df
         dfs_link_opened(&session->link, event->net.peer);
         enter(session, CLIENT_SESSION_OPEN, "open");
         session->heard_at = session->clock->now;
-        dfs_client_timer_set_after(&session->timer, has_others(session) ? silence_ns(session) : CLIENT_IDLE_NS);
+        dfs_client_timer_set_after(&session->timer, silence_ns(session));
         return;
     case DFS_EV_RECV:
         on_recv(session);
