@@ -741,7 +741,7 @@ static enum dfs_status do_read(struct sim_disk *disk, struct sim_disk_pending *p
 
     if (disk->gone || file == NULL)
         return DFS_NOT_FOUND;
-    if (file->broken)
+    if (file->open && file->broken)
         return DFS_IO;
     pending->count = sim_file_read(file, SIM_NOW, pending->offset, bytes, (size_t)pending->length);
     if (pending->count > 0 && (pending->stale || pending->misdirected)) {

@@ -48,7 +48,7 @@ struct member {
     dfs_time_ns joined_at; /* with it */
     bool evicted;
     dfs_time_ns evicted_at;
-    bool store_lost; /* reported by its last JOIN */
+    dfs_time_ns store_lost_at; /* since when it has been joining without its disk; 0: it has its disk */
 };
 
 /* The part of a file's record that belongs to this checker. Zeros: no message has named the file. */
@@ -352,8 +352,9 @@ static bool counts(struct sim_run *run, const struct state *state, const struct 
     if (member->incarnation == stored->incarnations[which] || member->joined_at > upload->commit_at)
         return true;
     dfs_block_name(&block, name);
-    return !member->store_lost && (sim_disk_find(disk, SIM_NOW, name) != NULL ||
-                                   is_listed(upload, &block, stored->nodes[which], member->incarnation));
+    return (member->store_lost_at == 0 || member->store_lost_at > upload->commit_at) &&
+           (sim_disk_find(disk, SIM_NOW, name) != NULL ||
+            is_listed(upload, &block, stored->nodes[which], member->incarnation));
 }
 
 /* Another client may have removed the file before the answer came: metadata that was replaced or died had stored it. */
@@ -519,7 +520,7 @@ static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *see
     if (index != UINT32_MAX && !sim_checker_is_late_joined(run, seen, state->members[index].incarnation))
         state->members[index] = (struct member){.incarnation = joined->incarnation,
                                                 .joined_at = sim_world_now(run->world),
-                                                .store_lost = state->members[index].store_lost};
+                                                .store_lost_at = state->members[index].store_lost_at};
 }
 
 static void on_join(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -529,8 +530,8 @@ static void on_join(struct sim_run *run, void *arg, const struct sim_seen *seen,
     struct state *state = arg;
 
     (void)when;
-    if (index != UINT32_MAX)
-        state->members[index].store_lost = join->store_lost != 0;
+    if (index != UINT32_MAX && (join->store_lost == 0 || state->members[index].store_lost_at == 0))
+        state->members[index].store_lost_at = join->store_lost != 0 ? sim_world_now(run->world) : 0;
 }
 
 static void on_evicted(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)

@@ -27,6 +27,7 @@ struct journal {
     uint64_t *hashes; /* of batches, by number; 0: none was appended */
     uint64_t room;
     struct teller tellers[SIM_METADATA_MAX];
+    uint64_t rotted_life[SIM_METADATA_MAX]; /* the server cannot know of the damage until it restarts; 0: none */
 };
 
 static void journal_close(struct sim_run *run, void *arg)
@@ -158,9 +159,10 @@ static void on_trim(struct sim_run *run, const struct journal *journal, const st
 static void on_tell(struct sim_run *run, struct journal *journal, const struct sim_log_event *event)
 {
     const uint32_t server = number_of(run, event->host);
+    const bool is_unaware = journal->rotted_life[server] == sim_host_lives(event->host);
 
     journal->tellers[server] = (struct teller){.known = sim_log_look(run->cluster->log).told_count,
-                                               .checkpoint = checkpoint_of(run, server),
+                                               .checkpoint = is_unaware ? UINT64_MAX : checkpoint_of(run, server),
                                                .at = sim_world_now(run->world)};
 }
 
@@ -184,7 +186,9 @@ static void journal_fault(struct sim_run *run, void *arg, size_t index, const st
 {
     struct journal *journal = arg;
 
-    (void)run, (void)index, (void)host, (void)begins;
+    (void)index, (void)begins;
+    if (fault->kind == SIM_FAULT_BIT_ROT && sim_checker_role(run, host) == DFS_ROLE_META)
+        journal->rotted_life[number_of(run, host)] = sim_host_lives(host);
     if (fault->kind == SIM_FAULT_JOURNAL && fault->journal == SIM_JOURNAL_PUT_BACK && journal->room > 0)
         memset(journal->hashes, 0, journal->room * sizeof *journal->hashes);
 }

@@ -4,13 +4,17 @@
  * progress: the run does end. Metadata finishes its repairs and removals, every data server that runs without a fault is
  * a member, and no metadata server has given up.
  *
- * accounting: metadata counts nothing as running, and its count of blocks that lack copies agrees with the disks.
+ * accounting: metadata counts nothing as running, and its count of blocks that lack copies agrees with the disks. Its
+ * data structures are consistent, also during the run.
  *
  * orphans: no disk of an active server has a block that belongs to no committed upload. The run waits for the blocks of
  * young uploads to expire.
  */
 #include "core/base/mem.h"
 #include "core/data/data.h"
+#include "core/meta/copies/repair.h"
+#include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
@@ -157,6 +161,40 @@ static bool any_in_maintenance(const struct dfs_meta *meta)
     return false;
 }
 
+struct accounting {
+    uint64_t steps; /* of metadata servers */
+    uint64_t check_at;
+};
+
+static void structures_check(struct sim_run *run)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+
+    if (meta == NULL || !dfs_meta_is_ready(meta))
+        return;
+    const char *broken = !meta_namespace_is_sound(meta->ns)    ? "namespace"
+                         : !meta_blockmap_is_sound(meta->map)  ? "block map"
+                         : !meta_repair_is_sound(meta->repair) ? "repair queues"
+                                                               : NULL;
+
+    if (broken != NULL)
+        sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),
+                          "the links and counters of the metadata server's %s are inconsistent", broken);
+}
+
+/* Checking takes time in proportion to the state, so it is done ever more rarely. */
+static void accounting_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
+                            dfs_time_ns deadline)
+{
+    struct accounting *accounting = arg;
+
+    (void)host, (void)event, (void)deadline;
+    if (++accounting->steps < accounting->check_at + run->files_held)
+        return;
+    accounting->check_at = accounting->steps * 3 / 2;
+    structures_check(run);
+}
+
 static void accounting_end(struct sim_run *run, void *arg, bool settled)
 {
     struct dfs_meta *meta = sim_cluster_meta(run->cluster);
@@ -164,6 +202,7 @@ static void accounting_end(struct sim_run *run, void *arg, bool settled)
     struct sim_copies_count count;
 
     (void)arg;
+    structures_check(run);
     if (!settled || meta == NULL || !dfs_meta_is_ready(meta))
         return;
     dfs_meta_account(meta, &account);
@@ -191,7 +230,9 @@ static void accounting_end(struct sim_run *run, void *arg, bool settled)
 }
 
 const struct sim_checker sim_checker_accounting = {
-    .name = "accounting", .state_bytes = 1, .hooks = {.end = accounting_end}};
+    .name = "accounting",
+    .state_bytes = sizeof(struct accounting),
+    .hooks = {.steps = 1u << DFS_ROLE_META, .after_step = accounting_step, .end = accounting_end}};
 
 /* orphans -------------------------------------------------------------------------------------------------------------- */
 

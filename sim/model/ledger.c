@@ -680,12 +680,14 @@ static bool answer_append(struct sim_ledger *ledger, const struct sim_operation 
     for (size_t i = 0; i < ledger->appends_count && append->base_version != 0; i++) {
         const struct sim_append *other = &ledger->appends[i];
 
-        if (other->is_stored && other->base_version == append->base_version)
+        if (other->is_stored && other->base_version == append->base_version &&
+            other->revocable_from >= ledger->revoked_at)
             return violated(ret, "acked_data", operation,
                             "overwrote data that a concurrent APPEND had added to the file (version %" PRIu64 ")",
                             append->base_version);
     }
     append->is_stored = true;
+    append->revocable_from = operation->is_async ? operation->asked_at : DFS_NEVER;
     return true;
 }
 

@@ -54,6 +54,7 @@ struct sim_append {
     uint64_t base_version; /* 0: there was none */
     uint64_t base_bytes;
     bool is_stored;
+    dfs_time_ns revocable_from; /* a later stop of the metadata server may undo it; DFS_NEVER: it is durable */
 };
 
 struct sim_operation {

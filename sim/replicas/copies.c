@@ -47,6 +47,7 @@ static const struct sim_message_hook message_hooks[] = {
     {DFS_MSG_PURGE, SIM_DELIVERED, sim_versions_on_purge},
     {DFS_MSG_JOINED, SIM_DELIVERED, sim_servers_on_joined},
     {DFS_MSG_DRAIN, SIM_DELIVERED, sim_servers_on_drain},
+    {DFS_MSG_STATUS, SIM_SENT, sim_servers_on_status},
     {DFS_MSG_BLOCK_BAD, SIM_DELIVERED, sim_servers_on_block_bad},
 };
 
@@ -58,6 +59,9 @@ static const struct sim_hooks hooks = {
     .messages_count = sizeof message_hooks / sizeof message_hooks[0],
     .steps = 1u << DFS_ROLE_META,
     .after_step = after_step,
+    .disk_done_verbs = 1u << DFS_DISK_PUBLISH,
+    .disk_done_of = 1u << DFS_ROLE_DATA,
+    .disk_done = sim_servers_on_renamed,
     .asked = sim_versions_on_asked,
     .answered = sim_versions_on_answered,
     .host_changed = sim_servers_on_host,

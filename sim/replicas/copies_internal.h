@@ -20,7 +20,9 @@ struct sim_copies_about {
 struct sim_member {
     dfs_time_ns
         away_since; /* the world's time since which its process is down or it is evicted; DFS_NEVER: it is a member */
-    dfs_time_ns drained_since;   /* since an operator drains it; DFS_NEVER: it is not drained */
+    dfs_time_ns drained_since; /* since an operator drains it; DFS_NEVER: it is not drained */
+    uint64_t drain_conn;       /* of the DRAIN that has no reply yet */
+    uint32_t drain_request;
     dfs_time_ns crashed_at;      /* its newest crash; 0: none */
     const struct sim_disk *disk; /* the disk of its last start */
     dfs_time_ns replaced_at;     /* when it first started on that disk */
@@ -95,6 +97,8 @@ void sim_versions_mark_uncertain(struct sim_copies *copies, const struct sim_led
 void sim_servers_on_trace(struct sim_copies *copies, struct sim_host *host, const struct dfs_trace *trace);
 void sim_servers_on_joined(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_servers_on_block_bad(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
+void sim_servers_on_status(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
+void sim_servers_on_renamed(struct sim_run *run, void *state, const struct sim_disk_event *event);
 void sim_servers_on_drain(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_servers_on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change);
 

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* The data server with the identity of this host. */
@@ -211,7 +212,18 @@ void sim_servers_on_block_bad(struct sim_run *run, void *state, const struct sim
         sim_forged_reported(run, block, (uint32_t)(node - run->cluster->data));
 }
 
-/* Notes that an operator drains a server, whatever metadata does about it. */
+/* The name was free, so an earlier replica is gone: a crash may have taken it. The new one counts once reported. */
+void sim_servers_on_renamed(struct sim_run *run, void *state, const struct sim_disk_event *event)
+{
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    struct dfs_block_id id;
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(event->name, "."), event->name); /* without ".tmp-N" */
+    if (event->done->status == DFS_OK && dfs_block_name_parse(name, &id))
+        holder_gone(*(struct sim_copies **)state, &id, data_index(run, event->host));
+}
+
+/* A drain counts from its confirmation, because a metadata server that is failing may never act on it. */
 void sim_servers_on_drain(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
 {
     struct sim_copies *copies = *(struct sim_copies **)state;
@@ -221,12 +233,26 @@ void sim_servers_on_drain(struct sim_run *run, void *state, const struct sim_see
     (void)when;
     if (node == NULL)
         return;
-    dfs_time_ns *since = &copies->members[node - run->cluster->data].drained_since;
+    struct sim_member *member = &copies->members[node - run->cluster->data];
 
+    member->drain_conn = seen->message->conn;
+    member->drain_request = drain->on ? seen->request : 0;
     if (!drain->on)
-        *since = DFS_NEVER;
-    else if (*since == DFS_NEVER)
-        *since = sim_world_now(run->world);
+        member->drained_since = DFS_NEVER;
+}
+
+void sim_servers_on_status(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    struct sim_copies *copies = *(struct sim_copies **)state;
+    const struct dfs_m_status *reply = seen->body;
+
+    (void)when;
+    for (uint32_t i = 0; reply != NULL && reply->status == DFS_OK && i < run->cluster->options.data; i++) {
+        struct sim_member *member = &copies->members[i];
+
+        if (member->drain_conn == seen->message->conn && member->drain_request == seen->request)
+            member->drained_since = dfs_time_min(member->drained_since, sim_world_now(run->world));
+    }
 }
 
 uint32_t sim_copies_active(struct sim_run *run, struct sim_host_set *ret_set)
