@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "sim/scenario/transitions.h"
 #include "sim/world/listen.h"
 
 #include <string.h>
@@ -261,6 +262,18 @@ void sim_nemesis_event(struct sim_nemesis *nemesis, enum sim_event event, struct
         struct sim_planned *plan = &nemesis->planned[i];
 
         if (plan->fault->triggered && plan->fault->on.event == event && is_about(nemesis, &plan->fault->on.host, host))
+            triggered(plan);
+    }
+}
+
+void sim_nemesis_transition(struct sim_nemesis *nemesis, struct sim_host *host, const struct dfs_trace *trace)
+{
+    for (size_t i = 0; i < nemesis->planned_count && !nemesis->stopped; i++) {
+        struct sim_planned *plan = &nemesis->planned[i];
+        const struct sim_trigger *on = &plan->fault->on;
+
+        if (plan->fault->triggered && on->event == SIM_EVENT_TRANSITION &&
+            sim_transition_matches(on, trace->text, trace->text2, trace->text3) && is_about(nemesis, &on->host, host))
             triggered(plan);
     }
 }

@@ -30,6 +30,9 @@ void sim_nemesis_begin_fault(struct sim_nemesis *nemesis, size_t index, const st
 /* Reports an event for which a fault may wait. */
 void sim_nemesis_event(struct sim_nemesis *nemesis, enum sim_event event, struct sim_host *host);
 
+/* The same for a trace of the kind STATE. */
+void sim_nemesis_transition(struct sim_nemesis *nemesis, struct sim_host *host, const struct dfs_trace *trace);
+
 /* Whether a fault affects this host now, or did within `lately`. A host that is down counts as affected. */
 bool sim_nemesis_touches(const struct sim_nemesis *nemesis, uint32_t host, dfs_duration_ns lately);
 

@@ -1,20 +1,11 @@
 #include "sim/report/paths.h"
 
-#include "core/auth/auth.h"
-#include "core/client/client.h"
-#include "core/data/data.h"
-#include "core/files/files.h"
-#include "core/meta/meta.h"
 #include "core/wire/cause.h"
 #include "sim/report/path_words.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-
-const struct sim_role_gates sim_role_gates[] = {{"auth", dfs_auth_gates},   {"meta", dfs_meta_gates},
-                                                {"data", dfs_data_gates},   {"client", dfs_client_gates},
-                                                {"files", dfs_files_gates}, {NULL, NULL}};
 
 /* Calls `fn` once for each (path, event, next state) of a state machine. */
 static void each_path(const struct dfs_gate *gate,

@@ -7,17 +7,9 @@
 #ifndef DFS_SIM_REPORT_PATHS_H
 #define DFS_SIM_REPORT_PATHS_H
 
-#include "core/base/gate.h"
+#include "sim/scenario/transitions.h"
 
 #include <jansson.h>
-
-struct sim_role_gates {
-    const char *role;
-    const struct dfs_gate *const *gates; /* ends with NULL */
-};
-
-/* For auth, metadata, data, client and open files. The last entry has a NULL role. */
-extern const struct sim_role_gates sim_role_gates[];
 
 /* Returns a new list of machines: {"machine", "role", "who", "noticed_by", "states": [...],
  * "meanings": {state: sentence}, "paths": [[from, event, to], ...], "events": {event: {"kind", "reached_by", "words"}}}, in the

@@ -167,6 +167,27 @@ static void on_state(struct sim_run *run, void *state, struct sim_host *host, co
     sim_coverage_add(run->coverage, trace->text, trace->text2, trace->text4, trace->text3, 1);
 }
 
+static void on_transition(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_trace *trace)
+{
+    (void)state;
+    if (run->zero == DFS_NEVER)
+        return;
+    sim_expects_event(run->expects, SIM_EVENT_TRANSITION, host);
+    sim_nemesis_transition(run->nemesis, host, trace);
+}
+
+/* Transitions are so frequent that only scenarios which name them listen to them. */
+static bool names_transitions(const struct sim_scenario *scenario)
+{
+    bool names = false;
+
+    for (size_t i = 0; i < scenario->faults_count; i++)
+        names |= scenario->faults[i].triggered && scenario->faults[i].on.event == SIM_EVENT_TRANSITION;
+    for (size_t i = 0; i < scenario->expects_count; i++)
+        names |= scenario->expects[i].kind == SIM_EXPECT_EVENT && scenario->expects[i].event == SIM_EVENT_TRANSITION;
+    return names;
+}
+
 /* A run is not at rest while blocks lack copies. */
 static bool copies_at_rest(struct sim_run *run, void *state, char *why, size_t room)
 {
@@ -199,6 +220,7 @@ static const struct sim_hooks event_hooks = {.begun = on_begun,
                                              .metadata_changed = on_leader};
 static const struct sim_hooks coverage_hooks = {.traces = 1u << DFS_TRACE_STATE | 1u << DFS_TRACE_STAY,
                                                 .trace = on_state};
+static const struct sim_hooks transition_hooks = {.traces = 1u << DFS_TRACE_STATE, .trace = on_transition};
 static const struct sim_hooks copies_hooks = {.at_rest = copies_at_rest};
 
 static struct sim_world *make_world(const struct sim_scenario *scenario, const struct sim_run_options *options)
@@ -304,6 +326,8 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     run->expects = sim_expects_new(run);
     sim_run_listen(run, "events", &event_hooks, NULL);
     sim_run_listen(run, "progress", &copies_hooks, NULL);
+    if (names_transitions(scenario))
+        sim_run_listen(run, "transitions", &transition_hooks, NULL);
     if (options->coverage) {
         run->coverage = sim_coverage_new();
         sim_run_listen(run, "coverage", &coverage_hooks, NULL);

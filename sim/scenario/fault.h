@@ -40,7 +40,8 @@
     X(DISK_OPERATION, "disk_operation", "A host performs a disk operation; filter with `operation`.") \
     X(JOURNAL_OPERATION, "journal_operation", \
       "A metadata server performs an operation on the shared journal; filter with `operation`.") \
-    X(FAILOVER, "failover", "Another metadata server becomes the leader; the event's `host` is the new leader.")
+    X(FAILOVER, "failover", "Another metadata server becomes the leader; the event's `host` is the new leader.") \
+    X(TRANSITION, "transition", "A state machine changes its state; filter with `machine`, `leaves` and `enters`.")
 
 enum sim_event {
 #define X(name, text, words) SIM_EVENT_##name,
@@ -141,6 +142,8 @@ enum sim_found { SIM_FOUND_NOBODY, SIM_FOUND_OTHER_ROLE, SIM_FOUND_OTHER_CLUSTER
 /* CORRUPT: who changes the bytes, in the order of the words of the language. */
 enum sim_spoiler { SIM_SPOILER_MEMORY, SIM_SPOILER_PATH, SIM_SPOILER_SENDER };
 
+#define SIM_STATE_NAME_BYTES 32
+
 /* An event that starts a fault. */
 struct sim_trigger {
     enum sim_event event;
@@ -150,6 +153,9 @@ struct sim_trigger {
     uint32_t message; /* MESSAGE: a number of schema.h */
     int operation; /* DISK_OPERATION: 0 any, else 1 + enum dfs_disk_verb. JOURNAL_OPERATION: see sim_trigger_log_verb */
     int64_t nth;   /* from 1, counted from time 0 */
+    char machine[SIM_STATE_NAME_BYTES]; /* TRANSITION */
+    char leaves[SIM_STATE_NAME_BYTES];  /* "": any state */
+    char enters[SIM_STATE_NAME_BYTES];
 };
 
 /* Keys of "network" and of `link`. Those that are not given keep the value in force. */

@@ -3,6 +3,7 @@
 #include "core/conf/words.h"
 #include "core/env/env.h"
 #include "core/wire/message.h"
+#include "sim/scenario/transitions.h"
 
 #include <string.h>
 
@@ -107,9 +108,6 @@ static enum dfs_status event_read(struct dfs_key_reader *reader, const struct df
     return sim_event_read(reader, node, &fault->on.event);
 }
 
-/* Why the swarm leaves out most of what triggers can say. */
-#define PLANNED "the plan of the faults must know when each strikes"
-
 static const struct dfs_conf_key trigger_rows[] = {
     {.name = "event",
      .type = DFS_KEY_CUSTOM,
@@ -119,24 +117,37 @@ static const struct dfs_conf_key trigger_rows[] = {
      .words = "an event such as \"evicted\"",
      .schema = SIM_EVENT_SCHEMA,
      .help = "The kind of event."},
-    HOSTS_ROW("host", on.host, 0, SIM_NOT_DRAWN(PLANNED), .help = "The host that the event concerns (default: any)."),
-    HOSTS_ROW("from", on.from, 0, SIM_NOT_DRAWN(PLANNED), .help = "For a message: its sender."),
-    HOSTS_ROW("to", on.to, 0, SIM_NOT_DRAWN(PLANNED), .help = "For a message: its receiver."),
+    HOSTS_ROW("host", on.host, 0, .help = "The host that the event concerns (default: any)."),
+    HOSTS_ROW("from", on.from, 0, .help = "For a message: its sender."),
+    HOSTS_ROW("to", on.to, 0, .help = "For a message: its receiver."),
     {.name = "message",
      .type = DFS_KEY_CUSTOM,
      .offset = AT(on.message),
-     SIM_NOT_DRAWN(PLANNED),
      .read = sim_message_read,
      .schema = SIM_MESSAGE_SCHEMA,
      .help = "For a message: its name (default: any)."},
     {.name = "operation",
      .type = DFS_KEY_CHOICE,
      .offset = AT(on.operation),
-     SIM_NOT_DRAWN(PLANNED),
      .words = TRIGGER_VERB_WORDS,
      .help = "The operation that triggers the fault. For the event disk_operation: create, write, sync, publish, "
              "sync_dir, read, remove, list or space. For the event journal_operation: read, claim (leadership), beat "
              "(heartbeat), append, trim, tell (status report) or compact. Default: any."},
+    {.name = "machine",
+     .type = DFS_KEY_TEXT,
+     .offset = AT(on.machine),
+     .size = SIM_STATE_NAME_BYTES,
+     .help = "For a transition: the state machine, as listed by `dfs-sim paths`."},
+    {.name = "leaves",
+     .type = DFS_KEY_TEXT,
+     .offset = AT(on.leaves),
+     .size = SIM_STATE_NAME_BYTES,
+     .help = "For a transition: the old state (default: any)."},
+    {.name = "enters",
+     .type = DFS_KEY_TEXT,
+     .offset = AT(on.enters),
+     .size = SIM_STATE_NAME_BYTES,
+     .help = "For a transition: the new state (default: any)."},
     {.name = "nth",
      .type = DFS_KEY_COUNT,
      .offset = AT(on.nth),
@@ -174,7 +185,7 @@ static enum dfs_status trigger_check(struct dfs_key_reader *reader, const struct
                                    is_disk ? "a disk" : "the journal");
     if (fault->on.nth == 0)
         fault->on.nth = 1;
-    return DFS_OK;
+    return sim_transition_check(reader, object, &fault->on);
 }
 
 static const struct dfs_keytable trigger_table = {
@@ -288,7 +299,6 @@ static const struct dfs_conf_key start_on_rows[] = {
     {.name = "restored",
      .type = DFS_KEY_FLAG,
      .offset = AT(restored),
-     SIM_NOT_DRAWN("files that are newer than the copy may be lost"),
      .help = "With \"disk\": \"older\": the metadata server starts as if the snapshot had been restored with `dfs "
              "meta restore`, so data servers accept the older metadata. When the fault ends, its original disk is "
              "also treated as a restored backup. If the fault is permanent, files newer than the snapshot are lost."},
@@ -711,13 +721,12 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_DURATION,
      .offset = AT(after_ns),
      .seen = SEEN(after_seen),
-     SIM_NOT_DRAWN(PLANNED),
      .help = "Delay between the event and the fault."},
     {.name = "every",
      .type = DFS_KEY_FLAG,
      .offset = AT(every),
      .seen = SEEN(every_seen),
-     SIM_NOT_DRAWN(PLANNED),
+     SIM_NOT_DRAWN("a fault at every such event would leave nothing to judge"),
      .help = "Trigger the fault on every matching event, not only the first."},
     {.name = "for",
      .type = DFS_KEY_DURATION,
@@ -739,7 +748,6 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(changes),
      .read = sim_changes_read,
      .schema = SIM_REF_SCHEMA("changed_settings"),
-     SIM_NOT_DRAWN("the swarm draws the settings once for each cluster"),
      .help =
          "For `leave`, `crash` and `restart`: new settings with which the server restarts, as if an operator had "
          "edited its configuration file. Only limits and delays can change, such as repair_bandwidth or repair_grace."},
