@@ -51,7 +51,8 @@ struct meta_commands {
     uint64_t checkpoint;
     bool stops; /* the last checkpoint has ended, so metadata stops as soon as it does not lead any more */
     enum dfs_status stops_status; /* how that checkpoint ended: the answer to the stop */
-    bool moved;                   /* DFS_META_MOVE_TO_LOCAL: the journal is in the directory */
+    bool is_moving;               /* DFS_META_MOVE_TO_LOCAL: the export is for the move, not for a backup */
+    bool moved;                   /* the journal is in the directory */
 };
 
 const struct dfs_gate *const dfs_meta_gates[] = {&meta_phase_gate,      &meta_peer_gate, &meta_member_gate,
@@ -277,12 +278,31 @@ static void on_command(struct dfs_meta *meta, const struct dfs_event *event)
     }
 }
 
+static void on_restore_synced(struct dfs_meta *meta, const struct meta_after *after)
+{
+    (void)after;
+    meta_boot_end_restore(meta);
+}
+
+/* If a restore ended before data servers have joined, a restart would lock them all out. A server with a shared journal
+ * cannot wait for them: it may restart as a standby, and lead only much later. */
+static void restore_step(struct dfs_meta *meta)
+{
+    const bool has_members =
+        meta->nodes->warm && (meta->nodes->count == 0 || dfs_meta_keyring(meta)->members_count > 0);
+
+    if (!meta->is_restore_open || (meta_lead_is_alone(meta->lead) && !has_members))
+        return;
+    meta->is_restore_open = false;
+    meta_after_sync(meta, on_restore_synced, &(struct meta_after){0});
+}
+
 /* Requests are decided from now on. */
 static void on_serving(struct dfs_meta *meta)
 {
     /* A move to the shared journal and a recovery serve nobody: the next start is the first after the restore. */
-    if (meta->config.journal_move != DFS_META_MOVE_TO_SHARED && !meta_recovery_is_wanted(meta))
-        meta_boot_served(meta);
+    meta->is_restore_open =
+        meta->restored && meta->config.journal_move != DFS_META_MOVE_TO_SHARED && !meta_recovery_is_wanted(meta);
     meta_members_start(meta);
     meta_clients_start(meta);
 }
@@ -335,7 +355,7 @@ static void export_ended(struct dfs_meta *meta)
 
     if (!meta_export_take_end(meta, &status, &bytes))
         return;
-    if (meta->phase != META_STOPPING) {
+    if (!meta->commands->is_moving) {
         meta_backup_on_export(meta, status, bytes);
     } else if (status == DFS_OK) {
         meta->commands->moved = true;
@@ -349,8 +369,10 @@ static bool must_move(struct dfs_meta *meta)
 {
     if (meta->config.journal_move != DFS_META_MOVE_TO_LOCAL || meta->commands->moved)
         return false;
-    if (meta->commands->stops && !meta_export_is_running(meta))
+    if (meta->commands->stops && !meta_export_is_running(meta)) {
+        meta->commands->is_moving = true;
         meta_export_begin(meta, meta_checkpoint_batch(meta), true);
+    }
     return true;
 }
 
@@ -539,6 +561,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_expiry_step(meta));
         next = dfs_time_min(next, meta_backup_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
+        restore_step(meta);
     }
     return next;
 }
