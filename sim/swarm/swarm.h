@@ -14,9 +14,11 @@
  *   - Within the budget: at most replication - 1 data servers fail at a time. The next one fails only when the cluster
  *     had time to repair, and as many servers as there are copies stay for good. So no acknowledged file may be lost.
  *     Metadata, auth and clients also crash and stall, and sometimes the power fails for all hosts.
- *   - Half of the seeds have a day that operators know (swarm_days.c): metadata starts on a backup or an empty
+ *   - Four seeds in ten have a day that operators know (swarm_days.c): metadata starts on a backup or an empty
  *     directory, all disks vanish for a moment, a drained server is switched off. Copies may then be out of reach
  *     everywhere, but only destroyed within the budget.
+ *   - A quarter have a storm (swarm_storm.c): temporary faults without a budget, aimed at state transitions. Some others
+ *     have a loss from which an operator recovers (swarm_recoveries.c).
  *   - One seed in ten goes beyond the budget: as many servers as there are copies, or more, are lost for good within an
  *     interval. Reading a file that only they had must give DATA_LOST, and fsck must name it. All others must be
  *     readable.

@@ -2,7 +2,7 @@
  * swarm_days.c - days that operators know: a disk is not mounted, a backup is restored, a drained server is switched
  * off.
  *
- * Half of the seeds have one such day. It is drawn before all other faults, which avoid it. The plan has to know
+ * Four seeds in ten have one such day. It is drawn before all other faults, which avoid it. The plan has to know
  * whether a day destroys copies. Unreadable disks of all servers at once destroy nothing. A fault that destroys copies
  * hits fewer servers than there are copies.
  */
@@ -13,8 +13,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-#define DAY_PERCENT 50
 
 /* One day of one seed. */
 struct day {
@@ -435,6 +433,7 @@ static void passed_on_slowly(struct day *day)
     settings->upload_lease_ns = S(5);
     scenario->cluster.bounds.data_pass_window = 1;
     scenario->works[0].size = (struct dfs_spread){.low = 100000, .high = 1500000};
+    scenario->works[0].weights[SIM_OP_LOG] = 0; /* only appends of up to 64 KiB are atomic */
     /* With loss, TCP between sites can be as slow as 200 KB/s, which is far too little for these files. */
     if (scenario->cluster.sites > 1) {
         scenario->between_sites.loss_seen = true;
@@ -484,8 +483,7 @@ bool sim_swarm_day(struct swarm *swarm)
 
     for (size_t i = 0; i < DAYS; i++)
         weights += days[i].weight;
-    if (weights == 0 || !chance(swarm, DRAW_DAY, 0, DAY_PERCENT))
-        return false;
+    DFS_ASSERT(weights > 0);
     at = (uint32_t)between(swarm, DRAW_DAY, 1, 0, weights - 1);
     while (at >= days[which].weight)
         at -= days[which++].weight;

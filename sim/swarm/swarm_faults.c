@@ -5,6 +5,11 @@
 
 #include <string.h>
 
+/* Percentage of seeds with a day (swarm_days.c), of the others with a storm, and of the rest with a recovery. */
+#define DAY_PERCENT 40
+#define STORM_PERCENT 50
+#define RECOVERY_PERCENT 25
+
 /* Times and hosts that are tried until a fault fits beside the others. */
 #define PLACES_MAX 8
 
@@ -120,6 +125,16 @@ static void main_crash(struct swarm *swarm)
     sim_host_refs_add(&fault->hosts, SIM_HOST_DATA, host);
     sim_swarm_occupy(swarm, host, at_ns, at_ns + length_ns);
     swarm->gone += for_ever;
+}
+
+void sim_swarm_outage(struct swarm *swarm)
+{
+    const int64_t at_ns = MS(between(swarm, DRAW_STORM, 10, 1500, 4000));
+    struct sim_fault *crash =
+        sim_swarm_fault(swarm, SIM_FAULT_CRASH, at_ns, MS(between(swarm, DRAW_STORM, 11, 9000, 14000)));
+
+    sim_host_refs_add(&crash->hosts, SIM_HOST_DATA,
+                      (uint32_t)between(swarm, DRAW_STORM, 12, 0, swarm->scenario->cluster.data - 1));
 }
 
 enum extra {
@@ -689,8 +704,16 @@ static void rebalances(struct swarm *swarm)
 void sim_swarm_faults(struct swarm *swarm)
 {
     rebalances(swarm);
-    if (sim_swarm_day(swarm))
+    if (chance(swarm, DRAW_DAY, 0, DAY_PERCENT)) {
+        if (sim_swarm_day(swarm))
+            return;
+    } else if (chance(swarm, DRAW_STORM, 0, STORM_PERCENT)) {
+        sim_swarm_storm(swarm);
         return;
+    } else if (chance(swarm, DRAW_STORM, 1, RECOVERY_PERCENT)) {
+        sim_swarm_recovery(swarm);
+        return;
+    }
     note_meta_away(swarm);
     mix(swarm);
     main_crash(swarm);

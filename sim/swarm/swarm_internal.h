@@ -134,6 +134,9 @@ void sim_swarm_faults(struct swarm *swarm);
 /* Adds a fault to the scenario. */
 struct sim_fault *sim_swarm_fault(struct swarm *swarm, enum sim_fault_kind kind, int64_t at_ns, int64_t for_ns);
 
+/* Adds the crash of a data server that is evicted and later returns, which causes repairs and then surplus replicas. */
+void sim_swarm_outage(struct swarm *swarm);
+
 /* Notes that the data server fails in that time. */
 void sim_swarm_occupy(struct swarm *swarm, uint32_t host, int64_t from_ns, int64_t to_ns);
 
@@ -146,9 +149,21 @@ static inline void sim_swarm_holds_nothing(struct swarm *swarm)
     dfs_keytable_defaults(dfs_keytable_find(sim_scenario_part("cluster"), "holds")->table, holds);
 }
 
-/* swarm_days.c: draws one of the days that operators know, if the seed has one. Call it before all other faults are
+/* swarm_days.c: draws one of the days that operators know. Call it before all other faults are
  * drawn. true: there must be no others. */
 bool sim_swarm_day(struct swarm *swarm);
+
+/* swarm_storm.c: draws all faults of a seed, without a budget. */
+void sim_swarm_storm(struct swarm *swarm);
+
+/* Extends a storm to several metadata servers and their journal. false: the scenario has no storm. */
+bool sim_swarm_storm_metadata(struct swarm *swarm);
+
+/* swarm_recoveries.c: draws a loss and its recovery as the only faults of a seed. */
+void sim_swarm_recovery(struct swarm *swarm);
+
+/* Replaces the faults with a loss that only several metadata servers can have. */
+void sim_swarm_recovery_metadata(struct swarm *swarm);
 
 /* swarm_durability.c: some seeds store files of both durabilities. Call it after the workload is drawn. */
 void sim_swarm_async(struct swarm *swarm);

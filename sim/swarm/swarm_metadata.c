@@ -3,13 +3,12 @@
 
 #include "net_sim/log_sim.h"
 
-#include <stdio.h>
-
 /* Percent of the seeds. */
 #define JOURNAL_PERCENT 50
 #define SERVER_PERCENT 50
 #define CUT_PERCENT 20
 #define QUOTA_PERCENT 40
+#define RECOVERY_PERCENT 12
 
 static struct sim_fault *fault(struct swarm *swarm, enum sim_fault_kind kind, uint64_t number, int64_t longest_ms)
 {
@@ -17,23 +16,10 @@ static struct sim_fault *fault(struct swarm *swarm, enum sim_fault_kind kind, ui
                            MS(1) * between(swarm, DRAW_METADATA, number + 1, 100, longest_ms));
 }
 
-/* When dozens of changes wait and another server takes over, they may have been done in any order. That is too much for the checker. */
-static void forget_tree(struct sim_scenario *scenario)
-{
-    (void)snprintf(scenario->without.tree, sizeof scenario->without.tree,
-                   "this checker is skipped, which is not a failure: the random scenario makes too many concurrent "
-                   "changes to verify");
-}
-
 static void journal_trouble(struct swarm *swarm)
 {
     struct sim_fault *made = fault(swarm, SIM_FAULT_JOURNAL, 10, 4000);
 
-    forget_tree(swarm->scenario);
-    (void)snprintf(
-        swarm->scenario->without.zones, sizeof swarm->scenario->without.zones,
-        "this checker is skipped, which is not a failure: journal faults can make the metadata server place replicas "
-        "using outdated information");
     /* Repair waits for the journal. Meanwhile faults that a seed may have could take a quorum. */
     swarm->scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
     made->journal = (int)between(swarm, DRAW_METADATA, 12, 0, SIM_JOURNAL_PUT_BACK - 1);
@@ -68,16 +54,6 @@ static void small_quota(struct swarm *swarm)
 
     journal->quota_bytes = between(swarm, DRAW_METADATA, 40, 8, 16) * 1000000;
     journal->compaction = (int)between(swarm, DRAW_METADATA, 41, 0, SIM_LOG_COMPACTION_AUTOMATIC);
-}
-
-/* Whether messages are delayed for so long that dozens of commits wait at a time. */
-static bool has_late_commits(const struct sim_scenario *scenario)
-{
-    for (size_t i = 0; i < scenario->faults_count; i++) {
-        if (scenario->faults[i].kind == SIM_FAULT_DELAY && scenario->faults[i].by_ns > S(2))
-            return true;
-    }
-    return false;
 }
 
 /* A leader without its journal cannot pass a reader's report on, and it is lost at a failover until the next read. */
@@ -130,14 +106,16 @@ void sim_swarm_metadata(uint64_t seed, uint32_t servers, struct sim_scenario *sc
     scenario->cluster.metadata = servers;
     if (servers > 1 && chance(&swarm, DRAW_METADATA, 4, QUOTA_PERCENT))
         small_quota(&swarm);
-    if (servers < 2)
+    if (servers < 2 || sim_swarm_storm_metadata(&swarm))
         return;
     if (!may_have_troubles(scenario)) {
         shorten_pauses(scenario);
         return;
     }
-    if (has_late_commits(scenario))
-        forget_tree(scenario);
+    if (chance(&swarm, DRAW_METADATA, 5, RECOVERY_PERCENT)) {
+        sim_swarm_recovery_metadata(&swarm);
+        return;
+    }
     const bool keeps_journal = has_forged_replicas(scenario);
 
     if (!keeps_journal && chance(&swarm, DRAW_METADATA, 1, JOURNAL_PERCENT))

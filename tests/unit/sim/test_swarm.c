@@ -7,6 +7,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -150,6 +152,78 @@ static void every_kind_of_fault_is_drawn(void **state)
             assert_int_equal(drawn[kind], 0);
         else if (drawn[kind] == 0)
             fail_msg("no seed draws %s", sim_fault_name((enum sim_fault_kind)kind));
+    }
+}
+
+/* Why the swarm leaves a setting at one value. */
+static const struct {
+    const char *settings; /* with a space on both sides of each */
+    const char *reason;
+} constant_settings[] = {
+    {" scrypt_n ", "it only costs CPU time"},
+    {" congestion certificate_lifetime ", "only net_real and the daemons use them"},
+    {" login_rate login_lifetime follow_limit ", "unit/auth tests them"},
+};
+
+static const char *why_constant(const char *name)
+{
+    char word[64];
+
+    (void)snprintf(word, sizeof word, " %s ", name);
+    for (size_t i = 0; i < sizeof constant_settings / sizeof constant_settings[0]; i++) {
+        if (strstr(constant_settings[i].settings, word) != NULL)
+            return constant_settings[i].reason;
+    }
+    return NULL;
+}
+
+/* A new setting needs a range in settings.def, a draw in sim/swarm, or a reason above. */
+static void every_setting_is_drawn_or_has_a_reason(void **state)
+{
+    bool varies[DFS_SETTING_COUNT] = {false};
+    struct sim_scenario first;
+    uint32_t wrong = 0;
+
+    (void)state;
+    sim_swarm_words(0, &first);
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct sim_scenario scenario;
+
+        sim_swarm_words(seed, &scenario);
+        sim_swarm_metadata(seed, 1 + (uint32_t)(seed % 3), &scenario);
+        for (size_t i = 0; i < DFS_SETTING_COUNT; i++) {
+            const struct dfs_conf_key *row = &dfs_settings_table.rows[i];
+
+            varies[i] |= dfs_key_is_number(row) &&
+                         dfs_key_get(row, &scenario.cluster.settings) != dfs_key_get(row, &first.cluster.settings);
+        }
+        sim_scenario_close(&scenario);
+    }
+    sim_scenario_close(&first);
+    for (size_t i = 0; i < DFS_SETTING_COUNT; i++) {
+        const char *name = dfs_settings_table.rows[i].name;
+
+        if (varies[i] == (why_constant(name) != NULL)) {
+            print_error("%s: %s\n", name, varies[i] ? "it is drawn; remove its reason" : "never drawn, and no reason");
+            wrong++;
+        }
+    }
+    assert_int_equal(wrong, 0);
+}
+
+/* With one metadata server or several, every checker judges every seed. */
+static void no_checker_is_turned_off(void **state)
+{
+    static const struct sim_without none;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct sim_scenario scenario;
+
+        sim_swarm_words(seed, &scenario);
+        sim_swarm_metadata(seed, 1 + (uint32_t)(seed % 3), &scenario);
+        assert_memory_equal(&scenario.without, &none, sizeof none);
+        sim_scenario_close(&scenario);
     }
 }
 
@@ -302,6 +376,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_key_is_drawn_or_has_a_reason),
         cmocka_unit_test(every_kind_of_fault_is_drawn),
+        cmocka_unit_test(every_setting_is_drawn_or_has_a_reason),
+        cmocka_unit_test(no_checker_is_turned_off),
         cmocka_unit_test(pages_and_batches_go_down_to_one),
         cmocka_unit_test(internal_limits_go_down_to_their_minimum),
         cmocka_unit_test(small_batches_get_more_time_to_settle),

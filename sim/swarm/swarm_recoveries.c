@@ -1,0 +1,101 @@
+/* swarm_recoveries.c - losses from which an operator recovers as the manual says, while the workload continues. */
+#include "sim/swarm/swarm_internal.h"
+
+static int64_t number(const struct swarm *swarm, uint64_t which, int64_t low, int64_t high)
+{
+    return between(swarm, DRAW_STORM, 100 + which, low, high);
+}
+
+static struct sim_fault *fault_of(struct swarm *swarm, enum sim_fault_kind kind, int64_t at_ns, int64_t for_ns,
+                                  struct sim_host_ref host)
+{
+    struct sim_fault *fault = sim_swarm_fault(swarm, kind, at_ns, for_ns);
+
+    sim_host_refs_add(&fault->hosts, host.kind, host.index);
+    return fault;
+}
+
+static void crash(struct swarm *swarm, int64_t at_ns, struct sim_host_ref host)
+{
+    fault_of(swarm, SIM_FAULT_CRASH, at_ns, MS(number(swarm, 1, 50, 1500)), host)->unsynced = SIM_UNSYNCED_SEEDED;
+}
+
+/* Files newer than the backup are lost, and their names and numbers must not be confused with later ones. */
+static void backup_restored(struct swarm *swarm)
+{
+    const struct sim_host_ref meta = {.kind = SIM_HOST_META};
+    const int64_t at_ns = MS(number(swarm, 2, 4000, 9000));
+    struct sim_fault *restore = fault_of(swarm, SIM_FAULT_START_ON, at_ns, 0, meta);
+
+    restore->disk = SIM_START_OLDER;
+    restore->restored = true;
+    restore->taken_ns = at_ns - MS(number(swarm, 3, 1, 3000));
+    restore->taken_seen = true;
+    crash(swarm, at_ns + MS(number(swarm, 4, 1, 9000)), meta);
+    struct sim_expect *lost = sim_scenario_expect(swarm->scenario);
+
+    lost->kind = SIM_EXPECT_LOST;
+    lost->at_least_seen = true;
+}
+
+static void disk_replaced(struct swarm *swarm)
+{
+    const struct sim_host_ref server = {SIM_HOST_DATA, (uint16_t)number(swarm, 2, 0, swarm->data - 1)};
+    const int64_t at_ns = MS(number(swarm, 3, 2000, 12000));
+
+    fault_of(swarm, SIM_FAULT_START_ON, at_ns, 0, server)->disk = SIM_START_NEW;
+    crash(swarm, at_ns + MS(number(swarm, 4, -1000, 3000)), (struct sim_host_ref){.kind = SIM_HOST_LEADER});
+}
+
+/* The disks of one role are full, and a server restarts before the operator frees some space. */
+static void disks_filled(struct swarm *swarm)
+{
+    const bool of_data = number(swarm, 2, 0, 2) == 0;
+    const int64_t at_ns = MS(number(swarm, 3, 2000, 8000));
+
+    (void)fault_of(swarm, SIM_FAULT_DISK_FULL, at_ns, MS(number(swarm, 4, 1000, 9000)),
+                   (struct sim_host_ref){.kind = of_data ? SIM_HOST_ALL_DATA : SIM_HOST_ALL_META});
+    crash(swarm, at_ns + MS(number(swarm, 5, 0, 9000)),
+          (struct sim_host_ref){.kind = of_data ? SIM_HOST_DATA : SIM_HOST_LEADER});
+}
+
+void sim_swarm_recovery(struct swarm *swarm)
+{
+    static void (*const kinds[])(struct swarm *) = {backup_restored, disk_replaced, disks_filled};
+
+    for (uint32_t i = 0; i < swarm->data; i++)
+        sim_swarm_occupy(swarm, i, 0, INT64_MAX);
+    kinds[number(swarm, 0, 0, sizeof kinds / sizeof kinds[0] - 1)](swarm);
+    sim_swarm_outage(swarm);
+}
+
+/* etcd loses its data or returns to a snapshot. The leader keeps running, so nothing may be lost. */
+static void journal_lost(struct swarm *swarm)
+{
+    struct sim_fault *loss = sim_swarm_fault(swarm, SIM_FAULT_JOURNAL, MS(number(swarm, 2, 2000, 10000)), S(8));
+
+    loss->journal = SIM_JOURNAL_RECOVERED;
+    loss->taken_seen = number(swarm, 3, 0, 1) == 0;
+    loss->taken_ns = loss->taken_seen ? MS(number(swarm, 4, 1, loss->at_ns / MS(1) - 1)) : 0;
+}
+
+/* One server restarts with damaged checkpoints or a damaged copy of the journal. */
+static void metadata_damaged(struct swarm *swarm)
+{
+    const struct sim_host_ref server = {SIM_HOST_META,
+                                        (uint16_t)number(swarm, 2, 0, swarm->scenario->cluster.metadata - 1)};
+    const int64_t at_ns = MS(number(swarm, 3, 3000, 14000));
+
+    swarm->scenario->cluster.settings.checkpoint_every_bytes = 4096 * number(swarm, 4, 1, 4);
+    fault_of(swarm, SIM_FAULT_BIT_ROT, at_ns, 0, server)->blocks = number(swarm, 5, 1, 4);
+    crash(swarm, at_ns + MS(number(swarm, 6, 1, 1000)), server);
+    crash(swarm, at_ns + S(5), (struct sim_host_ref){.kind = SIM_HOST_LEADER});
+}
+
+void sim_swarm_recovery_metadata(struct swarm *swarm)
+{
+    swarm->scenario->faults_count = 0;
+    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
+    (number(swarm, 0, 0, 1) == 0 ? journal_lost : metadata_damaged)(swarm);
+    sim_swarm_outage(swarm);
+}

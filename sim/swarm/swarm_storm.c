@@ -1,0 +1,313 @@
+/*
+ * swarm_storm.c - faults without a budget, aimed at the moments in which a machine changes its state.
+ *
+ * A storm may take down any number of hosts at once. None of its faults destroys synced data, and all end with the
+ * workload. So nothing has to succeed during the storm, but every checker applies, and the cluster must recover.
+ */
+#include "sim/swarm/swarm_internal.h"
+
+#include "core/auth/auth.h"
+#include "core/client/client.h"
+#include "core/data/data.h"
+#include "core/files/files.h"
+#include "core/meta/meta.h"
+#include "core/wire/message.h"
+
+#include <stdio.h>
+
+/* The draws of a storm depend on each other, so they are numbered as they are made. */
+struct storm {
+    struct swarm *swarm;
+    uint64_t draws;
+};
+
+static int64_t roll(struct storm *storm, int64_t low, int64_t high)
+{
+    return between(storm->swarm, DRAW_AIMED, storm->draws++, low, high);
+}
+
+static bool one_in(struct storm *storm, int64_t count)
+{
+    return roll(storm, 1, count) == 1;
+}
+
+/* From 1 to 2^bits, with every order of magnitude equally likely. */
+static int64_t magnitude(struct storm *storm, int64_t bits)
+{
+    return roll(storm, 1, INT64_C(1) << roll(storm, 0, bits));
+}
+
+#define ONE_OF(storm, array) ((array)[roll((storm), 0, (int64_t)(sizeof(array) / sizeof(array)[0]) - 1)])
+
+/* Hosts ------------------------------------------------------------------------------------------------------------ */
+
+static void add(struct sim_host_refs *refs, struct sim_host_ref host)
+{
+    sim_host_refs_add(refs, host.kind, host.index);
+}
+
+static struct sim_host_ref host_of(struct storm *storm, enum sim_host_kind kind)
+{
+    const struct sim_cluster_words *cluster = &storm->swarm->scenario->cluster;
+    const int64_t count = kind == SIM_HOST_DATA     ? cluster->data
+                          : kind == SIM_HOST_CLIENT ? cluster->clients
+                          : kind == SIM_HOST_META   ? cluster->metadata
+                                                    : 1;
+
+    return (struct sim_host_ref){(uint8_t)kind, (uint16_t)roll(storm, 0, count - 1)};
+}
+
+static struct sim_host_ref any_host(struct storm *storm)
+{
+    static const enum sim_host_kind kinds[] = {SIM_HOST_LEADER, SIM_HOST_LEADER, SIM_HOST_META,  SIM_HOST_DATA,
+                                               SIM_HOST_DATA,   SIM_HOST_DATA,   SIM_HOST_CLIENT};
+
+    return host_of(storm, ONE_OF(storm, kinds));
+}
+
+static bool is_metadata(struct sim_host_ref host)
+{
+    return host.kind == SIM_HOST_META || sim_host_ref_is_role(host);
+}
+
+/* What happens ----------------------------------------------------------------------------------------------------- */
+
+static void crash(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)
+{
+    fault->kind = SIM_FAULT_CRASH;
+    fault->unsynced = (int)roll(storm, SIM_UNSYNCED_LOSE, SIM_UNSYNCED_CACHED);
+    fault->streams = (int)roll(storm, 1, 2);
+    add(&fault->hosts, host);
+    if (one_in(storm, 3))
+        add(&fault->hosts, any_host(storm));
+    if (one_in(storm, 8))
+        sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_DATA, 0);
+    if (one_in(storm, 8))
+        sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_META, 0);
+}
+
+static void freeze(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)
+{
+    (void)storm;
+    fault->kind = SIM_FAULT_PAUSE;
+    add(&fault->hosts, host);
+}
+
+static void cut_off(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)
+{
+    const int64_t side = roll(storm, 0, 1);
+
+    fault->kind = SIM_FAULT_PARTITION;
+    fault->one_way = one_in(storm, 3);
+    fault->groups_count = 2;
+    add(&fault->groups[side], host);
+    if (host.kind != SIM_HOST_CLIENT && one_in(storm, 2))
+        add(&fault->groups[side], host_of(storm, SIM_HOST_CLIENT));
+    sim_host_refs_add(&fault->groups[1 - side], SIM_HOST_REST, 0);
+}
+
+/* Replies that are in flight are lost. */
+static void reset(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)
+{
+    (void)storm;
+    fault->kind = SIM_FAULT_RESET;
+    fault->for_ns = 0;
+    add(&fault->from, host);
+    sim_host_refs_add(&fault->to, SIM_HOST_ALL, 0);
+}
+
+/* An orderly restart, for which the operator may change a setting. */
+static void restart(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)
+{
+    static const enum dfs_setting settings[] = {DFS_SETTING_AT_repair_per_source, DFS_SETTING_AT_repair_total,
+                                                DFS_SETTING_AT_journal_batch, DFS_SETTING_AT_checkpoint_every};
+    const enum dfs_setting setting = ONE_OF(storm, settings);
+    int64_t low;
+    int64_t high;
+
+    fault->kind = SIM_FAULT_LEAVE;
+    add(&fault->hosts, host);
+    if (is_metadata(host) && dfs_settings_knob(setting, &low, &high))
+        fault->changes = (struct sim_changes){.count = 1, .at = {{setting, roll(storm, low, high)}}};
+}
+
+static void fail_disk(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)
+{
+    static const enum sim_fault_kind kinds[] = {SIM_FAULT_DISK_ERROR, SIM_FAULT_DISK_ERROR, SIM_FAULT_DISK_ERROR,
+                                                SIM_FAULT_SYNC_ERROR, SIM_FAULT_DISK_FULL,  SIM_FAULT_DISK_VANISH,
+                                                SIM_FAULT_SYNC_SLOW};
+
+    fault->kind = ONE_OF(storm, kinds);
+    if (host.kind == SIM_HOST_DATA && one_in(storm, 8)) {
+        fault->kind = one_in(storm, 2) ? SIM_FAULT_DISK_STALE : SIM_FAULT_DISK_MISDIRECT;
+        fault->ppb = 10000000 * roll(storm, 5, 80);
+    }
+    add(&fault->hosts, host);
+    if (fault->kind == SIM_FAULT_SYNC_SLOW)
+        fault->factor = roll(storm, 5, 100);
+    if (fault->kind == SIM_FAULT_DISK_ERROR || fault->kind == SIM_FAULT_SYNC_ERROR)
+        fault->count = magnitude(storm, 2);
+    if (fault->kind == SIM_FAULT_DISK_ERROR)
+        fault->operation = (int)roll(storm, 0, DFS_DISK_FORGET);
+}
+
+static void fail_journal(struct storm *storm, struct sim_fault *fault)
+{
+    fault->kind = SIM_FAULT_JOURNAL;
+    fault->journal = (int)roll(storm, 0, SIM_JOURNAL_REPEATED_APPENDS);
+    if (fault->journal >= SIM_JOURNAL_LOST_OPERATIONS)
+        fault->count = magnitude(storm, 3);
+}
+
+/* Adds a fault of this host at a random time. The pointer is valid until the next one is added. */
+static struct sim_fault *strike(struct storm *storm, struct sim_host_ref host)
+{
+    typedef void (*effect)(struct storm *, struct sim_host_ref, struct sim_fault *);
+    static const effect of_clients[] = {crash, freeze, cut_off, reset};
+    static const effect of_servers[] = {crash, crash, crash, freeze, cut_off, reset, restart, fail_disk, fail_disk};
+    struct sim_fault *fault = sim_scenario_fault(storm->swarm->scenario);
+
+    fault->at_ns = MS(roll(storm, 1000, 17000));
+    fault->for_ns = MS(50) * magnitude(storm, 7);
+    if (host.kind == SIM_HOST_CLIENT)
+        ONE_OF(storm, of_clients)(storm, host, fault);
+    else if (storm->swarm->scenario->cluster.metadata > 1 && is_metadata(host) && one_in(storm, 5))
+        fail_journal(storm, fault);
+    else
+        ONE_OF(storm, of_servers)(storm, host, fault);
+    return fault;
+}
+
+/* When it happens -------------------------------------------------------------------------------------------------- */
+
+static const struct dfs_gate *gate_of(struct storm *storm, struct sim_host_ref host)
+{
+    const bool is_mount = host.kind == SIM_HOST_CLIENT && host.index < storm->swarm->scenario->cluster.mounts;
+    const struct dfs_gate *const *gates = is_metadata(host)              ? dfs_meta_gates
+                                          : host.kind == SIM_HOST_DATA   ? dfs_data_gates
+                                          : is_mount && one_in(storm, 2) ? dfs_files_gates
+                                                                         : dfs_client_gates;
+    int64_t count = 1;
+
+    while (gates[count] != NULL)
+        count++;
+    return gates[roll(storm, 0, count - 1)];
+}
+
+static void on_transition(struct storm *storm, struct sim_host_ref host, struct sim_trigger *on)
+{
+    const struct dfs_gate *gate = gate_of(storm, host);
+    int64_t from;
+    int64_t to;
+
+    do {
+        from = roll(storm, 0, gate->count - 1);
+        to = roll(storm, 0, gate->count - 1);
+    } while ((gate->edges[from] >> to & 1u) == 0);
+    *on = (struct sim_trigger){.event = SIM_EVENT_TRANSITION, .nth = magnitude(storm, 4)};
+    add(&on->host, host);
+    (void)snprintf(on->machine, sizeof on->machine, "%s", gate->machine);
+    (void)snprintf(on->enters, sizeof on->enters, "%s", gate->names[to]);
+    if (one_in(storm, 2))
+        (void)snprintf(on->leaves, sizeof on->leaves, "%s", gate->names[from]);
+}
+
+/* Messages after which one side knows something that the other does not yet. */
+static void on_message(struct storm *storm, struct sim_host_ref host, struct sim_trigger *on)
+{
+    static const uint32_t to_clients[] = {DFS_MSG_PUT_PLAN, DFS_MSG_PUT_DONE, DFS_MSG_PUT_DONE, DFS_MSG_CHANGED,
+                                          DFS_MSG_MADE,     DFS_MSG_LOCKED,   DFS_MSG_RECALL};
+    static const uint32_t to_data[] = {DFS_MSG_JOINED,     DFS_MSG_RESUMED,      DFS_MSG_COPY,
+                                       DFS_MSG_BLOCK_COPY, DFS_MSG_REMOVE_BLOCK, DFS_MSG_VERIFY};
+    const bool is_to_client = host.kind == SIM_HOST_CLIENT || (is_metadata(host) && one_in(storm, 2));
+
+    *on = (struct sim_trigger){.event = SIM_EVENT_MESSAGE, .nth = magnitude(storm, 5)};
+    on->message = is_to_client ? ONE_OF(storm, to_clients) : ONE_OF(storm, to_data);
+    add(is_metadata(host) ? &on->from : &on->to, host);
+}
+
+static void on_storage(struct storm *storm, struct sim_host_ref host, struct sim_trigger *on)
+{
+    *on = (struct sim_trigger){.event = SIM_EVENT_DISK_OPERATION, .nth = magnitude(storm, 6)};
+    add(&on->host, host);
+    if (storm->swarm->scenario->cluster.metadata > 1 && is_metadata(host) && one_in(storm, 2))
+        on->event = SIM_EVENT_JOURNAL_OPERATION;
+    else
+        on->operation = (int)roll(storm, 1, DFS_DISK_FORGET);
+}
+
+/* Adds a fault that follows the event at once or within a few disk operations. It mostly hits the event's host. */
+static void strike_on(struct storm *storm, struct sim_host_ref host, const struct sim_trigger *on)
+{
+    struct sim_fault *fault = strike(storm, one_in(storm, 4) ? any_host(storm) : host);
+
+    fault->at_ns = 0;
+    fault->triggered = true;
+    fault->on = *on;
+    fault->after_ns = one_in(storm, 3) ? 0 : 100000 * magnitude(storm, 11);
+}
+
+/* A fault, and often a second one during the recovery from it. */
+static void aim(struct storm *storm, struct sim_host_ref host)
+{
+    const int64_t kind = roll(storm, 0, host.kind == SIM_HOST_CLIENT ? 2 : 3);
+    struct sim_trigger on;
+
+    (kind < 2 ? on_transition : kind == 2 ? on_message : on_storage)(storm, host, &on);
+    strike_on(storm, host, &on);
+    if (one_in(storm, 2))
+        return;
+    on = (struct sim_trigger){.event = SIM_EVENT_RESTARTED, .nth = 1};
+    if (is_metadata(host) && one_in(storm, 2))
+        on.event = storm->swarm->scenario->cluster.metadata > 1 ? SIM_EVENT_FAILOVER : SIM_EVENT_CHECKPOINT;
+    else
+        add(&on.host, host);
+    strike_on(storm, host, &on);
+}
+
+/* The storm -------------------------------------------------------------------------------------------------------- */
+
+void sim_swarm_storm(struct swarm *swarm)
+{
+    struct storm storm = {.swarm = swarm};
+
+    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
+    if (one_in(&storm, 2))
+        swarm->scenario->cluster.settings.checkpoint_every_bytes = 4096 * magnitude(&storm, 2);
+    swarm->scenario->cluster.settings.rebalance_bandwidth_bytes_per_s = 500000 * magnitude(&storm, 7);
+    for (uint32_t i = 0; i < swarm->data; i++)
+        sim_swarm_occupy(swarm, i, 0, INT64_MAX);
+    for (int64_t left = roll(&storm, 2, 10); left > 0; left--)
+        aim(&storm, any_host(&storm));
+    for (int64_t left = roll(&storm, 1, 6); left > 0; left--)
+        (void)strike(&storm, any_host(&storm));
+    if (one_in(&storm, 6) && swarm->data > swarm->replication + 1) {
+        struct sim_fault *drain = sim_swarm_fault(swarm, SIM_FAULT_DRAIN, MS(roll(&storm, 1000, 12000)), S(5));
+
+        add(&drain->hosts, host_of(&storm, SIM_HOST_DATA));
+    }
+    sim_swarm_outage(swarm);
+}
+
+bool sim_swarm_storm_metadata(struct swarm *swarm)
+{
+    struct storm storm = {.swarm = swarm};
+    bool has_storm = false;
+
+    for (size_t i = 0; i < swarm->scenario->faults_count; i++) {
+        const struct sim_fault *fault = &swarm->scenario->faults[i];
+
+        has_storm |= fault->triggered && fault->on.event != SIM_EVENT_TRIMMED; /* one day waits for that */
+    }
+    if (!has_storm)
+        return false;
+    struct dfs_settings *settings = &swarm->scenario->cluster.settings;
+
+    settings->lead_timeout_ns = MS(100) * roll(&storm, 5, 40);
+    settings->checkpoint_copies = roll(&storm, 1, swarm->scenario->cluster.metadata);
+    if (one_in(&storm, 3))
+        settings->journal_room_bytes = 64000 * magnitude(&storm, 3);
+    for (int64_t left = roll(&storm, 1, 5); left > 0; left--)
+        aim(&storm, host_of(&storm, one_in(&storm, 2) ? SIM_HOST_LEADER : SIM_HOST_META));
+    return true;
+}
