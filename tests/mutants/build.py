@@ -40,7 +40,8 @@ class Builder:
         return {record.split(":")[0]: {os.path.normpath(os.path.join(self.folder, line.strip()))
                                        for line in record.splitlines()[1:]} for record in records}
 
-    def compile(self, command: str, changed: dict[str, str], out: str) -> tuple[str, str] | None:
+    def compile(self, command: str, changed: dict[str, str], out: str,
+                flags: tuple[str, ...]) -> tuple[str, str] | None:
         """(the tree's object, its replacement), or None if the mutant does not affect this command."""
         found = re.search(r" -MD -MT \S+ -MF \S+ -o (\S+) -c (.+)$", command)
         if found is None:
@@ -52,12 +53,12 @@ class Builder:
             return None
         target = os.path.join(out, name.replace("/", "_") + ".o")
         if not os.path.exists(target):
-            self.call([*shlex.split(command[:found.start()]), "-w", "-iquote", os.path.join(out, "source"),
+            self.call([*shlex.split(command[:found.start()]), *flags, "-w", "-iquote", os.path.join(out, "source"),
                        "-UDFS_BIN_DIR", f"-DDFS_BIN_DIR=\"{out}/bin\"", "-o", target,
                        "-c", os.path.join(out, "source", name) if name in changed else source])
         return found[1], target
 
-    def build(self, program: str, changed: dict[str, str], out: str) -> str:
+    def build(self, program: str, changed: dict[str, str], out: str, flags: tuple[str, ...] = ()) -> str:
         """Builds `program` below the directory `out`, with these texts in place of the files. Returns its path."""
         for path, text in changed.items():
             os.makedirs(os.path.join(out, "source", os.path.dirname(path)), exist_ok=True)
@@ -66,7 +67,7 @@ class Builder:
         if program.startswith("tests/unit/sim/"):
             self.build(SIMULATOR, changed, out)
         *steps, link = self.commands[program]
-        objects = dict(filter(None, (self.compile(step, changed, out) for step in steps)))
+        objects = dict(filter(None, (self.compile(step, changed, out, flags) for step in steps)))
         words = shlex.split(link.split(" && ")[1])
         archives = " ".join(step for step in steps if any(f" qc {word} " in step for word in words))
         at = words.index("-o")
@@ -74,7 +75,7 @@ class Builder:
         os.makedirs(os.path.dirname(words[at + 1]), exist_ok=True)
         # An object in front of the archives keeps the linker from taking its original out of them.
         first = [new for old, new in objects.items() if old not in words and f" {old} " in archives]
-        self.call([objects.get(word, word) for word in words[:at] + first + words[at:]])
+        self.call([objects.get(word, word) for word in words[:at] + first + words[at:] + list(flags)])
         return words[at + 1]
 
 

@@ -2,7 +2,8 @@
 """Measures the simulator's reach with mutants that nobody chose: random small changes to the protocol code.
 
 Each mutant faces the same runs of the scenarios and the swarm, which cost --seconds of CPU time. Unit tests do not
-count. A survivor is equivalent, harmless, dead code or a gap in the simulator; this program cannot tell which.
+count. As in ci/test, some swarm seeds run under sanitizers. A survivor is equivalent, harmless, dead code or a gap in
+the simulator; this program cannot tell which.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from __future__ import annotations
 import argparse
 import concurrent.futures
 import dataclasses
+import functools
 import glob
 import itertools
 import json
@@ -38,7 +40,10 @@ ASSERTION = re.compile(r"\b(?:DFS_ASSERT|dfs_unreachable)\([^;]*;")
 
 SWARM_MODES = ("", "--metadata 3", "--sealed", "--metadata 2")
 SWARM_CHUNK = 20
-HANG_S = 20
+SANITIZED_SWEEPS = ("--seeds 1001..1012", "--seeds 1013..1024 --metadata 3 --sealed")
+SANITIZERS = ("-O1", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
+SANITIZED_SHARE = 0.15  # of a mutant's time
+HANG_S = 10
 MEMORY_BYTES = 8 << 30  # a mutant may allocate in an endless loop
 
 
@@ -88,19 +93,23 @@ def draw(tree: table.Tree, seed: int) -> list[Change]:
     return changes
 
 
-def sweep(program: str, words: str) -> tuple[str, float]:
+def sweep(program: str, words: str, sanitized: bool = False) -> tuple[str, float]:
     """The first failure, or "" if there is none, and the CPU time."""
     command = [program, "sweep", *words.split(), "--first", "--json", "-j", "1", "--timeout", f"{HANG_S}s"]
+    if sanitized:  # the runtime reserves terabytes, and may not start in a randomized address space
+        command = ["env", f"ASAN_OPTIONS=hard_rss_limit_mb={MEMORY_BYTES >> 20}", "setarch", "-R", *command]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
         assert process.stdout is not None
-        resource.prlimit(process.pid, resource.RLIMIT_AS, (MEMORY_BYTES, MEMORY_BYTES))
+        if not sanitized:
+            resource.prlimit(process.pid, resource.RLIMIT_AS, (MEMORY_BYTES, MEMORY_BYTES))
         lines = process.stdout.readlines()
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
     if not lines:
         raise Mistake(f"{' '.join(command)} exited with {process.returncode} and printed nothing")
     failure = json.loads(lines[0])
-    return (f"{failure['verdict']} in {words}" if len(lines) > 1 else ""), usage.ru_utime + usage.ru_stime
+    where = f"{words} with sanitizers" if sanitized else words
+    return (f"{failure['verdict']} in {where}" if len(lines) > 1 else ""), usage.ru_utime + usage.ru_stime
 
 
 def plan(program: str, seconds: float) -> list[str]:
@@ -133,8 +142,12 @@ def judge(builder: Builder, source: str, change: Change, sweeps: list[str], seco
             program = builder.build(SIMULATOR, {change.path: change.apply(source)}, out)
         except Mistake:
             return None
-        for words in sweeps:
-            failure, cost = sweep(program, words)
+        with_sanitizers = functools.cache(lambda: builder.build(SIMULATOR, {change.path: change.apply(source)},
+                                                                os.path.join(out, "sanitized"), SANITIZERS))
+        early = len(sweeps) // 2  # most mutants die before they need a second build
+        for words in (*sweeps[:early], *SANITIZED_SWEEPS, *sweeps[early:]):
+            sanitized = words in SANITIZED_SWEEPS
+            failure, cost = sweep(with_sanitizers() if sanitized else program, words, sanitized)
             seconds -= cost
             if failure or seconds < 0:
                 return failure if seconds >= 0 else ""
@@ -156,7 +169,10 @@ def main() -> int:
         print("\n".join(change.describe(tree.sources[change.path].text) for change in changes))
         return 0
     builder = Builder("release", set())
-    sweeps = plan(os.path.join(builder.folder, SIMULATOR), options.seconds)
+    sweeps = plan(os.path.join(builder.folder, SIMULATOR), options.seconds * (1 - SANITIZED_SHARE))
+    nothing = Change(changes[0].path, 0, 0, "", "none")
+    if (failure := judge(builder, tree.sources[nothing.path].text, nothing, [], float("inf"))) != "":
+        raise Mistake(f"the simulator fails without a mutant: {failure or 'it does not build'}")
     verdicts = []
 
     def try_one(change: Change) -> str | None:
