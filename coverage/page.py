@@ -18,6 +18,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import folders  # noqa: E402
 import path_set  # noqa: E402
+import swarm  # noqa: E402
 
 FUNCTIONS_SHOWN = 40
 
@@ -200,6 +201,24 @@ def function_table(lines):
             f'<tbody>{"".join(rows)}</tbody></table>{rest}')
 
 
+def swarm_gaps(sources, lines):
+    """For each file of core, the lines that no seed of the swarm executes. The largest gaps come first."""
+    def link(path, number):
+        return f'<a href="{say(lines.pages[path])}#l{number}">{number}</a>' if path in lines.pages else str(number)
+
+    blocks = []
+    for path, source in sorted(sources.items(), key=lambda item: item[1].lines_run - item[1].lines):
+        rows = "".join(f"<tr><td><code>{say(name)}</code></td><td>{', '.join(link(path, at) for at in numbers)}</td></tr>"
+                       for name, numbers in source.missed.items())
+        if rows:
+            blocks.append(f'<details><summary><h3>{say(path)}</h3>'
+                          f'<span class=who>{source.branches_taken} of {source.branches} branches</span>'
+                          f'{bar(percent(source.lines_run, source.lines), swarm.FLOOR_PERCENT, 75)}'
+                          f'<span>{source.lines_run} of {source.lines}</span></summary>'
+                          f'<div class=inside><table>{rows}</table></div></details>')
+    return "".join(blocks)
+
+
 # Paths ------------------------------------------------------------------------------------------------------------------
 
 
@@ -306,6 +325,8 @@ def page(lines, declared, taken, least, sources):
     units = sum(map(taken.by_units_alone, declared.all))
     gaps = lines.uncovered_functions("core/")
     never_called = sum(gap[5] == 0 for gap in gaps)
+    reach = swarm.load()
+    swarm_lines, swarm_branches = swarm.percentages(list(reach.values()))
     cards = "".join((
         card(f"{len(declared.all) - have}", f"of {len(declared.all)} state machine paths were never taken", "never"),
         card(f"{units}", "paths were taken only by unit tests, not in a simulated cluster", "units"),
@@ -313,6 +334,8 @@ def page(lines, declared, taken, least, sources):
         card(f"{line:.1f} %", f"of {core[1]:,} lines of core were run, {branch:.1f} % of {core[3]:,} branches taken "
              f"(required: {least['line']:g} and {least['branch']:g} %)", "lines"),
         card(f"{never_called}", f"{'function' if never_called == 1 else 'functions'} of core {'was' if never_called == 1 else 'were'} never called", "gaps"),
+        card(f"{swarm_lines:.1f} %", f"of the lines of core were run by the swarm alone, {swarm_branches:.1f} % of branches "
+             f"taken (required: {swarm.FLOOR_PERCENT} % of lines)", "swarm"),
     ))
     return f"""<!doctype html>
 <html lang=en><head><meta charset=utf-8><meta name=viewport content="width=device-width, initial-scale=1"><title>dfs: test coverage</title>
@@ -338,6 +361,9 @@ def page(lines, declared, taken, least, sources):
 <p class=note>Functions that were never called come first, then others by their number of uncovered lines. Unreachable enum cases are
 not counted. <code>coverage/exclusions.md</code> must explain every function that was never called or has more than {LINES_UNEXPLAINED_MAX} uncovered lines.</p>
 {function_table(lines)}
+<h2 id=swarm>Lines that the swarm does not reach</h2>
+<p class=note>Measured by <code>coverage/swarm.py</code>, without scenario files and unit tests. <code>core/conf</code> is left out.</p>
+{swarm_gaps(reach, lines)}
 <footer>coverage/report</footer>
 </main></body></html>
 """
