@@ -116,8 +116,9 @@ static uint64_t revocation_time_s(const struct dfs_auth_registry *registry, cons
     const struct dfs_account *account = dfs_accounts_find(&registry->accounts, user, strlen(user));
     const uint64_t issued_s = dfs_auth_registry_not_before(registry, registry->issued_s);
 
+    /* A new account may reuse the name of one that was just removed, and must not inherit its tokens. */
     if (account == NULL)
-        return issued_s;
+        return dfs_time_max(issued_s, dfs_auth_registry_not_before(registry, registry->removed_s));
     const uint64_t since_s = dfs_auth_registry_not_before(registry, account->since_s);
 
     return 1 + (issued_s > since_s ? issued_s : since_s);
@@ -625,6 +626,9 @@ static void saved(struct dfs_auth_registry *registry, enum dfs_auth_family famil
         registry->keys_loaded = true;
         set_verifier_keys(registry);
     } else {
+        if (job->code == DFS_AUTH_USER_REMOVE)
+            registry->removed_s = dfs_time_max(dfs_auth_registry_not_before(registry, registry->removed_s),
+                                               revocation_time_s(registry, job->user));
         dfs_accounts_close(&registry->accounts);
         registry->accounts = registry->accounts_next;
         registry->accounts_next = (struct dfs_accounts){0};

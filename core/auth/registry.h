@@ -33,6 +33,7 @@ struct dfs_auth_registry {
     char refused_words[DFS_WORDS_BYTES_MAX];
     struct dfs_verifier *verifier; /* of tokens that are to be renewed */
     uint64_t issued_s;             /* the latest clock reading at which a token or credential was issued */
+    uint64_t removed_s; /* later than the date of every token of the accounts that this process has removed */
 
     struct dfs_auth_rank rank;
     bool rank_known;
