@@ -36,6 +36,7 @@ struct dfs_client_config {
     uint16_t least_version; /* of the protocol; with an older metadata server, every request ends with REFUSED */
     /* Called for each RECALL. It must not step the client. NULL: they are ignored. */
     void (*recall)(void *ctx, const struct dfs_m_recall *recall);
+    uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
     struct dfs_client_bounds bounds;
 };
 

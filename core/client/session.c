@@ -147,10 +147,11 @@ static void wait_with(struct client_session *session, struct client_request *req
 
 static void send_hello(struct client_session *session, struct dfs_text token)
 {
-    const struct dfs_m_hello hello = {.is_extended = !session->hello_old,
+    const uint16_t most = dfs_version_capped(DFS_PROTOCOL_MOST, session->config->protocol_cap);
+    const struct dfs_m_hello hello = {.is_extended = !session->hello_old && most > DFS_PROTOCOL_1,
                                       .version = DFS_PROTOCOL_1,
                                       .least = DFS_PROTOCOL_LEAST,
-                                      .most = DFS_PROTOCOL_MOST,
+                                      .most = most,
                                       .token = token};
 
     DFS_ASSERT(session->hello != 0);

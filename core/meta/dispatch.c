@@ -232,6 +232,14 @@ static void on_message_watched(struct dfs_meta *meta, struct meta_peer *peer, co
         DFS_GATE_STAY(&meta->env, &meta_member_gate, state, event);
 }
 
+/* A server of version 1 cannot decode the messages that offer a range of versions. */
+static bool exceeds_cap(const struct dfs_meta *meta, const struct dfs_incoming *in)
+{
+    return meta->config.protocol_cap == DFS_PROTOCOL_1 &&
+           ((in->number == DFS_MSG_HELLO && ((const struct dfs_m_hello *)in->body)->is_extended) ||
+            (in->number == DFS_MSG_JOIN && ((const struct dfs_m_join *)in->body)->is_extended));
+}
+
 static void on_recv(struct dfs_meta *meta, struct meta_peer *peer)
 {
     struct dfs_incoming in;
@@ -239,7 +247,7 @@ static void on_recv(struct dfs_meta *meta, struct meta_peer *peer)
 
     if (status == DFS_UNAVAILABLE)
         return;
-    if (status != DFS_OK) {
+    if (status != DFS_OK || exceeds_cap(meta, &in)) {
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "frame_bad");
         return;
     }

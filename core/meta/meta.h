@@ -94,6 +94,7 @@ struct dfs_meta_config {
     dfs_duration_ns
         key_lifetime_ns; /* of grant keys: a new one every half of it, the newest two are accepted; 0: never a new one */
     bool fresh_store;    /* an operator says that the directory is empty because the cluster is new */
+    uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
     struct dfs_meta_bounds bounds;
 };
 

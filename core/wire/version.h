@@ -12,4 +12,10 @@
 uint16_t dfs_version_of_hello(const struct dfs_m_hello *hello);
 uint16_t dfs_version_of_join(const struct dfs_m_join *join);
 
+/* Limits a version to the `protocol_cap` of a configuration. */
+static inline uint16_t dfs_version_capped(uint16_t version, uint16_t cap)
+{
+    return cap != 0 && cap < version ? cap : version;
+}
+
 #endif

@@ -1,15 +1,16 @@
 /*
- * versions: all programs of a run speak the newest protocol, so no fault may leave two of them with version 1.
+ * versions: two programs use the newest protocol that both offer, so no fault may leave them with an older one.
  *
  * A metadata server that restarts looks like one of version 1, and is then greeted with the old HELLO. But it admits no
  * data server with the old JOINED, and no client opens or commits a file on a connection that began with that HELLO.
  * Connections to data servers negotiate nothing: what they use is in the grant, and follows from these two.
  */
 #include "core/base/arena.h"
+#include "core/wire/version.h"
 #include "sim/checkers/checkers.h"
 
 struct state {
-    struct dfs_map old; /* of uint64_t: connections to a metadata server that began with the old HELLO */
+    struct dfs_map old; /* of uint64_t: connections to a metadata server that have fallen back to an older version */
     struct dfs_arena arena;
 };
 
@@ -37,28 +38,50 @@ static bool is_old(const struct sim_seen *seen)
     return !seen->message->injected && sim_message_number(seen->message) == seen->number;
 }
 
-static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+static uint16_t common_version(const struct sim_seen *seen)
 {
-    (void)arg;
-    (void)when;
-    if (is_old(seen))
-        sim_run_violation(run, "versions", seen->message->to,
-                          "joined with the old protocol version 1, although both sides support a newer one");
+    const struct sim_node *from = sim_host_user(seen->message->from);
+    const struct sim_node *to = sim_host_user(seen->message->to);
+
+    return dfs_version_capped(dfs_version_capped(DFS_PROTOCOL_MOST, from->protocol), to->protocol);
 }
 
-static void on_hello(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+static void remember(struct state *state, uint64_t conn)
 {
-    struct state *state = arg;
-    const uint64_t conn = seen->message->conn;
-
-    (void)when;
-    if (!is_old(seen) || sim_checker_role(run, seen->message->to) != DFS_ROLE_META ||
-        dfs_map_find(&state->old, &conn) != NULL)
+    if (dfs_map_find(&state->old, &conn) != NULL)
         return;
     uint64_t *kept = dfs_arena_take(&state->arena, 1, sizeof *kept);
 
     *kept = conn;
     dfs_map_insert(&state->old, kept);
+}
+
+/* Either side may restart with a newer version meanwhile, so the version must be wrong both when sent and delivered. */
+static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    struct state *state = arg;
+    const struct dfs_m_joined *joined = seen->body;
+
+    if (joined == NULL || seen->message->injected)
+        return;
+    const uint16_t version = is_old(seen) ? DFS_PROTOCOL_1 : joined->version;
+
+    if (version == common_version(seen))
+        return;
+    if (when == SIM_SENT)
+        remember(state, seen->message->conn);
+    else if (dfs_map_find(&state->old, &seen->message->conn) != NULL)
+        sim_run_violation(run, "versions", seen->message->to,
+                          "joined with protocol version %u, but the newest that both sides support is %u", version,
+                          common_version(seen));
+}
+
+static void on_hello(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    (void)when;
+    if (is_old(seen) && sim_host_peer(seen->message->from)->kind == DFS_PEER_CLIENT &&
+        sim_checker_role(run, seen->message->to) == DFS_ROLE_META && common_version(seen) > DFS_PROTOCOL_1)
+        remember(arg, seen->message->conn);
 }
 
 static void on_request(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -75,8 +98,8 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
 }
 
 static const struct sim_message_hook messages[] = {
-    {.number = DFS_MSG_JOINED, .when = SIM_SENT | SIM_BLIND, .seen = on_joined},
-    {.number = DFS_MSG_HELLO, .when = SIM_SENT | SIM_BLIND, .seen = on_hello},
+    {.number = DFS_MSG_JOINED, .when = SIM_SENT | SIM_DELIVERED, .seen = on_joined},
+    {.number = DFS_MSG_HELLO, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_hello},
     {.number = DFS_MSG_PUT_OPEN, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_PUT_COMMIT, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_GET_OPEN, .when = SIM_SENT | SIM_BLIND, .seen = on_request},

@@ -62,6 +62,10 @@ static bool work_is_real(const struct sim_work *work)
 enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_why *ret_why)
 {
     for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
+        if (scenario->cluster.owns[i].protocol != 0) {
+            dfs_why_set(ret_why, "--real does not support the key \"protocol\"");
+            return DFS_BAD_CONFIG;
+        }
         if (scenario->cluster.owns[i].joins_seen) {
             dfs_why_set(ret_why, "--real does not support data servers that start later (the key \"joins\")");
             return DFS_BAD_CONFIG;
@@ -71,6 +75,11 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         scenario->cluster.holds.files > 0) {
         dfs_why_set(ret_why, "--real does not support preloaded files (\"holds\") or \"scale\"; "
                              "upload the data in the workload instead");
+        return DFS_BAD_CONFIG;
+    }
+    if (scenario->admin.status_ns > 0 || scenario->admin.accounts_ns > 0 || scenario->admin.commands > 0 ||
+        scenario->admin.shutdown) {
+        dfs_why_set(ret_why, "--real does not support the key \"operator\"");
         return DFS_BAD_CONFIG;
     }
     if (scenario->cluster.auth > 1) {

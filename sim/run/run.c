@@ -11,6 +11,7 @@
 #include "sim/run/holds.h"
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/operator/operator.h"
 #include "sim/world/random.h"
 #include "sim/workload/workload.h"
 #include "sim/scenario/scale.h"
@@ -273,6 +274,10 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
     host.slot =
         sim_host_slot(sim_scenario_hosts(scenario), (uint32_t)scenario->cluster.servers_per_host, number, &host.first);
     host.port_bytes_per_second = (uint64_t)has.bandwidth_bytes_per_s;
+    /* Version 1 knows only one metadata server. */
+    host.protocol =
+        has.protocol == DFS_PROTOCOL_1 && scenario->cluster.metadata > 1 ? DFS_PROTOCOL_5 : (uint16_t)has.protocol;
+    host.upgraded_ns = (dfs_duration_ns)has.upgraded_ns;
     return host;
 }
 
@@ -324,6 +329,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     run->copies = sim_copies_new(run);
     run->nemesis = sim_nemesis_new(run);
     run->expects = sim_expects_new(run);
+    run->admin = sim_operator_new(run);
     sim_run_listen(run, "events", &event_hooks, NULL);
     sim_run_listen(run, "progress", &copies_hooks, NULL);
     if (names_transitions(scenario))
@@ -349,6 +355,7 @@ void sim_run_free(struct sim_run *run)
         return;
     sim_listeners_free(run->listeners);
     sim_world_free(run->world);
+    sim_operator_free(run->admin);
     sim_expects_free(run->expects);
     sim_nemesis_free(run->nemesis);
     sim_copies_free(run->copies);
@@ -442,6 +449,8 @@ void sim_run_end(struct sim_run *run)
     sim_expects_decide(run->expects);
     sim_nemesis_vacuity(run->nemesis);
     sim_workload_vacuity(run->workload);
+    if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
+        sim_operator_finish(run->admin);
     sim_tell_finish(run);
 }
 

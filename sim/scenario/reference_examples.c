@@ -17,6 +17,8 @@ const struct sim_example sim_examples[] = {
     {"cluster", "{\"data\": 5, \"bounds\": {\"meta_uploads\": 4}}"},
     {"cluster", "{\"data\": 5, \"metadata\": 2}"},
     {"cluster", "{\"data\": 5, \"auth\": 2}"},
+    {"cluster", "{\"data\": 5, \"hosts\": [{\"host\": \"data\", \"protocol\": 5, \"upgraded\": \"10s\"}]}"},
+    {"operator", "{\"status\": \"1s\", \"accounts\": \"500ms\", \"commands\": 50, \"shutdown\": true}"},
     {"cluster", "{\"data\": 5, \"capacity\": \"10GB\", \"holds\": {\"full\": 0.85, \"file\": \"10MB\"}}"},
     {"cluster",
      "{\"data\": 20, \"capacity\": \"4TB\", \"scale\": 10000, \"holds\": {\"data\": \"10TB\", \"file\": \"500MB\", "

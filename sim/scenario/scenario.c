@@ -90,6 +90,35 @@ static const struct dfs_conf_key disk_rows[] = {SIM_DISK_ROWS(struct sim_disk_wo
 static const struct dfs_keytable disk_table = {
     .name = "disk", SIM_ROWS(disk_rows), .help = "The performance of all disks."};
 
+static const struct dfs_conf_key operator_rows[] = {
+    {.name = "status",
+     .type = DFS_KEY_DURATION,
+     .offset = offsetof(struct sim_operator_words, status_ns),
+     .min = SIM_MS,
+     SIM_DRAWN(50, 200 * SIM_MS, 1000 * SIM_MS),
+     .help = "Requests the cluster status at this interval. At the end, compares all reports with the disks."},
+    {.name = "accounts",
+     .type = DFS_KEY_DURATION,
+     .offset = offsetof(struct sim_operator_words, accounts_ns),
+     .min = SIM_MS,
+     SIM_DRAWN(20, 150 * SIM_MS, 600 * SIM_MS),
+     .help = "Changes or uses an account at this interval. At the end, tests scopes, rate limits and join tokens."},
+    {.name = "commands",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_operator_words, commands),
+     .max = 500,
+     SIM_DRAWN(25, 20, 100),
+     .help = "Number of random commands on versions, the trash and properties to run at the end."},
+    {.name = "shutdown",
+     .type = DFS_KEY_FLAG,
+     .offset = offsetof(struct sim_operator_words, shutdown),
+     .default_text = "false",
+     SIM_DRAWN(25, 1, 1),
+     .help = "At the end, takes a backup, removes a data server from the cluster, and stops the others cleanly."},
+};
+static const struct dfs_keytable operator_table = {
+    .name = "operator", SIM_ROWS(operator_rows), .help = "An operator whose commands are checked against a model."};
+
 /* ---- Cluster --------------------------------------------------------------------------------------------------------------- */
 
 #define AT(member) offsetof(struct sim_cluster_words, member)
@@ -187,7 +216,6 @@ static const struct dfs_conf_key cluster_rows[] = {
      .min = 1,
      .max = SIM_AUTH_MAX,
      .default_text = "1",
-     SIM_NOT_DRAWN("the swarm plans its faults for one auth server"),
      .help = "Number of auth servers. `auth` starts as the primary, and `auth2` as its secondary."},
     {.name = "journal",
      .type = DFS_KEY_OBJECT,
@@ -409,6 +437,7 @@ static const struct dfs_conf_key rows[] = {
     {.name = "cluster", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(cluster), .table = &cluster_table},
     {.name = "network", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .table = &sim_network_table},
     {.name = "disk", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(disk), .table = &disk_table},
+    {.name = "operator", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(admin), .table = &operator_table},
     {.name = "workload",
      .type = DFS_KEY_LIST,
      .flags = DFS_KEY_FIXED,

@@ -149,6 +149,8 @@ struct sim_own {
     struct sim_disk_words disk;
     int64_t joins_ns;              /* 0: they are there from the beginning */
     int64_t bandwidth_bytes_per_s; /* 0: as the others */
+    int64_t protocol;              /* 0: the newest */
+    int64_t upgraded_ns;           /* 0: never */
     bool zone_seen, capacity_seen, joins_seen;
 };
 
@@ -230,7 +232,11 @@ struct sim_cluster_words {
     X(exits) \
     X(standbys) \
     X(sessions) \
-    X(mirror)
+    X(mirror) \
+    X(status) \
+    X(metrics) \
+    X(accounts) \
+    X(commands)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256
@@ -238,6 +244,14 @@ struct sim_without {
 #define X(checker) char checker[SIM_WITHOUT_BYTES];
     SIM_CHECKER_MAP(X)
 #undef X
+};
+
+/* What the simulated operator does (sim/operator). Zero turns an activity off. */
+struct sim_operator_words {
+    int64_t status_ns;
+    int64_t accounts_ns;
+    int64_t commands;
+    bool shutdown;
 };
 
 struct sim_scenario {
@@ -250,6 +264,7 @@ struct sim_scenario {
     struct sim_network network;
     struct sim_network between_sites; /* latency, loss, bandwidth */
     struct sim_disk_words disk;
+    struct sim_operator_words admin; /* "operator" */
     struct sim_without without;
     struct sim_work *works;
     size_t works_count;
@@ -281,6 +296,8 @@ struct sim_has {
     const struct dfs_spread *sync_latency; /* NULL: as latency */
     int64_t throughput_bytes_per_s;
     int64_t bandwidth_bytes_per_s; /* 0: as `network` says */
+    int64_t protocol;              /* 0: the newest */
+    int64_t upgraded_ns;           /* 0: never */
 };
 struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t number);
 

@@ -703,7 +703,7 @@ static const struct dfs_conf_key rows[] = {
                                "back\",\"lost and recovered\"]}," SIM_REF_SCHEMA("journal") "]}"),
          .table = &journal_table, SIM_NOT_DRAWN(ONE_METADATA),
          .help = "The journal shared by the metadata servers fails."),
-    KIND(PROMOTE, "promote", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN("the swarm draws clusters with one auth server"),
+    KIND(PROMOTE, "promote", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "An operator runs `dfs-auth promote` on the secondary auth server, which becomes the primary."),
 
     {.name = "at",

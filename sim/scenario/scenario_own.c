@@ -44,6 +44,17 @@ static const struct dfs_conf_key rows[] = {
      .min = 1,
      SIM_DRAWN(30, 100 * SIM_MS, 12000 * SIM_MS),
      .help = "When these data servers first start (default: before the workload begins)."},
+    {.name = "protocol",
+     .type = DFS_KEY_COUNT,
+     .offset = AT(protocol),
+     .min = DFS_PROTOCOL_LEAST,
+     .max = DFS_PROTOCOL_MOST,
+     .help = "The newest protocol version that these hosts offer: 1, 5 or 6 (the default)."},
+    {.name = "upgraded",
+     .type = DFS_KEY_DURATION,
+     .offset = AT(upgraded_ns),
+     .min = 1,
+     .help = "When the current release is installed on these hosts. It replaces `protocol` at their next restart."},
 };
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
@@ -51,6 +62,11 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     static const char *const of_data[] = {"capacity", "joins"};
     struct sim_own *own = base;
 
+    if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_PROTOCOL_5)
+        return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "protocol"),
+                              "expected 1, 5 or 6; the other versions were never released");
+    if (own->upgraded_ns != 0 && own->protocol == 0)
+        return dfs_key_refuse(reader, object, "missing key \"protocol\" (the version before the upgrade)");
     if (own->zone_seen && own->zone.kind != SIM_HOST_ZONE)
         return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "zone"), "expected a zone such as \"zone-1\"");
     for (uint32_t i = 0; i < own->hosts.count; i++) {
@@ -139,6 +155,10 @@ struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t nu
         has.capacity_bytes = own->capacity_seen ? own->capacity_bytes : has.capacity_bytes;
         if (own->bandwidth_bytes_per_s != 0)
             has.bandwidth_bytes_per_s = own->bandwidth_bytes_per_s;
+        if (own->protocol != 0) {
+            has.protocol = own->protocol;
+            has.upgraded_ns = own->upgraded_ns;
+        }
         has.joins_ns = own->joins_seen ? own->joins_ns : has.joins_ns;
         has.latency = own->disk.latency_seen ? &own->disk.latency : has.latency;
         has.sync_latency = own->disk.sync_latency_seen ? &own->disk.sync_latency : has.sync_latency;

@@ -397,6 +397,7 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
     put(object, "cluster", cluster_json(scenario, &defaults));
     put(object, "network", table_json(sim_scenario_part("network"), scenario, &defaults));
     put(object, "disk", table_json(sim_scenario_part("disk"), &scenario->disk, &defaults.disk));
+    put_some(object, "operator", table_json(sim_scenario_part("operator"), &scenario->admin, &defaults.admin));
     put_some(object, "without", sim_scenario_without_json(scenario));
     for (size_t i = 0; i < scenario->works_count; i++)
         (void)json_array_append_new(works, work_json(&scenario->works[i]));

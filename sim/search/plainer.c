@@ -343,6 +343,22 @@ static bool own_less(struct sim_scenario *scenario, size_t number)
     return true;
 }
 
+static size_t of_operator(const struct sim_scenario *scenario)
+{
+    (void)scenario;
+    return sim_scenario_part("operator")->count;
+}
+
+/* Turns off one activity of the operator. */
+static bool operator_less(struct sim_scenario *scenario, size_t number)
+{
+    const struct dfs_conf_key *row = &sim_scenario_part("operator")->rows[number];
+    const bool was_on = dfs_key_get(row, &scenario->admin) != 0;
+
+    dfs_key_put(row, &scenario->admin, 0);
+    return was_on;
+}
+
 static size_t of_world(const struct sim_scenario *scenario)
 {
     (void)scenario;
@@ -503,10 +519,10 @@ static const struct {
     size_t (*numbers)(const struct sim_scenario *scenario);
     bool (*step)(struct sim_scenario *scenario, size_t number);
 } kinds[] = {
-    {of_one, one_client},    {of_servers, server_less},  {of_one, copy_less},    {of_parts, plain_part},
-    {of_owns, own_less},     {of_world, plain_world},    {of_faults, host_less}, {of_crashes, plain_crash},
-    {of_works, half_size},   {of_faults, shorter_fault}, {of_ends, shorter_run}, {of_entries, nearer},
-    {of_grains, round_time},
+    {of_operator, operator_less}, {of_one, one_client},    {of_servers, server_less},  {of_one, copy_less},
+    {of_parts, plain_part},       {of_owns, own_less},     {of_world, plain_world},    {of_faults, host_less},
+    {of_crashes, plain_crash},    {of_works, half_size},   {of_faults, shorter_fault}, {of_ends, shorter_run},
+    {of_entries, nearer},         {of_grains, round_time},
 };
 
 size_t sim_plainer_kinds(void)

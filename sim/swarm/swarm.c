@@ -4,6 +4,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scenario_write.h"
+#include "sim/swarm/swarm_operations.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -328,6 +329,8 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     else if (!sim_swarm_forged(&swarm))
         sim_swarm_faults(&swarm);
     unlike_hosts(&swarm);
+    sim_swarm_auth(&swarm);
+    sim_swarm_releases(&swarm);
 }
 
 /* A run does not have to explain why a drawn fault or step had no effect: only entries with a line must have one. */

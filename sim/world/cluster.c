@@ -62,6 +62,7 @@ static void *meta_create(void *arg, const struct dfs_env *env)
     /* An operator says at the first start that the directory is new. Later an empty directory means that the disk is
      * not mounted. Further metadata servers get their state from the first. */
     node->config.meta.fresh_store = node->cluster->active_now == 0 && node == &node->cluster->meta;
+    node->config.meta.protocol_cap = node->protocol = node->has.protocol;
     return dfs_meta_new(&node->config.meta, env);
 }
 
@@ -72,13 +73,15 @@ static void *data_create(void *arg, const struct dfs_env *env)
     /* An operator says at the first start that the directory is new. Later an empty directory means that the blocks are
      * lost. */
     node->config.data.fresh_store = !node->joined;
+    node->config.data.protocol_cap = node->protocol = node->has.protocol;
     return dfs_data_new(&node->config.data, env);
 }
 
 static void *client_create(void *arg, const struct dfs_env *env)
 {
-    const struct sim_node *node = arg;
+    struct sim_node *node = arg;
 
+    node->config.client.protocol_cap = node->protocol = node->has.protocol;
     return dfs_client_new(&node->config.client, env);
 }
 
@@ -255,6 +258,8 @@ static void auth_answer(void *arg, uint64_t command, const void *result)
 
     if (command == SIM_AUTH_PROMOTE_COMMAND && answer->status == DFS_OK)
         node->cluster->auth_primary = node;
+    if (command == SIM_AUTH_OPERATOR_COMMAND)
+        node->cluster->auth_answered(node->cluster->auth_answered_arg, answer);
     if (command >= SIM_STOP_COMMAND) {
         server_answer(arg, command, result);
         return;
@@ -386,6 +391,16 @@ static struct dfs_others others_of(const struct sim_cluster *cluster)
     return others;
 }
 
+/* The simulated network has no X.509, so a certificate is just the text of what it certifies. */
+static enum dfs_status certify(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
+                               char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s)
+{
+    (void)ctx, (void)node;
+    (void)snprintf(ret_certificate, DFS_CERTIFICATE_BYTES_MAX + 1, "%s %s", dfs_role_name(role), public_key);
+    *ret_expires_s = UINT32_MAX;
+    return public_key[0] != '\0' ? DFS_OK : DFS_BAD_REQUEST;
+}
+
 static void configure(struct sim_cluster *cluster)
 {
     const struct dfs_settings *settings = &cluster->options.settings;
@@ -398,6 +413,7 @@ static void configure(struct sim_cluster *cluster)
     memcpy(cluster->auth.config.auth.issuer, cluster->issuer, sizeof cluster->issuer);
     dfs_setup_auth(settings, &cluster->auth.config.auth);
     sim_bounds_auth(bounds, &cluster->auth.config.auth.bounds);
+    cluster->auth.config.auth.authority.issue = certify;
     cluster->auth2.config.auth = cluster->auth.config.auth;
     cluster->auth2.config.auth.follows = true;
     cluster->auth2.config.auth.follow = auth;
@@ -708,6 +724,24 @@ static void join_now(void *arg, struct sim_world *world)
     sim_host_start(node->host, sim_cluster_machine_ops(DFS_ROLE_DATA), node);
 }
 
+static void upgrade_now(void *arg, struct sim_world *world)
+{
+    struct sim_node *node = arg;
+
+    (void)world;
+    node->has.protocol = 0;
+}
+
+static void upgrades_schedule(struct sim_cluster *cluster)
+{
+    for (uint32_t i = 1; i <= sim_cluster_metas(cluster) + cluster->options.data + cluster->options.clients; i++) {
+        struct sim_node *node = sim_host_user(sim_world_host_get(cluster->world, i));
+
+        if (node->has.upgraded_ns > 0)
+            sim_world_call(cluster->world, sim_world_now(cluster->world) + node->has.upgraded_ns, upgrade_now, node);
+    }
+}
+
 bool sim_cluster_start(struct sim_cluster *cluster, dfs_duration_ns limit)
 {
     const dfs_time_ns end = sim_world_now(cluster->world) + limit;
@@ -748,6 +782,7 @@ bool sim_cluster_start(struct sim_cluster *cluster, dfs_duration_ns limit)
     }
     if (!run_until(cluster, end, clients_are_ready))
         return false;
+    upgrades_schedule(cluster);
     for (uint32_t i = 0; i < cluster->options.data; i++) {
         struct sim_node *node = &cluster->data[i];
 

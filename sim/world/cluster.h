@@ -28,6 +28,7 @@
 #define SIM_STOP_COMMAND (UINT64_C(1) << 62)
 #define SIM_AUTH_ROTATE_COMMAND (SIM_STOP_COMMAND + 1)
 #define SIM_AUTH_PROMOTE_COMMAND (SIM_STOP_COMMAND + 2)
+#define SIM_AUTH_OPERATOR_COMMAND (SIM_STOP_COMMAND + 3)
 
 /* Hosts listen on this port. Further data servers at the same address use the next ones. */
 #define SIM_PORT 7000
@@ -41,7 +42,9 @@ struct sim_cluster_host {
     uint32_t first;
     uint64_t port_bytes_per_second; /* 0: as the others */
     struct sim_disk_options disk;
-    dfs_duration_ns joins_ns; /* of a data server: after time 0; 0: it is there from the beginning */
+    dfs_duration_ns joins_ns;    /* of a data server: after time 0; 0: it is there from the beginning */
+    uint16_t protocol;           /* of the installed release; 0: the newest */
+    dfs_duration_ns upgraded_ns; /* after time 0; 0: never */
 };
 
 /* What a mount may keep. */
@@ -81,6 +84,7 @@ struct sim_node {
     bool joined;   /* data server: it was ACTIVE at least once with its own disk */
     bool stopping; /* it was told to stop, in the life stopping_life */
     uint32_t stopping_life;
+    uint16_t protocol; /* of the running process; 0: the newest */
     union {
         struct dfs_auth_config auth;
         struct dfs_meta_config meta;
@@ -122,7 +126,9 @@ struct sim_cluster {
     uint32_t clients_ready; /* logged in */
     uint64_t command_next;  /* commands of all clients are numbered together; from 1 */
     bool accounts_made;
-    uint32_t disks_made; /* by sim_cluster_disk_new */
+    uint32_t disks_made;                                                    /* by sim_cluster_disk_new */
+    void (*auth_answered)(void *arg, const struct dfs_auth_answer *answer); /* for SIM_AUTH_OPERATOR_COMMAND */
+    void *auth_answered_arg;
     struct sim_node stranger;
     struct sim_admin *admin; /* NULL: no data server was drained yet */
 };

@@ -110,14 +110,16 @@ static bool may_accept(const struct data_control *control)
     return control->server->config.accept_older_journal && !control->accepted;
 }
 
-static void send_join(struct data_control *control, bool is_old)
+static void send_join(struct data_control *control, bool is_meta_old)
 {
+    const uint16_t most = dfs_version_capped(DFS_PROTOCOL_MOST, control->server->config.protocol_cap);
+    const bool is_old = is_meta_old || most == DFS_PROTOCOL_1;
     const bool has_quota = control->store->room.capacity_bytes == control->server->config.capacity_bytes;
     const struct dfs_m_join message = {
         .is_extended = !is_old,
         .version = DFS_PROTOCOL_1,
         .least = DFS_PROTOCOL_LEAST,
-        .most = DFS_PROTOCOL_MOST,
+        .most = most,
         .cluster = control->server->config.cluster,
         .node = control->server->config.node,
         .boot = control->boot,

@@ -172,7 +172,7 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     struct meta_node *node;
     uint16_t zone;
 
-    peer->version = dfs_version_of_join(join);
+    peer->version = dfs_version_capped(dfs_version_of_join(join), meta->config.protocol_cap);
     if (!is_welcome(meta, peer, request, join))
         return;
     if (meta->journal->blocked) { /* JOINED could not leave, and each attempt would add to what waits for the disk */

@@ -208,12 +208,14 @@ static void refuse(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
 }
 
 /* Says nothing about journaled state, so it need not wait. */
-static void welcome(struct meta_peer *peer, uint32_t request)
+static void welcome(const struct dfs_meta *meta, struct meta_peer *peer, uint32_t request)
 {
     const struct dfs_m_welcome message = {.version = peer->version};
 
     if (peer->version >= DFS_PROTOCOL_5)
         dfs_link_send(&peer->link, request, DFS_MSG_WELCOME, &message);
+    else if (meta->config.protocol_cap == DFS_PROTOCOL_1)
+        dfs_link_send_status(&peer->link, request, DFS_OK, NULL);
     else
         dfs_link_send_status(&peer->link, request, DFS_OK, DFS_WORDS_KNOWS_HELLO_2);
 }
@@ -262,7 +264,7 @@ static void admit(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     }
     peer->claims = *claims;
     meta_peer_enter(meta, peer, META_PEER_KNOWN, why);
-    welcome(peer, request);
+    welcome(meta, peer, request);
 }
 
 /* The token outlives its message. */
@@ -404,7 +406,7 @@ void meta_hello_auth_closed(struct dfs_meta *meta, const struct meta_peer *close
 
 void meta_on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_hello *body)
 {
-    const uint16_t version = dfs_version_of_hello(body);
+    const uint16_t version = dfs_version_capped(dfs_version_of_hello(body), meta->config.protocol_cap);
 
     if (version == 0) {
         meta_reply_status(
@@ -414,7 +416,7 @@ void meta_on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
     }
     peer->version = version;
     if (peer->kind == META_PEER_DATA)
-        welcome(peer, request); /* its certificate says it all */
+        welcome(meta, peer, request); /* its certificate says it all */
     else
         check(meta, peer, request, body->token, true, "hello");
 }

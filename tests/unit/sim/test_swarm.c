@@ -148,7 +148,7 @@ static void every_kind_of_fault_is_drawn(void **state)
     }
     for (uint32_t kind = 0; kind < SIM_FAULT_COUNT; kind++) {
         if (kind == SIM_FAULT_RESTART || kind == SIM_FAULT_RANDOM || kind == SIM_FAULT_UNDRAIN ||
-            kind == SIM_FAULT_JOURNAL || kind == SIM_FAULT_PROMOTE)
+            kind == SIM_FAULT_JOURNAL)
             assert_int_equal(drawn[kind], 0);
         else if (drawn[kind] == 0)
             fail_msg("no seed draws %s", sim_fault_name((enum sim_fault_kind)kind));

@@ -1,0 +1,80 @@
+/*
+ * status: the summary, the figures, the findings and the notes of a cluster status agree with each other, also during
+ * faults. sim/operator compares them with the disks at the end, and reports for `accounts` and `commands`.
+ */
+#include "sim/checkers/checkers.h"
+#include "sim/world/figures.h"
+
+/* A status with this many findings may have left some out. */
+#define FINDINGS_MAX 48
+
+static bool has(const struct dfs_m_health_done *health, const char *name)
+{
+    return sim_findings(health, name, NULL) > 0;
+}
+
+static const char *contradiction(const struct sim_run *run, const struct dfs_m_health_done *health)
+{
+    const struct dfs_w_number *nodes = health->nodes;
+    const uint32_t present = nodes[DFS_NODE_JOINING].value + nodes[DFS_NODE_ACTIVE].value +
+                             nodes[DFS_NODE_SUSPECT].value + nodes[DFS_NODE_DRAINING].value;
+    const bool is_at_risk = has(health, "STARTING") || has(health, "LOST_BLOCKS") || health->one_copy > 0;
+    const bool is_unwell = is_at_risk || health->under > 0 || nodes[DFS_NODE_SUSPECT].value > 0 ||
+                           has(health, "SAFE_MODE") || has(health, "METADATA_DISK_FULL") ||
+                           has(health, "METADATA_FILES_GONE");
+    const struct {
+        bool holds;
+        const char *otherwise;
+    } rules[] = {
+        {dfs_text_equal(health->health, dfs_text_of("well")) != is_unwell, "the summary contradicts the findings"},
+        {present + nodes[DFS_NODE_EVICTED].value + nodes[DFS_NODE_MAINTENANCE].value <= run->cluster->options.data,
+         "it counts more data servers than exist"},
+        {has(health, "NO_SERVERS") == (present == 0), "NO_SERVERS contradicts the number of servers"},
+        {has(health, "ONE_COPY") == (health->one_copy > 0 && !has(health, "STARTING")),
+         "ONE_COPY contradicts the number of blocks with one replica"},
+        {health->one_copy + has(health, "LOST_BLOCKS") <= health->under, "it counts too few under-replicated blocks"},
+        {sim_findings(health, "SERVER_SILENT", NULL) <= nodes[DFS_NODE_SUSPECT].value,
+         "SERVER_SILENT names a server that is not suspect"},
+        {sim_findings(health, "SERVER_GONE", NULL) <= nodes[DFS_NODE_EVICTED].value,
+         "SERVER_GONE names a server that is not evicted"},
+        {!is_at_risk || health->losses_survivable + health->host_losses + health->zone_losses == 0,
+         "it promises to survive a failure while blocks are at risk"},
+        {health->free_bytes <= health->capacity_bytes, "the free space exceeds the capacity"},
+        {sim_has_note(health, "was shut down") == (nodes[DFS_NODE_MAINTENANCE].value > 0),
+         "the note about stopped servers contradicts their number"},
+        {sim_has_note(health, "share a host or zone") == (health->misplaced > 0),
+         "the note about misplaced blocks contradicts their number"},
+        {sim_has_note(health, "servers that cannot join") == has(health, "OTHER_JOURNAL"),
+         "the note about rejected servers contradicts OTHER_JOURNAL"},
+        {run->cluster->options.has_auth2 || !(has(health, "FIRST_AUTH_AWAY") || has(health, "SECOND_AUTH_AWAY")),
+         "it assumes a second auth server"},
+        {!has(health, "NO_BACKUP") || (health->backup_ms == 0 && sim_world_now(run->world) > 12 * 3600 * DFS_SECONDS),
+         "NO_BACKUP is reported too early, or despite a backup"},
+        {!has(health, "OLD_BACKUP") || health->backup_ms != 0, "OLD_BACKUP is reported without a backup"},
+    };
+
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+        if (!rules[i].holds)
+            return rules[i].otherwise;
+    }
+    return NULL;
+}
+
+static void on_health(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_health_done *health = seen->body;
+
+    (void)state, (void)when;
+    if (health == NULL || !health->is_extended || health->checks_count == FINDINGS_MAX)
+        return;
+    const char *wrong = contradiction(run, health);
+
+    if (wrong != NULL)
+        sim_run_violation(run, "status", seen->message->from, "sent an inconsistent status: %s", wrong);
+}
+
+static const struct sim_message_hook messages[] = {{DFS_MSG_HEALTH_DONE, SIM_SENT, on_health}};
+
+const struct sim_checker sim_checker_status = {.name = "status", .hooks = {.messages = messages, .messages_count = 1}};
+const struct sim_checker sim_checker_accounts = {.name = "accounts"};
+const struct sim_checker sim_checker_commands = {.name = "commands"};

@@ -1,0 +1,421 @@
+/*
+ * Changes and uses accounts while faults are injected, and judges every reply of the auth servers to these users.
+ *
+ * For each property of an account, the model has the set of values that a server may hold. Starting a change adds the
+ * new value; an acknowledgement removes the others. After a crash or an error, both remain possible.
+ */
+#include "core/base/hash.h"
+#include "core/base/mem.h"
+#include "net_sim/prf.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/operator/activities.h"
+
+#include <string.h>
+
+#define USERS 2
+#define VALUES 3
+#define RECENT 64 /* requests and proofs that are remembered; older ones are not judged */
+
+/* The primary waits two seconds for its secondary, and then acknowledges a change anyway. */
+#define REPLICATED_NS (1500 * DFS_MILLISECONDS)
+
+enum { ABSENT = 1, PRESENT = 2 };
+
+static const char *const users[VALUES] = {"ann", "dan", "nobody"};
+static const char *const passwords[VALUES] = {"secret", "secret2", "p\"\\ \xc3\xa4"};
+static const char *const scopes[VALUES] = {"r:/", "rw:/home", "w:/\"in\\box\""};
+
+struct account {
+    unsigned exists, passwords, scopes; /* bit sets */
+    uint32_t revocations;               /* begun so far */
+    uint32_t revoked;                   /* the last acknowledged one */
+    uint32_t password;                  /* that the user believes to have */
+    bool is_forgotten;                  /* the time of a removal is only in memory, and a fault may have lost it */
+    char token[DFS_TOKEN_BYTES_MAX + 1];
+    char credential[DFS_CREDENTIAL_BYTES_MAX + 1];
+};
+
+/* A token or refresh credential. */
+struct proof {
+    uint64_t hash;
+    uint32_t user;
+    uint32_t revocations; /* of the account, when it was issued */
+    bool is_settled;      /* none of them was undecided */
+    uint64_t expires_s;
+};
+
+struct request {
+    uint64_t conn;
+    uint32_t number;
+    uint32_t password; /* LOGIN */
+    struct proof proof;
+};
+
+struct sim_accounts {
+    struct sim_console console;
+    struct account of[VALUES];
+    struct proof proofs[RECENT];
+    struct request requests[RECENT];
+    uint64_t proofs_count, requests_count, draws, failures, revocations;
+    bool is_rolled_back; /* a fault may have brought older files back */
+    bool is_misdated;    /* a clock was wrong, or the keys were replaced */
+    struct {
+        struct sim_host *host; /* NULL: no command is running */
+        uint32_t code, user;
+        struct account before, after; /* an empty set in `after`: not changed */
+        dfs_time_ns at;
+    } change;
+};
+
+static uint32_t draw(struct sim_accounts *accounts, uint32_t count)
+{
+    return (uint32_t)sim_below(sim_world_draw(accounts->console.run->world, "operator-accounts", accounts->draws++),
+                               count);
+}
+
+static uint32_t index_of(const char *const table[VALUES], struct dfs_text text)
+{
+    uint32_t index = 0;
+
+    while (index < VALUES && !sim_text_is(text, table[index]))
+        index++;
+    return index;
+}
+
+static void require(struct sim_accounts *accounts, bool holds, struct sim_host *host, uint32_t user, const char *what)
+{
+    if (!holds && !accounts->is_rolled_back)
+        sim_run_violation(accounts->console.run, "accounts", host, "account %s: %s", users[user], what);
+}
+
+/* Commands on the auth server */
+
+static void check_list(struct sim_accounts *accounts, struct sim_host *host, const struct dfs_auth_answer *answer)
+{
+    for (uint32_t user = 0; user < USERS; user++) {
+        unsigned exists = ABSENT;
+
+        for (size_t i = 0; i < answer->users_count; i++) {
+            if (strcmp(answer->users[i].user, users[user]) != 0)
+                continue;
+            exists = PRESENT;
+            require(accounts, accounts->of[user].scopes >> index_of(scopes, dfs_text_of(answer->users[i].scope)) & 1,
+                    host, user, "the list of users shows the wrong scope");
+        }
+        require(accounts, accounts->of[user].exists & exists, host, user,
+                exists == PRESENT ? "it is listed, but was removed" : "it is missing from the list of users");
+    }
+}
+
+static bool is_replicated(const struct sim_accounts *accounts)
+{
+    const struct sim_run *run = accounts->console.run;
+    const dfs_time_ns now = sim_world_now(run->world);
+
+    return !run->cluster->options.has_auth2 ||
+           (now - accounts->change.at < REPLICATED_NS && !sim_nemesis_touches(run->nemesis, 0, now) &&
+            !sim_nemesis_touches(run->nemesis, sim_host_index(run->cluster->auth2.host), now));
+}
+
+static void on_changed(void *arg, const struct dfs_auth_answer *answer)
+{
+    struct sim_accounts *accounts = arg;
+    struct sim_host *host = accounts->change.host;
+    const uint32_t user = accounts->change.user;
+    const struct account *after = &accounts->change.after;
+    struct account *account = &accounts->of[user];
+
+    accounts->change.host = NULL;
+    if (accounts->change.code == DFS_AUTH_USER_LIST && answer->status == DFS_OK)
+        check_list(accounts, host, answer);
+    if (accounts->change.code == DFS_AUTH_USER_LIST || accounts->change.code == DFS_AUTH_RELOAD)
+        return;
+    if (answer->status == DFS_NOT_FOUND || answer->status == DFS_BAD_REQUEST)
+        require(accounts, after->exists != PRESENT && (accounts->change.before.exists & ABSENT) != 0, host, user,
+                "a valid change was rejected");
+    if (answer->status != DFS_OK)
+        return;
+    require(accounts, after->exists == PRESENT || (accounts->change.before.exists & PRESENT) != 0, host, user,
+            "it was changed, but does not exist");
+    if (!is_replicated(accounts))
+        return;
+    account->exists = after->exists != 0 ? after->exists : PRESENT;
+    account->passwords = after->passwords != 0 ? after->passwords : account->passwords;
+    account->scopes = after->scopes != 0 ? after->scopes : account->scopes;
+    account->revoked = after->revoked != 0 ? after->revoked : account->revoked;
+}
+
+static void command(struct sim_accounts *accounts, struct sim_host *host, uint32_t code, uint32_t user)
+{
+    struct account *account = &accounts->of[user];
+    struct account *after = &accounts->change.after;
+    struct dfs_auth_user argument = {.user = users[user]};
+    const uint32_t fields = code != DFS_AUTH_USER_SET                             ? 0
+                            : account->exists != PRESENT && draw(accounts, 4) > 0 ? 3
+                                                                                  : 1 + draw(accounts, 3);
+
+    if (accounts->change.host != NULL || !sim_host_is_up(host))
+        return;
+    accounts->change.before = *account;
+    *after = (struct account){.exists = fields == 3 ? PRESENT : code == DFS_AUTH_USER_REMOVE ? ABSENT : 0};
+    if ((fields & 1) != 0) {
+        account->password = draw(accounts, VALUES);
+        argument.password = passwords[account->password];
+        after->passwords = 1u << account->password;
+    }
+    if ((fields & 2) != 0) {
+        const uint32_t scope = draw(accounts, VALUES);
+
+        argument.scope = scopes[scope];
+        after->scopes = 1u << scope;
+    }
+    if (argument.password != NULL || code == DFS_AUTH_USER_REMOVE || code == DFS_AUTH_USER_LOGOUT)
+        after->revoked = ++account->revocations;
+    accounts->revocations += after->revoked != 0;
+    account->exists |= after->exists;
+    account->passwords |= after->passwords;
+    account->scopes |= after->scopes;
+    accounts->change.host = host;
+    accounts->change.code = code;
+    accounts->change.user = user;
+    accounts->change.at = sim_world_now(accounts->console.run->world);
+    (void)sim_host_command(host, SIM_AUTH_OPERATOR_COMMAND, code, &argument, sizeof argument);
+}
+
+/* Requests of users */
+
+static void use(struct sim_accounts *accounts, uint32_t user)
+{
+    struct sim_console *console = &accounts->console;
+    const struct account *account = &accounts->of[user];
+    const uint32_t how = draw(accounts, 8);
+    const struct dfs_client_login login = {users[how == 0 ? draw(accounts, VALUES) : user],
+                                           passwords[how == 1 ? draw(accounts, VALUES) : account->password]};
+    struct dfs_client_token token = {.token = how == 7 ? "" : account->token};
+
+    if (console->is_busy)
+        sim_console_send(console, DFS_CLIENT_CLOSE, NULL, 0);
+    if (how < 3 || account->token[0] == '\0') {
+        sim_console_send(console, DFS_CLIENT_LOGIN, &login, sizeof login);
+        return;
+    }
+    token.expires_s = sim_host_wall(console->node.host) / DFS_SECONDS + 1; /* so that the client renews it soon */
+    if (how >= 5) {
+        token.user = users[user];
+        token.is_credential = account->credential[0] != '\0';
+        token.secret = token.is_credential ? account->credential : passwords[account->password];
+    }
+    sim_console_send(console, DFS_CLIENT_SET_TOKEN, &token, sizeof token);
+    if (how % 2 == 0)
+        sim_console_send(console, DFS_CLIENT_KEEP, NULL, 0);
+}
+
+static void on_request(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    struct sim_accounts *accounts = state;
+    const union dfs_any_message *body = seen->body;
+    struct request request = {.conn = seen->message->conn, .number = seen->number, .proof.user = VALUES};
+
+    (void)run, (void)when;
+    if (seen->message->from != accounts->console.node.host || body == NULL)
+        return;
+    if (seen->number == DFS_MSG_LOGIN) {
+        request.proof.user = index_of(users, body->login.user);
+        request.password = index_of(passwords, body->login.password);
+    } else {
+        const struct dfs_text text = seen->number == DFS_MSG_LOGIN_AGAIN ? body->login_again.credential
+                                     : seen->number == DFS_MSG_KEEP      ? body->keep.token
+                                                                         : body->refresh.token;
+        const uint64_t hash = dfs_hash64(0, text.at, text.count);
+
+        /* Credentials of the same second are equal; the newest counts. */
+        for (size_t i = 0; i < RECENT; i++) {
+            if (accounts->proofs[(accounts->proofs_count + i) % RECENT].hash == hash)
+                request.proof = accounts->proofs[(accounts->proofs_count + i) % RECENT];
+        }
+    }
+    accounts->requests[accounts->requests_count++ % RECENT] = request;
+}
+
+/* Revocations are dated in whole seconds, and each is dated after the one before. That holds up to token_leeway. */
+static bool has_exact_dates(const struct sim_accounts *accounts, const struct account *account)
+{
+    return !accounts->is_misdated && !account->is_forgotten &&
+           accounts->revocations <
+               (uint64_t)accounts->console.run->cluster->options.settings.token_leeway_ns / DFS_SECONDS;
+}
+
+static void check_granted(struct sim_accounts *accounts, const struct request *request, const struct sim_seen *seen)
+{
+    const union dfs_any_message *body = seen->body;
+    const bool is_token = seen->number == DFS_MSG_TOKEN;
+    const struct dfs_text text = is_token ? body->token.token : body->kept.credential;
+    const uint32_t user = request->proof.user;
+    struct account *account = &accounts->of[user];
+    struct sim_host *host = seen->message->from;
+
+    require(accounts, account->exists & PRESENT, host, user, "it was accepted, but does not exist");
+    if (request->number == DFS_MSG_LOGIN)
+        require(accounts, account->passwords >> request->password & 1, host, user, "a wrong password was accepted");
+    else if (has_exact_dates(accounts, account))
+        require(accounts, request->proof.revocations >= account->revoked, host, user,
+                "a revoked token or refresh credential was accepted");
+    if (is_token)
+        require(accounts, account->scopes >> index_of(scopes, body->token.scope) & 1, host, user,
+                "a token has the wrong scope");
+    (void)snprintf(is_token ? account->token : account->credential,
+                   is_token ? sizeof account->token : sizeof account->credential, "%.*s", (int)text.count, text.at);
+    accounts->proofs[accounts->proofs_count++ % RECENT] =
+        (struct proof){.hash = dfs_hash64(0, text.at, text.count),
+                       .user = user,
+                       .revocations = account->revocations,
+                       .is_settled = account->revoked == account->revocations,
+                       .expires_s = is_token ? body->token.expires_s : body->kept.expires_s};
+}
+
+static void check_refused(struct sim_accounts *accounts, const struct request *request, struct sim_host *host,
+                          enum dfs_status status)
+{
+    const struct dfs_settings *settings = &accounts->console.run->cluster->options.settings;
+    const struct proof *proof = &request->proof;
+    const struct account *account = &accounts->of[proof->user];
+
+    if (status == DFS_UNAVAILABLE || account->exists != PRESENT ||
+        (request->number == DFS_MSG_KEEP && settings->login_lifetime_ns < (int64_t)DFS_SECONDS))
+        return;
+    if (status == DFS_RATE_LIMITED)
+        require(accounts, accounts->failures >= (uint64_t)settings->login_rate_per_minute, host, proof->user,
+                "it was rate-limited before login_rate logins had failed");
+    else if (request->number == DFS_MSG_LOGIN)
+        require(accounts, account->passwords != 1u << request->password, host, proof->user,
+                "the correct password was rejected");
+    else if (has_exact_dates(accounts, account) && sim_host_wall(host) / DFS_SECONDS < proof->expires_s)
+        require(accounts, !proof->is_settled || proof->revocations != account->revocations, host, proof->user,
+                "a valid token or refresh credential was rejected");
+}
+
+static void on_reply(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    struct sim_accounts *accounts = state;
+    const struct dfs_m_status *status = seen->number == DFS_MSG_STATUS ? seen->body : NULL;
+
+    (void)when;
+    if (seen->message->to != accounts->console.node.host || seen->body == NULL || run->settled)
+        return;
+    accounts->failures += status != NULL && status->status == DFS_LOGIN_FAILED;
+    for (const struct request *request = accounts->requests; request < accounts->requests + RECENT; request++) {
+        if (request->conn != seen->message->conn || request->proof.user == VALUES)
+            continue;
+        if (status != NULL)
+            check_refused(accounts, request, seen->message->from, (enum dfs_status)status->status);
+        else
+            check_granted(accounts, request, seen);
+    }
+}
+
+/* The run */
+
+static void act(void *arg, struct sim_world *world)
+{
+    static const uint32_t codes[] = {DFS_AUTH_USER_SET,    DFS_AUTH_USER_SET,  DFS_AUTH_USER_REMOVE,
+                                     DFS_AUTH_USER_LOGOUT, DFS_AUTH_USER_LIST, DFS_AUTH_RELOAD};
+    struct sim_accounts *accounts = arg;
+    struct sim_run *run = accounts->console.run;
+    const uint32_t user = draw(accounts, USERS);
+    const uint32_t action = draw(accounts, 16);
+
+    if (run->over)
+        return;
+    if (action < sizeof codes / sizeof codes[0])
+        command(accounts, run->cluster->auth_primary->host, codes[action], user);
+    else if (accounts->of[user].exists == ABSENT && action % 3 != 0)
+        command(accounts, run->cluster->auth_primary->host, DFS_AUTH_USER_SET, user);
+    else
+        use(accounts, user);
+    sim_world_call(world, sim_world_now(world) + (dfs_duration_ns)run->scenario->admin.accounts_ns, act, arg);
+}
+
+static void on_begun(struct sim_run *run, void *state)
+{
+    struct sim_accounts *accounts = state;
+
+    sim_console_open(&accounts->console, run, "user", 1);
+    run->cluster->auth_answered = on_changed;
+    run->cluster->auth_answered_arg = accounts;
+    act(accounts, run->world);
+}
+
+static void on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
+{
+    struct sim_accounts *accounts = state;
+
+    (void)run;
+    if (host == accounts->change.host && (change == SIM_HOST_CRASHED || change == SIM_HOST_STOPPED))
+        accounts->change.host = NULL;
+}
+
+static void on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
+                     struct sim_host *host, bool begins)
+{
+    struct sim_accounts *accounts = state;
+    const enum sim_fault_kind kind = fault->kind;
+
+    (void)index, (void)begins;
+    if (host == NULL || (host != run->cluster->auth.host && host != run->cluster->auth2.host))
+        return;
+    accounts->is_rolled_back |= kind == SIM_FAULT_START_ON || kind == SIM_FAULT_BIT_ROT ||
+                                kind == SIM_FAULT_DISK_STALE || kind == SIM_FAULT_DISK_MISDIRECT ||
+                                kind == SIM_FAULT_DISK_VANISH;
+    for (uint32_t i = 0; i < USERS; i++)
+        accounts->of[i].is_forgotten |= (accounts->of[i].exists & ABSENT) != 0;
+    accounts->is_misdated |= kind == SIM_FAULT_CLOCK || kind == SIM_FAULT_ROTATE_KEYS;
+}
+
+struct sim_accounts *sim_accounts_new(struct sim_run *run)
+{
+    static const struct sim_message_hook messages[] = {
+        {DFS_MSG_LOGIN, SIM_SENT, on_request},   {DFS_MSG_LOGIN_AGAIN, SIM_SENT, on_request},
+        {DFS_MSG_REFRESH, SIM_SENT, on_request}, {DFS_MSG_KEEP, SIM_SENT, on_request},
+        {DFS_MSG_TOKEN, SIM_SENT, on_reply},     {DFS_MSG_KEPT, SIM_SENT, on_reply},
+        {DFS_MSG_STATUS, SIM_SENT, on_reply}};
+    static const struct sim_hooks hooks = {.begun = on_begun,
+                                           .messages = messages,
+                                           .messages_count = sizeof messages / sizeof messages[0],
+                                           .host_changed = on_host,
+                                           .fault = on_fault};
+    struct sim_accounts *accounts = dfs_alloc_zero(sizeof *accounts);
+
+    for (uint32_t i = 0; i < VALUES; i++)
+        accounts->of[i].exists = ABSENT;
+    sim_run_listen(run, "accounts", &hooks, accounts);
+    return accounts;
+}
+
+static void await_command(struct sim_accounts *accounts)
+{
+    for (unsigned i = 0; i < 6000 && accounts->change.host != NULL; i++)
+        sim_console_sleep(&accounts->console, 10 * DFS_MILLISECONDS);
+    require(accounts, accounts->change.host == NULL, accounts->change.host, accounts->change.user,
+            "a command got no reply within a minute");
+}
+
+/* What each server has on its disk must match the model too. */
+void sim_accounts_finish(struct sim_accounts *accounts)
+{
+    const struct sim_cluster *cluster = accounts->console.run->cluster;
+    struct sim_host *const hosts[] = {cluster->auth.host, cluster->auth2.host};
+
+    await_command(accounts);
+    for (size_t i = 0; i < sizeof hosts / sizeof hosts[0] && hosts[i] != NULL; i++) {
+        command(accounts, hosts[i], DFS_AUTH_RELOAD, 0);
+        await_command(accounts);
+        command(accounts, hosts[i], DFS_AUTH_USER_LIST, 0);
+        await_command(accounts);
+    }
+}
+
+void sim_accounts_free(struct sim_accounts *accounts)
+{
+    sim_console_close(&accounts->console);
+    dfs_free(accounts);
+}

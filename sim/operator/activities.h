@@ -1,0 +1,24 @@
+/* activities.h - the parts of the operator. Functions that take a console need the administrator's login. */
+#ifndef DFS_SIM_OPERATOR_ACTIVITIES_H
+#define DFS_SIM_OPERATOR_ACTIVITIES_H
+
+#include "sim/operator/console.h"
+
+/* reports.c: compares all reports with the disks. */
+void sim_reports_check(struct sim_console *console);
+
+/* commands.c: runs random commands on files, and invalid ones. */
+void sim_commands_check(struct sim_console *console, uint32_t count);
+
+/* access.c: scopes, rate limits and join tokens. `joiner` must outlive the world. */
+void sim_access_check(struct sim_console *console, struct sim_node *joiner);
+
+/* shutdown.c: takes a backup, retires a data server and stops the cluster. */
+void sim_shutdown_check(struct sim_console *console);
+
+/* accounts.c: changes and uses accounts while the workload runs. */
+struct sim_accounts *sim_accounts_new(struct sim_run *run); /* adds its listener */
+void sim_accounts_finish(struct sim_accounts *accounts);
+void sim_accounts_free(struct sim_accounts *accounts);
+
+#endif

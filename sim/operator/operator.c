@@ -1,0 +1,104 @@
+#include "sim/operator/operator.h"
+
+#include "core/base/mem.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/operator/activities.h"
+#include "sim/replicas/copies.h"
+
+struct sim_operator {
+    struct sim_console console;
+    struct sim_accounts *accounts;
+    struct sim_node joiner;
+};
+
+static const struct dfs_client_token credentials = {.token = "", .user = "admin", .secret = "password-admin"};
+
+/* The checker `status` judges the replies. */
+static void poll_status(void *arg, struct sim_world *world)
+{
+    struct sim_console *console = arg;
+
+    if (console->run->over)
+        return;
+    if (!console->is_busy)
+        sim_console_send(console, DFS_CLIENT_HEALTH, NULL, 0);
+    sim_world_call(world, sim_world_now(world) + (dfs_duration_ns)console->run->scenario->admin.status_ns, poll_status,
+                   arg);
+}
+
+static void on_begun(struct sim_run *run, void *state)
+{
+    struct sim_console *console = state;
+
+    sim_console_open(console, run, "console", 0);
+    if (run->scenario->admin.status_ns == 0)
+        return;
+    sim_console_send(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
+    poll_status(console, run->world);
+}
+
+struct sim_operator *sim_operator_new(struct sim_run *run)
+{
+    static const struct sim_hooks hooks = {.begun = on_begun};
+    const struct sim_operator_words *words = &run->scenario->admin;
+    struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
+
+    if (words->status_ns > 0 || words->accounts_ns > 0 || words->commands > 0 || words->shutdown)
+        sim_run_listen(run, "operator", &hooks, &admin->console);
+    if (words->accounts_ns > 0)
+        admin->accounts = sim_accounts_new(run);
+    return admin;
+}
+
+void sim_operator_free(struct sim_operator *admin)
+{
+    if (admin->accounts != NULL)
+        sim_accounts_free(admin->accounts);
+    sim_console_close(&admin->console);
+    dfs_free(admin);
+}
+
+/* Exact replies need servers that are either fault-free and of the current release, or data servers that are down. */
+static bool is_predictable(const struct sim_run *run)
+{
+    const struct sim_cluster *cluster = run->cluster;
+
+    for (uint32_t i = 0; i < sim_hosts_count(sim_scenario_hosts(run->scenario)); i++) {
+        const struct sim_node *node = sim_host_user(sim_run_host(run, i));
+        const bool is_needed = node->role == DFS_ROLE_META || node == cluster->auth_primary;
+
+        if (node->role == DFS_ROLE_DATA && sim_copies_host(run, i - 2) != node->host)
+            return false;
+        if (node->role != DFS_ROLE_CLIENT && (is_needed || sim_host_is_up(node->host)) &&
+            (sim_nemesis_touches(run->nemesis, i, 0) || node->protocol != 0))
+            return false;
+    }
+    /* After a failed load, the auth server waits for a reload. */
+    return dfs_auth_serves(sim_host_machine(cluster->auth_primary->host)) &&
+           !sim_nemesis_touches_metadata(run->nemesis, 0) && !sim_nemesis_was_outdated(run->nemesis, 0);
+}
+
+void sim_operator_finish(struct sim_operator *admin)
+{
+    struct sim_console *console = &admin->console;
+    struct sim_host_set active;
+
+    if (console->run == NULL || !is_predictable(console->run))
+        return;
+    struct sim_run *run = console->run;
+    const struct sim_operator_words *words = &run->scenario->admin;
+
+    (void)sim_console_call(console, DFS_CLIENT_CLOSE, NULL, 0);
+    (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
+    if (words->status_ns > 0)
+        sim_reports_check(console);
+    if (words->commands > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
+        sim_commands_check(console, (uint32_t)words->commands);
+    if (admin->accounts != NULL) {
+        sim_accounts_finish(admin->accounts);
+        sim_access_check(console, &admin->joiner);
+        (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
+    }
+    if (words->shutdown)
+        sim_shutdown_check(console);
+}

@@ -1,0 +1,18 @@
+/*
+ * operator.h - a simulated operator, who does what the scenario's key "operator" asks for.
+ *
+ * The operator has hosts of its own, which faults do not affect. While the workload runs, replies are judged only by
+ * invariants. At the end the cluster is at rest, and they must match a model or the disks exactly.
+ */
+#ifndef DFS_SIM_OPERATOR_OPERATOR_H
+#define DFS_SIM_OPERATOR_OPERATOR_H
+
+#include "sim/world/state.h"
+
+struct sim_operator *sim_operator_new(struct sim_run *run); /* adds its listeners */
+void sim_operator_free(struct sim_operator *admin);         /* after the world */
+
+/* Runs the world for the final checks. These change the cluster, so expectations must be decided first. */
+void sim_operator_finish(struct sim_operator *admin);
+
+#endif

@@ -1,0 +1,422 @@
+/*
+ * Compares the reports of a cluster at rest with a census of the simulated disks. Versions still expire and heartbeats
+ * still get lost, so a mismatch counts only if every one of several attempts has one.
+ */
+#include "core/base/mem.h"
+#include "sim/operator/activities.h"
+#include "sim/replicas/copies.h"
+#include "sim/world/figures.h"
+
+#include <string.h>
+
+/* The pause doubles, so the attempts span four minutes: longer than any server waits before it retries. */
+#define ATTEMPTS 11
+#define FIRST_PAUSE_NS (250 * DFS_MILLISECONDS)
+
+/* Sets of servers are bit masks. */
+#define SERVERS_MAX 64
+
+struct block {
+    struct dfs_block_id id; /* the key */
+    uint32_t length_bytes;
+    uint64_t holders;
+    struct block *next;
+};
+
+struct census {
+    struct sim_run *run;
+    uint32_t replication;
+    struct dfs_map by_id;
+    struct block *blocks;
+    uint32_t current; /* the server whose disk is being read */
+    uint64_t up;
+    struct {
+        uint64_t blocks;
+        uint64_t bytes;
+    } servers[SERVERS_MAX];
+    uint64_t replicas;
+    uint64_t bytes;
+    bool is_damaged; /* a replica is corrupt, which the metadata server may or may not know */
+    struct sim_copies_count live;
+};
+
+static uint32_t count_of(uint64_t servers)
+{
+    return (uint32_t)__builtin_popcountll(servers);
+}
+
+static bool count_file(void *arg, const char *name, const struct sim_file *file)
+{
+    struct census *census = arg;
+    struct dfs_block_id id;
+
+    (void)file;
+    if (!dfs_block_name_parse(name, &id))
+        return true;
+    const struct sim_block *known = sim_copies_block(census->run->copies, &id);
+    struct block *block = dfs_map_find(&census->by_id, &id);
+
+    if (known == NULL || known->length_bytes == 0 || !sim_copies_has(census->run, census->current, known)) {
+        census->is_damaged = true;
+        return true;
+    }
+    if (block == NULL) {
+        block = dfs_alloc(sizeof *block);
+        *block = (struct block){.id = id, .length_bytes = known->length_bytes, .next = census->blocks};
+        census->blocks = block;
+        dfs_map_insert(&census->by_id, block);
+    }
+    block->holders |= UINT64_C(1) << census->current;
+    census->servers[census->current].blocks++;
+    census->servers[census->current].bytes += block->length_bytes;
+    census->replicas++;
+    census->bytes += block->length_bytes;
+    return true;
+}
+
+static void census_take(struct census *census, struct sim_run *run)
+{
+    *census = (struct census){.run = run, .replication = (uint32_t)run->cluster->options.settings.replication};
+    dfs_map_init(&census->by_id, 0, sizeof(struct dfs_block_id), 0);
+    for (; census->current < run->cluster->options.data; census->current++) {
+        const struct sim_node *node = &run->cluster->data[census->current];
+
+        if (!sim_host_is_up(node->host))
+            continue;
+        census->up |= UINT64_C(1) << census->current;
+        sim_disk_each(node->disk, SIM_NOW, count_file, census);
+    }
+    census->is_damaged |= sim_copies_has_forged(run);
+    sim_copies_look(run, NULL, &census->live);
+}
+
+static void census_close(struct census *census)
+{
+    dfs_map_close(&census->by_id);
+    for (struct block *block = census->blocks, *next; block != NULL; block = next) {
+        next = block->next;
+        dfs_free(block);
+    }
+}
+
+/* The number of zones, or of hosts, that these servers are in. */
+static uint32_t domains_of(const struct census *census, uint64_t servers, bool zones)
+{
+    const struct sim_node *data = census->run->cluster->data;
+    uint32_t count = 0;
+
+    for (; servers != 0; servers &= servers - 1) {
+        const struct sim_node *node = &data[__builtin_ctzll(servers)];
+        bool is_last = true;
+
+        for (uint64_t rest = servers & (servers - 1); rest != 0; rest &= rest - 1) {
+            const struct sim_node *other = &data[__builtin_ctzll(rest)];
+
+            is_last &= zones ? node->has.zone != other->has.zone
+                             : memcmp(node->config.data.addr.ip, other->config.data.addr.ip,
+                                      sizeof node->config.data.addr.ip) != 0;
+        }
+        count += is_last;
+    }
+    return count;
+}
+
+static uint32_t losses_survived(const struct census *census, bool zones)
+{
+    uint32_t least = census->replication;
+
+    for (const struct block *block = census->blocks; block != NULL; block = block->next) {
+        const uint32_t domains = domains_of(census, block->holders, zones);
+
+        least = domains < least ? domains : least;
+    }
+    return least - 1;
+}
+
+static void check_redundancy(struct sim_console *console, const struct census *census,
+                             const struct dfs_m_health_done *health)
+{
+    const bool has_lost = sim_findings(health, "LOST_BLOCKS", NULL) > 0;
+    uint64_t under = 0;
+    uint64_t single = 0;
+
+    for (const struct block *block = census->blocks; block != NULL; block = block->next) {
+        under += count_of(block->holders) < census->replication;
+        single += count_of(block->holders) == 1 && census->replication > 1;
+    }
+    SIM_EQUAL(console, health->own_bytes, census->bytes);
+    SIM_EQUAL(console, health->one_copy, single);
+    SIM_EQUAL(console, health->repair_running, 0);
+    SIM_WITHIN(console, health->under, under + has_lost, has_lost ? UINT64_MAX : under);
+    SIM_TRUE(console, has_lost || census->live.lost == 0);
+    SIM_EQUAL(console, sim_text_is(health->health, "well"), under == 0 && !has_lost);
+    if (has_lost || single > 0 || census->blocks == NULL)
+        return;
+    SIM_EQUAL(console, health->host_losses, losses_survived(census, false));
+    SIM_EQUAL(console, health->zone_losses, losses_survived(census, true));
+    if (health->hosts > 1)
+        SIM_EQUAL(console, health->losses_survivable, health->host_losses);
+}
+
+static void check_standbys(struct sim_console *console, const struct dfs_m_health_done *health)
+{
+    const struct sim_cluster *cluster = console->run->cluster;
+    const struct sim_node *leader = sim_host_user(sim_cluster_meta_host(cluster));
+
+    SIM_EQUAL(console, health->metadata_count, cluster->log != NULL ? sim_cluster_metas(cluster) : 0);
+    SIM_EQUAL(console, health->engine_present, health->engine_members);
+    for (uint32_t i = 0; i < health->metadata_count; i++) {
+        SIM_EQUAL(console, health->metadata[i].leads, dfs_id_equal(&health->metadata[i].node, &leader->id));
+        SIM_WITHIN(console, health->metadata[i].silent_ms, 0, health->metadata[i].leads ? 0 : 60000);
+    }
+}
+
+static void check_health(struct sim_console *console, const struct census *census)
+{
+    static const char *const transient[] = {
+        "STARTING",           "SERVER_SILENT",       "SERVER_DISK",   "UDP_BLOCKED",  "AUTH_AWAY",
+        "METADATA_DISK_FULL", "METADATA_FILES_GONE", "OTHER_JOURNAL", "STANDBY_GONE", "JOURNAL_AWAY"};
+    const struct sim_cluster *cluster = console->run->cluster;
+    const struct dfs_m_health_done *health = SIM_REQUEST(console, DFS_OK, HEALTH, health, 0);
+    const uint32_t up = count_of(census->up);
+    uint64_t capacity_bytes = 0;
+    uint32_t gone = 0;
+
+    if (health == NULL)
+        return;
+    for (uint32_t i = 0; i < cluster->options.data; i++) {
+        const struct sim_node *node = &cluster->data[i];
+        const bool is_up = sim_host_is_up(node->host);
+        const struct sim_disk_usage usage = sim_disk_usage(node->disk);
+
+        gone += !is_up && sim_host_lives(node->host) > 0;
+        capacity_bytes += is_up ? usage.capacity_bytes : 0;
+        if (cluster->admin == NULL && node->joined) /* a drained server is not missed */
+            SIM_EQUAL(console, sim_findings(health, "SERVER_GONE", &node->id), !is_up);
+        if (usage.used_bytes < usage.capacity_bytes / 4)
+            SIM_EQUAL(console,
+                      sim_findings(health, "SERVER_FULL", &node->id) +
+                          sim_findings(health, "SERVER_NEARLY_FULL", &node->id),
+                      0);
+    }
+    for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++)
+        sim_console_equal(console, transient[i], sim_findings(health, transient[i], NULL), 0);
+    SIM_EQUAL(console, health->nodes[DFS_NODE_ACTIVE].value, up);
+    SIM_WITHIN(console, health->nodes[DFS_NODE_EVICTED].value, sim_findings(health, "SERVER_GONE", NULL), gone);
+    SIM_EQUAL(console, health->capacity_bytes, capacity_bytes);
+    SIM_WITHIN(console, health->free_bytes,
+               health->usable_bytes * (up >= census->replication ? census->replication : 0),
+               capacity_bytes - census->bytes);
+    SIM_EQUAL(console, health->hosts, domains_of(census, census->up, false));
+    SIM_EQUAL(console, health->zones, domains_of(census, census->up, true));
+    SIM_EQUAL(console, sim_has_note(health, "add data servers on other hosts"),
+              health->hosts < census->replication && health->hosts < up);
+    SIM_WITHIN(console, sim_findings(health, "FEW_SERVERS", NULL), up > 0 && 2 * up <= census->replication,
+               up < census->replication);
+    check_standbys(console, health);
+    if (!census->is_damaged)
+        check_redundancy(console, census, health);
+}
+
+static void check_server(struct sim_console *console, const struct census *census, const struct dfs_w_server *server)
+{
+    const struct sim_node *node = sim_cluster_data_by_id(console->run->cluster, &server->node);
+
+    SIM_TRUE(console, node != NULL);
+    if (node == NULL)
+        return;
+    const size_t index = (size_t)(node - console->run->cluster->data);
+    const bool is_up = sim_host_is_up(node->host);
+
+    sim_console_subject(console, "the list of servers, for %s", sim_host_name(node->host));
+    SIM_EQUAL(console, server->state, is_up ? DFS_NODE_ACTIVE : DFS_NODE_EVICTED);
+    SIM_EQUAL(console, server->gone_ms == 0, is_up);
+    SIM_EQUAL(console, server->gone.count == 0, is_up);
+    if (!is_up)
+        return;
+    SIM_TRUE(console, sim_text_is(server->name, node->config.data.name));
+    SIM_TRUE(console, sim_text_is(server->zone, node->config.data.zone));
+    SIM_TRUE(console, memcmp(&server->addr, sim_host_addr(node->host), sizeof server->addr) == 0);
+    SIM_EQUAL(console, server->incarnation, sim_metric(node->host, "dfs_data_incarnation"));
+    SIM_EQUAL(console, server->capacity_bytes, sim_disk_usage(node->disk).capacity_bytes);
+    SIM_WITHIN(console, server->free_bytes, 1, server->capacity_bytes - census->servers[index].bytes);
+    SIM_WITHIN(console, server->last_heartbeat_ms, 0,
+               3 * (uint64_t)node->cluster->options.settings.heartbeat_interval_ns / DFS_MILLISECONDS);
+    SIM_TRUE(console, !server->fenced && !server->draining);
+    SIM_EQUAL(console, sim_metric(node->host, "dfs_data_joined_now"), 1);
+    SIM_EQUAL(console, sim_metric(node->host, "dfs_data_is_fenced"), 0);
+    SIM_EQUAL(console, sim_metric(node->host, "dfs_data_writes_running"), 0);
+    SIM_EQUAL(console, sim_metric(node->host, "dfs_data_reads_running"), 0);
+    SIM_EQUAL(console, sim_metric(node->host, "dfs_data_copies_running"), 0);
+    SIM_EQUAL(console, sim_metric(node->host, "dfs_data_changes_kept"), 0);
+    if (census->is_damaged)
+        return;
+    SIM_EQUAL(console, server->blocks, census->servers[index].blocks);
+    SIM_EQUAL(console, server->own_bytes, census->servers[index].bytes);
+    SIM_EQUAL(console, sim_metric(node->host, "dfs_data_blocks"), census->servers[index].blocks);
+}
+
+static void check_servers(struct sim_console *console, const struct census *census)
+{
+    const struct dfs_m_nodes_2_page *page;
+    struct dfs_id after = {{0}};
+    uint32_t active = 0;
+
+    do {
+        page = SIM_REQUEST(console, DFS_OK, NODES_2, nodes_2, .after = after);
+        for (uint32_t i = 0; page != NULL && i < page->servers_count; i++) {
+            SIM_TRUE(console, dfs_id_compare(&after, &page->servers[i].node) < 0);
+            after = page->servers[i].node;
+            active += page->servers[i].state == DFS_NODE_ACTIVE;
+            check_server(console, census, &page->servers[i]);
+        }
+    } while (page != NULL && page->more);
+    SIM_EQUAL(console, active, count_of(census->up));
+}
+
+static void check_old_list(struct sim_console *console, const struct census *census)
+{
+    const struct dfs_m_nodes_page *page;
+    struct dfs_id after = {{0}};
+    uint64_t replicas = 0;
+    uint64_t used_bytes = 0;
+
+    sim_console_subject(console, "the list of servers in protocol 1");
+    do {
+        page = SIM_REQUEST(console, DFS_OK, NODES, nodes, .after = after);
+        for (uint32_t i = 0; page != NULL && i < page->nodes_count; i++) {
+            SIM_TRUE(console, dfs_id_compare(&after, &page->nodes[i].node) < 0);
+            SIM_WITHIN(console, page->nodes[i].used_bytes, 0, page->nodes[i].capacity_bytes);
+            after = page->nodes[i].node;
+            replicas += page->nodes[i].state == DFS_NODE_ACTIVE ? page->nodes[i].blocks : 0;
+            used_bytes += page->nodes[i].used_bytes;
+        }
+    } while (page != NULL && page->more);
+    SIM_EQUAL(console, replicas, census->replicas);
+    SIM_WITHIN(console, used_bytes, census->bytes, UINT64_MAX);
+}
+
+static void check_without(struct sim_console *console, const struct census *census, uint64_t absent)
+{
+    const uint32_t left = count_of(census->up & ~absent);
+    struct dfs_w_member members[SERVERS_MAX];
+    struct dfs_m_without_page expected = {0};
+    struct dfs_m_without_page sum = {0};
+    uint32_t count = 0;
+
+    for (uint64_t rest = absent; rest != 0; rest &= rest - 1)
+        members[count++].node = console->run->cluster->data[__builtin_ctzll(rest)].id;
+    for (const struct block *block = census->blocks; block != NULL; block = block->next) {
+        const uint32_t staying = count_of(block->holders & ~absent);
+        const uint64_t missing = staying < census->replication ? census->replication - staying : 0;
+
+        expected.unreadable += staying == 0;
+        expected.thin += missing > 0;
+        expected.thin_bytes += missing * block->length_bytes;
+    }
+    sim_console_subject(console, "the effect of stopping %u servers", count);
+    do {
+        const struct dfs_m_without_page *page =
+            SIM_REQUEST(console, DFS_OK, WITHOUT, without, .nodes = members, .nodes_count = count, .next = sum.next);
+
+        if (page == NULL)
+            return;
+        SIM_EQUAL(console, page->keepers, left);
+        SIM_EQUAL(console, page->wanted, page->thin > 0 ? census->replication : 0);
+        SIM_WITHIN(console, page->paths_count, 0, page->unreadable);
+        SIM_WITHIN(console, page->refusal.count > 0,
+                   count_of(census->up) >= census->replication && 2 * left <= census->replication,
+                   left < census->replication);
+        sum.next = page->next;
+        sum.blocks += page->blocks;
+        sum.unreadable += page->unreadable;
+        sum.thin += page->thin;
+        sum.thin_bytes += page->thin_bytes;
+    } while (sum.next != 0);
+    const uint64_t lost = sum.blocks - census->by_id.count;
+
+    SIM_EQUAL(console, sim_metric(sim_cluster_meta_host(console->run->cluster), "dfs_meta_blocks_lost"), lost);
+    SIM_EQUAL(console, sum.unreadable, expected.unreadable);
+    SIM_EQUAL(console, sum.thin, expected.thin + lost);
+    SIM_WITHIN(console, sum.thin_bytes, expected.thin_bytes, lost > 0 ? UINT64_MAX : expected.thin_bytes);
+}
+
+/* df, the listing of all files and that of the trash count the same things in different ways. */
+static void check_space(struct sim_console *console)
+{
+    const struct dfs_m_list_page *list;
+    char after[DFS_PATH_BYTES_MAX + 1] = "";
+    struct dfs_m_space_done sum = {0};
+    uint64_t next = 0;
+
+    sim_console_subject(console, "df");
+    do {
+        list = SIM_REQUEST(console, DFS_OK, LIST, list, .after = dfs_text_of(after), .recursive = true, .limit = 20);
+        for (uint32_t i = 0; list != NULL && i < list->entries_count; i++, sum.files++)
+            (void)snprintf(after, sizeof after, "%.*s", (int)list->entries[i].path.count, list->entries[i].path.at);
+    } while (list != NULL && list->more);
+    do {
+        const struct dfs_m_trash_page *trash = SIM_REQUEST(console, DFS_OK, TRASH, trash, .after = next);
+
+        for (uint32_t i = 0; trash != NULL && i < trash->versions_count; i++, sum.trash_versions++)
+            sum.trash_bytes += trash->versions[i].size_bytes;
+        next = trash != NULL ? trash->next : 0;
+    } while (next != 0);
+    const struct dfs_m_space_done *space = SIM_REQUEST(console, DFS_OK, SPACE, space, 0);
+
+    if (space == NULL)
+        return;
+    SIM_WITHIN(console, space->files, sum.files, console->run->ledger.has_programs ? UINT64_MAX : sum.files);
+    SIM_EQUAL(console, space->trash_versions, sum.trash_versions);
+    SIM_EQUAL(console, space->trash_bytes, sum.trash_bytes);
+    SIM_WITHIN(console, space->usable_bytes, 0, space->capacity_bytes);
+}
+
+/* Orphaned blocks are on the disks but in no other report. Once they are removed, a later attempt can be exact. */
+static void remove_orphans(struct sim_console *console)
+{
+    const struct dfs_m_lost_page *page = SIM_REQUEST(console, DFS_OK, LOST, lost, 0);
+    const uint32_t groups_left = page != NULL ? page->groups_count : 0;
+
+    if (groups_left == 0)
+        return;
+    const struct dfs_m_lost_remove remove = {.mark = page->groups[0].mark};
+
+    (void)sim_console_call(console, DFS_CLIENT_LOST_REMOVE, &remove, sizeof remove);
+    SIM_EQUAL(console, groups_left, 0);
+}
+
+static void check_all(struct sim_console *console, const struct census *census)
+{
+    sim_console_subject(console, "the status");
+    const struct dfs_m_health_done *health = SIM_REQUEST(console, DFS_OK, HEALTH, health, 0);
+
+    /* The census does not model these states. */
+    if (health == NULL || health->nodes[DFS_NODE_MAINTENANCE].value > 0 || sim_findings(health, "SAFE_MODE", NULL) > 0)
+        return;
+    remove_orphans(console);
+    check_health(console, census);
+    check_servers(console, census);
+    check_space(console);
+    if (census->is_damaged)
+        return;
+    check_old_list(console, census);
+    check_without(console, census, census->up & sim_world_draw(console->run->world, "operator-without", 0));
+}
+
+void sim_reports_check(struct sim_console *console)
+{
+    struct census census;
+
+    for (unsigned i = 0; i < ATTEMPTS && console->run->cluster->options.data <= SERVERS_MAX; i++) {
+        if (i > 0)
+            sim_console_sleep(console, FIRST_PAUSE_NS << (i - 1));
+        console->mismatch[0] = '\0';
+        census_take(&census, console->run);
+        check_all(console, &census);
+        census_close(&census);
+        if (console->mismatch[0] == '\0')
+            return;
+    }
+    sim_console_report(console, "status");
+}
