@@ -17,6 +17,9 @@
 /* A checkpoint follows this part of the quota at the latest, so that the journal is trimmed long before it is full. */
 #define QUOTA_CHECKPOINT_PART 16
 
+/* The same for journal_room, which may be less than checkpoint_every. */
+#define ROOM_CHECKPOINT_PART 4
+
 void meta_servers_init(struct dfs_meta *meta)
 {
     meta->servers = dfs_alloc_zero(sizeof *meta->servers);
@@ -160,11 +163,14 @@ uint64_t meta_servers_room(const struct dfs_meta *meta)
     return share != 0 && share < meta->config.journal_room_bytes ? share : meta->config.journal_room_bytes;
 }
 
-static void checkpoint_for_quota(struct dfs_meta *meta)
+static void checkpoint_for_space(struct dfs_meta *meta)
 {
     const uint64_t quota = meta->servers->quota_bytes;
+    const uint64_t bytes = meta->journal->bytes_since;
+    const bool is_due = (quota != 0 && bytes >= quota / QUOTA_CHECKPOINT_PART) ||
+                        bytes >= meta->config.journal_room_bytes / ROOM_CHECKPOINT_PART;
 
-    if (quota != 0 && meta->journal->bytes_since >= quota / QUOTA_CHECKPOINT_PART && !meta_checkpoint_is_running(meta))
+    if (is_due && !meta_checkpoint_is_running(meta))
         meta_checkpoint_ask(meta);
 }
 
@@ -279,7 +285,7 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
     dfs_trouble_over(&servers->trouble, &meta->env);
     hear(meta, done);
     mark_set(meta);
-    checkpoint_for_quota(meta);
+    checkpoint_for_space(meta);
     meta_history_step(&servers->history, &meta->env, meta->now, servers->tells + meta->lead->beats, done->revision);
     trim(meta);
 }
