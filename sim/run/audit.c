@@ -123,7 +123,9 @@ static bool audit_judge(struct sim_run *run, const struct readers *readers, cons
         unread_add(run, get->path->name, DFS_NOT_FOUND);
         return true;
     }
-    if (!readers->untouched && loss == SIM_LOSS_NONE)
+    /* A backup can name an older version, whose blocks were deleted since. */
+    if (!readers->untouched && loss == SIM_LOSS_NONE &&
+        !(status == DFS_DATA_LOST && sim_nemesis_has_restored(run->nemesis)))
         return false;
     unread_add(run, get->path->name, status);
     if (!readers->untouched || status == DFS_NOT_FOUND || status == DFS_DATA_LOST)

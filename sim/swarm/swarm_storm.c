@@ -267,6 +267,19 @@ static void aim(struct storm *storm, struct sim_host_ref host)
 
 /* The storm -------------------------------------------------------------------------------------------------------- */
 
+/* The storm can kill the steps that the random operations depend on, and a run without a file would be vacuous. */
+static void last_file(struct sim_scenario *scenario)
+{
+    struct sim_work *step = sim_scenario_work(scenario);
+
+    step->kind = SIM_OP_PUT;
+    step->at_ns = scenario->duration_ns - MS(1);
+    step->client = (struct sim_host_ref){.kind = SIM_HOST_CLIENT};
+    step->size = (struct dfs_spread){.low = 1000, .high = 1000};
+    step->size_seen = true;
+    (void)snprintf(step->path, sizeof step->path, "last");
+}
+
 void sim_swarm_storm(struct swarm *swarm)
 {
     struct storm storm = {.swarm = swarm};
@@ -287,6 +300,7 @@ void sim_swarm_storm(struct swarm *swarm)
         add(&drain->hosts, host_of(&storm, SIM_HOST_DATA));
     }
     sim_swarm_outage(swarm);
+    last_file(swarm->scenario);
 }
 
 bool sim_swarm_storm_metadata(struct swarm *swarm)
