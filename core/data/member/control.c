@@ -463,6 +463,8 @@ static void inventory_told(struct data_control *control)
     DFS_ASSERT(control->phase == DATA_NODE_REPORTING);
     control_enter(control, DATA_NODE_SERVING, "inventory_end");
     data_inventory_ended(&control->inventory);
+    if (control->server->leaving) /* the earlier LEAVE was for the previous incarnation */
+        data_control_leave(control);
 }
 
 /* Metadata has answered a page, the end, or something else that this server sent. */
