@@ -224,7 +224,7 @@ static void on_data(struct sim_run *run, void *arg, const struct sim_seen *seen,
     }
     const bool is_from_client = sim_host_peer(message->from)->kind == DFS_PEER_CLIENT;
 
-    const bool is_for_client = sim_host_peer(message->to)->kind == DFS_PEER_CLIENT;
+    const bool is_for_client = message->to != NULL && sim_host_peer(message->to)->kind == DFS_PEER_CLIENT;
 
     if (message->bulk_is_sealed && transfer->is_retry)
         sim_run_violation(run, "sealed", message->from,

@@ -62,7 +62,7 @@ static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *see
     struct state *state = arg;
     const struct dfs_m_joined *joined = seen->body;
 
-    if (joined == NULL || seen->message->injected)
+    if (joined == NULL || seen->message->to == NULL || seen->message->injected)
         return;
     const uint16_t version = is_old(seen) ? DFS_PROTOCOL_1 : joined->version;
 

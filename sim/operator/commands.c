@@ -10,7 +10,7 @@
 #define FILE_BYTES_MAX 20000
 
 /* No version has this number. */
-#define NO_VERSION (UINT64_C(1) << 40)
+#define NO_VERSION (UINT64_C(1) << 62)
 
 /* With a shorter trash_keep, versions could expire during the commands, so the trash is left alone. */
 #define KEEP_MIN_NS (3600 * DFS_SECONDS)
