@@ -87,6 +87,18 @@ static void check_root(struct sim_console *console)
         SIM_EQUAL(console, root->items_count, 0);
 }
 
+/* A move must not make a write-only directory readable, nor any part of it. */
+static void check_moves(struct sim_console *console)
+{
+    const struct dfs_text path = dfs_text_of(".inbox/a");
+
+    sim_console_subject(console, "a write-only directory");
+    (void)SIM_REQUEST(console, DFS_OK, MAKE, make, .path = path, .kind = DFS_KIND_FOLDER);
+    (void)SIM_REQUEST(console, DFS_DENIED, RENAME, rename, .path = path, .to_path = dfs_text_of(".home/a"));
+    (void)SIM_REQUEST(console, DFS_DENIED, RENAME, rename, .path = path, .to_path = dfs_text_of(".inbox/b"));
+    (void)SIM_REQUEST(console, DFS_OK, RENAME, rename, .path = path, .to_path = dfs_text_of(".inbox/c"));
+}
+
 static void check_scope(struct sim_console *console)
 {
     /* Not derived from the table of messages, which is what is being tested. */
@@ -96,7 +108,7 @@ static void check_scope(struct sim_console *console)
                                               DFS_MSG_FORGET,      DFS_MSG_REBALANCE,   DFS_MSG_SESSIONS};
 
     sim_console_subject(console, "a restricted account");
-    set_user(console, DFS_OK, "guest", PASSWORD, "rw:/.home r:/.shared/docs");
+    set_user(console, DFS_OK, "guest", PASSWORD, "rw:/.home r:/.shared/docs w:/.inbox r:/.inbox/b/public");
     (void)sim_console_status(console, "LOGIN", sim_console_login(console, "guest", PASSWORD), DFS_OK);
     for (size_t i = 0; i < sizeof administrative / sizeof administrative[0]; i++)
         (void)sim_console_expect(console, DFS_DENIED, dfs_message_name(administrative[i]),
@@ -111,6 +123,8 @@ static void check_scope(struct sim_console *console)
     check_path(console, ".homes/a", false, false);
     check_path(console, ".shared/docs/a", true, false);
     check_path(console, ".shared/doc/a", false, false);
+    if (!console->run->ledger.has_folders)
+        check_moves(console);
 }
 
 /* Any change to the console's token must make it invalid. */

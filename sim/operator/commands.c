@@ -15,7 +15,7 @@
 /* With a shorter trash_keep, versions could expire during the commands, so the trash is left alone. */
 #define KEEP_MIN_NS (3600 * DFS_SECONDS)
 
-static const char *const paths[PATHS] = {".operator/a", ".operator/ab"};
+static const char *const paths[PATHS] = {".operator/a", ".operator/a\xc3\xa4\xe2\x82\xac\xf0\x9f\x98\x80"};
 static const char *const names[NAMES] = {"color", "colors", "owner"};
 static const char *const values[] = {"", "red", "green"};
 
@@ -83,6 +83,27 @@ static void drop(struct file *file, struct version *version)
     memmove(version, version + 1, (size_t)(&file->versions[--file->count] - version) * sizeof *version);
 }
 
+/* Restarts the metadata server once the client has begun to read the file. The upload must resume or start again. */
+static const void *put_interrupted(struct model *model, const struct dfs_client_put *put)
+{
+    struct sim_console *console = model->console;
+    struct sim_host *meta = sim_cluster_meta_host(console->run->cluster);
+    uint64_t done_bytes = 0;
+    uint64_t total_bytes = 0;
+
+    sim_console_send(console, DFS_CLIENT_PUT, put, sizeof *put);
+    for (unsigned i = 0; i < 1000 && console->is_busy && !console->file.was_read; i++)
+        sim_console_sleep(console, DFS_MILLISECONDS);
+    SIM_EQUAL(console,
+              dfs_client_progress(sim_host_machine(console->node.host), console->commands, &done_bytes, &total_bytes),
+              console->is_busy);
+    SIM_WITHIN(console, done_bytes, 0, console->file.size_bytes);
+    sim_host_crash(meta, SIM_UNSYNCED_KEEP, SIM_STREAMS_RESET);
+    sim_host_restart(meta);
+    sim_console_await(console, &console->is_busy);
+    return sim_console_status(console, "an interrupted PUT", console->status, DFS_OK) ? console->reply : NULL;
+}
+
 static void put(struct model *model, struct file *file)
 {
     struct sim_console *console = model->console;
@@ -104,7 +125,10 @@ static void put(struct model *model, struct file *file)
     else if (console->file.size_bytes > 0 && draw(model, 8) == 0)
         expected = DFS_IO;
     console->file.is_broken = expected == DFS_IO;
-    const struct dfs_m_put_done *done = sim_console_expect(console, expected, "PUT", DFS_CLIENT_PUT, &put, sizeof put);
+    const struct dfs_m_put_done *done =
+        expected == DFS_OK && draw(model, 12) == 0
+            ? put_interrupted(model, &put)
+            : sim_console_expect(console, expected, "PUT", DFS_CLIENT_PUT, &put, sizeof put);
 
     if (done != NULL)
         publish(model, file,
@@ -178,6 +202,28 @@ static void explain(struct model *model, struct file *file)
         SIM_EQUAL(console, page->blocks[i].wanted, (uint64_t)console->run->cluster->options.settings.replication);
         SIM_WITHIN(console, page->blocks[i].copies, 1, console->run->cluster->options.data);
     }
+}
+
+/* The path of the first file is a prefix of the second, but fsck takes whole components. */
+static void fsck(struct model *model, struct file *file)
+{
+    const struct dfs_m_fsck_page *page =
+        file->exists ? SIM_REQUEST(model->console, DFS_OK, FSCK, fsck, .prefix = file->path) : NULL;
+
+    if (page == NULL || page->more)
+        return;
+    SIM_EQUAL(model->console, page->files, 1);
+    SIM_EQUAL(model->console, page->blocks, file->versions[file->count - 1].blocks);
+}
+
+/* The directory exists as long as it has a file. */
+static void list(struct model *model, struct file *file)
+{
+    const struct dfs_m_list_page *page =
+        SIM_REQUEST(model->console, DFS_OK, LIST, list, .prefix = dfs_text_of(".operator"), .limit = 10);
+
+    if (page != NULL && file->exists)
+        SIM_TRUE(model->console, page->entries_count == 1 && sim_text_is(page->entries[0].path, ".operator/"));
 }
 
 static void set_properties(struct model *model, struct file *file)
@@ -371,6 +417,8 @@ void sim_commands_check(struct sim_console *console, uint32_t count)
                                            get,
                                            remove_file,
                                            explain,
+                                           fsck,
+                                           list,
                                            set_properties,
                                            set_properties,
                                            get_properties,

@@ -10,6 +10,7 @@ struct sim_console_file {
     uint64_t size_bytes;
     uint64_t first; /* of a GET's range */
     bool is_broken; /* reads and writes fail */
+    bool was_read;
     bool is_unordered;
     uint64_t written_bytes;
     bool is_wrong; /* a GET wrote other bytes */

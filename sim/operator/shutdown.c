@@ -155,13 +155,16 @@ static enum dfs_node_state await_gone(struct sim_console *console, const struct 
 
 static void retire(struct sim_console *console, struct sim_node *node, bool revoke)
 {
+    const dfs_time_ns begin = sim_run_time(console->run);
+
     sim_console_subject(console, "forgetting a member");
     (void)SIM_REQUEST(console, DFS_REFUSED, FORGET, forget, .node = node->id, .force = true);
     stop(console, node, DFS_DATA_LEAVE);
     sim_console_subject(console, "forgetting a stopped server");
     (void)SIM_REQUEST(console, DFS_OK, HEALTH, health, 0); /* for the checker `status` */
     if (await_gone(console, node) == DFS_NODE_MAINTENANCE &&
-        node->cluster->options.settings.maintenance_ns >= (int64_t)(60 * DFS_SECONDS))
+        node->cluster->options.settings.maintenance_ns >=
+            (int64_t)(sim_run_time(console->run) - begin + 8 * DFS_SECONDS))
         (void)SIM_REQUEST(console, DFS_REFUSED, FORGET, forget, .node = node->id);
     (void)SIM_REQUEST(console, DFS_OK, FORGET, forget, .node = node->id, .force = !revoke, .revoke = revoke);
     (void)SIM_REQUEST(console, DFS_NOT_FOUND, FORGET, forget, .node = node->id);

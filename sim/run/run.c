@@ -274,9 +274,11 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
     host.slot =
         sim_host_slot(sim_scenario_hosts(scenario), (uint32_t)scenario->cluster.servers_per_host, number, &host.first);
     host.port_bytes_per_second = (uint64_t)has.bandwidth_bytes_per_s;
-    /* Version 1 knows only one metadata server. */
-    host.protocol =
-        has.protocol == DFS_PROTOCOL_1 && scenario->cluster.metadata > 1 ? DFS_PROTOCOL_5 : (uint16_t)has.protocol;
+    /* Version 1 knows neither standbys nor encryption. */
+    const bool needs_5 = scenario->cluster.metadata > 1 ||
+                         scenario->cluster.settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED;
+
+    host.protocol = has.protocol == DFS_PROTOCOL_1 && needs_5 ? DFS_PROTOCOL_5 : (uint16_t)has.protocol;
     host.upgraded_ns = (dfs_duration_ns)has.upgraded_ns;
     return host;
 }
