@@ -3,6 +3,7 @@
  * still get lost, so a mismatch counts only if every one of several attempts has one.
  */
 #include "core/base/mem.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/figures.h"
@@ -74,6 +75,12 @@ static bool count_file(void *arg, const char *name, const struct sim_file *file)
     return true;
 }
 
+/* A replica that is deleted while its disk is away returns with the disk, and its server does not notice. */
+static void note_vanished(void *arg, const struct sim_begun_fault *begun)
+{
+    ((struct census *)arg)->is_damaged |= begun->fault->kind == SIM_FAULT_DISK_VANISH;
+}
+
 static void census_take(struct census *census, struct sim_run *run)
 {
     *census = (struct census){.run = run, .replication = (uint32_t)run->cluster->options.settings.replication};
@@ -87,6 +94,7 @@ static void census_take(struct census *census, struct sim_run *run)
         sim_disk_each(node->disk, SIM_NOW, count_file, census);
     }
     census->is_damaged |= sim_copies_has_forged(run);
+    sim_nemesis_each(run->nemesis, note_vanished, census);
     sim_copies_look(run, NULL, &census->live);
 }
 
