@@ -355,7 +355,8 @@ static bool operator_less(struct sim_scenario *scenario, size_t number)
     const struct dfs_conf_key *row = &sim_scenario_part("operator")->rows[number];
     const bool was_on = dfs_key_get(row, &scenario->admin) != 0;
 
-    dfs_key_put(row, &scenario->admin, 0);
+    /* Zero means that the key is absent, and may be outside the range that dfs_key_put accepts. */
+    memset((char *)&scenario->admin + row->offset, 0, row->type == DFS_KEY_FLAG ? sizeof(bool) : sizeof(int64_t));
     return was_on;
 }
 
