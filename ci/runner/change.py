@@ -49,7 +49,11 @@ def base(given: str | None, otherwise: str, root: str = ROOT) -> str:
     named = os.environ.get("CI_BASE", "")  # CI services give zeros for a new branch
     usual: str = next((found for found in bases if found), otherwise)
     name = given or (named if named.strip("0") else usual)
-    return day_before(root) if name == "day" else commit_of(name, root) or sys.exit(f"no such commit: {name}")
+    commit = day_before(root) if name == "day" else commit_of(name, root)
+    if not commit:
+        print(f"no such commit: {name}; check {'--base' if given else 'CI_BASE'}", file=sys.stderr)
+        sys.exit(2)
+    return commit
 
 
 def untracked(root: str = ROOT) -> set[str]:

@@ -1,4 +1,4 @@
-"""Builds and tests what the change can affect. The change is everything since the merge base, committed or not."""
+"""Runs the tests closest to the changed files: all that changed since the merge base, committed or not."""
 
 from __future__ import annotations
 
@@ -114,6 +114,8 @@ def main() -> int:
     options = parser.parse_args()
     started = time.monotonic()
     base = change.base(options.base, "HEAD") or sys.exit("ci/check needs a git checkout; run ci/test instead")
+    if not options.list:
+        schedule.set_up("test")
     if options.same:
         return same.compare(base)
     changed = change.changed(base)

@@ -34,6 +34,7 @@ def main() -> int:
     if options.list:
         print(*(test.name for test in tests), sep="\n")
         return 0
+    schedule.set_up("test")
     print(f"{len(tests)} tests on {schedule.CORES} cores; the change starts at {base[:8] or 'an unknown commit'}",
           flush=True)
     results = schedule.run(tests)

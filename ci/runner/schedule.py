@@ -123,6 +123,13 @@ def show_progress(command: list[str], environment: dict[str, str]) -> list[str]:
     return others
 
 
+def set_up(group: str) -> None:
+    """Installs missing packages. Call it only after the arguments have been checked."""
+    code = subprocess.call([os.path.join(ROOT, "ci", "setup"), group])
+    if code != 0:
+        sys.exit(code)
+
+
 def run(tests: list[Test]) -> list[Result]:
     """`tests` includes everything that they need. Leaves build/ci/junit.xml and a log for each test."""
     folder, report = os.path.join(WORK, "ctest"), os.path.join(WORK, "junit.xml")

@@ -54,23 +54,24 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                       [test for tree in ("o0", "clang") for test in
                        one(f"compilers/{tree}", f"tests/perturbed {SIM} build/ci/{tree}/bin/dfs-sim {SCENARIOS} "
                            f"{REGRESSIONS} swarm", (*RELEASE, f"build/{tree}"))]),
-        "scenarios": ("seeds 5 to 20", one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20")),
+        "scenarios": ("all scenarios with seeds 5 to 20",
+                      one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20")),
         "shared-files": ("5,000 random traces of system calls with faults",
                          one("shared-files", f"{SIM} sweep sim/scenarios/shared-calls-*.json --seeds 1..2500")),
-        "scenarios-sealed": ("the same with sealed blocks",
+        "scenarios-sealed": ("all scenarios with seeds 5 to 20 and client-side encryption",
                              one("scenarios-sealed", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20 --sealed")),
         "fuzz": ("each fuzz target for a tenth of TIME", one("fuzz", f"ci/fuzz {seconds // 10 + 1}", ())),
-        "mutants": ("all mutants", one("mutants", "tests/mutants/run")),
-        "mutants-sealed": ("those that a sweep finds, with sealed blocks",
+        "mutants": ("the tests catch every mutant (deliberate bug)", one("mutants", "tests/mutants/run")),
+        "mutants-sealed": ("simulator sweeps still catch their mutants with client-side encryption on",
                            one("mutants-sealed", "tests/mutants/run --sealed")),
         "mechanical": ("reports the kill rate of random mutants, one per 30 s of TIME; it has no threshold",
                        one("mechanical", f"tests/mutants/mechanical.py --seed {now} --count {seconds // 30 + 5}")),
-        "shrink": ("failures of five mutants shrink", one("shrink", "tests/mutants/shrink")),
-        "merging": ("exploring loses no state by merging equal ones", one("merging", "ci/stages/merging.sh")),
-        "scopes": ("larger scopes, explored completely",
+        "shrink": ("dfs-sim shrink minimizes the failures of five mutants", one("shrink", "tests/mutants/shrink")),
+        "merging": ("dfs-sim explore misses no state by merging equal ones", one("merging", "ci/stages/merging.sh")),
+        "scopes": ("complete searches with dfs-sim explore that are too slow for ci/test",
                    [test for name, scope in LARGE_SCOPES.items()
                     for test in one(f"scopes/{name}", f"ci/stages/explore.sh {scope}")]),
-        "explore": ("deeper scopes, for TIME in all",
+        "explore": ("partial searches with dfs-sim explore and more faults, for TIME",
                     [test for i, scope in enumerate(DEEP_SCOPES) for k, faults in enumerate(DEEP_FAULTS) for test in
                      one(f"explore/{i}-{k}", f"{SIM} explore sim/scenarios/explore/{scope} {faults} "
                          f"--time {seconds // 30 + 1}s --schedule build/ci/log/soak/explore/{i}-{k}.schedule.json")]),
@@ -87,13 +88,14 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
                     real("upgrade", "upgrade.py --order mixed data-first metadata-first auth-first")),
-        "mount": ("every program in the mount", suite.real("mount_soak", prefix="soak/")),
+        "mount": ("third-party programs and test suites on a mount", suite.real("mount_soak", prefix="soak/")),
         "mount-traces": ("1,000 new system-call traces on three mounts, compared with a local directory",
                          real("mount-traces", f"mount_traces.py --seeds {now}..{now + 999}")),
         "mount-failures": ("programs share files on three mounts while hosts and the leader fail, for TIME",
                            real("mount-failures", f"mount_failures.py --seconds {seconds} --seed {now}")),
         "packages": ("the packages in fresh Debian systems", suite.fresh_systems()),
-        "hosts": ("an operator's year on six hosts", [suite.hosts("soak/hosts", "hosts_daily")]),
+        "hosts": ("the manual's maintenance procedures on six Debian systems, under load",
+                  [suite.hosts("soak/hosts", "hosts_daily")]),
         "chaos": ("faults of real daemons, for TIME", real("chaos", f"chaos.py --seconds {seconds}")),
         "metadata-days": ("faults of two metadata servers and etcd, for TIME",
                           real("metadata-days", f"metadata_days.py --seconds {seconds} --seed {now}")),
@@ -104,7 +106,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                   [test for name in ("random", "crowd") for test in
                    one(f"files/{name}", f"DFS_FILES_SEEDS={now}..{now + seconds * 5} "
                        f"build/ci/release/tests/unit/files/tests {name}", ("build/unit/files",))]),
-        "sweep": ("new seeds of the swarm, for TIME",
+        "sweep": ("random simulated clusters (the swarm) with new seeds, for TIME",
                   one("sweep", f"{SIM} sweep {seeds} --time {seconds * 2 // 3 + 1}s; first=$?; "
                       f"{SIM} sweep {seeds} --time {seconds // 3 + 1}s --metadata 2 && exit $first")),
     }
@@ -152,7 +154,7 @@ def run_part(part: str, tests: list[Test], duration: str, seconds: int) -> list[
 def main() -> int:
     parser = argparse.ArgumentParser(prog="ci/soak", description=__doc__, usage="%(prog)s [TIME] [PART...] [options]")
     parser.add_argument("words", nargs="*", metavar="TIME, PART",
-                        help="TIME is as 90s, 20m or 8h (default 10m); without PART, all parts run")
+                        help="TIME is a duration such as 90s, 20m or 8h (default 10m); without PART, all parts run")
     parser.add_argument("--list", action="store_true", help="print the parts and their last outcomes")
     parser.add_argument("--resume", action="store_true", help="leave out what has passed with these sources and TIME")
     options = parser.parse_intermixed_args()
@@ -166,6 +168,8 @@ def main() -> int:
     for word in options.words:
         if word not in known:
             parser.error(f"no such part: {word}; see ci/soak --list")
+    if not options.list:
+        schedule.set_up("soak")
     results = []
     for part in options.words or known:
         last = record.get(part, {})

@@ -3,11 +3,12 @@
 import ast
 import contextlib
 import io
+import shutil
 import time
 import unittest
 from unittest import mock
 
-from rig import Checkout
+from rig import ROOT, Checkout
 
 import change
 import check
@@ -72,6 +73,21 @@ class Selection(unittest.TestCase):
             self.assertTrue(schedule.with_needs(tests, suite.builds()))
 
 
+class Usage(Checkout):
+    def test_arguments_are_checked_before_anything_is_installed(self) -> None:
+        shutil.copytree(ROOT / "ci", self.top / "ci")
+        (self.top / "tests").symlink_to(ROOT / "tests")
+        self.write("ci/setup", "#!/bin/sh\nexit 42\n")
+        self.commit()
+        scripts = ("check", "test", "soak", "bench", "bench peers", "demo")
+        cases = {f"{script} {words}": code for script in scripts
+                 for words, code in (("", 42), ("--help", 0), ("--bogus", 2), ("bogus", 2))}
+        cases.update({"check --list --base bogus": 2, "test --base bogus": 2, "soak --list": 0, "bench sim meta": 42})
+        for command, wanted in cases.items():
+            code, output = self.call(*f"ci/{command}".split())
+            self.assertEqual(code, wanted, f"{command}: {output}")
+
+
 class Outcomes(Checkout):
     def setUp(self) -> None:
         super().setUp()
@@ -80,6 +96,7 @@ class Outcomes(Checkout):
         self.addCleanup(stack.close)
         stack.enter_context(contextlib.redirect_stdout(self.output))
         stack.enter_context(mock.patch.multiple(schedule, WORK=str(self.top), PATHS=str(self.top / "paths")))
+        stack.enter_context(mock.patch.object(schedule, "set_up"))
         stack.enter_context(mock.patch.object(soak, "RECORD", str(self.top / "soak.json")))
 
     def test_each_outcome_is_counted_as_what_it_is(self) -> None:

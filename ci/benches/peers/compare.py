@@ -49,6 +49,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--touch", type=int, metavar="GIB", help="memory to use once before each measurement; default what it needs")
     parser.add_argument("--dir", help="where the systems store their files; default a temporary directory")
     parser.add_argument("--inside", type=pathlib.Path, help=argparse.SUPPRESS)  # the directory, once the namespaces are made
+    parser.add_argument("--check-usage", action="store_true", help=argparse.SUPPRESS)  # for ci/bench, before it builds
     return parser.parse_args()
 
 
@@ -226,6 +227,8 @@ def inside(options: argparse.Namespace) -> int:
 
 def main() -> int:
     options = arguments()
+    if options.check_usage:
+        return 0
     if options.inside:
         return inside(options)
     for system in OTHERS:
