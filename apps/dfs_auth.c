@@ -255,7 +255,7 @@ static void help(void)
     (void)printf("usage: dfs-auth user add NAME [--scope SCOPE] [--password-file FILE] [--expires TIME]\n"
                  "       dfs-auth user passwd NAME [--password-file FILE]\n"
                  "       dfs-auth user remove NAME\n"
-                 "       dfs-auth user logout NAME      end all sessions of the user\n"
+                 "       dfs-auth user logout NAME      revoke all logins; tokens stay valid until they expire\n"
                  "       dfs-auth user list [--json]\n"
                  "       dfs-auth key rotate [--now]\n"
                  "       dfs-auth promote               make this secondary the primary, if the primary is "

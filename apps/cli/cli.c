@@ -238,6 +238,11 @@ int cli_take_entry(const struct cli_options *cli, const char *typed, char ret_pa
 
 /* Printing --------------------------------------------------------------------------------------------------------- */
 
+const char *cli_plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
 /* Advice for failures whose text says no more than the status itself. */
 static const struct {
     enum dfs_status status;
@@ -278,10 +283,12 @@ static const char *without_head(const char *what, const char *words)
     const char *path = strchr(what, ' ');
     const char *head = path != NULL ? strstr(words, path) : NULL;
 
-    if (head == NULL || path[1] == '\0' || memchr(words, ':', (size_t)(head - words)) != NULL ||
-        strncmp(head + strlen(path), ": ", 2) != 0)
+    if (head == NULL || path[1] == '\0' || memchr(words, ':', (size_t)(head - words)) != NULL)
         return words;
-    return head + strlen(path) + 2;
+    head += strlen(path);
+    if (*head == '/') /* a directory is listed with a trailing slash */
+        head++;
+    return strncmp(head, ": ", 2) == 0 ? head + 2 : words;
 }
 
 int cli_fail(const char *what, enum dfs_status status, const char *words)

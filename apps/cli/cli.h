@@ -232,6 +232,9 @@ const char *cli_shown(const char *text, char ret_text[CLI_SHOWN_BYTES]);
 /* The same as a word that can be typed in a shell. */
 const char *cli_shell_word(const char *text, char ret_text[CLI_SHOWN_BYTES]);
 
+/* The ending of a regular noun after `count`: "" or "s". */
+const char *cli_plural(uint64_t count);
+
 /* "1.5 MB". */
 #define CLI_SIZE_BYTES 48
 const char *cli_size(uint64_t bytes, char ret_text[CLI_SIZE_BYTES]);

@@ -208,6 +208,9 @@ static void relogin_failed(struct client_identity *identity, const struct dfs_au
 {
     const bool is_final = !answer->unanswered && answer->status != DFS_RATE_LIMITED;
 
+    dfs_trace_note(identity->env, answer->status,
+                   is_final ? "the auth server rejected the saved login; log in again with: dfs login USER"
+                            : "cannot renew the login: the auth server is unreachable or busy; retrying");
     if (is_final || identity->token_count == 0)
         refused(identity, answer->status, answer->words, answer->words_count);
     if (is_final)
@@ -230,7 +233,6 @@ static void refresh_ended(struct client_identity *identity, const struct dfs_aut
     }
     identity->refresh_running = false;
     if (was_relogin && answer->status != DFS_OK) {
-        dfs_trace_note(identity->env, answer->status, "cannot log in again");
         relogin_failed(identity, answer);
         return;
     }

@@ -68,7 +68,7 @@ def test_an_upload_that_metadata_forgot():
         code, words = answer(cluster, b"n\n", "lost", "rm", group["mark"])
         expect(code == 2 and "nothing was removed" in words and len(cluster.stored()) == kept + begun, f"no: {words}")
         code, words = answer(cluster, b"y\n", "lost", "rm", group["mark"])
-        expect(code == 0 and f"{begun} blocks" in words, f"yes: {words}")
+        expect(code == 0 and f"{begun} replicas" in words, f"yes: {words}")
         wait_until(lambda: len(cluster.stored()) == kept, 30, "the blocks of the upload are removed, and no others")
         expect(cluster.json("lost", "ls") == [], "none is left")
         expect(cluster.good("get", "kept", "-") == b"k" * 3 * PIECE, "the file is whole")

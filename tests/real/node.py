@@ -66,12 +66,27 @@ def test_take_one_away():
 
         cluster.kill("d1", signal.SIGTERM)
         cluster.wait_state("d1", "MAINTENANCE", 20)
-        cluster.good("node", "forget", "d1")
+        expect(cluster.dfs("status")[1].count(b"if the stopped server returns") == 2, "the tolerance is conditional")
+        expect(b"d1" in cluster.good("node", "forget", "d1"), "forget confirms the removal")
+        expect(b"if the stopped" not in cluster.dfs("status")[1], "no stopped server is left")
         expect(sorted(cluster.states()) == ["d2", "d3", "d4"], f"{cluster.states()}")
         expect(cluster.good("get", "kept", "-") == b"k" * 300_000, "the file is whole")
         wait_until(lambda: not cluster.is_running("d1"), 20, "d1 has stopped")
         cluster.up_without_waiting("d1")
         wait_until(lambda: "d1" in cluster.states(), 20, "it is listed again")
+
+
+def test_forget_after_a_disk_failure():
+    """The last steps of "Replace a failed disk" in docs/operate.md need no --yes."""
+    with Cluster(data=4, config=(NEVER_EVICTS, "maintenance=1h", "repair_grace=0s")) as cluster:
+        for number in range(8):
+            cluster.good("put", "-", f"kept{number}", stdin=b"k" * 1000)
+        cluster.kill("d1", signal.SIGTERM)
+        cluster.wait_state("d1", "MAINTENANCE", 20)
+        cluster.bad(3, "REFUSED", "node", "forget", "d1")
+        cluster.good("node", "drain", "d1", "--wait")
+        cluster.good("node", "forget", "d1")
+        cluster.good("fsck")
 
 
 def test_what_is_wrong():

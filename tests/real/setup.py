@@ -104,6 +104,7 @@ def test_a_cluster_by_six_commands() -> None:
         site.login()
         wait_until(lambda: site.active() == 3, 10, "three data servers are active")
         site.dfs("put", __file__, "a/file")
+        expect(b"1 file, 1 block:" in site.dfs("fsck"), "fsck counts in the singular")
         site.dfs("get", "a/file", site.path("back"))
         expect(harness.digest(site.path("back")) == harness.digest(__file__), "the file comes back whole")
         site.dfs("login", "admin", "--metadata", f"{several},", "--password-file", site.path("password"), code=2, says="empty address")
@@ -175,6 +176,34 @@ def test_a_login_outlasts_its_token() -> None:
         with open(profile, "w", encoding="utf-8") as file:
             json.dump({**keys, "token": "", "token_expires_s": 1}, file)
         site.dfs("ls", code=3, says="log in again")
+        site.dfs("ls", "a", code=3, says="LIST a: LOGIN_FAILED: auth server")  # the path is named once
+
+        # A login in the same second as a logout can be renewed.
+        for _ in range(3):
+            code, _, err = run(program("dfs-auth"), "user", "logout", "admin", "--config", site.path("first/auth.json"))
+            expect(code == 0, f"user logout: {err.decode()}")
+            site.login()
+            with open(profile, encoding="utf-8") as file:
+                keys = json.load(file)
+            with open(profile, "w", encoding="utf-8") as file:
+                json.dump({**keys, "token": "", "token_expires_s": 1}, file)
+            site.dfs("ls")
+
+
+def test_relative_paths_start_at_the_working_directory() -> None:
+    with Site() as site:
+        def dfs(*words: str) -> str:
+            return subprocess.check_output([os.path.abspath(program("dfs")), *words, "--config-dir", "first"],
+                                           cwd=site.top, text=True, timeout=COMMAND_S)
+
+        out = dfs("cluster", "init", "--address", site.address, "--data-dir", "data")
+        expect("dfs-meta --config first/meta.json" in out, f"it shows how to start without systemd: {out}")
+        site.start_first_host()
+        token = dfs("cluster", "token").strip()
+        dfs("node", "join", site.address, "--token", token, "--disk", "data/disk1", "--port", str(site.port + 50))
+        expect(not os.path.exists(site.path("first", "data")), "no data is in the configuration directory")
+        for name in ("auth", "meta", "disk1"):
+            expect(os.listdir(site.path("data", name)) != [], f"data/{name} is initialized")
 
 
 def test_wrong_tokens_and_fingerprints() -> None:

@@ -94,18 +94,18 @@ static void print_fsck(struct fsck *fsck, bool as_json)
         (void)printf("MISPLACED  %s\n", cli_shown(json_string_value(entry), path));
     }
     if (json_array_size(fsck->misplaced) > 0)
-        (void)printf(
-            "MISPLACED: %zu files are intact, but have replicas that share a host or zone although others are\n"
-            "available. The replicas are moved in the background; dfs status shows the progress.\n",
-            json_array_size(fsck->misplaced));
+        (void)printf("MISPLACED: replicas of %zu intact file%s share a host or zone, although others are\n"
+                     "available. The replicas are moved in the background; dfs status shows the progress.\n",
+                     json_array_size(fsck->misplaced), cli_plural(json_array_size(fsck->misplaced)));
     if (fsck->has_closed)
         (void)printf("BLOCK_LOST: readers could not decrypt any replica of a client-encrypted block. "
                      "Either all replicas were\n"
                      "altered, or the client that stored the file sent invalid data. Store the file again.\n");
-    (void)printf("%llu files, %llu blocks: %llu healthy, %llu under-replicated, %llu with no replica, %llu with a "
+    (void)printf("%llu file%s, %llu block%s: %llu healthy, %llu under-replicated, %llu with no replica, %llu with a "
                  "corrupt replica\n",
-                 (unsigned long long)fsck->files, (unsigned long long)fsck->blocks, (unsigned long long)fsck->whole,
-                 (unsigned long long)fsck->under, (unsigned long long)fsck->missing, (unsigned long long)fsck->corrupt);
+                 (unsigned long long)fsck->files, cli_plural(fsck->files), (unsigned long long)fsck->blocks,
+                 cli_plural(fsck->blocks), (unsigned long long)fsck->whole, (unsigned long long)fsck->under,
+                 (unsigned long long)fsck->missing, (unsigned long long)fsck->corrupt);
 }
 
 int cli_fsck(int argc, char **argv)
@@ -361,7 +361,7 @@ static void print_backup_age(uint64_t backup_ms)
 }
 
 /* domains  6 hosts, of which 2 may fail; 2 zones, of which 1 may fail */
-static void print_domains(json_t *domains)
+static void print_domains(json_t *domains, const char *condition)
 {
     const unsigned long long hosts = number_of(domains, "hosts");
     const unsigned long long zones = number_of(domains, "zones");
@@ -371,7 +371,7 @@ static void print_domains(json_t *domains)
     if (zones > 1)
         (void)printf("; %llu zones, of which %llu can fail without data loss", zones,
                      number_of(domains, "zone_losses_survivable"));
-    (void)printf("\n");
+    (void)printf("%s\n", condition);
 }
 
 static void print_room(json_t *room)
@@ -444,8 +444,19 @@ static bool is_said(json_t *checks, const char *words)
     return false;
 }
 
+/* Replicas on a server in maintenance still count toward the failures that the cluster tolerates. */
+static const char *tolerance_condition(json_t *health)
+{
+    const unsigned long long stopped = number_of(json_object_get(health, "nodes"), "MAINTENANCE");
+
+    if (stopped == 0)
+        return "";
+    return stopped == 1 ? " (if the stopped server returns)" : " (if the stopped servers return)";
+}
+
 static void print_health(json_t *health)
 {
+    const char *condition = tolerance_condition(health);
     json_t *repair = json_object_get(health, "repair");
     json_t *checks = json_object_get(health, "checks");
     const char *state;
@@ -462,12 +473,12 @@ static void print_health(json_t *health)
     json_object_foreach(json_object_get(health, "nodes"), state, count) if (json_integer_value(count) > 0)(void)
         printf(" %lld %s", (long long)json_integer_value(count), state);
     (void)printf("\n"
-                 "blocks   %llu under-replicated, %llu with one replica; server failures tolerated: %llu\n"
+                 "blocks   %llu under-replicated, %llu with one replica; server failures tolerated: %llu%s\n"
                  "repair   %llu queued, %llu running\n",
                  number_of(health, "under"), number_of(health, "one_copy"), number_of(health, "losses_survivable"),
-                 number_of(repair, "queued"), number_of(repair, "running"));
+                 condition, number_of(repair, "queued"), number_of(repair, "running"));
     if (json_object_get(health, "domains") != NULL)
-        print_domains(json_object_get(health, "domains"));
+        print_domains(json_object_get(health, "domains"), condition);
     if (json_object_get(health, "metadata") != NULL)
         print_metadata(json_object_get(health, "metadata"), json_object_get(health, "journal"));
     if (json_object_get(health, "room") != NULL)

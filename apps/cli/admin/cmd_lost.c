@@ -138,9 +138,10 @@ static bool is_agreed(json_t *group)
     char size[CLI_SIZE_BYTES];
 
     (void)snprintf(question, sizeof question,
-                   "%llu blocks (%s) belong to no known file, but a newer metadata backup may refer to them.\n"
-                   "Remove them permanently?",
-                   number_of(group, "blocks"), cli_size(number_of(group, "bytes"), size));
+                   "These blocks belong to no known file, but a newer metadata backup may refer to them.\n"
+                   "Permanently remove %llu replica%s (%s)?",
+                   number_of(group, "blocks"), cli_plural(number_of(group, "blocks")),
+                   cli_size(number_of(group, "bytes"), size));
     return cli_ask(question);
 }
 
@@ -158,8 +159,8 @@ static int remove_group(const struct cli_options *cli, const char *what, uint64_
     if (rc == 0 && cli->json)
         cli_print_json(json_incref(group));
     else if (rc == 0)
-        (void)printf("%llu blocks (%s) are being removed from the data servers\n", number_of(group, "blocks"),
-                     cli_size(number_of(group, "bytes"), size));
+        (void)printf("removing %llu replica%s (%s) from the data servers\n", number_of(group, "blocks"),
+                     cli_plural(number_of(group, "blocks")), cli_size(number_of(group, "bytes"), size));
     return rc;
 }
 

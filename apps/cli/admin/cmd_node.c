@@ -197,8 +197,8 @@ static const char *drain_left(const struct without *left, char words[CLI_WORDS_B
         (void)snprintf(time, sizeof time, ", about %llu min", (unsigned long long)(seconds / 60));
     else if (left->bytes_per_s > 0)
         (void)snprintf(time, sizeof time, ", about %llu s", (unsigned long long)seconds + 1);
-    (void)snprintf(words, CLI_WORDS_BYTES, "%llu blocks (%s) left to copy%s", (unsigned long long)left->thin,
-                   cli_size(left->thin_bytes, size), time);
+    (void)snprintf(words, CLI_WORDS_BYTES, "%llu block%s (%s) left to copy%s", (unsigned long long)left->thin,
+                   cli_plural(left->thin), cli_size(left->thin_bytes, size), time);
     return words;
 }
 
@@ -314,9 +314,9 @@ static void print_verdict(const struct without *without, bool safe, bool as_json
     if (without->refusal[0] != '\0')
         (void)printf("no: %s\n", dfs_quote_text(without->refusal).text);
     if (without->unreadable > 0)
-        (void)printf("no: %llu blocks would become unreadable, because no other running data server has an intact "
+        (void)printf("no: %llu block%s would become unreadable, because no other running data server has an intact "
                      "replica; affected files include:\n",
-                     (unsigned long long)without->unreadable);
+                     (unsigned long long)without->unreadable, cli_plural(without->unreadable));
     json_array_foreach(without->paths, i, path)(void) printf("  %s\n", dfs_quote_text(json_string_value(path)).text);
 }
 
@@ -395,6 +395,9 @@ static int node_forget(int argc, char **argv)
         rc = cli_session_do(&session, what, DFS_CLIENT_FORGET, &order, NULL, NULL);
     if (rc == 0 && cli.json)
         cli_print_json(json_pack("{s:o}", "node", cli_json_id(&order.node)));
+    else if (rc == 0)
+        (void)printf("%s was removed from the cluster%s\n", dfs_quote_text(cli.options.arguments[0]).text,
+                     order.revoke ? " and cannot rejoin" : "");
     json_decref(servers);
     cli_session_close(&session);
     return rc;

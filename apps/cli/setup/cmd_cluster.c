@@ -57,7 +57,7 @@ struct plan {
     const struct cli_options *cli;
     const char *given[CLUSTER_OPTIONS];
     const char *config_dir;
-    const char *data_dir;
+    char *data_dir; /* absolute, because a relative path in a configuration file starts at that file */
     char address[DFS_ADDRESS_TEXT_BYTES]; /* HOST:PORT of auth */
     unsigned port;
     struct dfs_id cluster;
@@ -215,10 +215,13 @@ static void say(const struct plan *plan, const struct made *made)
                  "  password of " MAKING_ADMIN "       %s\n"
                  "  join token (%s)        %s\n\n"
                  "Next, on this host:     systemctl enable --now dfs-auth dfs-meta\n"
+                 "or, without systemd:    dfs-auth --config %s/auth.json\n"
+                 "                        dfs-meta --config %s/meta.json\n"
                  "on each data host:      dfs node join %s --disk DIR --token TOKEN\n"
                  "on a client:            dfs login " MAKING_ADMIN " --cluster %s --fingerprint FINGERPRINT\n",
                  plan->config_dir, made->fingerprint, made->password,
-                 option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->token, host, host);
+                 option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->token, plan->config_dir, plan->config_dir,
+                 host, host);
 }
 
 /* dfs cluster init ------------------------------------------------------------------------------------------------- */
@@ -391,7 +394,6 @@ int cli_cluster(int argc, char **argv)
         return rc;
     plan.cli = &cli;
     plan.config_dir = option_or(plan.given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
-    plan.data_dir = option_or(plan.given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR);
     verb = cli.options.arguments[0];
     if (plan.given[CLUSTER_LOST] != NULL && strcmp(verb, "secret") != 0)
         return cli_bad_usage(&cli, "--lost applies only to dfs cluster secret");
@@ -411,8 +413,12 @@ int cli_cluster(int argc, char **argv)
     }
     if (cli.options.arguments_count > 1)
         return cli_bad_usage(&cli, "unexpected argument \"%s\"", dfs_quote_text(cli.options.arguments[1]).text);
-    if (strcmp(verb, "init") == 0)
-        return init(&plan);
+    if (strcmp(verb, "init") == 0) {
+        plan.data_dir = dfs_path_absolute(option_or(plan.given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
+        rc = init(&plan);
+        dfs_free(plan.data_dir);
+        return rc;
+    }
     if (strcmp(verb, "token") == 0)
         return token(&plan);
     if (strcmp(verb, "secret") == 0)

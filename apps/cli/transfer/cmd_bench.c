@@ -216,7 +216,8 @@ static int measure(struct cli_session *session, const struct cli_options *cli, s
             cli_json_number((uint64_t)bench->files), "put", lap_json(bench, &put), "get", lap_json(bench, &get)));
         return 0;
     }
-    (void)printf("%lld files, %s each\n", (long long)bench->files, cli_size(bench->file_bytes, size));
+    (void)printf("%lld file%s, %s each\n", (long long)bench->files, cli_plural((uint64_t)bench->files),
+                 cli_size(bench->file_bytes, size));
     print_lap("PUT", bench, &put);
     print_lap("GET", bench, &get);
     return 0;

@@ -221,9 +221,8 @@ int transfer_run(struct cli_session *session, struct transfer *transfer, transfe
     cli_progress_end(&progress);
     dfs_free(running);
     if (next < transfer->count && session->interrupts == 0)
-        (void)fprintf(stderr,
-                      "dfs: the cluster is not responding, so %zu files were skipped; check dfs status, then retry\n",
-                      transfer->count - next);
+        (void)fprintf(stderr, "dfs: the cluster is not responding, so %zu %s skipped; check dfs status, then retry\n",
+                      transfer->count - next, transfer->count - next == 1 ? "file was" : "files were");
     if (session->interrupts > 0 && worst == 0 && next < transfer->count)
         worst = dfs_status_exit_code(DFS_ABORTED);
     return worst;

@@ -165,9 +165,10 @@ void dfs_control_answer(struct dfs_control *control, uint64_t command, const str
         const bool there = is_listed(answer, request->user);
 
         if (request->verb == ADD && there)
-            end(request, DFS_EXISTS, "the user already exists; to change the password, use: user passwd", NULL);
+            end(request, DFS_EXISTS, "the user already exists; to change the password, run: dfs-auth user passwd NAME",
+                NULL);
         else if (request->verb == PASSWD && !there)
-            end(request, DFS_NOT_FOUND, "no such user; create one with: user add", NULL);
+            end(request, DFS_NOT_FOUND, "no such user; create one with: dfs-auth user add NAME", NULL);
         else {
             request->listed = true;
             post(control, request, DFS_AUTH_USER_SET);
