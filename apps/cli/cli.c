@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -282,7 +283,10 @@ static const char *without_head(const char *what, const char *words)
 {
     const char *path = strchr(what, ' ');
     const char *head = path != NULL ? strstr(words, path) : NULL;
+    const size_t verb_bytes = strcspn(what, " ");
 
+    if (strncasecmp(words, what, verb_bytes) == 0 && strncmp(words + verb_bytes, ": ", 2) == 0)
+        return words + verb_bytes + 2;
     if (head == NULL || path[1] == '\0' || memchr(words, ':', (size_t)(head - words)) != NULL)
         return words;
     head += strlen(path);
