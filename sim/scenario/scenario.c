@@ -426,7 +426,6 @@ static const struct dfs_conf_key rows[] = {
      .min = 1,
      .max = TIME_MAX_NS,
      .default_text = DURATION_DEFAULT,
-     SIM_NOT_DRAWN("the faults are planned for 20 s"),
      .help = "The time at which the workload and all temporary faults end."},
     {.name = "settle",
      .type = DFS_KEY_DURATION,

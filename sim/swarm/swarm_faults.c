@@ -8,7 +8,7 @@
 /* Percentage of seeds with a day (swarm_days.c), of the others with a storm, and of the rest with a recovery. */
 #define DAY_PERCENT 40
 #define STORM_PERCENT 50
-#define RECOVERY_PERCENT 25
+#define RECOVERY_PERCENT 35
 
 /* Times and hosts that are tried until a fault fits beside the others. */
 #define PLACES_MAX 8
@@ -562,6 +562,10 @@ static void second_fill(struct swarm *swarm, uint64_t number, enum second which,
                           which == SECOND_CLIENT_CLOCK ? client : 0);
         fault->offset_ns = MS(100) * between(swarm, DRAW_SECOND, 20 * number + 5, -200, 200);
         fault->drift_ppm = between(swarm, DRAW_SECOND, 20 * number + 6, -200, 200);
+        /* Tokens from the future are rightly refused, so they must have become valid before the files are read back. */
+        if (which == SECOND_AUTH_CLOCK &&
+            fault->at_ns + fault->for_ns + fault->offset_ns > swarm->scenario->duration_ns)
+            fault->offset_ns = -fault->offset_ns;
         break;
     case SECOND_COUNT:
         break;

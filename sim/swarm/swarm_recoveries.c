@@ -1,6 +1,8 @@
 /* swarm_recoveries.c - losses from which an operator recovers as the manual says, while the workload continues. */
 #include "sim/swarm/swarm_internal.h"
 
+#include "core/wire/message.h"
+
 static int64_t number(const struct swarm *swarm, uint64_t which, int64_t low, int64_t high)
 {
     return between(swarm, DRAW_STORM, 100 + which, low, high);
@@ -59,9 +61,53 @@ static void disks_filled(struct swarm *swarm)
           (struct sim_host_ref){.kind = of_data ? SIM_HOST_DATA : SIM_HOST_LEADER});
 }
 
+/* The clients return after minutes, in which tokens, keys, idle connections, the trash and the orphans of a crash have
+ * expired. The auth server may be down for most of that time. */
+static void long_break(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+    struct dfs_settings *settings = &scenario->cluster.settings;
+    const int64_t end_ns = scenario->duration_ns;
+    struct sim_work *again = sim_scenario_work(scenario);
+
+    for (size_t i = 0; i + 1 < scenario->works_count; i++) {
+        struct sim_repeat *repeat = &scenario->works[i].repeat;
+
+        if (repeat->every_ns > 0 && !repeat->until_seen)
+            *repeat = (struct sim_repeat){.every_ns = repeat->every_ns, .until_ns = end_ns, .until_seen = true};
+    }
+    scenario->duration_ns = S(number(swarm, 2, 100, 360));
+    *again = scenario->works[0];
+    again->from_ns = scenario->duration_ns - S(8);
+    again->to_ns = scenario->duration_ns;
+    scenario->admin.accounts_ns *= scenario->duration_ns / end_ns; /* as many actions as in other seeds */
+    scenario->admin.status_ns *= scenario->duration_ns / end_ns;
+    settings->heartbeat_interval_ns = MS(1500);
+    settings->token_lifetime_ns = S(number(swarm, 3, 40, 200));
+    settings->lost_keep_ns = S(number(swarm, 4, 10, 60));
+    crash(swarm, MS(number(swarm, 5, 12000, 20000)), (struct sim_host_ref){.kind = SIM_HOST_LEADER});
+    if (number(swarm, 6, 0, 1) == 0)
+        (void)sim_swarm_fault(swarm, SIM_FAULT_ROTATE_KEYS, S(number(swarm, 7, 1, 24)), 0);
+    if (number(swarm, 8, 0, 1) == 0)
+        (void)fault_of(swarm, SIM_FAULT_CRASH, S(25), scenario->duration_ns - S(number(swarm, 9, 27, 50)),
+                       (struct sim_host_ref){.kind = SIM_HOST_AUTH});
+}
+
+/* A firewall drops the datagrams of a data server in one direction, until the operator notices. */
+static void datagrams_blocked(struct swarm *swarm)
+{
+    const bool is_outgoing = number(swarm, 2, 0, 1) == 0;
+    struct sim_fault *drop = sim_swarm_fault(swarm, SIM_FAULT_DROP, MS(number(swarm, 3, 0, 3000)), S(16));
+
+    drop->message = is_outgoing ? DFS_MSG_HEARTBEAT : DFS_MSG_HEARTBEAT_ACK;
+    sim_host_refs_add(is_outgoing ? &drop->from : &drop->to, SIM_HOST_DATA,
+                      (uint32_t)number(swarm, 4, 0, swarm->data - 1));
+}
+
 void sim_swarm_recovery(struct swarm *swarm)
 {
-    static void (*const kinds[])(struct swarm *) = {backup_restored, disk_replaced, disks_filled};
+    static void (*const kinds[])(struct swarm *) = {backup_restored, disk_replaced, disks_filled, long_break,
+                                                    datagrams_blocked};
 
     for (uint32_t i = 0; i < swarm->data; i++)
         sim_swarm_occupy(swarm, i, 0, INT64_MAX);
