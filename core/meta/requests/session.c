@@ -348,6 +348,13 @@ static bool pin(struct dfs_meta *meta, const struct meta_peer *peer, struct meta
     return (version->marks & META_VERSION_NEWEST) == 0;
 }
 
+/* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
+static void revive(const struct dfs_meta *meta, struct meta_session *session)
+{
+    session->has_lapsed = false;
+    meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, session->reported_at);
+}
+
 /* The first RENEW after a long silence can only echo an old stamp, but the client trusts its answer. */
 static void begin_probation(const struct dfs_meta *meta, struct meta_session *session)
 {
@@ -356,7 +363,7 @@ static void begin_probation(const struct dfs_meta *meta, struct meta_session *se
     if (session->is_on_probation || silent_ns < DFS_SESSION_TIMEOUT_NS - PROBATION_NS)
         return;
     session->is_on_probation = true;
-    session->has_lapsed = false;
+    revive(meta, session);
     session->renewed_at = meta->fair - (DFS_SESSION_TIMEOUT_NS - PROBATION_NS);
 }
 
@@ -377,7 +384,7 @@ static void pins_replace(struct dfs_meta *meta, struct meta_session *session, co
     session->echoed = body->stamp;
     session->renewed_at = meta->fair;
     session->reported_at = dfs_time_max(session->reported_at, body->stamp);
-    session->has_lapsed = false;
+    revive(meta, session);
     if (body->stamp > UNUSED_RESERVATION_NS && session->reservations > 0 && may_append(meta))
         reservations_sweep(meta, session, body->stamp - UNUSED_RESERVATION_NS);
 }
