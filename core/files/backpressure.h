@@ -1,5 +1,5 @@
 /*
- * backpressure.h - writes wait while the stage is full, as long as a commit, spill or stream will make room.
+ * backpressure.h - requests wait while the stage is full, as long as a commit, spill or stream will make room.
  */
 #ifndef DFS_CORE_FILES_BACKPRESSURE_H
 #define DFS_CORE_FILES_BACKPRESSURE_H

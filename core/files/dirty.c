@@ -375,6 +375,8 @@ static void move_appended(struct files_dirty *dirty, uint64_t to)
     dfs_files_extents_cut(&dirty->edits.written, from, UINT64_MAX);
     if (bytes > 0)
         dfs_files_extents_put(&dirty->edits.written, to, to + bytes, to);
+    if (dirty->lost != DFS_OK && dirty->lost_to > from) /* what the stage failed to store moves too */
+        dfs_files_dirty_lose(dirty, to, to + bytes, dirty->lost);
     dirty->edits.append_from = to;
     dirty->size_bytes = to + bytes;
 }

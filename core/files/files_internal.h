@@ -8,7 +8,8 @@
  *     locks write
  *     grants
  *     writeback
- *     backpressure folder lookup read
+ *     folder lookup read
+ *     backpressure
  *     refresh session
  *     dircache fill pages upload
  *     dirty plan space
@@ -93,7 +94,7 @@ struct dfs_files {
 
     struct dfs_list dirty_files;
     uint64_t change_last;    /* of all dirty files: each change has a number of its own */
-    struct dfs_list blocked; /* writes that wait because the stage is full */
+    struct dfs_list blocked; /* requests that wait because the stage is full */
     uint64_t blocked_bytes;  /* in the stage when one of them was last tried */
     bool has_short_blocks;   /* the cluster has refused a long one */
     bool stores_async;       /* some commit was not on stable storage when it ended */

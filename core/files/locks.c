@@ -227,9 +227,9 @@ static void reunite(struct dfs_files *files, struct files_node *node)
 
     if (primary == node || (primary != NULL && (primary->handles > 0 || primary->dirty != NULL)))
         return;
-    dfs_files_node_promote(&files->nodes, node, node->entry);
     if (primary != NULL)
         dfs_files_node_unname(&files->nodes, primary);
+    dfs_files_node_promote(&files->nodes, node, node->entry);
 }
 
 static void refreshed(struct files_request *base, enum dfs_status status, const char *words)

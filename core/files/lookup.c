@@ -101,7 +101,7 @@ static void attributes_known(struct files_request *request, enum dfs_status stat
     if (status == DFS_OK || (is_gone && node->handles > 0))
         dfs_files_end_node(request, node, false);
     else if (is_gone)
-        dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was removed; open it again by its path");
+        dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was deleted after its name was looked up");
     else
         dfs_files_end_status(request, status, words);
 }

@@ -146,16 +146,22 @@ void dfs_files_node_promote(struct files_nodes *nodes, struct files_node *node, 
 
     if (other == node)
         return;
+    /* A primary node that was kept only for its siblings must be freed when it loses them or its role. */
+    struct files_node *former =
+        dfs_list_empty(&node->siblings) ? NULL : dfs_files_node_use(dfs_files_node_sibling(node));
+
     entry_leave(nodes, node);
     dfs_list_remove(&node->siblings);
     node->entry = entry;
     if (other != NULL) {
-        entry_leave(nodes, other);
+        entry_leave(nodes, dfs_files_node_use(other));
         dfs_list_insert(&other->siblings, &node->siblings);
     }
     node->is_primary = entry != 0;
     if (node->is_primary)
         dfs_map_insert(&nodes->by_entry, node);
+    dfs_files_node_leave(nodes, other);
+    dfs_files_node_leave(nodes, former);
 }
 
 void dfs_files_node_vacate(struct files_nodes *nodes, struct files_node *node)

@@ -136,7 +136,7 @@ struct files_node *dfs_files_node_use(struct files_node *node);
 void dfs_files_node_leave(struct files_nodes *nodes, struct files_node *node); /* NULL is fine */
 void dfs_files_node_forget(struct files_nodes *nodes, struct files_node *node, uint64_t times);
 
-/* Makes it the primary node of this entry, and the previous one its sibling. Entry 0: of none. */
+/* Makes it the primary node of this entry, and the previous one its sibling, if that is in use. Entry 0: of none. */
 void dfs_files_node_promote(struct files_nodes *nodes, struct files_node *node, uint64_t entry);
 
 /* Begin with the node itself; the walk is over when it returns there. */

@@ -16,6 +16,7 @@
 struct open {
     struct files_request base; /* node: the file; for CREATE the directory */
     struct dfs_files_access access;
+    bool was_behind;        /* the node, when OPEN arrived; a concurrent OPEN may reset its flag */
     struct files_name name; /* CREATE only, as are the rest */
     struct dfs_files_make make;
 };
@@ -118,12 +119,13 @@ static void open_go(struct files_request *request, enum dfs_status status, const
     const bool changes = request->files->config.is_mount && (open->access.writes || open->access.truncates);
 
     if (status == DFS_NOT_FOUND) {
-        dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was removed; open it again by its path");
+        dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was deleted after its name was looked up");
     } else if (status != DFS_OK) {
         dfs_files_end_status(request, status, words);
-    } else if (request->node->is_frozen && request->node->was_behind) {
+    } else if (request->node->is_frozen && (open->was_behind || request->node->was_behind)) {
         request->node->was_behind = false; /* the replacement was committed before that lookup */
-        dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was replaced; open it again by its path");
+        dfs_files_end_status(request, DFS_PRECONDITION_FAILED,
+                             "another host replaced the file while it was being opened; try again");
     } else if (changes && request->node->state.is_read_only != 0) { /* shells ignore an error at close */
         request->node->cache = 0;                                   /* the scope may change */
         dfs_files_end_status(request, DFS_DENIED,
@@ -149,6 +151,7 @@ void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_fi
 
     open->base.node = dfs_files_node_use(node);
     open->base.go = open_go;
+    open->was_behind = node->was_behind;
     open->access = wanted->access;
     if ((node->state.is_reserved != 0 || node->entry == 0) && node->dirty == NULL)
         open_go(&open->base, DFS_NOT_FOUND, NULL); /* it was abandoned since the lookup */

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/files/dirty.h"
+#include "core/files/backpressure.h"
 #include "core/files/fill.h"
 #include "core/files/pages.h"
 #include "core/files/session.h"
@@ -15,6 +16,7 @@
 
 struct read {
     struct files_request base;
+    unsigned retries;
     struct files_join join;
     uint64_t offset;
     uint64_t end;
@@ -388,6 +390,9 @@ static void stored_read(struct read *read)
     go(reader);
 }
 
+/* Writes may take the room in the stage while the missing bytes of a read are being fetched. */
+#define NO_SPACE_RETRIES 8
+
 #define LOST_WORDS "this range cannot be read until the file is closed: the local buffer is full, or its disk failed"
 
 static void on_copied(struct files_join *join)
@@ -429,6 +434,16 @@ static bool dirty_peek(struct read *read, const struct files_dirty *dirty)
     return true;
 }
 
+/* Whether the stage has room for all missing bytes of the range. A part of them would only be evicted again. */
+static bool gaps_fit(const struct files_dirty *dirty, uint64_t from, uint64_t end)
+{
+    uint64_t bytes = dirty->files->stages.bytes;
+
+    for (uint64_t to; dfs_files_dirty_misses(dirty, from, end, &from, &to); from = to)
+        bytes += to - from;
+    return bytes <= dirty->files->stages.bytes_max;
+}
+
 static void dirty_read(struct read *read, struct files_dirty *dirty)
 {
     uint64_t from;
@@ -445,6 +460,10 @@ static void dirty_read(struct read *read, struct files_dirty *dirty)
         return;
     }
     if (dfs_files_dirty_misses(dirty, read->offset, read->end, &from, &to)) {
+        if (!gaps_fit(dirty, from, read->end)) { /* once the file is spilled, the read needs no room */
+            dfs_files_backpressure_wait(&read->base);
+            return;
+        }
         dfs_list_push(&dirty->waiting, &read->base.waits);
         dfs_files_fill(dirty, from, to);
         return;
@@ -471,7 +490,7 @@ static void start(struct files_request *request, enum dfs_status status, const c
     const struct files_node *node = request->handle->node;
     const uint64_t size_bytes = node->dirty != NULL ? node->dirty->size_bytes : node->size_bytes;
 
-    if (status != DFS_OK) {
+    if (status != DFS_OK && (status != DFS_NO_SPACE || read->retries++ == NO_SPACE_RETRIES)) {
         dfs_files_end_status(request, status, words);
         return;
     }

@@ -107,6 +107,8 @@ static void on_written(struct files_join *join)
     DFS_ASSERT(dirty->pins > 0);
     if (join->status != DFS_OK)
         dfs_files_dirty_lose(dirty, write->offset, write->offset + write->wanted.bytes, join->status);
+    if (join->status != DFS_OK && write->wanted.appends) /* another host's commit may have moved it meanwhile */
+        dfs_files_dirty_lose(dirty, dirty->edits.append_from, dirty->size_bytes, join->status);
     dirty->pins--;
     dfs_files_dirty_due(dirty);
     write->base.go = written;

@@ -205,6 +205,7 @@ static void spilled(struct files_upload *upload, const struct dfs_m_put_done *do
     dfs_files_upload_free(upload);
     dirty->is_spilled = true;
     dfs_files_dirty_rebase(dirty, &done->file, size_bytes, false);
+    dirty->is_commit_due |= dirty->files->config.commits_all_by_time; /* the upload has stopped the commit timer */
 }
 
 static void committed(struct files_upload *upload, const struct dfs_m_put_done *done)
@@ -213,8 +214,10 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     struct dfs_files *files = dirty->files;
     struct files_node *node = dirty->node;
     const bool is_durable = upload->is_sync || done->replicas_durable > 0;
-    const bool has_foreign_part = files->config.is_mount && upload->kind != DFS_EDIT_REPLACE && upload->reuses_blocks &&
-                                  !dfs_id_equal(&done->previous, &node->file);
+    /* The server accepts an edit of an empty file on top of any other empty version. */
+    const bool is_all_own = dirty->is_spilled && node->size_bytes == 0 && done->item.size_bytes == upload->size_bytes;
+    const bool has_foreign_part = !is_all_own && files->config.is_mount && upload->kind != DFS_EDIT_REPLACE &&
+                                  upload->reuses_blocks && !dfs_id_equal(&done->previous, &node->file);
     /* The server omits the item if another version has replaced this one already. */
     const struct dfs_w_item implied = {.entry = node->entry,
                                        .attributes = node->attributes,
