@@ -120,8 +120,11 @@ static void end(struct sim_run *run, void *arg, bool settled)
     const size_t bytes = meta_path_write(ns, meta_version_path(ns, version), path);
 
     sim_run_violation(run, "sessions", sim_cluster_meta_host(run->cluster),
-                      "no file is open, but the metadata server never frees the %s that it keeps for \"%.*s\"",
-                      meta_version_is_hidden(version) ? "temporary version" : "name reservation", (int)bytes, path);
+                      "the metadata server has leaked %s \"%.*s\": it still exists although "
+                      "all files are closed and the session timeout has passed",
+                      meta_version_is_hidden(version) ? "a hidden version of the file"
+                                                      : "a mount's reservation of the name",
+                      (int)bytes, path);
 }
 
 static const struct sim_message_hook messages[] = {

@@ -123,6 +123,8 @@ uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32
 {
     bool has_locked = false;
 
+    if (history->has_timed_commits)
+        return since;
     for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
         const enum sim_posix_kind kind = call->request.kind;
 

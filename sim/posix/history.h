@@ -61,8 +61,9 @@ struct sim_posix_history {
     size_t calls_count;
     struct sim_posix_step *steps;
     size_t steps_count;
-    uint64_t faults_from; /* before this, no host can lose its locks or reservations */
-    uint64_t delays_from; /* before this, the time limits of the contract hold */
+    uint64_t faults_from;   /* before this, no host can lose its locks or reservations */
+    uint64_t delays_from;   /* before this, the time limits of the contract hold */
+    bool has_timed_commits; /* of all writes, not only of appends */
     uint64_t clock;
 };
 

@@ -13,6 +13,7 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/operator.h"
 #include "sim/world/random.h"
+#include "sim/workload/exercise.h"
 #include "sim/workload/workload.h"
 #include "sim/scenario/scale.h"
 #include "sim/checkers/checkers.h"
@@ -294,6 +295,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .mount = {.large_bytes = (uint64_t)scenario->cluster.mount.large_bytes,
                   .stage_bytes = (uint64_t)sim_scaled(scenario->cluster.mount.stage_bytes, scenario->cluster.scale),
                   .memory_bytes = (uint64_t)sim_scaled(scenario->cluster.mount.memory_bytes, scenario->cluster.scale),
+                  .commits_all_by_time = scenario->cluster.mount.timed_commit,
                   .keep_ns = (dfs_duration_ns)scenario->cluster.mount.names_kept_ns},
         .zones = (uint32_t)scenario->cluster.zones,
         .sites = (uint32_t)scenario->cluster.sites,
@@ -451,6 +453,8 @@ void sim_run_end(struct sim_run *run)
     sim_expects_decide(run->expects);
     sim_nemesis_vacuity(run->nemesis);
     sim_workload_vacuity(run->workload);
+    if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
+        sim_exercise_finish(run, sim_workload_kernels(run->workload));
     if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
         sim_operator_finish(run->admin);
     sim_tell_finish(run);

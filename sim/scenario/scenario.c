@@ -163,6 +163,24 @@ static const struct dfs_conf_key mount_rows[] = {
      .default_text = "1s",
      SIM_DRAWN(60, 0, 3000 * SIM_MS),
      .help = "How long names and attributes are cached without consulting the metadata server."},
+    {.name = "timed_commit",
+     .type = DFS_KEY_FLAG,
+     .offset = offsetof(struct sim_mount_words, timed_commit),
+     .default_text = "false",
+     .help = "Commit all writes within seconds, as `dfs mount --timed-commit all` does."},
+    {.name = "exercise",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_mount_words, exercise),
+     .default_text = "0",
+     .max = 10000,
+     .help = "After the run, make this many rounds of file system calls on the first two mounts, and compare each "
+             "result with an exact model. This is skipped while any fault lasts."},
+    {.name = "unmount",
+     .type = DFS_KEY_FLAG,
+     .offset = offsetof(struct sim_mount_words, unmount),
+     .default_text = "false",
+     SIM_DRAWN(80, 1, 1),
+     .help = "After the run, check that each mount has released its inodes, handles and buffers, and unmount it."},
 };
 static const struct dfs_keytable mount_table = {
     .name = "mount", SIM_ROWS(mount_rows), .help = "The cache settings of a mount."};

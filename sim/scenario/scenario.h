@@ -169,6 +169,9 @@ struct sim_mount_words {
     int64_t large_bytes;
     int64_t memory_bytes;
     int64_t names_kept_ns;
+    int64_t exercise;
+    bool timed_commit;
+    bool unmount;
 };
 
 struct sim_journal_words {

@@ -119,7 +119,6 @@ static const char *impossible(enum sim_fault_kind kind, struct sim_host_ref ref)
     case SIM_FAULT_SYNC_SLOW:
     case SIM_FAULT_BIT_ROT:
     case SIM_FAULT_DISK_FULL:
-    case SIM_FAULT_DISK_ERROR:
     case SIM_FAULT_DISK_SLOW:
     case SIM_FAULT_DISK_VANISH:
     case SIM_FAULT_DISK_STALE:

@@ -19,6 +19,7 @@
  *     everywhere, but only destroyed within the budget.
  *   - A quarter have a storm (swarm_storm.c): temporary faults without a budget, aimed at state transitions. Some others
  *     have a loss from which an operator recovers (swarm_recoveries.c).
+ *   - One in ten tests only mounts (swarm_mounts.c): small caches, lost sessions, errors of their disks.
  *   - One seed in ten goes beyond the budget: as many servers as there are copies, or more, are lost for good within an
  *     interval. Reading a file that only they had must give DATA_LOST, and fsck must name it. All others must be
  *     readable.

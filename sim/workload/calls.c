@@ -117,6 +117,9 @@ static bool is_excused(const struct process *process, enum dfs_status status)
     /* A documented limit: changes that did not fit into the cache cannot be merged with those of another host. */
     if (status == DFS_IO && client_of(process)->has_spilled)
         return true;
+    if (status == DFS_NO_SPACE && process->chooser.has_mount &&
+        sim_kernel_stage_was_too_small(process->calls->kernels[process->operation->client]))
+        return true;
     if (first == DFS_NEVER)
         return false;
     /* An open file stays readable while its data servers work and its session lasts. */
@@ -668,6 +671,7 @@ static void check_directory(struct sim_run *run, struct directory *directory)
         {"posix_names", sim_posix_check_names}, {"posix_data", sim_posix_check_data}, {"locks", sim_posix_check_locks}};
     struct sim_posix_history *history = &directory->history;
 
+    history->has_timed_commits = run->scenario->cluster.mount.timed_commit;
     history->faults_from = first_fault_at(run);
     history->delays_from = is_prompt(run->scenario) ? history->faults_from : 0;
     for (size_t i = 0; i < sizeof checkers / sizeof checkers[0]; i++) {

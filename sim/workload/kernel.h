@@ -126,6 +126,17 @@ void sim_kernel_call(struct sim_kernel *kernel, struct sim_call *call);
 /* The machine has answered a command, or asks for an invalidation. false: it was none of the kernel's. */
 bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const struct dfs_files_result *result);
 
+/* Offers the machine's answers to `take` first, which returns whether one was its own. NULL ends that. */
+void sim_kernel_intercept(struct sim_kernel *kernel,
+                          bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg);
+
+/* Whether the limit of docs/mount.md has applied to this mount: its stage had no room for partly overwritten blocks.
+ * That excuses NO_SPACE. */
+bool sim_kernel_stage_was_too_small(const struct sim_kernel *kernel);
+
+/* Forgets all names and unused inodes. Returns whether only the root is left, and nothing is in progress. */
+bool sim_kernel_drop_caches(struct sim_kernel *kernel);
+
 /* The host went down: nothing is kept, and no call is ever done. */
 void sim_kernel_down(struct sim_kernel *kernel);
 

@@ -242,6 +242,15 @@ void sim_dentry_set(struct sim_kernel *kernel, uint64_t parent, const char *name
     dentry->valid_until = until;
 }
 
+bool sim_kernel_drop_caches(struct sim_kernel *kernel)
+{
+    for (struct dfs_list *at; (at = dfs_list_pop(&kernel->dentries)) != NULL;)
+        dfs_free(dfs_container_of(at, struct dentry, link));
+    kernel->has_garbage = true;
+    sim_inodes_collect(kernel);
+    return dfs_list_empty(&kernel->calls) && kernel->inodes.next->next == &kernel->inodes;
+}
+
 /* Leaves only the root. */
 void sim_caches_clear(struct sim_kernel *kernel)
 {

@@ -46,6 +46,9 @@ struct sim_kernel {
     struct dfs_list calls;
     struct dfs_list timers;
     struct dfs_buf_pool pool;
+    bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result);
+    void *take_arg;
+    bool stage_was_too_small;
     uint64_t clock;   /* orders requests and changes of the caches */
     bool is_running;  /* calls are being advanced further up the stack */
     bool has_garbage; /* an inode may have lost its last user */

@@ -79,6 +79,8 @@ static void open_file(struct program *program, const char *path, unsigned how, b
     program->call.how = how;
     program->opened_at = now_of(program);
     if (in_place) {
+        if (program->programs->run->scenario->cluster.mount.timed_commit && (how & SIM_OPEN_APPENDS) == 0)
+            sim_closes_torn(&program->programs->closes, path); /* other hosts may see it half written */
         program->is_in_place = true;
         sim_closes_writes(&program->programs->closes, path, program->operation->client, true, now_of(program));
     }

@@ -743,6 +743,11 @@ struct sim_operation *sim_workload_get(struct sim_workload *workload, uint32_t c
     return ask(workload, client, &wish, SIM_TOKEN_GOOD);
 }
 
+struct sim_kernel *const *sim_workload_kernels(const struct sim_workload *workload)
+{
+    return sim_programs_kernels(workload->programs);
+}
+
 struct reader {
     struct sim_workload *workload;
     uint32_t client;

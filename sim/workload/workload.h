@@ -58,4 +58,7 @@ bool sim_workload_none_succeeded(const struct sim_workload *workload, enum sim_o
  * expectation says that this is meant. */
 void sim_workload_vacuity(struct sim_workload *workload);
 
+/* The kernel of each mount. */
+struct sim_kernel *const *sim_workload_kernels(const struct sim_workload *workload);
+
 #endif

@@ -342,6 +342,7 @@ static struct dfs_files_config mount_config(const struct sim_cluster *cluster, c
                                      .uid = 1000,
                                      .gid = 1000,
                                      .keep_ns = cluster->options.mount.keep_ns,
+                                     .commits_all_by_time = cluster->options.mount.commits_all_by_time,
                                      .is_mount = true};
 }
 

@@ -53,6 +53,7 @@ struct sim_cluster_mount {
     uint64_t large_bytes; /* 0: the mount's own thresholds */
     uint64_t memory_bytes;
     dfs_duration_ns keep_ns;
+    bool commits_all_by_time;
 };
 
 struct sim_cluster_options {

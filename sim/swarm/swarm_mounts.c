@@ -1,0 +1,109 @@
+/* The servers of these seeds stay healthy, because after any fault the checkers must excuse errors and delays. */
+#include "sim/swarm/swarm_mounts.h"
+
+#include <stdio.h>
+
+#define MOUNTS_PERCENT 12
+#define SMALL_STAGE_PERCENT 50 /* of those */
+
+enum theme { NO_FAULTS, LOST_SESSIONS, STAGE_ERRORS };
+
+static struct sim_work *add_mix(struct swarm *swarm, enum sim_operation_kind kind, int64_t from_ns, int64_t to_ns,
+                                int64_t rate)
+{
+    struct sim_work *mix = sim_scenario_work(swarm->scenario);
+
+    mix->is_mix = mix->to_seen = true;
+    mix->from_ns = from_ns;
+    mix->to_ns = to_ns;
+    mix->clients.count = 0;
+    sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
+    mix->rate_millionths = 1000000 * rate;
+    mix->paths = between(swarm, DRAW_MOUNTS, 10, 1, 3);
+    for (unsigned other = 0; other < SIM_OP_COUNT; other++)
+        mix->weights[other] = other == kind;
+    return mix;
+}
+
+/* The time limits of docs/sharing.md are checked only on a fast network with fast disks. */
+static void use_defaults(struct sim_scenario *scenario)
+{
+    struct sim_scenario usual;
+
+    sim_scenario_init(&usual);
+    scenario->network = usual.network;
+    scenario->disk = usual.disk;
+    scenario->admin = usual.admin;
+    scenario->cluster.bounds = usual.cluster.bounds;
+    scenario->cluster.owns_count = 0;
+    sim_scenario_close(&usual);
+}
+
+static void silence_mount(struct swarm *swarm, uint32_t client)
+{
+    const uint64_t number = 100 + 10 * (uint64_t)client;
+    const bool pauses = chance(swarm, DRAW_MOUNTS, number, 50);
+    struct sim_fault *fault = sim_swarm_fault(swarm, pauses ? SIM_FAULT_PAUSE : SIM_FAULT_PARTITION,
+                                              MS(between(swarm, DRAW_MOUNTS, number + 1, 1000, 3000)),
+                                              MS(between(swarm, DRAW_MOUNTS, number + 2, 59000, 69000)));
+
+    sim_host_refs_add(pauses ? &fault->hosts : &fault->groups[0], SIM_HOST_CLIENT, client);
+    if (!pauses) {
+        fault->groups_count = 2;
+        sim_host_refs_add(&fault->groups[1], SIM_HOST_REST, 0);
+    }
+}
+
+/* All mounts but one are silent for about the session timeout, and that one then wants their locks and names. */
+static void lose_sessions(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+
+    scenario->duration_ns = S(76);
+    scenario->settle_ns = SLOW_SETTLE_NS;
+    add_mix(swarm, SIM_OP_CALLS, 0, S(3), 12);
+    add_mix(swarm, SIM_OP_CALLS, S(62), S(74), 3);
+    for (uint32_t client = 1; client < scenario->cluster.mounts; client++)
+        silence_mount(swarm, client);
+}
+
+static void break_stage(struct swarm *swarm)
+{
+    struct sim_fault *fault =
+        sim_swarm_fault(swarm, SIM_FAULT_DISK_ERROR, MS(between(swarm, DRAW_MOUNTS, 21, 1000, 5000)), S(5));
+
+    sim_host_refs_add(&fault->hosts, SIM_HOST_CLIENT, 0);
+    fault->ppb_seen = true;
+    fault->ppb = 10000000 * between(swarm, DRAW_MOUNTS, 22, 5, 50);
+    swarm->scenario->cluster.mount.memory_bytes = 1000 * between(swarm, DRAW_MOUNTS, 23, 8, 40);
+}
+
+bool sim_swarm_mounts(struct swarm *swarm)
+{
+    static const enum theme themes[] = {NO_FAULTS, NO_FAULTS, NO_FAULTS, LOST_SESSIONS, LOST_SESSIONS, STAGE_ERRORS};
+    const enum theme theme = themes[between(swarm, DRAW_MOUNTS, 1, 0, sizeof themes / sizeof themes[0] - 1)];
+    struct sim_scenario *scenario = swarm->scenario;
+    struct sim_cluster_words *cluster = &scenario->cluster;
+
+    if (swarm->beyond || !chance(swarm, DRAW_MOUNTS, 0, MOUNTS_PERCENT))
+        return false;
+    use_defaults(scenario);
+    sim_swarm_holds_nothing(swarm);
+
+    cluster->mounts = between(swarm, DRAW_MOUNTS, 2, 2, 3);
+    cluster->clients = cluster->mounts + 1;
+    cluster->mount.timed_commit = chance(swarm, DRAW_MOUNTS, 6, 20);
+    cluster->mount.exercise = theme == LOST_SESSIONS ? 0 : 8;
+    if (chance(swarm, DRAW_MOUNTS, 3, SMALL_STAGE_PERCENT)) {
+        cluster->settings.block_min_bytes = 2000;
+        cluster->settings.block_max_bytes = 8000;
+        cluster->mount.stage_bytes = 1000 * between(swarm, DRAW_MOUNTS, 4, 40, 100);
+    }
+    if (theme == LOST_SESSIONS)
+        lose_sessions(swarm);
+    else
+        add_mix(swarm, SIM_OP_CALLS, 0, S(10), between(swarm, DRAW_MOUNTS, 5, 4, 10));
+    if (theme == STAGE_ERRORS)
+        break_stage(swarm);
+    return true;
+}
