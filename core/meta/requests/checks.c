@@ -200,8 +200,10 @@ static void check_server(const struct saying *saying, const struct meta_node *no
 {
     const struct dfs_meta *meta = saying->meta;
 
-    /* It joins again and again, so its state changes all the time. */
-    if (node->udp_blocked && !node->forgotten && node->control.peer != NULL) {
+    /* It joins again and again, so its state changes all the time. A host that died after a lost heartbeat looks the
+     * same at first, but then stays silent. */
+    if (node->udp_blocked && !node->forgotten && node->control.peer != NULL &&
+        meta->fair - node->control.peer->heard_at < 2 * meta->config.heartbeat_interval_ns * DFS_REJOIN_INTERVALS_MAX) {
         say(saying, META_CHECK_UDP_BLOCKED, node, "it is connected, but its UDP heartbeats do not arrive");
         return;
     }

@@ -8,6 +8,7 @@
 #include "core/meta/requests/hello.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/outcomes.h"
 
 void meta_on_drain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_drain *drain)
 {
@@ -20,8 +21,15 @@ void meta_on_drain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         meta_reply_status(meta, peer, request, DFS_NOT_FOUND, "no such data server; see dfs node list");
         return;
     }
+    if (meta_outcomes_find(meta->outcomes, &drain->operation) != NULL) { /* a late copy must not undo a newer request */
+        meta_reply_status(meta, peer, request, DFS_OK, NULL);
+        return;
+    }
     before = node->state;
-    /* It assigns a state, so that a repetition needs no memory. */
+    meta_append_group(meta);
+    if (!dfs_id_is_zero(&drain->operation))
+        meta_append(meta, META_RECORD_OUTCOME,
+                    &(struct meta_r_outcome){.operation = drain->operation, .status = DFS_OK});
     if (node->member.draining != (drain->on != 0)) {
         meta_audit_node(meta, peer,
                         drain->on != 0 ? "data server drained (drain started, not yet complete)"
@@ -29,7 +37,6 @@ void meta_on_drain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
                         &drain->node);
         meta_node_record(meta, node, &record);
         record.draining = drain->on;
-        meta_append_group(meta);
         meta_append(meta, META_RECORD_NODE, &record);
         meta_member_refresh(meta, node, "drain");
         if (node->state == before) /* joining or in maintenance: its copies count otherwise all the same */

@@ -317,6 +317,25 @@ static void a_silent_node_is_a_suspect_after_undrain(void **state)
     nrig_close(&r);
 }
 
+static void a_late_copy_of_a_drain_does_not_undo_the_undrain(void **state)
+{
+    struct dfs_m_drain drain = {.operation = {{1}}, .on = 1};
+
+    (void)state;
+    nrig_init(&r);
+    nrig_start(&r);
+    bring_to('A');
+    drain.node = r.nodes[0].id;
+    for (unsigned copy = 0; copy < 2; copy++) {
+        fake_receive(&r.f, person, 3, DFS_MSG_DRAIN, &drain, NULL, 0);
+        fake_disk_run(&r.f);
+        assert_int_equal(fake_sent(&r.f, person).body->status.status, DFS_OK);
+        assert_int_equal(nrig_state(&r, 0), copy == 0 ? DFS_NODE_DRAINING : DFS_NODE_ACTIVE);
+        set_draining(0, false);
+    }
+    nrig_close(&r);
+}
+
 /* The node is drained while it joins. It becomes DRAINING, whichever of the last two messages comes first. */
 static void a_node_that_is_to_drain_joins_as_draining(void **state)
 {
@@ -408,6 +427,7 @@ int main(void)
         cmocka_unit_test(each_event_in_each_state),
         cmocka_unit_test(a_leave_without_maintenance_evicts),
         cmocka_unit_test(a_silent_node_is_a_suspect_after_undrain),
+        cmocka_unit_test(a_late_copy_of_a_drain_does_not_undo_the_undrain),
         cmocka_unit_test(a_node_that_is_to_drain_joins_as_draining),
         cmocka_unit_test(an_evicted_node_must_join_again),
         cmocka_unit_test(a_leaving_node_gets_the_newest_journal_position),
