@@ -215,6 +215,9 @@ static void on_step_ends(struct sim_call *call, const struct sim_name_step *ende
     if ((ended->code == DFS_FILES_CREATE && ended->status == DFS_EXISTS && (call->how & SIM_OPEN_EXCLUSIVE) == 0) ||
         name >= SIM_POSIX_NAMES || ended->name[1] != '\0')
         return;
+    /* A fenced mount refuses a change without sending it, so it cannot happen later. */
+    if (ended->status == DFS_SESSION_ENDED && sim_run_time(process->calls->run) <= process->step_began)
+        return;
     const enum sim_posix_kind kind = is_lookup ? SIM_POSIX_STAT : process->request.kind;
     /* The reply to a repeated MAKE names whatever is at the path by then. */
     const bool has_entry = is_lookup || kind == SIM_POSIX_OPEN ||

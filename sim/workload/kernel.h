@@ -102,6 +102,7 @@ struct sim_call {
         bool is_blocked; /* by the lock of an inode or page */
         bool is_retry;
         bool has_begun;
+        bool has_missed_end; /* a concurrent write made the kernel ignore a short read */
         struct sim_walk walks[2];
         struct sim_walk *walk; /* that of the running LOOKUP */
         uint64_t locked[2];    /* nodes whose inode locks it holds */

@@ -79,14 +79,14 @@ static void read_file(struct sim_kernel *kernel, struct sim_call *call, struct i
         state->moved += bytes;
     }
     /* Linux discards attributes that an invalidation has overtaken, so the read may have ended at an older size. */
-    call->is_torn = inode->changed_clock > state->began_clock || is_changing(kernel, inode) ||
+    call->is_torn = inode->changed_clock > state->began_clock || is_changing(kernel, inode) || state->has_missed_end ||
                     (state->moved < call->count && inode->valid_until == 0);
     call->bytes = state->content;
     call->count = state->moved;
     sim_kernel_finish(kernel, call, DFS_OK);
 }
 
-static void pages_arrived(struct sim_kernel *kernel, const struct sim_call *call, struct inode *inode,
+static void pages_arrived(struct sim_kernel *kernel, struct sim_call *call, struct inode *inode,
                           const struct dfs_files_result *result)
 {
     const size_t end = (call->state.page + call->state.pages) * PAGE_BYTES;
@@ -107,6 +107,7 @@ static void pages_arrived(struct sim_kernel *kernel, const struct sim_call *call
         inode->size_bytes = at;
         inode->attributes_clock = inode->changed_clock = ++kernel->clock;
     }
+    call->state.has_missed_end |= at < end && at < inode->size_bytes;
 }
 
 /* Writes ----------------------------------------------------------------------------------------------------------- */
