@@ -180,16 +180,19 @@ static void mark_set(struct dfs_meta *meta)
     const uint64_t bytes = journal_bytes(meta);
     const uint64_t last = servers->marks_count == 0 ? 0 : servers->marks[servers->marks_count - 1].bytes;
 
-    if (servers->marks_count == META_SERVER_MARKS || bytes - last < meta_servers_room(meta) / META_SERVER_MARKS)
+    if (bytes - last < meta_servers_room(meta) / META_SERVER_MARKS)
         return;
+    if (servers->marks_count == META_SERVER_MARKS) /* without a recent mark, no trim would seem to free any room */
+        servers->marks_count--;
     servers->marks[servers->marks_count++] = (struct meta_server_mark){.batch = meta->journal->synced, .bytes = bytes};
 }
 
 /* The marks before the first batch that is kept are of no use, but for the newest of them. */
-static void marks_drop(struct meta_servers *servers)
+void meta_servers_trimmed(struct meta_servers *servers, uint64_t first)
 {
     uint32_t gone = 0;
 
+    servers->first = first;
     while (gone + 1 < servers->marks_count && servers->marks[gone + 1].batch < servers->first)
         gone++;
     for (uint32_t i = gone; gone > 0 && i < servers->marks_count; i++)
@@ -269,8 +272,7 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         servers->trimming = false;
         meta_lead_answer(meta->lead, META_LOG_REST(done->token), done->status);
         if (done->status == DFS_OK) {
-            servers->first = servers->first_next;
-            marks_drop(servers);
+            meta_servers_trimmed(servers, servers->first_next);
             meta_history_trimmed(&servers->history);
         }
         return;
@@ -284,7 +286,6 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         return;
     dfs_trouble_over(&servers->trouble, &meta->env);
     hear(meta, done);
-    mark_set(meta);
     checkpoint_for_space(meta);
     meta_history_step(&servers->history, &meta->env, meta->now, servers->tells + meta->lead->beats, done->revision);
     trim(meta);
@@ -296,6 +297,7 @@ dfs_time_ns meta_servers_step(struct dfs_meta *meta)
 
     const bool is_silent = meta->phase == META_BOOTING && !meta->journal->is_ahead && !servers->is_comparing;
 
+    mark_set(meta);
     if (meta_lead_is_alone(meta->lead) || is_silent || servers->telling)
         return DFS_NEVER;
     if (servers->tells == 0)

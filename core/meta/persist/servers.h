@@ -83,6 +83,9 @@ uint64_t meta_servers_room(const struct dfs_meta *meta);
 /* Bytes of journal that are kept. 0: the journal is local. */
 uint64_t meta_servers_room_used(const struct dfs_meta *meta);
 
+/* The log now begins with batch `first`, whichever server has trimmed it. */
+void meta_servers_trimmed(struct meta_servers *servers, uint64_t first);
+
 /* An operator gives up a metadata server that says nothing any more. false: there is none with this id, or it is heard. */
 bool meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id);
 

@@ -393,6 +393,7 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
         return;
     }
     dfs_trouble_over(&standby->trouble, &meta->env);
+    meta_servers_trimmed(meta->servers, done->first);
     if (!apply(meta, done))
         return;
     if (standby->next <= done->last)
