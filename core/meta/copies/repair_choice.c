@@ -178,6 +178,16 @@ static bool has_source_that_opens(const struct meta_repair *repair, meta_block_n
     return false;
 }
 
+/* Whether no replica is missing, so that a transfer can wait for one particular source. */
+static bool has_all_sources(const struct meta_repair *repair, meta_block_no number)
+{
+    uint32_t sources = 0;
+
+    for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0; no = meta_blockmap_next(repair->map, no))
+        sources += may_be_source(repair, meta_blockmap_copy(repair->map, no));
+    return sources >= meta_repair_block(repair, number)->file->copies_wanted;
+}
+
 /* A throttled source is busy although nothing is running, so the blocks that wait for it count too. */
 static uint64_t backlog_of(const struct meta_repair_node *node)
 {
@@ -205,7 +215,7 @@ uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_
         if (!may_be_source(repair, copy) || (copy->stays_closed && has_source_that_opens(repair, number)))
             continue;
         /* A move copies the replica that it removes: another one may be damaged in a way that only a reader sees. */
-        if (move != NULL && copy->node == move->from && copy->node != avoid) {
+        if (move != NULL && copy->node == move->from && (copy->node != avoid || has_all_sources(repair, number))) {
             *ret_park = copy->node;
             return meta_repair_side_is_free(repair, node, META_SOURCE, now) ? copy->node : META_NODE_NONE;
         }
