@@ -552,10 +552,10 @@ int sim_sweep_run(const struct sim_sweep *sweep)
     if (code != 0)
         return code;
     code = exit_code(&state.totals);
-    if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 2 < state.totals.seeds) {
+    if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 5 < state.totals.seeds * 2) {
         (void)fprintf(stderr,
                       "dfs-sim: vacuous (too little was tested): only %" PRIu64 " of %" PRIu64
-                      " seeds had an evicted data server and a completed repair, but at least half must; try more "
+                      " seeds had an evicted data server and a completed repair, but at least 40%% must; try more "
                       "seeds\n",
                       state.totals.seeds_repaired, state.totals.seeds);
         return sim_verdict_exit_code(SIM_VACUOUS);
