@@ -18,6 +18,12 @@ static enum dfs_status belongs(struct dfs_key_reader *reader, const struct dfs_j
                                "is only valid for %s", where);
 }
 
+static enum dfs_status refuse_for(struct dfs_key_reader *reader, const struct dfs_json_node *object, const char *with)
+{
+    return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "for"), reader->error,
+                               "cannot be combined with %s; remove \"for\"", with);
+}
+
 static enum dfs_status check_random(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                     struct sim_fault *fault)
 {
@@ -194,8 +200,7 @@ static enum dfs_status check_journal(struct dfs_key_reader *reader, const struct
                               "\"taken\" (the time of a snapshot) is only valid for the journal faults \"put back\" "
                               "and \"lost and recovered\"");
     if (is_put_back && fault->for_seen)
-        return belongs(reader, object, "for",
-                       "journal faults that last for some time; \"put back\" restores a snapshot instantly");
+        return refuse_for(reader, object, "\"put back\", which is instantaneous");
     if ((is_put_back || fault->taken_seen) && !fault->triggered && fault->taken_ns >= fault->at_ns)
         return dfs_key_refuse(reader, value, "the snapshot (\"taken\") must be earlier than the fault (\"at\")");
     return DFS_OK;
@@ -240,15 +245,13 @@ static enum dfs_status check_start_on(struct dfs_key_reader *reader, const struc
         return dfs_key_refuse(reader, object,
                               "missing key \"for\" (how long the host runs before its \"late\" disk is mounted)");
     if (fault->disk == SIM_START_OWN && fault->for_seen)
-        return belongs(reader, object, "for",
-                       "a temporary change of disk; with \"disk\": \"own\", the host keeps its own disk permanently");
+        return refuse_for(reader, object, "\"disk\": \"own\", which is permanent");
     for (uint32_t i = 0; i < fault->hosts.count && fault->disk == SIM_START_NEW; i++) {
         if (impossible(SIM_FAULT_DRAIN, fault->hosts.refs[i]) != NULL)
             return dfs_key_refuse(reader, value, "the disk \"new\" is only valid for data servers");
     }
     if (fault->disk == SIM_START_NEW && fault->for_seen)
-        return belongs(reader, object, "for",
-                       "a temporary change of disk; with \"disk\": \"new\", the replacement is permanent");
+        return refuse_for(reader, object, "\"disk\": \"new\", which is permanent");
     if (fault->starts > 1 && !fault->for_seen)
         return dfs_key_refuse(
             reader, object,
