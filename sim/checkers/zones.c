@@ -153,7 +153,9 @@ static bool is_excused(const struct sim_run *run, const struct state *state, uin
         return false;
     const dfs_duration_ns past = sim_world_now(run->world) - since;
 
-    return past < CALM_INTERVALS * interval || (past < SUSPECT_INTERVALS_MAX * interval && is_no_target(run, data));
+    /* An inventory takes as long as the server has blocks. The checker `progress` makes sure that it ends. */
+    return past < CALM_INTERVALS * interval || state_of(run, data) == DFS_NODE_JOINING ||
+           (past < SUSPECT_INTERVALS_MAX * interval && is_no_target(run, data));
 }
 
 static bool is_certain(struct sim_run *run, const struct state *state, uint32_t data)

@@ -79,6 +79,8 @@ static void others_die(const struct day *day, int64_t after_ns)
     /* Repair gets its usual time before the crashes. That is too short for servers that refuse most copies. */
     words->bounds.data_writes = 256;
     words->bounds.data_copies = 16;
+    if (words->sites > 1) /* or for few transfers at a time, if each takes several long round trips */
+        words->settings.repair_per_source = words->settings.repair_per_target = words->settings.repair_total = 8;
     for (uint32_t i = 1; i < day->swarm->replication; i++) {
         struct sim_fault *crash =
             fault_of_host(day, SIM_FAULT_CRASH, after_ns + ms(day, 50 + i, 0, 100), 0, other_host(day, i));
