@@ -278,31 +278,12 @@ static void on_command(struct dfs_meta *meta, const struct dfs_event *event)
     }
 }
 
-static void on_restore_synced(struct dfs_meta *meta, const struct meta_after *after)
-{
-    (void)after;
-    meta_boot_end_restore(meta);
-}
-
-/* If a restore ended before data servers have joined, a restart would lock them all out. A server with a shared journal
- * cannot wait for them: it may restart as a standby, and lead only much later. */
-static void restore_step(struct dfs_meta *meta)
-{
-    const bool has_members =
-        meta->nodes->warm && (meta->nodes->count == 0 || dfs_meta_keyring(meta)->members_count > 0);
-
-    if (!meta->is_restore_open || (meta_lead_is_alone(meta->lead) && !has_members))
-        return;
-    meta->is_restore_open = false;
-    meta_after_sync(meta, on_restore_synced, &(struct meta_after){0});
-}
-
 /* Requests are decided from now on. */
 static void on_serving(struct dfs_meta *meta)
 {
     /* A move to the shared journal and a recovery serve nobody: the next start is the first after the restore. */
-    meta->is_restore_open =
-        meta->restored && meta->config.journal_move != DFS_META_MOVE_TO_SHARED && !meta_recovery_is_wanted(meta);
+    if (meta->config.journal_move != DFS_META_MOVE_TO_SHARED && !meta_recovery_is_wanted(meta))
+        meta_boot_served(meta);
     meta_members_start(meta);
     meta_clients_start(meta);
 }
@@ -561,7 +542,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_expiry_step(meta));
         next = dfs_time_min(next, meta_backup_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
-        restore_step(meta);
+        meta_following_step(meta);
     }
     return next;
 }

@@ -6,6 +6,7 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import subprocess
 import sys
 
 import harness
@@ -116,6 +117,28 @@ def test_backup() -> None:
             cluster.up()
             expect(files_of(cluster) == before, "the files of the backup are whole with a new shared journal")
             wait_until(lambda: not os.path.exists(cluster.path("again/restored")), 10, "only the first start is that of a restored directory")
+
+
+def test_restart_before_data_servers_join() -> None:
+    """Data servers have seen a newer journal than the backup, and meet only the second leader after the restore."""
+    with Etcd(members=1) as etcd, Cluster(data=3) as cluster:
+        cluster.good("put", cluster.random_file("f", 1000), "f")
+        before = files_of(cluster)
+        cluster.good("meta", "backup", cluster.file("backup.tar"))
+        cluster.good("put", cluster.file("f"), "newer")
+        for name in ("meta", "d1", "d2", "d3"):
+            cluster.stop(name)
+        cluster.good("meta", "restore", cluster.file("backup.tar"), "--dir", cluster.path("restored"))
+        cluster.set("meta", "data_dir", "restored")
+        use_etcd(cluster, etcd)
+        move(cluster, "etcd")
+        with subprocess.Popen([program("dfs-meta"), "--config", cluster.path("meta.json")]) as first:
+            try:
+                wait_until(lambda: not os.path.exists(cluster.path("restored/restored")), 120, "the first start serves")
+            finally:
+                first.kill()
+        cluster.up()
+        expect(files_of(cluster) == before, "the files of the backup are whole")
 
 
 def test_advertise_leads_to_this_host_only() -> None:

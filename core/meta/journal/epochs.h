@@ -36,6 +36,7 @@ struct meta_epoch {
     bool beyond;        /* a data server has seen more of it than this journal has */
     bool cut;           /* it was decided to go on without that */
     bool released;      /* an operator gave up the blocks of this epoch that no file has */
+    bool restoring;     /* no data server has joined since a restore; the next epoch inherits this */
 };
 
 struct meta_epochs {

@@ -105,7 +105,7 @@
 /* One entry of core/meta/journal/epochs.h. Each start writes the entry of the epoch before it, with its end, and its own. */
 #define META_FIELDS_R_EPOCH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, mark) DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, batch_end) DFS_U64(NUM, S, ended_ms) \
-    DFS_BOOL(NUM, S, cut) DFS_BOOL(NUM, S, released) DFS_BOOL(NUM, S, beyond)
+    DFS_BOOL(NUM, S, cut) DFS_BOOL(NUM, S, released) DFS_BOOL(NUM, S, beyond) DFS_BOOL(NUM, S, restoring)
 
 /* For how long metadata has served, all its starts together: a clock that cannot be set, and that stops while metadata is away. numbers_reserved: clients may
  * know version numbers up to this one, though their versions may be lost (persist/numbers.h). */

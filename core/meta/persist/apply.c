@@ -476,12 +476,15 @@ static enum dfs_status apply_epoch(struct dfs_meta *meta, const struct meta_r_ep
                                      .ended_ms = record->ended_ms,
                                      .cut = record->cut != 0,
                                      .released = record->released != 0,
-                                     .beyond = record->beyond != 0};
+                                     .beyond = record->beyond != 0,
+                                     .restoring = record->restoring != 0};
 
     if (!meta_epochs_assign(meta->epochs, &entry))
         return DFS_BAD_REQUEST;
-    if (entry.batch_end == META_EPOCH_RUNS)
+    if (entry.batch_end == META_EPOCH_RUNS && meta->mark != entry.mark) {
         meta->mark = entry.mark;
+        meta->served_since = meta->now; /* on a standby too: nobody served before, and the trash must not age for it */
+    }
     return DFS_OK;
 }
 

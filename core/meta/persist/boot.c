@@ -765,9 +765,10 @@ void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     }
 }
 
-void meta_boot_end_restore(struct dfs_meta *meta)
+void meta_boot_served(struct dfs_meta *meta)
 {
-    remove_file(meta, META_RESTORED_NAME);
+    if (meta->restored)
+        remove_file(meta, META_RESTORED_NAME);
 }
 
 void meta_boot_on_synced(struct dfs_meta *meta)

@@ -18,9 +18,8 @@ void meta_boot_start(struct dfs_meta *meta);
 void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
 /* The journal has synced something. When that was the last of OPENING, metadata is SERVING from now on. */
 void meta_boot_on_synced(struct dfs_meta *meta);
-/* After a restore, data servers that have seen a newer journal may join. This makes the current start the last one that
- * admits them. */
-void meta_boot_end_restore(struct dfs_meta *meta);
+/* The server is serving, so the next start is not the first one after a restore. */
+void meta_boot_served(struct dfs_meta *meta);
 void meta_boot_close(struct dfs_meta *meta); /* does nothing when there is none */
 
 #endif

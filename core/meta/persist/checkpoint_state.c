@@ -146,6 +146,7 @@ static void write_epoch(struct dfs_meta *meta)
                                      .batch_end = is_taken_over && epoch->mark == checkpoint->mark ? META_EPOCH_RUNS
                                                                                                    : epoch->batch_end,
                                      .ended_ms = epoch->ended_ms,
+                                     .restoring = epoch->restoring,
                                      .cut = epoch->cut,
                                      .released = epoch->released,
                                      .beyond = epoch->beyond});

@@ -79,7 +79,7 @@ static bool reaches(const struct dfs_meta *meta, uint64_t position)
 
 static bool follows(struct dfs_meta *meta, const struct dfs_m_join *join)
 {
-    const bool may_cut = meta->restored || join->accept != 0;
+    const bool may_cut = meta->admits_newer || join->accept != 0;
 
     if (join->mark_seen == 0)
         return may_cut || reaches(meta, join->journal_seen);
@@ -131,11 +131,24 @@ bool meta_following_admit(struct dfs_meta *meta, const struct dfs_m_join *join)
         return false;
     }
     forget(meta, &join->node);
-    if (meta->restored || join->accept != 0 || join->incarnation > meta->nodes->incarnation)
+    if (meta->admits_newer || join->accept != 0 || join->incarnation > meta->nodes->incarnation)
         skip_incarnations(meta);
     if (join->accept != 0)
         meta_numbers_skip(meta);
     return true;
+}
+
+void meta_following_step(struct dfs_meta *meta)
+{
+    const struct meta_epoch *epoch = meta->admits_newer ? meta_epochs_find(meta->epochs, meta->mark) : NULL;
+
+    if (epoch == NULL || !epoch->restoring || !meta->nodes->warm || meta->nodes->states[DFS_NODE_ACTIVE] == 0)
+        return;
+    meta_append_group(meta);
+    meta_append(
+        meta, META_RECORD_EPOCH,
+        &(struct meta_r_epoch){
+            .mark = epoch->mark, .epoch = epoch->number, .batch_end = epoch->batch_end, .ended_ms = epoch->ended_ms});
 }
 
 uint32_t meta_following_refusals(const struct dfs_meta *meta)

@@ -29,10 +29,13 @@ void meta_following_init(struct dfs_meta *meta);
 void meta_following_close(struct dfs_meta *meta);
 
 /*
- * May this data server follow this journal? In the first epoch after `dfs meta restore`, or when the data server was started with the permission (`accept`), a
+ * May this data server follow this journal? After `dfs meta restore`, or when the data server was started with the permission (`accept`), a
  * mark that the journal lacks is journaled as cut off, and the answer is yes. false: it is remembered as one that refuses.
  */
 bool meta_following_admit(struct dfs_meta *meta, const struct dfs_m_join *join);
+
+/* Once data servers have joined after a restore, makes this epoch the last one that admits those of a newer journal. */
+void meta_following_step(struct dfs_meta *meta);
 
 /* NULL when changes can be taken; otherwise why not, for people. */
 const char *meta_following_trouble(const struct dfs_meta *meta);

@@ -93,6 +93,7 @@ void meta_epoch_begin(struct dfs_meta *meta)
 {
     const struct meta_epoch *last = meta_epochs_find(meta->epochs, meta->mark);
 
+    meta->admits_newer = meta->restored || (last != NULL && last->restoring);
     meta_numbers_begin(meta);
     meta_append(meta, META_RECORD_FORMAT,
                 &(struct meta_r_format){.format = META_FORMAT, .least_reader = meta_seal_format(meta)});
@@ -110,11 +111,12 @@ void meta_epoch_begin(struct dfs_meta *meta)
 
         meta_append(meta, META_RECORD_EPOCH, &ended);
     }
-    meta->served_since = meta->now;
-    meta_append(
-        meta, META_RECORD_EPOCH,
-        &(struct meta_r_epoch){
-            .mark = mark_draw(meta), .epoch = meta->epoch, .batch_end = META_EPOCH_RUNS, .ended_ms = meta->served_ms});
+    meta_append(meta, META_RECORD_EPOCH,
+                &(struct meta_r_epoch){.mark = mark_draw(meta),
+                                       .epoch = meta->epoch,
+                                       .batch_end = META_EPOCH_RUNS,
+                                       .ended_ms = meta->served_ms,
+                                       .restoring = meta->admits_newer});
     if (meta->restored)
         meta_numbers_skip(meta);
 }

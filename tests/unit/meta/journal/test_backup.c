@@ -167,7 +167,7 @@ static void a_backup_taken_under_load_starts_another_metadata(void **state)
     crig_restart(&r, 0);
     ann = crig_client(&r, 1, "rw:/");
     assert_true(r.n.meta->restored);
-    assert_null(fake_disk_file(&r.n.f, "restored")); /* it waits for no data server */
+    assert_null(fake_disk_file(&r.n.f, "restored")); /* for the first start only */
     assert_int_equal(r.n.meta->ns->versions.count, 1100);
     assert_true(crig_version(&r, ann, "before/a-path-that-is-as-long-as-many-are/1099") != 0);
     assert_int_equal(crig_version(&r, ann, "after/a-path-that-is-as-long-as-many-are/0000"), 0);
