@@ -84,15 +84,16 @@ static void refreshed(struct files_request *request, enum dfs_status status, con
         set_end(request, status, words);
 }
 
-/* The file may be longer than this host knows, and must then be cut. */
+/* The known size may be stale: ftruncate may have to cut the file after all, and fallocate to extend it. */
 static void appends_committed(struct files_request *request, enum dfs_status status, const char *words)
 {
     const struct set *set = dfs_container_of(request, struct set, base);
     const struct files_node *node = request->node;
     const bool is_private = node->is_frozen || (node->dirty != NULL && dfs_files_dirty_overrides(node->dirty));
+    const bool needs_size = set->wanted.only_extends ? !extends(set) : extends(set);
 
     request->go = refreshed;
-    if (status == DFS_OK && request->files->config.is_mount && !is_private && !set->wanted.only_extends && extends(set))
+    if (status == DFS_OK && request->files->config.is_mount && !is_private && needs_size)
         dfs_files_refresh(request, FILES_REFRESH_CONTENT);
     else
         refreshed(request, status, words);

@@ -77,6 +77,10 @@ def preallocation(place: Place) -> None:
         os.posix_fallocate(a.fileno(), 0, 2)
         os.posix_fallocate(a.fileno(), 12, 2)
     expect_content(place.b("f"), b"1\0\0\0BBBBBBBB\0\0")
+    with open(place.a("f"), "r+b", 0) as a:
+        os.truncate(place.b("f"), 1)
+        os.posix_fallocate(a.fileno(), 0, 6)  # within the size that this host knows
+    expect_content(place.b("f"), b"1" + bytes(5))
 
 
 def writer_follows_rename(place: Place) -> None:
