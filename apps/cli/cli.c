@@ -259,7 +259,7 @@ static const struct {
     {DFS_TOKEN_REVOKED, "; log in with: dfs login USER"},
     {DFS_NO_SPACE, "; check the free space with dfs node list. Deleted files occupy space for the time set by "
                    "trash_keep, and a read-only disk counts as full"},
-    {DFS_NOT_ENOUGH_NODES, "; see dfs node list"},
+    {DFS_NOT_ENOUGH_NODES, "; each replica needs its own data server, so start or add one; see dfs node list"},
     {DFS_DATA_LOST, "; see dfs explain"},
     {DFS_BLOCK_CORRUPT, "; see dfs explain"},
 };

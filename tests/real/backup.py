@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """Metadata loses its directory, and a backup brings the files back."""
 
+import fcntl
 import os
 import shutil
+import signal
+import subprocess
 import sys
 import tarfile
 import threading
@@ -79,6 +82,34 @@ def test_backup_and_restore():
         expect(pids == {name: cluster.pid(name) for name in pids}, "no other server was restarted")
 
 
+def test_a_backup_starts_over():
+    """The metadata server restarts after the command has written its first bytes."""
+    with Cluster(data=3, config=(NEVER_EVICTS,)) as cluster:
+        directory = cluster.file("backups")
+        os.mkdir(directory)
+        backup = os.path.join(directory, "backup.tar")
+
+        def stop_at_first_write():
+            watch = os.open(directory, os.O_RDONLY)
+            os.set_inheritable(watch, True)
+            fcntl.fcntl(watch, fcntl.F_SETSIG, signal.SIGSTOP)
+            fcntl.fcntl(watch, fcntl.F_NOTIFY, fcntl.DN_MODIFY)
+
+        with subprocess.Popen([harness.program("dfs"), "meta", "backup", backup], preexec_fn=stop_at_first_write,
+                              close_fds=False, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                              env={**os.environ, "DFS_PROFILE": cluster.path("profile.json")}) as client:
+            try:
+                expect(os.WIFSTOPPED(os.waitpid(client.pid, os.WUNTRACED)[1]), "the backup has begun")
+                cluster.kill("meta")
+                start_metadata(cluster)
+            finally:
+                client.send_signal(signal.SIGCONT)
+            err = client.communicate(timeout=harness.COMMAND_S)[1].decode()
+        expect(client.returncode == 0 and "starting over" in err, f"exit {client.returncode}: {err}")
+        expect(os.listdir(directory) == ["backup.tar"], "the first attempt leaves no file")
+        cluster.good("meta", "restore", backup, "--dir", cluster.file("restored"))
+
+
 def test_metadata_loses_its_files_while_it_runs():
     """A user removes the files. Metadata notices, writes them again, and can be killed afterwards."""
     with Cluster(data=3, config=(NEVER_EVICTS,)) as cluster:
@@ -105,6 +136,8 @@ def test_an_older_copy_after_a_clean_stop():
         cluster.up_without_waiting("meta")
         wait_until(lambda: "newer metadata" in str(cluster.status()["notes"]), 60,
                    "data servers wait for the newest journal")
+        _, out, err = cluster.dfs("lost", "ls")
+        expect(out == b"" and b"have not joined" in err, f"orphans are unknown: {out!r} {err!r}")
         cluster.kill("meta")
         wait_until(lambda: not cluster.is_running("meta"), 30, "metadata ends")
         shutil.rmtree(cluster.path("meta"))

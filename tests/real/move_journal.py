@@ -26,7 +26,7 @@ def files_of(cluster: Cluster) -> dict[str, str]:
 
 def move(cluster: Cluster, to: str) -> None:
     code, _, err = run(program("dfs-meta"), "--config", cluster.path("meta.json"), "--move-journal", to, timeout=harness.COMMAND_S)
-    expect(code == 0, f"--move-journal {to}: exit {code}: {err.decode()}")
+    expect(code == 0 and b"the journal was moved" in err, f"--move-journal {to}: exit {code}: {err.decode()}")
 
 
 def use_etcd(cluster: Cluster, etcd: Etcd) -> None:

@@ -77,7 +77,7 @@ static void print_groups(json_t *groups)
     size_t i;
 
     if (json_array_size(groups) == 0) {
-        (void)printf("no orphaned blocks: every block on the data servers belongs to a file or an upload\n");
+        (void)printf("no orphaned blocks: every block on the connected data servers belongs to a file or an upload\n");
         return;
     }
     (void)printf("%-*s  %8s  %10s  %s\n", MARK_DIGITS, "MARK", "BLOCKS", "BYTES", "STATE");
@@ -100,14 +100,47 @@ static void print_groups(json_t *groups)
     }
 }
 
+static void take_health(void *ctx, const struct dfs_client_result *result)
+{
+    static const char *const names[] = {"NO_SERVERS", "OTHER_JOURNAL", "STARTING"};
+    const struct dfs_m_health_done *health = result->message;
+    bool *is_partial = ctx;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
+        return;
+    for (uint32_t i = 0; i < health->checks_count; i++) {
+        for (size_t name = 0; name < sizeof names / sizeof names[0]; name++)
+            *is_partial = *is_partial || dfs_text_equal(health->checks[i].name, dfs_text_of(names[name]));
+    }
+}
+
+/* The metadata server learns of orphans only from data servers that have joined. Returns 0 or the exit code. */
+static int check_servers(const struct cli_options *cli, bool *is_partial)
+{
+    struct cli_session session;
+    int rc = cli_session_open(&session, cli, true, "LOST");
+
+    if (rc != 0)
+        return rc;
+    rc = cli_session_do(&session, "LOST", DFS_CLIENT_HEALTH, NULL, take_health, is_partial);
+    cli_session_close(&session);
+    return rc;
+}
+
 static int list(const struct cli_options *cli)
 {
     json_t *groups;
-    const int rc = read_groups(cli, &groups);
+    bool is_partial = false;
+    int rc = read_groups(cli, &groups);
 
+    if (rc == 0)
+        rc = check_servers(cli, &is_partial);
+    if (is_partial)
+        (void)fprintf(stderr, "dfs: warning: some data servers have not joined, so their orphaned blocks cannot be "
+                              "listed; see dfs status\n");
     if (rc == 0 && cli->json)
         cli_print_json(json_incref(groups));
-    else if (rc == 0)
+    else if (rc == 0 && (!is_partial || json_array_size(groups) > 0))
         print_groups(groups);
     json_decref(groups);
     return rc;

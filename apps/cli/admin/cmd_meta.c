@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #define BACKUP_FILES_MAX 64
+#define BACKUP_ATTEMPTS 4
 
 /* The file that is written ------------------------------------------------------------------------------------------ */
 
@@ -98,6 +99,8 @@ struct backup {
     uint64_t bytes; /* of all files */
     uint64_t bytes_done;
     struct cli_progress progress;
+    bool may_retry;
+    bool must_retry; /* the server no longer has this backup, as after a failover */
     /* The newest page. */
     uint64_t offset;
     size_t count;
@@ -111,6 +114,9 @@ static void take_files(void *ctx, const struct dfs_client_result *result)
 
     if (result->status != DFS_OK || result->number != DFS_MSG_BACKUP_FILES)
         return;
+    backup->files_count = 0;
+    backup->bytes = 0;
+    backup->bytes_done = 0;
     backup->end = (struct dfs_m_backup_end){
         .operation = answer->operation, .position = answer->position, .taken_ms = answer->taken_ms};
     for (uint32_t i = 0; i < answer->files_count && i < BACKUP_FILES_MAX; i++) {
@@ -143,6 +149,17 @@ static int fail(enum dfs_status status, const struct dfs_why *why)
     return cli_fail("BACKUP", status, why->text);
 }
 
+/* Returns 0 or the exit code. Prints no failure that leads to another attempt. */
+static int read_page(struct backup *backup, const struct dfs_m_backup_read *read)
+{
+    struct cli_job job;
+
+    cli_session_start(&backup->session, &job, DFS_CLIENT_BACKUP_READ, read, take_page, backup);
+    cli_session_wait(&backup->session, &job);
+    backup->must_retry = backup->may_retry && job.result.fault.status == DFS_NOT_FOUND && !backup->session.cancelled;
+    return backup->must_retry ? dfs_status_exit_code(DFS_NOT_FOUND) : cli_session_end(&backup->session, &job, "BACKUP");
+}
+
 /* Copies the bytes of one file, page by page. Returns 0 or the exit code. */
 static int copy_pages(struct backup *backup, const struct dfs_tar_entry *file, struct dfs_journal_check *check)
 {
@@ -153,7 +170,7 @@ static int copy_pages(struct backup *backup, const struct dfs_tar_entry *file, s
     while (rc == 0 && read.offset < file->size_bytes) {
         enum dfs_status status = DFS_OK;
 
-        rc = cli_session_do(&backup->session, "BACKUP", DFS_CLIENT_BACKUP_READ, &read, take_page, backup);
+        rc = read_page(backup, &read);
         if (rc != 0)
             break;
         if (backup->count == 0 || backup->offset != read.offset || backup->count > file->size_bytes - read.offset)
@@ -259,11 +276,27 @@ static int take_backup(struct backup *backup, const char *path)
     status = output_close(&backup->output, rc == 0 ? DFS_OK : DFS_ABORTED, &why);
     if (rc == 0 && status != DFS_OK)
         rc = fail(status, &why);
+    if (backup->must_retry)
+        return rc;
     backup->end.done = rc == 0;
     backup->session.quiet = rc != 0; /* the failure was already printed */
     const int ended = cli_session_do(&backup->session, "BACKUP", DFS_CLIENT_BACKUP_END, &backup->end, NULL, NULL);
 
     return rc != 0 ? rc : ended;
+}
+
+/* Standard output cannot be rewound, so it gets only one attempt. */
+static int take_with_retries(struct backup *backup, const char *path)
+{
+    for (unsigned attempt = 1;; attempt++) {
+        backup->may_retry = strcmp(path, "-") != 0 && attempt < BACKUP_ATTEMPTS;
+        backup->must_retry = false;
+        const int rc = take_backup(backup, path);
+
+        if (!backup->must_retry)
+            return rc;
+        (void)fprintf(stderr, "dfs: the backup was interrupted on the metadata server; starting over\n");
+    }
 }
 
 static int backup_to(const struct cli_options *cli, const char *path)
@@ -277,7 +310,7 @@ static int backup_to(const struct cli_options *cli, const char *path)
     backup = dfs_alloc_zero(sizeof *backup);
     rc = cli_session_open(&backup->session, cli, true, "BACKUP");
     if (rc == 0) {
-        rc = take_backup(backup, path);
+        rc = take_with_retries(backup, path);
         cli_session_close(&backup->session);
     }
     if (rc == 0)
@@ -314,7 +347,10 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
         return 0;
     }
     (void)printf("%s: metadata as of %s, %s\n"
-                 "Start dfs-meta now; the data servers rejoin automatically. Files created after the backup are not\n"
+                 "Start dfs-meta, unless the journal is in etcd. In that case, first stop all metadata servers, move\n"
+                 "the other servers' data directories aside, and run this command here:\n"
+                 "    dfs-meta --config FILE --move-journal etcd --force\n"
+                 "The data servers rejoin automatically. Files created after the backup are not\n"
                  "listed, but their blocks are kept; see dfs lost ls.\n",
                  directory, cli_time(restored.as_of_s * 1000, as_of), cli_size(restored.bytes, size));
     return 0;

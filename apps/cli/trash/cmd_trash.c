@@ -60,7 +60,7 @@ static void print_trash(const struct cli_options *cli, const struct trash *trash
     else if (trash->count == 0)
         (void)printf("the trash is empty\n");
     else
-        (void)printf("%zu versions, %s\n", trash->count, cli_size(bytes_of(trash), size));
+        (void)printf("%zu version%s, %s\n", trash->count, cli_plural(trash->count), cli_size(bytes_of(trash), size));
 }
 
 /* dfs trash empty -------------------------------------------------------------------------------------------------- */

@@ -94,6 +94,10 @@ static void on_answer(void *ctx, uint64_t command, const void *result)
                 words != NULL ? ": " : "", words != NULL ? words : "");
         if (daemon->move_journal != NULL && daemon->failure == DFS_OK)
             daemon->failure = status; /* it was interrupted, or not completed */
+        if (daemon->move_journal != NULL && daemon->failure == DFS_OK &&
+            strcmp(daemon->move_journal, DFS_JOURNAL_RECOVER) != 0)
+            dfs_log(DFS_LOG_INFO, "note", "the journal was moved to %s",
+                    strcmp(daemon->move_journal, "etcd") == 0 ? "etcd" : "the data directory");
         dfs_real_stop(daemon->real);
     } else {
         dfs_log(status == DFS_OK ? DFS_LOG_INFO : DFS_LOG_ERROR, "reloaded", "%s%s%s", dfs_status_name(status),

@@ -244,8 +244,16 @@ static void note_trouble(struct data_control *control, enum dfs_status status, c
 /* The same. The next metadata server is asked; the log says what is wrong when all were. */
 static void cannot_join(struct data_control *control, enum dfs_status status, const char *reason)
 {
+    if (control->finder.failed == 0)
+        control->refusal[0] = '\0';
+    if (status == DFS_OLDER_JOURNAL && reason != NULL)
+        (void)snprintf(control->refusal, sizeof control->refusal, "%s", reason);
     control->goes_on = !dfs_finder_failed(&control->finder, reason != NULL ? reason : dfs_status_words(status));
-    if (!control->goes_on)
+    if (control->goes_on)
+        return;
+    if (control->refusal[0] != '\0')
+        note_trouble(control, DFS_OLDER_JOURNAL, control->refusal);
+    else
         note_trouble(control, status, dfs_finder_has_others(&control->finder) ? control->finder.said : reason);
 }
 

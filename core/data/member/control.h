@@ -35,9 +35,11 @@ struct data_control {
 
     enum data_node_phase phase;
     struct dfs_finder finder; /* the metadata server that is asked */
-    bool goes_on;             /* it does not take this server: the next one is asked at once */
-    uint32_t joined_at;       /* the metadata server that was joined, as the finder counts them */
-    struct data_peer *peer;   /* NULL: no connection */
+    /* This round's OLDER_JOURNAL reply, whose advice is too long for finder.said. */
+    char refusal[DFS_WORDS_BYTES_MAX];
+    bool goes_on;           /* it does not take this server: the next one is asked at once */
+    uint32_t joined_at;     /* the metadata server that was joined, as the finder counts them */
+    struct data_peer *peer; /* NULL: no connection */
     uint64_t
         connection;   /* grows with every connection, so that an answer goes back by the one that the order came by */
     uint32_t request; /* of JOIN or RESUME */

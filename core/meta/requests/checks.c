@@ -54,8 +54,16 @@ const char *meta_check_name(enum meta_check_name check)
     return checks[check].name;
 }
 
-const char *meta_check_remedy(enum meta_check_name check)
+static uint32_t servers_present(const struct meta_nodes *nodes)
 {
+    return nodes->count - nodes->states[DFS_NODE_EVICTED] - nodes->states[DFS_NODE_MAINTENANCE];
+}
+
+const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check)
+{
+    if (check == META_CHECK_LOST_BLOCKS && (servers_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
+        return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
+               "have not joined; get those servers to join first";
     return checks[check].remedy;
 }
 
@@ -190,7 +198,8 @@ static void check_certificate(const struct saying *saying, const struct meta_nod
     if (end_s == 0 || end_s > wall_s + CERTIFICATE_LEFT_S)
         return;
     if (end_s <= wall_s)
-        say(saying, META_CHECK_CERTIFICATE_ENDS, node, "%sits certificate has expired, so it cannot reconnect", whose);
+        say(saying, META_CHECK_CERTIFICATE_ENDS, node,
+            "%sthis server cannot reconnect because its certificate has expired", whose);
     else
         say(saying, META_CHECK_CERTIFICATE_ENDS, node, "%sits certificate expires in %llu days", whose,
             (unsigned long long)((end_s - wall_s) / (24 * 3600)));
@@ -235,7 +244,6 @@ static void check_room(const struct saying *saying)
     const struct dfs_meta *meta = saying->meta;
     const struct meta_nodes *nodes = meta->nodes;
     const uint32_t needed = meta_copies_needed((uint8_t)meta->config.ack, meta->config.replication);
-    const uint32_t here = nodes->count - nodes->states[DFS_NODE_EVICTED] - nodes->states[DFS_NODE_MAINTENANCE];
     uint64_t capacity_bytes = 0;
     uint64_t room_bytes = 0;
     uint32_t with_room = 0;
@@ -247,8 +255,8 @@ static void check_room(const struct saying *saying)
         room_bytes += nodes->rooms.at[i].free_bytes;
         with_room += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes);
     }
-    if (here == 0)
-        say(saying, META_CHECK_NO_SERVERS, NULL, "there are no data servers: nothing can be read or stored");
+    if (servers_present(nodes) == 0)
+        say(saying, META_CHECK_NO_SERVERS, NULL, "no data servers are connected: nothing can be read or stored");
     else if (meta_nodes_placeable(meta) < needed && nodes->warm)
         say(saying, META_CHECK_FEW_SERVERS, NULL,
             "files cannot be stored: %u data servers accept blocks, but %u are required", meta_nodes_placeable(meta),
@@ -291,7 +299,7 @@ static void check_etcd_certificate(const struct saying *saying, const struct dfs
         return;
     if (end_s <= wall_s)
         say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
-            "the metadata server at %s: its etcd client certificate has expired, so it cannot reconnect",
+            "the metadata server at %s cannot reconnect to etcd because its etcd client certificate has expired",
             dfs_addr_text(addr, text));
     else
         say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,

@@ -9,8 +9,8 @@
 
 /* X(NAME, remedy) */
 #define META_CHECK_MAP(X) \
-    X(LOST_BLOCKS, "bring the failed data servers back; dfs fsck lists the affected files; delete unrecoverable " \
-                   "ones with dfs rm") \
+    X(LOST_BLOCKS, "bring the failed data servers back; dfs fsck lists the affected files; delete them with dfs rm " \
+                   "only if those servers are permanently lost") \
     X(ONE_COPY, "keep all data servers running until these blocks are re-replicated") \
     X(FEW_COPIES, \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
@@ -40,7 +40,7 @@
     X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \
                     "metadata servers") \
     X(JOURNAL_MEMBERS, \
-      "start the etcd members that are down: without a majority, the metadata servers cannot handle requests") \
+      "start the etcd members that are down; dfs still works, but will stop if etcd loses its majority") \
     X(JOURNAL_FULL, "start the metadata servers that are down, or remove them with dfs node forget: old journal " \
                     "entries are deleted only after enough servers have written a metadata snapshot") \
     X(ETCD_FULL, META_REMEDY_ETCD_FULL) \
@@ -53,7 +53,8 @@
       "changes the cluster's behavior") \
     X(AUTH_AWAY, \
       "start dfs-auth there; if it is running, check its log and the network between it and the metadata server") \
-    X(FIRST_AUTH_AWAY, "start dfs-auth there; if it is permanently lost, promote a secondary with dfs-auth promote") \
+    X(FIRST_AUTH_AWAY, \
+      "start dfs-auth there; if that host is permanently lost, promote a secondary with dfs-auth promote") \
     X(SECOND_AUTH_AWAY, \
       "start dfs-auth there; if it is running, check its log; if it is permanently lost, remove it from " \
       "\"auth\" in the metadata server's configuration") \
@@ -70,13 +71,13 @@ enum meta_check_name {
 
 /* "LOST_BLOCKS" */
 const char *meta_check_name(enum meta_check_name check);
-const char *meta_check_remedy(enum meta_check_name check);
+const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check);
 
 /* Calls `say` for everything that is wrong. `node`: the data server that it is about, or NULL. `words` are valid during the call only. */
 typedef void (*meta_check_say)(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words);
 void meta_checks(const struct dfs_meta *meta, meta_check_say say, void *ctx);
 
-/* How long the data server needs to answer, so far as is known; 0: not known. What half of them need, about. Whether it needs much longer than that. */
+/* A data server's response time (0: unknown), the approximate median of all, and whether one is much slower. */
 struct meta_node;
 dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node);
 dfs_duration_ns meta_answers_usual(const struct dfs_meta *meta);

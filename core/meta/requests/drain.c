@@ -1,6 +1,6 @@
 /*
- * drain.c - DRAIN: an operator empties a data server, or stops doing so. Its copies stay readable and are sources; they no longer count towards what is
- * wanted.
+ * drain.c - DRAIN: an operator starts or cancels emptying a data server. Its replicas can still be read and copied,
+ * but no longer count toward the replication factor.
  */
 #include "core/meta/copies/scan.h"
 #include "core/meta/members/members.h"
@@ -21,7 +21,8 @@ void meta_on_drain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         meta_reply_status(meta, peer, request, DFS_NOT_FOUND, "no such data server; see dfs node list");
         return;
     }
-    if (meta_outcomes_find(meta->outcomes, &drain->operation) != NULL) { /* a late copy must not undo a newer request */
+    if (meta_outcomes_find(meta->outcomes, &drain->operation) !=
+        NULL) { /* a late retry must not undo a newer request */
         meta_reply_status(meta, peer, request, DFS_OK, NULL);
         return;
     }
@@ -32,14 +33,14 @@ void meta_on_drain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
                     &(struct meta_r_outcome){.operation = drain->operation, .status = DFS_OK});
     if (node->member.draining != (drain->on != 0)) {
         meta_audit_node(meta, peer,
-                        drain->on != 0 ? "data server drained (drain started, not yet complete)"
-                                       : "drain ended (canceled by an operator)",
+                        drain->on != 0 ? "data server drained from now on: its blocks will move to other servers"
+                                       : "drain ended on request: the data server returns to normal use",
                         &drain->node);
         meta_node_record(meta, node, &record);
         record.draining = drain->on;
         meta_append(meta, META_RECORD_NODE, &record);
         meta_member_refresh(meta, node, "drain");
-        if (node->state == before) /* joining or in maintenance: its copies count otherwise all the same */
+        if (node->state == before) /* joining or in maintenance: no state change triggers the scan */
             meta_scan_begin(meta, node, META_SCAN_EVALUATE, META_REPAIR_NEWS);
     }
     if (node->state == before)

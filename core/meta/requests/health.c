@@ -171,7 +171,7 @@ static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id
     found->at[found->count++] = (struct dfs_w_check){.name = dfs_text_of(meta_check_name(check)),
                                                      .node = node != NULL ? *node : (struct dfs_id){{0}},
                                                      .words = dfs_text_of(kept),
-                                                     .remedy = dfs_text_of(meta_check_remedy(check))};
+                                                     .remedy = dfs_text_of(meta_check_remedy(found->meta, check))};
 }
 
 static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done)

@@ -148,6 +148,18 @@ static void test_all_are_asked_before_the_back_off(void **state)
     rig_close(&r);
 }
 
+static void test_the_advice_of_a_refusal_gets_the_whole_line(void **state)
+{
+    struct data_rig r;
+
+    (void)state;
+    start_two(&r);
+    refuse(&r, expect_asked(&r, FIRST, DFS_MSG_JOIN), DFS_OLDER_JOURNAL);
+    refuse(&r, expect_asked(&r, SECOND, DFS_MSG_JOIN), DFS_UNAVAILABLE);
+    assert_string_equal(fake_trace_last(&r.f, DFS_TRACE_NOTE)->text, "cannot join metadata: so (1 attempt)");
+    rig_close(&r);
+}
+
 /* Only the metadata server that was joined knows what this data server has reported. So that one gets RESUME, and any other one JOIN. */
 static void test_a_broken_connection_is_resumed_where_it_was(void **state)
 {
@@ -223,6 +235,7 @@ int main(void)
         cmocka_unit_test(test_a_server_that_is_silent_after_join_is_left),
         cmocka_unit_test(test_a_server_that_acknowledges_nothing_is_left),
         cmocka_unit_test(test_all_are_asked_before_the_back_off),
+        cmocka_unit_test(test_the_advice_of_a_refusal_gets_the_whole_line),
         cmocka_unit_test(test_a_broken_connection_is_resumed_where_it_was),
         cmocka_unit_test(test_orders_end_with_their_connection),
     };

@@ -57,7 +57,8 @@ static void start_well(unsigned nodes)
 static void a_cluster_without_servers_is_not_well(void **state)
 {
     (void)state;
-    only(META_CHECK_NO_SERVERS, "no data servers");
+    only(META_CHECK_NO_SERVERS, "no data servers are connected");
+    assert_null(strstr(meta_check_remedy(r.meta, META_CHECK_LOST_BLOCKS), "dfs rm"));
 }
 
 static void a_server_that_went_says_why(void **state)
@@ -158,6 +159,7 @@ static void a_lost_file_that_is_removed_keeps_no_alarm(void **state)
     look();
     assert_int_equal(said.counts[META_CHECK_LOST_BLOCKS], 1);
     assert_int_equal(meta_lost_blocks(r.meta), 2);
+    assert_non_null(strstr(meta_check_remedy(r.meta, META_CHECK_LOST_BLOCKS), "dfs rm"));
     conn = nrig_client(&r, "rw:/");
     fake_receive(&r.f, conn, 5, DFS_MSG_REMOVE, &remove, NULL, 0);
     fake_disk_run(&r.f);
