@@ -23,8 +23,10 @@ static int check_file(const char *file)
 
         status = sim_source_read(&source, seed, &scenario, &error);
         if (status == DFS_OK && seed == CHECK_SEEDS)
-            (void)printf("%s: %s: %zu workload entries, %zu faults, %zu expectations\n", file, scenario.name,
-                         scenario.works_count, scenario.faults_count, scenario.expects_count);
+            (void)printf("%s: %s: %zu workload %s, %zu fault%s, %zu expectation%s\n", file, scenario.name,
+                         scenario.works_count, scenario.works_count == 1 ? "entry" : "entries", scenario.faults_count,
+                         scenario.faults_count == 1 ? "" : "s", scenario.expects_count,
+                         scenario.expects_count == 1 ? "" : "s");
         sim_scenario_close(&scenario);
     }
     sim_source_close(&source);

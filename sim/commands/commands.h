@@ -17,7 +17,8 @@
     }
 
 /* For commands that take the seed from the scenario if none is given (sim_own_seed). */
-#define SIM_OPTION_OWN_SEED(at, seen_at) SIM_OPTION_SEED(at, seen_at, "the seed in the description of SCENARIO, or 1")
+#define SIM_OPTION_OWN_SEED(at, seen_at) \
+    SIM_OPTION_SEED(at, seen_at, "N if the scenario's \"description\" ends with \"Seed N.\", otherwise 1")
 
 #define SIM_OPTION_JOBS(at, most) \
     { \

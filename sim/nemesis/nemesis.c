@@ -5,6 +5,7 @@
 #include "sim/scenario/transitions.h"
 #include "sim/world/listen.h"
 
+#include <stdio.h>
 #include <string.h>
 
 uint64_t sim_nemesis_draw(const struct sim_nemesis *nemesis, const char *purpose, size_t fault, uint64_t number,
@@ -554,10 +555,29 @@ static void say_nothing_happened(const struct sim_planned *plan, size_t index)
                         "fault %zu (line %u, random) never took effect: the time between \"from\" and \"to\" is too "
                         "short to generate any fault at this \"rate\"",
                         index, plan->fault->line);
+    else if (!plan->fired && plan->fault->at_ns >= run->scenario->duration_ns)
+        sim_run_verdict(run, SIM_VACUOUS,
+                        "fault %zu (line %u, %s) never took effect: it is due at %.3f s, but \"duration\" is %.3f s",
+                        index, plan->fault->line, sim_fault_name(kind), (double)plan->fault->at_ns / 1e9,
+                        (double)run->scenario->duration_ns / 1e9);
     else
         sim_run_verdict(run, SIM_VACUOUS, "fault %zu (line %u, %s) never took effect%s%s", index, plan->fault->line,
                         sim_fault_name(kind), nothing[kind] != NULL ? ": " : "",
                         nothing[kind] != NULL ? nothing[kind] : "");
+}
+
+static void say_never_triggered(const struct sim_planned *plan, size_t index)
+{
+    const struct sim_trigger *on = &plan->fault->on;
+    char which[3 * SIM_STATE_NAME_BYTES + 16] = "";
+
+    if (on->event == SIM_EVENT_TRANSITION)
+        (void)snprintf(which, sizeof which, " of %s%s%s%s%s", on->machine, on->leaves[0] != '\0' ? " from " : "",
+                       on->leaves, on->enters[0] != '\0' ? " to " : "", on->enters);
+    sim_run_verdict(plan->nemesis->run, SIM_VACUOUS,
+                    "fault %zu (line %u, %s) was never triggered: %s%s occurred %llu time%s", index, plan->fault->line,
+                    sim_fault_name(plan->fault->kind), sim_event_name(on->event), which,
+                    (unsigned long long)plan->trigger_seen, plan->trigger_seen == 1 ? "" : "s");
 }
 
 /* How often a repeated fault had an effect, at all of its times together. */
@@ -580,16 +600,13 @@ void sim_nemesis_vacuity(struct sim_nemesis *nemesis)
     }
     for (size_t i = 0; i < nemesis->planned_count; i++) {
         const struct sim_planned *plan = &nemesis->planned[i];
-        const char *name = sim_fault_name(plan->fault->kind);
 
         if (plan->fault->is_again || effect_of_all(nemesis, i) > 0)
             continue;
         if (plan->fault->line == 0)
             continue; /* the scenario does not name this fault, so it need not have an effect */
         if (plan->fault->triggered && !plan->fired)
-            sim_run_verdict(nemesis->run, SIM_VACUOUS,
-                            "fault %zu (line %u, %s) was never triggered: %s occurred %llu times", i, plan->fault->line,
-                            name, sim_event_name(plan->fault->on.event), (unsigned long long)plan->trigger_seen);
+            say_never_triggered(plan, i);
         else
             say_nothing_happened(plan, i);
     }

@@ -90,7 +90,8 @@ static void print_us(FILE *out, const char *name, json_int_t us)
 static void print_causes(FILE *out, const json_t *counts)
 {
     json_t *statuses = json_object_get(counts, "statuses");
-    const char *between = integer(counts, "failed") > integer(counts, "refused") ? "; failed: " : "; refused: ";
+    const char *failed = integer(counts, "refused") > 0 ? "; failed or refused: " : "; failed: ";
+    const char *between = integer(counts, "failed") > integer(counts, "refused") ? failed : "; refused: ";
     const char *status;
     json_t *count;
 
@@ -326,7 +327,9 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     print_disks(out, json_object_get(stats, "disks"));
     print_risk(out, json_object_get(stats, "under_replicated"));
     if (json_is_integer(settled))
-        (void)fprintf(out, "  settled      idle and fully repaired at %.3f s; %lld files read back",
+        (void)fprintf(out, "  settled      idle %s at %.3f s; %lld files read back",
+                      json_is_true(json_object_get(stats, "metadata_down")) ? "without a metadata server"
+                                                                            : "and fully repaired",
                       (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"));
     if (json_is_integer(settled) && integer(stats, "files_held") > SIM_HELD_READ)
         (void)fprintf(out, " (a sample of the %lld preloaded files)", (long long)integer(stats, "files_held"));

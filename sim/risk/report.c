@@ -106,8 +106,12 @@ void sim_risk_print(FILE *out, const struct sim_risk_report *report)
 {
     const struct sim_risk_options *options = report->options;
 
-    for (size_t i = 0; i < report->count; i++)
+    for (size_t i = 0; i < report->count; i++) {
         print_estimate(out, &report->estimates[i]);
+        if (options->failures[SIM_UNIT_ZONE] > 0 && report->estimates[i].units[SIM_UNIT_ZONE] == 1)
+            (void)fprintf(out, "  note         all data servers are in one zone, so a zone failure loses all data; "
+                               "see \"zones\" in \"cluster\"\n");
+    }
     if (report->count == 2)
         print_comparison(out, &report->estimates[0], &report->estimates[1]);
     (void)fprintf(out,

@@ -147,10 +147,10 @@ static bool audit_judge(struct sim_run *run, const struct readers *readers, cons
 static void say_cut_off(struct sim_run *run, uint64_t cut_off, const char *example)
 {
     if (cut_off > 0)
-        sim_run_verdict(run, SIM_VACUOUS,
-                        "%llu stored files (such as %s) could not be verified at the end, because permanent faults cut "
-                        "off all clients",
-                        (unsigned long long)cut_off, example);
+        sim_run_verdict(run, SIM_VACUOUS, "%llu stored files (such as %s) could not be verified at the end, because %s",
+                        (unsigned long long)cut_off, example,
+                        sim_cluster_any_meta_is_up(run->cluster) ? "permanent faults cut off all clients"
+                                                                 : "no metadata server was running");
 }
 
 /* Must it be there, and is it to be read? */

@@ -158,7 +158,11 @@ static void on_leader(struct sim_run *run, void *state, struct sim_host *host, e
         return;
     const bool is_failover = last->host != host;
 
-    term_begin(run, host);
+    /* A leader that claims the journal again, as it does to hand it over, stays in its term. */
+    if (!is_failover && last->to == sim_run_time(run))
+        last->to = DFS_NEVER;
+    else
+        term_begin(run, host);
     if (is_failover)
         sim_run_event(run, SIM_EVENT_FAILOVER, host);
 }
@@ -445,6 +449,33 @@ void sim_run_stop(struct sim_run *run)
     sim_nemesis_stop(run->nemesis);
 }
 
+/* The swarm, its recordings and shrunk files may install a release that no restart picks up. */
+static bool is_generated(const struct sim_scenario *scenario)
+{
+    return strstr(scenario->name, "swarm-") == scenario->name ||
+           strstr(scenario->description, "Shrunk from ") == scenario->description;
+}
+
+static void upgrades_vacuity(struct sim_run *run)
+{
+    const struct sim_cluster *cluster = run->cluster;
+    bool is_planned = false;
+
+    if (run->verdict != SIM_PASS || is_generated(run->scenario))
+        return;
+    for (uint32_t i = 1; i <= sim_cluster_metas(cluster) + cluster->options.data + cluster->options.clients; i++) {
+        const struct sim_node *node = sim_host_user(sim_world_host_get(run->world, i));
+
+        if (node->has.upgraded_ns == 0)
+            continue;
+        if (node->protocol == 0 && sim_host_lives(node->host) > 0)
+            return;
+        is_planned = true;
+    }
+    if (is_planned)
+        sim_run_verdict(run, SIM_VACUOUS, "no host was upgraded: none restarted after its \"upgraded\" time");
+}
+
 void sim_run_end(struct sim_run *run)
 {
     sim_tell_end(run, run->settled);
@@ -453,6 +484,7 @@ void sim_run_end(struct sim_run *run)
     sim_expects_decide(run->expects);
     sim_nemesis_vacuity(run->nemesis);
     sim_workload_vacuity(run->workload);
+    upgrades_vacuity(run);
     if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
         sim_exercise_finish(run, sim_workload_kernels(run->workload));
     if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)

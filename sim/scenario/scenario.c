@@ -371,11 +371,23 @@ static enum dfs_status cluster_check(struct dfs_key_reader *reader, const struct
 }
 
 static const struct dfs_key_synonym cluster_synonyms[] = {
-    {"servers", "data"},         {"nodes", "data"},         {"data_servers", "data"},
-    {"replicas", "replication"}, {"copies", "replication"}, {"disk", "capacity"},
-    {"disk_size", "capacity"},   {"size", "capacity"},      {"settings", "config"},
-    {"options", "config"},       {"racks", "zones"},        {"preload", "holds"},
-    {"data_size", "holds"},      {"shrink", "scale"},       {NULL, NULL},
+    {"servers", "data"},
+    {"nodes", "data"},
+    {"data_servers", "data"},
+    {"replicas", "replication"},
+    {"copies", "replication"},
+    {"disk", "capacity"},
+    {"disk_size", "capacity"},
+    {"size", "capacity"},
+    {"settings", "config"},
+    {"options", "config"},
+    {"racks", "zones"},
+    {"preload", "holds"},
+    {"data_size", "holds"},
+    {"shrink", "scale"},
+    {"meta", "metadata"},
+    {"metadata_servers", "metadata"},
+    {NULL, NULL},
 };
 static const struct dfs_keytable cluster_table = {.name = "cluster",
                                                   SIM_ROWS(cluster_rows),

@@ -182,7 +182,7 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(longest_gap_ns),
      .seen = SEEN(longest_gap_seen),
      .min = 1,
-     .help = "The longest allowed time without a successful operation."},
+     .help = "The longest allowed time in which operations are pending or failing and none succeeds."},
     SIM_HOSTS_ROW("clients", struct sim_expect, clients, 0,
                   .help = "The clients whose operations this expectation checks (default: all)."),
     {.name = "client",

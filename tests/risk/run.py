@@ -86,6 +86,7 @@ def closed_forms() -> None:
     hosts = scenario("hosts.json", {"data": 6, "servers_per_host": 2, "zones": 1, "holds": {"data": "1GB"}})
     estimate = risk(hosts, "--disk-failures", "0", "--zone-failures", "0.1%")
     expect_covers(estimate, 0.001, "one zone")
+    expect("in one zone" in run("risk", hosts, "--disk-failures", "0", "--zone-failures", "0.1%").stdout, "the note")
     expect(estimate["causes"] == [{"disks": 0, "hosts": 0, "zones": 1, "losses": 0.001}], f"the causes: {estimate}")
 
 

@@ -132,6 +132,38 @@ static void the_standby_is_another_server(void **state)
     assert_in_range(number_in("leaders", 0, "to_ms"), 13000, 14000);
 }
 
+static void a_handover_adds_no_term(void **state)
+{
+    (void)state;
+    run(TWO "'faults':[{'at':'5s','leave':'leader','for':'2s'}]", SIM_PASS);
+    led("meta meta2");
+}
+
+static void a_vacuous_run_names_its_cause(void **state)
+{
+    (void)state;
+    run(TWO "'faults':[{'at':'40s','crash':'d1'}]", SIM_VACUOUS);
+    reports("it is due at 40.000 s");
+    run(TWO "'faults':[{'on':{'event':'transition','machine':'checkpoint','enters':'PUBLISHING'},'crash':'d1'}]",
+        SIM_VACUOUS);
+    reports("transition of checkpoint to PUBLISHING occurred 0 times");
+    run(TWO "'faults':[{'at':'5s','crash':'metadata'}]", SIM_VACUOUS);
+    reports("idle without a metadata server");
+    reports("because no metadata server was running");
+}
+
+static void an_upgrade_needs_a_later_restart(void **state)
+{
+#define RESTART_AT(time) \
+    "'duration':'20s','cluster':{'data':3,'hosts':[{'host':'all','protocol':5,'upgraded':'9s'}]}," \
+    "'workload':[{'at':'1s','put':'x'}],'faults':[{'at':'" time "','leave':'d1','for':'1s'}]"
+    (void)state;
+    run(RESTART_AT("10s"), SIM_PASS);
+    run(RESTART_AT("3s"), SIM_VACUOUS);
+    reports("no host was upgraded");
+    run("'description':'Shrunk from swarm: fail. Seed 1.'," RESTART_AT("3s"), SIM_PASS);
+}
+
 static void a_trigger_can_wait_for_a_role(void **state)
 {
 #define WHEN_LEADER_CRASHES "{'on':{'event':'crashed','host':'leader'},'pause':'d1','for':'1ms'}]"
@@ -256,6 +288,9 @@ int main(void)
         cmocka_unit_test(the_leader_is_whoever_leads_when_the_fault_starts),
         cmocka_unit_test(an_isolated_leader_leads_until_it_is_replaced),
         cmocka_unit_test(the_standby_is_another_server),
+        cmocka_unit_test(a_handover_adds_no_term),
+        cmocka_unit_test(a_vacuous_run_names_its_cause),
+        cmocka_unit_test(an_upgrade_needs_a_later_restart),
         cmocka_unit_test(a_trigger_can_wait_for_a_role),
         cmocka_unit_test(a_single_metadata_server_is_the_leader),
         cmocka_unit_test(balance_is_judged_at_its_deadline),
