@@ -41,7 +41,8 @@ static dfs_duration_ns patience(const struct sim_run *run)
  * those of a file that is missing in an older copy of the journal, and are kept for `lost_keep`. */
 static bool may_be_forgotten(const struct sim_run *run, const struct sim_version *version)
 {
-    const dfs_duration_ns keep_ns = (dfs_duration_ns)run->cluster->options.settings.trash_keep_ns;
+    const bool skips_trash = version->is_hidden || version->is_purged;
+    const dfs_duration_ns keep_ns = skips_trash ? 0 : (dfs_duration_ns)run->cluster->options.settings.trash_keep_ns;
 
     return version->removed_at + keep_ns - keep_ns / 100 < sim_copies_metadata_since(run);
 }

@@ -562,7 +562,7 @@ static void folder_find(struct state *state, const struct asked *open)
     if (!open->asks.in_folder)
         return; /* the file goes to its path, whatever folder that is in then */
     operation->folder = operation->has_folder ? operation->folder : folder_around(state, &open->asks);
-    operation->has_folder = true;
+    operation->has_folder = operation->folder != 0; /* otherwise it was refused, and its retry is decided anew */
     if (upload != NULL)
         upload->folder = operation->folder;
 }

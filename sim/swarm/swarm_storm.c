@@ -138,7 +138,10 @@ static void fail_disk(struct storm *storm, struct sim_host_ref host, struct sim_
                                                 SIM_FAULT_SYNC_SLOW};
 
     fault->kind = ONE_OF(storm, kinds);
-    if (host.kind == SIM_HOST_DATA && one_in(storm, 8)) {
+    /* A replica that was misread is not used until its server restarts, so it must not be the last one: this hits only
+     * one server, and none if the scenario expects crashes to lose async files. */
+    if (host.kind == SIM_HOST_DATA && host.index == 0 && storm->swarm->scenario->expects_count == 0 &&
+        one_in(storm, 2)) {
         fault->kind = one_in(storm, 2) ? SIM_FAULT_DISK_STALE : SIM_FAULT_DISK_MISDIRECT;
         fault->ppb = 10000000 * roll(storm, 5, 80);
     }
