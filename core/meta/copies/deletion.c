@@ -46,7 +46,8 @@ enum meta_unowned meta_deletion_unowned(const struct dfs_meta *meta, const struc
 /* Judged at sending -------------------------------------------------------------------------------------- */
 
 /* Do the copies that were read when this one became one too many still stand, where they are to stay? */
-static bool are_kept(const struct dfs_meta *meta, meta_block_no block, const struct meta_kept *kept)
+static bool are_kept(const struct dfs_meta *meta, meta_block_no block, meta_copy_no victim,
+                     const struct meta_kept *kept)
 {
     const uint8_t needed = META_RIGHT_COUNTS | META_RIGHT_STAYS | META_RIGHT_SOURCE;
     const uint8_t unwanted = META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS;
@@ -59,6 +60,9 @@ static bool are_kept(const struct dfs_meta *meta, meta_block_no block, const str
         if (copy == 0 || (meta_blockmap_copy(meta->map, copy)->flags & unwanted) != 0 ||
             node->member.incarnation != kept->incarnations[i] || node->state != DFS_NODE_ACTIVE ||
             (meta_room_rights(&meta->nodes->rooms, node->index) & needed) != needed)
+            return false;
+        /* A reader has rejected it since, so it should go instead. */
+        if (meta_blockmap_copy(meta->map, copy)->stays_closed && !meta_blockmap_copy(meta->map, victim)->stays_closed)
             return false;
     }
     return kept->count >= meta_blockmap_block(meta->map, block)->file->copies_wanted;
@@ -84,7 +88,7 @@ bool meta_deletion_holds(struct dfs_meta *meta, struct meta_node *node, const st
     case DFS_REMOVE_BAD:
         return is_ordered;
     case DFS_REMOVE_EXCESS:
-        if (is_ordered && !are_kept(meta, block, &removal->kept)) {
+        if (is_ordered && !are_kept(meta, block, copy, &removal->kept)) {
             counts_again(meta, block, copy);
             return false;
         }

@@ -1,4 +1,5 @@
 /* Each reason for which a copy may be removed, and checks that there are no others. */
+#include "core/meta/copies/rejected.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/persist/following.h"
 #include "tests/support/nodes_test.h"
@@ -208,6 +209,16 @@ static void a_surplus_copy_stays_when_another_one_is_gone(void **state)
     assert_counts_again(number);
 }
 
+static void a_surplus_copy_stays_when_a_reader_rejects_another_one(void **state)
+{
+    const meta_block_no number = order_one_away();
+
+    (void)state;
+    meta_rejected_report(r.meta, meta_blockmap_find(r.meta->map, number, 1));
+    send_orders();
+    assert_counts_again(number);
+}
+
 static void a_surplus_copy_stays_when_another_one_is_drained(void **state)
 {
     const struct dfs_m_drain drain = {.node = r.nodes[1].id, .on = true};
@@ -276,6 +287,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_an_admin_sees_or_removes_them, set_up, tear_down),
         cmocka_unit_test_setup_teardown(blocks_that_stay_cause_no_new_inventory, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_surplus_copy_stays_when_another_one_is_gone, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_surplus_copy_stays_when_a_reader_rejects_another_one, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_surplus_copy_stays_when_another_one_is_drained, set_up, tear_down),
         cmocka_unit_test_setup_teardown(no_change_is_made_while_too_few_servers_accept_the_journal, set_up, tear_down),
         cmocka_unit_test_setup_teardown(after_a_start_no_change_is_made_before_half_have_joined, set_up, tear_down),
