@@ -304,8 +304,9 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 }
 
 static const struct sim_message_hook one_primary_messages[] = {
-    {.number = DFS_MSG_PUT_PLAN, .when = SIM_SENT, .seen = on_plan},
-    {.number = DFS_MSG_PUT_PLACED, .when = SIM_SENT, .seen = on_placed},
+    /* A grant that is lost in a crash is rightly issued anew when the upload resumes. */
+    {.number = DFS_MSG_PUT_PLAN, .when = SIM_DELIVERED, .seen = on_plan},
+    {.number = DFS_MSG_PUT_PLACED, .when = SIM_DELIVERED, .seen = on_placed},
     {.number = DFS_MSG_BLOCK_WRITTEN, .when = SIM_SENT, .seen = on_written},
     {.number = DFS_MSG_BLOCK_WRITE, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_write},
     {.number = DFS_MSG_JOIN, .when = SIM_SENT, .seen = on_join},

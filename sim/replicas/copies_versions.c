@@ -271,8 +271,14 @@ void sim_versions_on_purge(struct sim_run *run, void *state, const struct sim_se
         return;
     const struct meta_version *purged = meta_version_removed(meta, purge->path, purge->version);
 
-    if (purged != NULL && purged->trash != 0)
-        sim_version_of(*(struct sim_copies **)state, &purged->file.id)->is_purged = true;
+    if (purged == NULL || purged->trash == 0)
+        return;
+    struct sim_copies *copies = *(struct sim_copies **)state;
+    struct sim_version *version = sim_version_of(copies, &purged->file.id);
+
+    version->is_purged = true;
+    if (version->committed && !version->removed) /* a crash has swallowed the trace of its replacement */
+        removed_set(copies, version);
 }
 
 /* Whether another change may have replaced the version of this PUT in a crash that left no trace of either. */

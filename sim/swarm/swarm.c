@@ -27,6 +27,9 @@
 /* With few held responses, a connection serves only that many requests per journal sync, and a backlog builds up too. */
 #define ANSWERS_FEW 4
 
+/* With fewer writes at a time, data servers can refuse an upload without any fault. An operator's must succeed. */
+#define WRITES_FEW 16
+
 /* Percentage of seeds with uploads beside the random mix. */
 #define STEPS_PERCENT 15
 
@@ -143,6 +146,8 @@ static void cluster(struct swarm *swarm)
         words->bounds.client_streams < STREAMS_FEW || settings->parallel < STREAMS_FEW ||
         words->bounds.meta_answers_per_peer < ANSWERS_FEW)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
+    if (words->bounds.data_writes < WRITES_FEW)
+        swarm->scenario->admin.commands = 0;
     words->replication = between(swarm, DRAW_CLUSTER, 3, 2, 3);
     words->replication_seen = true;
     settings->replication = words->replication;
