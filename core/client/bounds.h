@@ -15,16 +15,14 @@
       "Maximum number of requests that a client has outstanding at the metadata server. A request that reports an " \
       "upload's stored blocks counts as twenty.") \
     X(put_window, 4, 1, \
-      "Maximum number of pieces of a block that a client has read from the file being uploaded but not sent yet. The " \
-      "setting `frame` is the size of a piece.") \
+      "Maximum number of unsent frames that an uploading client buffers per block. The setting `frame` is their size.") \
     X(excluded, 16, 1, \
       "Maximum number of failed data servers that a client remembers per block and avoids when it retries the write.") \
     X(place_unknown, 4, 1, \
       "Number of blocks that a client asks the metadata server to allocate at once when it uploads a file of unknown " \
       "size, such as a pipe.") \
     X(get_window, 2, 1, \
-      "Maximum number of pieces of a block that a client has downloaded but not written to the local file yet. The " \
-      "setting `frame` is the size of a piece.") \
+      "Maximum number of frames that a downloading client buffers per block. The setting `frame` is their size.") \
     X(streams, 2, 1, \
       "Maximum number of replicas of a block that a client reads at once. It tries another one if the first is slow.") \
     X(bad, 16, 9, \
