@@ -17,11 +17,11 @@
     X(reads_per_peer, 64, 1, \
       "Maximum concurrent block reads per connection on a data server, so that one client cannot starve others.") \
     X(read_window, 4, 1, \
-      "Maximum number of pieces of a block that a data server reads ahead from disk while it sends the block. The " \
-      "setting `frame` is the size of a piece.") \
+      "Maximum number of frames of a block that a data server reads ahead from disk while it sends the block. The " \
+      "setting `frame` is their size.") \
     X(pass_window, 64, 1, \
-      "Maximum number of pieces of a block that a data server buffers while it forwards the block to the next data " \
-      "server. Pieces that do not fit are reread from disk. The setting `frame` is the size of a piece.") \
+      "Maximum number of frames of a block that a data server buffers while it forwards the block to the next data " \
+      "server. Pieces that do not fit are reread from disk. The setting `frame` is their size.") \
     X(copies, 16, 1, \
       "Maximum concurrent re-replication transfers on a data server. " \
       "It rejects further ones, and the metadata server retries.") \

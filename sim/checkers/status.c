@@ -47,7 +47,7 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
         {sim_has_note(health, "servers that cannot join") == has(health, "OTHER_JOURNAL"),
          "the note about rejected servers contradicts OTHER_JOURNAL"},
         {run->cluster->options.has_auth2 || !(has(health, "FIRST_AUTH_AWAY") || has(health, "SECOND_AUTH_AWAY")),
-         "it assumes a second auth server"},
+         "it reports an unreachable auth peer, but the cluster has one auth server"},
         {!has(health, "NO_BACKUP") || (health->backup_ms == 0 && sim_world_now(run->world) > 12 * 3600 * DFS_SECONDS),
          "NO_BACKUP is reported too early, or despite a backup"},
         {!has(health, "OLD_BACKUP") || health->backup_ms != 0, "OLD_BACKUP is reported without a backup"},
