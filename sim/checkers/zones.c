@@ -170,6 +170,9 @@ static bool is_certain(struct sim_run *run, const struct state *state, uint32_t 
          (sim_nemesis_touches(run->nemesis, 2 + data, calm) ||
           sim_nemesis_touches_metadata(run->nemesis, calm)))) /* it may have heard nobody since */
         return false;
+    /* A server that was shut down is still a member, and may fail to start again. */
+    if (state_of(run, data) == DFS_NODE_MAINTENANCE)
+        return false;
     /* The newest heartbeat may have come between the choice and its answer, which waits for the log. */
     return state->rooms[data].now >= enough && state->rooms[data].before >= enough && !is_excused(run, state, data);
 }
