@@ -137,7 +137,8 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
     const struct meta_version *expected =
         edit->appended <= composition->own ? rebasable(meta, upload, edit, newest, composition) : NULL;
 
-    turn_pass(meta, upload, expected == NULL);
+    /* A host that only wanted to create the file has nothing to retry. Its turn would just delay the others. */
+    turn_pass(meta, upload, expected == NULL && composition->size_bytes > 0);
     if (expected == NULL) {
         *ret_words = "another host has changed the file";
         return DFS_PRECONDITION_FAILED;
