@@ -75,7 +75,7 @@ static bool count_file(void *arg, const char *name, const struct sim_file *file)
     return true;
 }
 
-/* A replica that is deleted while its disk is away returns with the disk, and its server does not notice. */
+/* A replica that is deleted while its disk is detached returns with the disk, and its server does not notice. */
 static void note_vanished(void *arg, const struct sim_begun_fault *begun)
 {
     ((struct census *)arg)->is_damaged |= begun->fault->kind == SIM_FAULT_DISK_VANISH;
