@@ -21,14 +21,16 @@ COVERS = ["net_real/etcd/*", "core/meta/journal/lead.*", "core/meta/persist/serv
 MB = 1000 * 1000
 SERVERS = ("meta", "meta2")
 
-# `dfs local up` writes the configuration of etcd at each start, so options are added on the way.
+# `dfs local up` writes the configuration of etcd at each start, so options are added on the way. During any exec a
+# process has no command line; the shell prolongs that moment, in which etcd must not be started a second time.
 WRAPPER = """#!{python}
 import json, os, sys
 with open(sys.argv[2]) as file:
     config = json.load(file)
 with open(sys.argv[2], "w") as file:
     json.dump({{**config, "enable-grpc-gateway": True, **{options!r}}}, file)
-os.execv({program!r}, [{program!r}] + sys.argv[1:])
+os.environ.update(PROGRAM={program!r}, CONFIG=sys.argv[2])
+os.execl("/bin/sh", "sh", "-c", 'sleep 0.5; exec "$PROGRAM" --config-file "$CONFIG"')
 """
 
 

@@ -4,6 +4,7 @@ A test is a script: its functions named test_* run in the order of the file, eac
 all held, and 77 when all were skipped. DFS_BIN says where the programs are. Nothing is left running, whatever happens.
 """
 
+import contextlib
 import hashlib
 import json
 import os
@@ -138,17 +139,28 @@ class Cluster:
         self.faults = faults
         self.folder = folder
         self.children = []
+        self.guards = []
 
     def __enter__(self):
         try:
             self.up(*[word for pair in self.config for word in ("--config", pair)])
+            self.guard_ports()
         except BaseException:
             self.__exit__()
             raise
         return self
 
+    def guard_ports(self):
+        """Keeps other clusters out while this one is stopped: `local up` skips a range in which a UDP port is bound."""
+        for port in {daemon["port"] + side for daemon in self.daemons().values() for side in (-1, 1)}:
+            self.guards.append(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+            with contextlib.suppress(OSError):  # the neighboring cluster guards it
+                self.guards[-1].bind(("127.0.0.1", port))
+
     def __exit__(self, *_):
         run(program("dfs"), "local", "down", "--dir", self.dir)
+        for guard in self.guards:
+            guard.close()
         for child in self.children:
             child.kill()  # one that was started and not written down yet
             child.wait(timeout=COMMAND_S)

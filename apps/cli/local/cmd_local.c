@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -87,24 +86,20 @@ static void print_log_end(const struct local_cluster *cluster, const struct loca
 }
 
 /* NULL: all are running. */
-static const struct local_daemon *first_exited(const struct local_cluster *cluster)
+static struct local_daemon *first_exited(struct local_cluster *cluster)
 {
-    for (size_t i = 0; i < cluster->count; i++) {
-        while (waitpid(-1, NULL, WNOHANG) > 0) {
-            /* reap it, so that it is not taken for running */
-        }
+    for (size_t i = 0; i < cluster->count; i++)
         if (local_pid(cluster, &cluster->daemons[i]) == 0)
             return &cluster->daemons[i];
-    }
     return NULL;
 }
 
 /* A daemon that was killed just before this command may have looked alive, or still have held its port when its
  * successor started. So each gets a second start. If it exits again, prints the end of its log and returns false. */
-static bool keep_running(const struct local_options *local, bool restarted[LOCAL_DAEMONS_MAX])
+static bool keep_running(struct local_options *local, bool restarted[LOCAL_DAEMONS_MAX])
 {
-    const struct local_cluster *cluster = &local->cluster;
-    const struct local_daemon *daemon;
+    struct local_cluster *cluster = &local->cluster;
+    struct local_daemon *daemon;
     struct dfs_why why;
 
     while ((daemon = first_exited(cluster)) != NULL) {
@@ -137,7 +132,7 @@ static void take_states(void *ctx, const struct dfs_client_result *result)
 }
 
 /* Counts the data servers that have joined. Gives up when a daemon has exited, for which the request would wait. */
-static void ask_states(struct cli_session *session, const struct local_cluster *cluster, struct states *states)
+static void ask_states(struct cli_session *session, struct local_cluster *cluster, struct states *states)
 {
     const struct dfs_m_nodes nodes = {.after = {{0}}};
     dfs_time_ns checked = dfs_real_mono();
@@ -197,9 +192,9 @@ static int fail_inactive(struct cli_session *session, const struct local_cluster
     return cli_fail("local up", DFS_TIMEOUT, words);
 }
 
-static int wait_active(const struct local_options *local)
+static int wait_active(struct local_options *local)
 {
-    const struct local_cluster *cluster = &local->cluster;
+    struct local_cluster *cluster = &local->cluster;
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), UP_MS * DFS_MILLISECONDS);
     char *profile = local_path(cluster, "profile", ".json");
     struct cli_options cli = local->cli;
@@ -244,9 +239,9 @@ static int wait_active(const struct local_options *local)
 }
 
 /* Starts those that do not run: etcd, or all others. */
-static int start_some(const struct local_options *local, bool etcd)
+static int start_some(struct local_options *local, bool etcd)
 {
-    const struct local_cluster *cluster = &local->cluster;
+    struct local_cluster *cluster = &local->cluster;
     struct dfs_why why;
 
     for (size_t i = 0; i < cluster->count; i++) {

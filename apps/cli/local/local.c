@@ -507,6 +507,10 @@ static bool runs_config(pid_t pid, const char *config)
 
 pid_t local_pid(const struct local_cluster *cluster, const struct local_daemon *daemon)
 {
+    /* The command line of a starting daemon proves nothing: it is empty during each exec, also that of a wrapper. */
+    if (daemon->child != 0 && waitpid(daemon->child, NULL, WNOHANG) == 0)
+        return daemon->child;
+
     char *path = local_path(cluster, daemon->name, ".pid");
     char *config = local_path(cluster, daemon->name, ".json");
     char *bytes = NULL;
@@ -543,7 +547,7 @@ static pid_t start_program(const char *program, const char *log, char *const arg
     return pid;
 }
 
-enum dfs_status local_start(const struct local_cluster *cluster, const struct local_daemon *daemon, bool faults,
+enum dfs_status local_start(const struct local_cluster *cluster, struct local_daemon *daemon, bool faults,
                             struct dfs_why *ret_why)
 {
     char name[16];
@@ -595,6 +599,7 @@ enum dfs_status local_start(const struct local_cluster *cluster, const struct lo
             dfs_why_set(ret_why, "cannot start %s: %s", daemon->name, strerror(errno));
             status = DFS_IO;
         } else {
+            daemon->child = pid;
             status = dfs_file_write(pid_file, text, strlen(text), 0600, ret_why);
         }
     }

@@ -42,6 +42,7 @@ struct local_daemon {
     struct dfs_id node;
     uint16_t port;
     uint16_t http; /* of etcd: for its peers */
+    pid_t child;   /* 0: this process has not started it */
 };
 
 struct local_cluster {
@@ -83,7 +84,7 @@ pid_t local_pid(const struct local_cluster *cluster, const struct local_daemon *
 void local_mark_complete(const struct local_cluster *cluster);
 
 /* Starts the daemon's program, which is in the directory of this program. */
-enum dfs_status local_start(const struct local_cluster *cluster, const struct local_daemon *daemon, bool faults,
+enum dfs_status local_start(const struct local_cluster *cluster, struct local_daemon *daemon, bool faults,
                             struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif
