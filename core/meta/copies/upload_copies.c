@@ -10,6 +10,11 @@ static struct meta_placed_copy *copy_of(const struct dfs_meta *meta, const struc
     return upload == NULL ? NULL : meta_upload_copy(upload, block->index, block->generation, node);
 }
 
+bool meta_upload_needs(const struct dfs_meta *meta, const struct dfs_block_id *block, uint16_t node)
+{
+    return copy_of(meta, block, node) != NULL;
+}
+
 /* NULL as checksum: an inventory says so. */
 static void copy_is_stored(const struct dfs_meta *meta, const struct dfs_block_id *block, uint16_t node,
                            uint32_t length_bytes, const uint32_t *crc32c)

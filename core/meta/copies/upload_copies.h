@@ -14,6 +14,8 @@
  */
 bool meta_upload_has(struct dfs_meta *meta, const struct dfs_block_id *block, uint16_t node, uint32_t length_bytes,
                      bool confirmed);
+/* Whether an open upload has placed the current generation of this block on this server. */
+bool meta_upload_needs(const struct dfs_meta *meta, const struct dfs_block_id *block, uint16_t node);
 /* The data server has published a block, perhaps one of an open upload, with this checksum. */
 void meta_upload_stored(struct dfs_meta *meta, const struct dfs_block_id *block, uint16_t node, uint32_t length_bytes,
                         uint32_t crc32c);

@@ -11,9 +11,11 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/copies/unfinished.h"
+#include "core/meta/copies/upload_copies.h"
 #include "core/meta/members/members.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/uploads.h"
 
 /* Blocks of earlier epochs, unless a client goes on with their upload. Those that stay are counted, and only some are noted: there may be millions. */
 static bool stays_unowned(struct dfs_meta *meta, struct meta_node *node, const struct dfs_block_id *id,
@@ -30,6 +32,17 @@ static bool stays_unowned(struct dfs_meta *meta, struct meta_node *node, const s
     return true;
 }
 
+/* Orphans must not crowd out the replicas of open uploads. Those would be uploaded again, which creates more orphans. */
+static void keep_stray(struct dfs_meta *meta, struct meta_node *node, const struct dfs_block_id *id,
+                       uint32_t length_bytes)
+{
+    struct meta_inventory *inventory = node->inventory;
+
+    if (inventory->strays_placed < META_UPLOADS_COPIES_MAX && meta_upload_needs(meta, id, node->index))
+        inventory->strays_placed++;
+    meta_stray_add(inventory, id, length_bytes, meta->config.bounds.strays + inventory->strays_placed);
+}
+
 static void met(struct dfs_meta *meta, struct meta_node *node, const struct dfs_w_stored *stored)
 {
     const struct dfs_block_id id = meta_block_of_wire(&stored->block);
@@ -40,7 +53,7 @@ static void met(struct dfs_meta *meta, struct meta_node *node, const struct dfs_
     node->inventory->digest ^= dfs_block_digest(&stored->block, stored->length_bytes);
     if (block == 0) {
         if (!stays_unowned(meta, node, &id, stored->length_bytes))
-            meta_stray_add(node->inventory, &id, stored->length_bytes, meta->config.bounds.strays);
+            keep_stray(meta, node, &id, stored->length_bytes);
     } else if (meta_blockmap_block(meta->map, block)->length_bytes != stored->length_bytes) {
         meta_copy_is_bad(meta, node, block, DFS_BLOCK_CORRUPT);
         (void)meta_blockmap_put(meta->map, block, node->index, META_COPY_SEEN);

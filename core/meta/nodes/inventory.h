@@ -32,6 +32,7 @@ struct meta_inventory {
     struct meta_stray *strays;
     uint32_t strays_count;
     uint32_t strays_room;
+    uint32_t strays_placed;     /* of them, replicas that an open upload needs */
     uint32_t strays_done;       /* examined after the end */
     bool strays_left;           /* there were more of them than are kept */
     struct dfs_w_change *early; /* changes that came before the end */

@@ -487,6 +487,21 @@ static void a_node_that_came_back_counts_when_its_inventory_has_the_block(void *
     nrig_assert_quiet(&r.n);
 }
 
+static void the_limit_on_orphans_in_an_inventory_spares_uploads(void **state)
+{
+    struct dfs_m_put_done done;
+
+    (void)state;
+    const unsigned back = store_all();
+
+    r.n.meta->config.bounds.strays = 0;
+    nrig_break(&r.n, back);
+    r.n.nodes[back].boot.bytes[5]++;
+    nrig_up(&r.n, back);
+    assert_int_equal(crig_commit(&r, ann, &done), DFS_OK);
+    assert_int_equal(done.replicas_durable, 3);
+}
+
 static void a_commit_waits_for_a_node_that_lists_its_blocks(void **state)
 {
     struct dfs_m_put_done done;
@@ -1098,6 +1113,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_node_evicted_before_the_commit_does_not_count, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_node_that_came_back_counts_when_its_inventory_has_the_block, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(the_limit_on_orphans_in_an_inventory_spares_uploads, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_commit_waits_for_a_node_that_lists_its_blocks, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_block_that_was_called_lost_stays_lost_though_its_node_comes_back, set_up,
                                         tear_down),
