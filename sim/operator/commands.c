@@ -200,7 +200,8 @@ static void explain(struct model *model, struct file *file)
     for (uint32_t i = 0; i < page->blocks_count; i++) {
         SIM_EQUAL(console, page->blocks[i].index, first + i);
         SIM_EQUAL(console, page->blocks[i].wanted, (uint64_t)console->run->cluster->options.settings.replication);
-        SIM_WITHIN(console, page->blocks[i].copies, 1, console->run->cluster->options.data);
+        SIM_WITHIN(console, page->blocks[i].copies, sim_text_is(page->blocks[i].queue, "warm-up") ? 0 : 1,
+                   console->run->cluster->options.data);
     }
 }
 

@@ -77,6 +77,7 @@ static void wait_for_lock(struct owner *owners, struct owner *owner, struct dfs_
         if (exercise_draw(mount, 3) == 0) {
             exercise_notify(mount, DFS_FILES_INTERRUPT, ARGUMENT(interrupt, mount->background.command));
             exercise_status(mount, "an interrupted F_SETLKW", exercise_wait(mount, &mount->background), DFS_ABORTED);
+            exercise_sleep(mount, DFS_LEASE_NS); /* the request can still be granted until its withdrawal arrives */
             return;
         }
         try_lock(blocker, (struct dfs_w_range){.type = DFS_LOCK_NONE, .first = range.first, .last = range.last}, false);
