@@ -488,7 +488,7 @@ static void start(struct files_request *request, enum dfs_status status, const c
 {
     struct read *read = dfs_container_of(request, struct read, base);
     const struct files_node *node = request->handle->node;
-    const uint64_t size_bytes = node->dirty != NULL ? node->dirty->size_bytes : node->size_bytes;
+    const uint64_t size_bytes = dfs_files_visible_size(node);
 
     if (status != DFS_OK && (status != DFS_NO_SPACE || read->retries++ == NO_SPACE_RETRIES)) {
         dfs_files_end_status(request, status, words);

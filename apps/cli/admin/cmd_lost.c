@@ -133,8 +133,9 @@ static int list(const struct cli_options *cli)
     bool is_partial = false;
     int rc = read_groups(cli, &groups);
 
-    if (rc == 0)
-        rc = check_servers(cli, &is_partial);
+    if (rc == 0 && check_servers(cli, &is_partial) != 0)
+        (void)fprintf(stderr,
+                      "dfs: warning: cannot check that all data servers have joined; the list may be incomplete\n");
     if (is_partial)
         (void)fprintf(stderr, "dfs: warning: some data servers have not joined, so their orphaned blocks cannot be "
                               "listed; see dfs status\n");

@@ -149,7 +149,7 @@ static int fail(enum dfs_status status, const struct dfs_why *why)
     return cli_fail("BACKUP", status, why->text);
 }
 
-/* Returns 0 or the exit code. Prints no failure that leads to another attempt. */
+/* Returns 0 or the exit code. Errors that will be retried are not printed. */
 static int read_page(struct backup *backup, const struct dfs_m_backup_read *read)
 {
     struct cli_job job;

@@ -21,8 +21,8 @@ void meta_on_drain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         meta_reply_status(meta, peer, request, DFS_NOT_FOUND, "no such data server; see dfs node list");
         return;
     }
-    if (meta_outcomes_find(meta->outcomes, &drain->operation) !=
-        NULL) { /* a late retry must not undo a newer request */
+    /* A late retry must not undo a newer request. */
+    if (meta_outcomes_find(meta->outcomes, &drain->operation) != NULL) {
         meta_reply_status(meta, peer, request, DFS_OK, NULL);
         return;
     }
