@@ -96,37 +96,38 @@ static const char *path_in_folder(const struct sim_mix *mix, enum sim_operation_
 }
 
 /* A program that writes, and for which the mix asks: a reader takes one of its files. */
-static enum sim_operation_kind draw_writer(const struct sim_mix *mix)
+static enum sim_operation_kind choose_writer(const struct sim_work *work, uint64_t choice)
 {
     enum sim_operation_kind writers[SIM_OP_COUNT];
     size_t count = 0;
 
     for (unsigned kind = SIM_OP_READ + 1; kind < SIM_OP_CALLS; kind++) {
-        if (mix->work->weights[kind] > 0)
+        if (work->weights[kind] > 0)
             writers[count++] = (enum sim_operation_kind)kind;
     }
-    /* 60 is a multiple of any number up to 5, so each has the same chance. */
-    return count == 0 ? SIM_OP_EDIT : writers[folder_draw(mix, false, DRAW_CHOICE, 60) % count];
+    return count == 0 ? SIM_OP_EDIT : writers[choice % count];
 }
 
 /* Each kind of program has files of its own. */
-static const char *path_of_program(const struct sim_mix *mix, enum sim_operation_kind kind, char text[MIX_PATH_BYTES])
+void sim_mix_program_path(const struct sim_work *work, enum sim_operation_kind kind, uint64_t file, uint64_t choice,
+                          char *text, size_t text_bytes)
 {
-    const enum sim_operation_kind writer = kind == SIM_OP_READ ? draw_writer(mix) : kind;
+    const enum sim_operation_kind writer = kind == SIM_OP_READ ? choose_writer(work, choice) : kind;
     const bool is_in_folder = kind == SIM_OP_READ && (writer == SIM_OP_UNTAR || writer == SIM_OP_RSYNC);
 
-    (void)snprintf(text, MIX_PATH_BYTES, "%s-%llu%s", sim_operation_name(writer),
-                   (unsigned long long)folder_draw(mix, false, DRAW_FILE, (uint64_t)mix->work->paths),
+    (void)snprintf(text, text_bytes, "%s-%llu%s", sim_operation_name(writer), (unsigned long long)file,
                    is_in_folder ? "/0" : "");
-    return text;
 }
 
 /* All mixes use the same paths, so that one can read what another has stored. */
 static const char *path_of(const struct sim_mix *mix, enum sim_operation_kind kind, bool is_second,
                            char text[MIX_PATH_BYTES])
 {
-    if (kind >= SIM_OP_PROGRAMS)
-        return path_of_program(mix, kind, text);
+    if (kind >= SIM_OP_PROGRAMS) {
+        sim_mix_program_path(mix->work, kind, folder_draw(mix, false, DRAW_FILE, (uint64_t)mix->work->paths),
+                             folder_draw(mix, false, DRAW_CHOICE, SIM_MIX_WRITER_CHOICES), text, MIX_PATH_BYTES);
+        return text;
+    }
     if (mix->work->folders > 0)
         return path_in_folder(mix, kind, is_second, text);
 

@@ -21,4 +21,12 @@ dfs_time_ns sim_mix_next_at(const struct sim_mix *mix);
 /* Takes the next operation, and returns the client that asks for it. The texts of the wish are valid until the next call. */
 uint32_t sim_mix_next(struct sim_mix *mix, struct sim_wish *ret_wish);
 
+/* A multiple of any number of writing programs, so that each has the same chance. */
+#define SIM_MIX_WRITER_CHOICES 60
+
+/* Writes the path that a program of the mix uses. `file` is a draw below work->paths. `choice`, a draw below
+ * SIM_MIX_WRITER_CHOICES, selects whose file a `read` opens. */
+void sim_mix_program_path(const struct sim_work *work, enum sim_operation_kind kind, uint64_t file, uint64_t choice,
+                          char *text, size_t text_bytes);
+
 #endif

@@ -3,9 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/model/closes.h"
-#include "sim/nemesis/nemesis.h"
 #include "sim/model/content.h"
-#include "sim/workload/kernel.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -43,11 +41,7 @@ struct program {
 };
 
 struct sim_programs {
-    struct sim_run *run;
-    void (*ended)(void *arg, struct sim_operation *operation, enum dfs_status status);
-    void *arg;
-    uint32_t mounts;
-    struct sim_kernel **kernels; /* by client */
+    struct sim_programs_env env;
     struct dfs_list running;
     struct dfs_list waiting; /* for a lock */
     struct sim_closes closes;
@@ -55,7 +49,7 @@ struct sim_programs {
 
 static dfs_time_ns now_of(const struct program *program)
 {
-    return sim_world_now(program->programs->run->world);
+    return program->programs->env.now(program->programs->env.arg);
 }
 
 /* Calls ----------------------------------------------------------------------------------------------------------------- */
@@ -70,7 +64,7 @@ static void call(struct program *program, enum sim_call_kind kind, const char *p
     made->kind = kind;
     if (path != NULL)
         (void)snprintf(made->path, sizeof made->path, "%s", path);
-    sim_kernel_call(program->programs->kernels[program->operation->client], made);
+    program->programs->env.call(program->programs->env.arg, program->operation, made);
 }
 
 /* Opens a file. One that is written in place is seen by others on this host before it is closed. */
@@ -79,7 +73,7 @@ static void open_file(struct program *program, const char *path, unsigned how, b
     program->call.how = how;
     program->opened_at = now_of(program);
     if (in_place) {
-        if (program->programs->run->scenario->cluster.mount.timed_commit && (how & SIM_OPEN_APPENDS) == 0)
+        if (program->programs->env.has_timed_commits && (how & SIM_OPEN_APPENDS) == 0)
             sim_closes_torn(&program->programs->closes, path); /* other hosts may see it half written */
         program->is_in_place = true;
         sim_closes_writes(&program->programs->closes, path, program->operation->client, true, now_of(program));
@@ -129,7 +123,7 @@ static void finish(struct program *program)
     dfs_list_remove(&program->link);
     dfs_free(program->bytes);
     dfs_free(program);
-    programs->ended(programs->arg, operation, status);
+    programs->env.ended(programs->env.arg, operation, status);
     start_waiting(programs);
 }
 
@@ -184,7 +178,7 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         program->is_open = false;
     /* Until RELEASE the machine keeps what it could not store, because a duplicate may be open. */
     if (made->kind == SIM_CALL_CLOSE)
-        left(program, status == DFS_OK ? 0 : SIM_RELEASE_NS);
+        left(program, status == DFS_OK ? 0 : program->programs->env.release_ns);
     if (made->kind == SIM_CALL_OPEN && status != DFS_OK)
         left(program, 0);
     if (made->kind == SIM_CALL_WRITE && status != DFS_OK && program->is_in_place)
@@ -343,18 +337,18 @@ static void rsync(struct program *program)
 
 static void judge(struct program *program, enum dfs_status status, const uint8_t *bytes, size_t count)
 {
-    struct sim_run *run = program->programs->run;
+    const struct sim_programs_env *env = &program->programs->env;
+    char message[SIM_CALL_PATH_BYTES + DFS_WHY_BYTES + 80];
     struct dfs_why why;
     const char *checker = sim_closes_read(&program->programs->closes, program->path, program->operation->client, status,
                                           bytes, count, program->opened_at, &why);
 
-    /* Metadata may have lost changes for good. And what others than programs store there is not known here. */
-    if (checker != NULL && !(run->ledger.forgets && run->ledger.revoked_at != 0) &&
-        !sim_nemesis_was_outdated(run->nemesis, 0) && !sim_nemesis_destroyed_metadata(run->nemesis) &&
-        !sim_ledger_has_changed(&run->ledger, program->path))
-        sim_run_violation(run, checker, run->cluster->clients[program->operation->client].host,
-                          "operation %llu: a program that opened \"%s\" read %s",
-                          (unsigned long long)program->operation->number, program->path, why.text);
+    /* The model does not know what operations other than programs have stored. */
+    if (checker == NULL || sim_ledger_has_changed(env->ledger, program->path))
+        return;
+    (void)snprintf(message, sizeof message, "operation %llu: a program that opened \"%s\" read %s",
+                   (unsigned long long)program->operation->number, program->path, why.text);
+    env->misread(env->arg, program->operation, checker, message);
 }
 
 /* Takes what was read as its own. */
@@ -522,12 +516,6 @@ void sim_programs_begin(struct sim_programs *programs, struct sim_operation *ope
     next(program);
 }
 
-bool sim_programs_answered(struct sim_programs *programs, uint32_t client, uint64_t command,
-                           const struct dfs_files_result *result)
-{
-    return client < programs->mounts && sim_kernel_answered(programs->kernels[client], command, result);
-}
-
 static void programs_drop(struct dfs_list *list, uint32_t client)
 {
     for (struct dfs_list *at = list->next; at != list;) {
@@ -545,16 +533,8 @@ static void programs_drop(struct dfs_list *list, uint32_t client)
 
 void sim_programs_down(struct sim_programs *programs, uint32_t client)
 {
-    if (client >= programs->mounts)
-        return;
-    sim_kernel_down(programs->kernels[client]);
     programs_drop(&programs->running, client);
     programs_drop(&programs->waiting, client);
-}
-
-struct sim_kernel *const *sim_programs_kernels(const struct sim_programs *programs)
-{
-    return programs->kernels;
 }
 
 void sim_programs_files(struct sim_programs *programs, void (*each)(void *arg, const char *path), void *arg)
@@ -562,23 +542,14 @@ void sim_programs_files(struct sim_programs *programs, void (*each)(void *arg, c
     sim_closes_each(&programs->closes, each, arg);
 }
 
-struct sim_programs *sim_programs_new(struct sim_run *run,
-                                      void (*ended)(void *arg, struct sim_operation *operation, enum dfs_status status),
-                                      void *arg)
+struct sim_programs *sim_programs_new(const struct sim_programs_env *env)
 {
-    const uint32_t mounts = sim_scenario_mounts(run->scenario);
     struct sim_programs *programs = dfs_alloc_zero(sizeof *programs);
 
-    programs->run = run;
-    programs->ended = ended;
-    programs->arg = arg;
-    programs->mounts = mounts;
+    programs->env = *env;
     dfs_list_init(&programs->running);
     dfs_list_init(&programs->waiting);
     sim_closes_init(&programs->closes);
-    programs->kernels = dfs_alloc_zero_array(mounts + 1, sizeof(struct sim_kernel *));
-    for (uint32_t i = 0; i < mounts; i++)
-        programs->kernels[i] = sim_kernel_new(run, i);
     return programs;
 }
 
@@ -588,9 +559,6 @@ void sim_programs_free(struct sim_programs *programs)
         return;
     programs_drop(&programs->running, UINT32_MAX);
     programs_drop(&programs->waiting, UINT32_MAX);
-    for (uint32_t i = 0; i < programs->mounts; i++)
-        sim_kernel_free(programs->kernels[i]);
-    dfs_free(programs->kernels);
     sim_closes_close(&programs->closes);
     dfs_free(programs);
 }

@@ -7,30 +7,32 @@
 #ifndef DFS_SIM_WORKLOAD_PROGRAMS_H
 #define DFS_SIM_WORKLOAD_PROGRAMS_H
 
-#include "sim/world/state.h"
+#include "sim/workload/kernel.h"
+
+/* Where the programs run: on simulated kernels, or on real mounts. */
+struct sim_programs_env {
+    void *arg;
+    dfs_time_ns (*now)(void *arg);
+    /* Starts a system call on the operation's client. */
+    void (*call)(void *arg, const struct sim_operation *operation, struct sim_call *call);
+    /* A `read` has returned something that breaks the rule of `checker`. */
+    void (*misread)(void *arg, const struct sim_operation *read, const char *checker, const char *message);
+    void (*ended)(void *arg, struct sim_operation *operation, enum dfs_status status);
+    const struct sim_ledger *ledger;
+    bool has_timed_commits;
+    dfs_duration_ns release_ns; /* the longest delay between a close and its RELEASE */
+};
 
 struct sim_programs;
-struct sim_kernel;
-struct dfs_files_result;
 
-/* `ended` is called when a program is over. */
-struct sim_programs *sim_programs_new(struct sim_run *run,
-                                      void (*ended)(void *arg, struct sim_operation *operation, enum dfs_status status),
-                                      void *arg);
+struct sim_programs *sim_programs_new(const struct sim_programs_env *env);
 void sim_programs_free(struct sim_programs *programs);
 
 /* Begins a program on the operation's client. What it writes follows from the operation's key and size. */
 void sim_programs_begin(struct sim_programs *programs, struct sim_operation *operation);
 
-/* A client's machine has answered. false: it was no call of a program. */
-bool sim_programs_answered(struct sim_programs *programs, uint32_t client, uint64_t command,
-                           const struct dfs_files_result *result);
-
 /* The client went down, and its programs with it. */
 void sim_programs_down(struct sim_programs *programs, uint32_t client);
-
-/* The kernel of each mount. */
-struct sim_kernel *const *sim_programs_kernels(const struct sim_programs *programs);
 
 /* Calls `each` for every file that programs have closed. */
 void sim_programs_files(struct sim_programs *programs, void (*each)(void *arg, const char *path), void *arg);

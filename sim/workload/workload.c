@@ -60,6 +60,8 @@ struct sim_workload {
     struct sim_run *run;
     sim_workload_event_fn *on_event;
     struct question question;
+    uint32_t mounts;
+    struct sim_kernel **kernels; /* one for each mount */
     struct sim_programs *programs;
     struct sim_calls *calls;
     struct task *tasks;
@@ -372,7 +374,7 @@ static void on_answer(void *arg, uint32_t index, uint64_t command, const struct 
     struct sim_operation *operation = operation_of(workload, command);
 
     /* Programs give commands of core/files, whose answers are other structs. */
-    if (sim_programs_answered(workload->programs, index, command, (const void *)result) ||
+    if ((index < workload->mounts && sim_kernel_answered(workload->kernels[index], command, (const void *)result)) ||
         sim_calls_answered(workload->calls, command, result))
         return;
     if (command == workload->clients[index].login_command) {
@@ -484,6 +486,51 @@ static void program_ended(void *arg, struct sim_operation *operation, enum dfs_s
     operation_answered(workload, operation, &result);
 }
 
+static dfs_time_ns program_now(void *arg)
+{
+    const struct sim_workload *workload = arg;
+
+    return sim_world_now(workload->run->world);
+}
+
+static void program_call(void *arg, const struct sim_operation *operation, struct sim_call *call)
+{
+    const struct sim_workload *workload = arg;
+
+    sim_kernel_call(workload->kernels[operation->client], call);
+}
+
+static void program_misread(void *arg, const struct sim_operation *read, const char *checker, const char *message)
+{
+    const struct sim_workload *workload = arg;
+    struct sim_run *run = workload->run;
+
+    /* The metadata server may have lost changes permanently. */
+    if (!(run->ledger.forgets && run->ledger.revoked_at != 0) && !sim_nemesis_was_outdated(run->nemesis, 0) &&
+        !sim_nemesis_destroyed_metadata(run->nemesis))
+        sim_run_violation(run, checker, run->cluster->clients[read->client].host, "%s", message);
+}
+
+static void mounts_init(struct sim_workload *workload)
+{
+    struct sim_run *run = workload->run;
+    const struct sim_programs_env env = {.arg = workload,
+                                         .now = program_now,
+                                         .call = program_call,
+                                         .misread = program_misread,
+                                         .ended = program_ended,
+                                         .ledger = &run->ledger,
+                                         .has_timed_commits = run->scenario->cluster.mount.timed_commit,
+                                         .release_ns = SIM_RELEASE_NS};
+
+    workload->mounts = sim_scenario_mounts(run->scenario);
+    workload->kernels = dfs_alloc_zero_array(workload->mounts + 1, sizeof(struct sim_kernel *));
+    for (uint32_t i = 0; i < workload->mounts; i++)
+        workload->kernels[i] = sim_kernel_new(run, i);
+    workload->programs = sim_programs_new(&env);
+    workload->calls = sim_calls_new(run, workload->kernels, program_ended, workload);
+}
+
 /* Steps ------------------------------------------------------------------------------------------------------------------------- */
 
 static void wish_of_step(const struct task *task, struct sim_wish *ret_wish)
@@ -587,6 +634,8 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
         login_at(client, 0);
     if (change != SIM_HOST_CRASHED && change != SIM_HOST_STOPPED)
         return;
+    if (index < workload->mounts)
+        sim_kernel_down(workload->kernels[index]);
     sim_programs_down(workload->programs, index);
     sim_calls_down(workload->calls, index);
     client->spoiled = NULL;
@@ -671,8 +720,7 @@ struct sim_workload *sim_workload_new(struct sim_run *run, sim_workload_event_fn
 
     workload->run = run;
     workload->on_event = on_event;
-    workload->programs = sim_programs_new(run, program_ended, workload);
-    workload->calls = sim_calls_new(run, sim_programs_kernels(workload->programs), program_ended, workload);
+    mounts_init(workload);
     workload->content_stream = sim_world_stream("content");
     workload->tasks_count = scenario->works_count;
     workload->tasks = dfs_alloc_zero_array(workload->tasks_count + 1, sizeof *workload->tasks);
@@ -709,6 +757,9 @@ void sim_workload_free(struct sim_workload *workload)
     dfs_free(workload->tasks);
     dfs_free(workload->clients);
     dfs_map_close(&workload->by_command);
+    for (uint32_t i = 0; i < workload->mounts; i++)
+        sim_kernel_free(workload->kernels[i]);
+    dfs_free(workload->kernels);
     sim_programs_free(workload->programs);
     sim_calls_free(workload->calls);
     dfs_free(workload->aborts);
@@ -745,7 +796,7 @@ struct sim_operation *sim_workload_get(struct sim_workload *workload, uint32_t c
 
 struct sim_kernel *const *sim_workload_kernels(const struct sim_workload *workload)
 {
-    return sim_programs_kernels(workload->programs);
+    return workload->kernels;
 }
 
 struct reader {
