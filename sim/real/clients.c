@@ -4,7 +4,10 @@
 #include "core/base/mem.h"
 #include "net_sim/prf.h"
 #include "sim/model/content.h"
+#include "sim/real/mounts.h"
 #include "sim/run/expect.h"
+#include "sim/workload/mix.h"
+#include "sim/workload/programs.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,9 +22,10 @@ struct sim_real_task {
     dfs_time_ns at;
     pid_t pid;
     bool audit;
+    bool has_started;
 };
 
-static void violation(struct sim_real_clients *clients, const char *checker, const char *message)
+void sim_real_clients_violation(struct sim_real_clients *clients, const char *checker, const char *message)
 {
     const json_int_t at_ms = (json_int_t)(sim_real_now(clients->site) / DFS_MILLISECONDS);
 
@@ -29,6 +33,106 @@ static void violation(struct sim_real_clients *clients, const char *checker, con
         return;
     (void)json_array_append_new(clients->violations, json_pack("{s:s, s:I, s:n, s:s}", "checker", checker, "at_ms",
                                                                at_ms, "host", "message", message));
+}
+
+/* Programs --------------------------------------------------------------------------------------------------------- */
+
+/* How long a busy machine may take to send RELEASE after a close. */
+#define RELEASE_NS (10 * DFS_SECONDS)
+
+static dfs_time_ns program_now(void *arg)
+{
+    const struct sim_real_clients *clients = arg;
+
+    return sim_real_now(clients->site);
+}
+
+static size_t worker_slot(const struct sim_real_clients *clients, const struct sim_operation *owner)
+{
+    for (size_t i = 0; i < SIM_REAL_RUNNING_MAX; i++) {
+        if (clients->worker_owners[i] == owner)
+            return i;
+    }
+    dfs_unreachable("worker_slot");
+}
+
+static void program_start(struct sim_real_clients *clients, struct sim_operation *operation)
+{
+    const size_t slot = worker_slot(clients, NULL);
+    char root[SIM_REAL_PATH_BYTES];
+
+    sim_real_mount_path(clients->site, operation->client, root);
+    sim_real_worker_start(&clients->workers[slot], root);
+    clients->worker_owners[slot] = operation;
+    clients->running++;
+    sim_programs_begin(clients->programs, operation);
+}
+
+static void program_call(void *arg, const struct sim_operation *operation, struct sim_call *call)
+{
+    struct sim_real_clients *clients = arg;
+
+    sim_real_worker_call(&clients->workers[worker_slot(clients, operation)], call);
+}
+
+/* A read that overlaps an edit in place may get parts of two versions. The simulated kernel reports when that has
+ * happened (sim_call.is_torn), but Linux does not. */
+static bool may_be_torn(const struct sim_ledger *ledger, const struct sim_operation *read)
+{
+    for (uint64_t i = 1; i <= ledger->operations_count; i++) {
+        const struct sim_operation *other = sim_ledger_operation(ledger, i);
+
+        if ((other->kind == SIM_OP_LOG || other->kind == SIM_OP_DATABASE) && other->path == read->path &&
+            other->answered_at >= read->asked_at)
+            return true;
+    }
+    return false;
+}
+
+static void program_misread(void *arg, const struct sim_operation *read, const char *checker, const char *message)
+{
+    struct sim_real_clients *clients = arg;
+
+    if (!may_be_torn(&clients->ledger, read))
+        sim_real_clients_violation(clients, checker, message);
+}
+
+static void program_ended(void *arg, struct sim_operation *operation, enum dfs_status status)
+{
+    struct sim_real_clients *clients = arg;
+    const size_t slot = worker_slot(clients, operation);
+    struct sim_ledger_violation broken;
+
+    sim_real_worker_stop(&clients->workers[slot]);
+    clients->worker_owners[slot] = NULL;
+    clients->running--;
+    if (!sim_ledger_answer(&clients->ledger, operation, sim_real_now(clients->site), status, 0, NULL, &broken))
+        sim_real_clients_violation(clients, broken.checker, broken.text);
+}
+
+static bool is_written_by_program(const struct sim_ledger *ledger, const char *path)
+{
+    for (uint64_t i = 1; i <= ledger->operations_count; i++) {
+        const struct sim_operation *writer = sim_ledger_operation(ledger, i);
+        const size_t length = strlen(writer->path->name);
+
+        if (writer->kind > SIM_OP_READ && strncmp(path, writer->path->name, length) == 0 &&
+            (path[length] == '\0' || path[length] == '/'))
+            return true;
+    }
+    return false;
+}
+
+/* Whether a GET of this path may return bytes that the ledger does not know, because a program wrote them. */
+static bool may_hold_program_data(const struct sim_ledger *ledger, const struct sim_path *path)
+{
+    for (uint64_t i = 1; path->movers > 0 && i <= ledger->operations_count; i++) {
+        const struct sim_operation *move = sim_ledger_operation(ledger, i);
+
+        if (move->kind == SIM_OP_MOVE && move->step != UINT32_MAX && is_written_by_program(ledger, move->path->name))
+            return true;
+    }
+    return is_written_by_program(ledger, path->name);
 }
 
 /* Processes --------------------------------------------------------------------------------------------------------- */
@@ -250,9 +354,10 @@ static void task_end(struct sim_real_clients *clients, struct sim_real_task *tas
         get_take(clients, operation, &version, &file);
     if ((operation->kind == SIM_OP_MOVE || operation->kind == SIM_OP_REMOVE) && version == 0)
         version = operation->floor_version;
+    clients->ledger.has_programs = may_hold_program_data(&clients->ledger, operation->path);
     if (!sim_ledger_answer(&clients->ledger, operation, sim_real_now(clients->site), status, version,
                            dfs_id_is_zero(&file) ? NULL : &file, &broken))
-        violation(clients, broken.checker, broken.text);
+        sim_real_clients_violation(clients, broken.checker, broken.text);
     for (size_t i = 0; i < sizeof file_kinds / sizeof file_kinds[0]; i++) {
         file_of(clients, path, operation, file_kinds[i]);
         (void)unlink(path);
@@ -266,14 +371,19 @@ static uint64_t draw(const struct sim_real_clients *clients, uint64_t stream, ui
     return sim_below(sim_prf(sim_mix(clients->seed, stream), 7, number), count);
 }
 
-static struct sim_operation *ask(struct sim_real_clients *clients, enum sim_operation_kind kind, const char *path,
-                                 const char *to_path, uint64_t size)
+static struct sim_operation *ask(struct sim_real_clients *clients, enum sim_operation_kind kind, uint32_t client,
+                                 const char *path, const char *to_path, uint64_t size)
 {
     struct sim_operation *operation =
-        sim_ledger_ask(&clients->ledger, kind, 0, path, to_path, sim_real_now(clients->site));
+        sim_ledger_ask(&clients->ledger, kind, kind >= SIM_OP_PROGRAMS ? client % clients->mounts : 0, path, to_path,
+                       sim_real_now(clients->site));
 
     if (kind == SIM_OP_PUT)
         sim_ledger_put(&clients->ledger, operation, sim_mix(clients->seed, operation->number), size);
+    if (kind >= SIM_OP_PROGRAMS) {
+        operation->key = sim_mix(clients->seed, operation->number);
+        operation->size_bytes = size;
+    }
     return operation;
 }
 
@@ -282,6 +392,22 @@ static void mix_path(const struct sim_real_clients *clients, uint64_t stream, ui
                      char ret_path[64])
 {
     (void)snprintf(ret_path, 64, "mix-%" PRIu64 "/%" PRIu64, stream, draw(clients, stream, number, (uint64_t)paths));
+}
+
+static uint32_t mix_client(const struct sim_real_clients *clients, const struct sim_work *work, uint64_t stream,
+                           uint64_t number)
+{
+    const struct sim_host_counts counts = sim_scenario_hosts(clients->scenario);
+    struct sim_host_set set = {{0}};
+    uint32_t named[SIM_CLIENTS_MAX] = {0};
+    uint32_t count = 0;
+
+    sim_host_refs_expand(&work->clients, counts, &set);
+    for (uint32_t i = 0; i < counts.clients; i++) {
+        if (sim_host_set_has(&set, 2 + counts.data + i))
+            named[count++] = i;
+    }
+    return count == 0 ? 0 : named[draw(clients, stream, number, count)];
 }
 
 static void mix_ask(struct sim_real_clients *clients, struct sim_real_task *task, uint64_t number)
@@ -299,12 +425,18 @@ static void mix_ask(struct sim_real_clients *clients, struct sim_real_task *task
 
     while (left >= work->weights[kind])
         left -= work->weights[kind++];
-    mix_path(clients, stream, 8 * number + 1, work->paths, path);
+    if (kind >= SIM_OP_PROGRAMS)
+        sim_mix_program_path(work, (enum sim_operation_kind)kind,
+                             draw(clients, stream, 8 * number + 1, (uint64_t)work->paths),
+                             draw(clients, stream, 8 * number + 4, SIM_MIX_WRITER_CHOICES), path, sizeof path);
+    else
+        mix_path(clients, stream, 8 * number + 1, work->paths, path);
     mix_path(clients, stream, 8 * number + 2, work->paths, to_path);
     const uint64_t width = dfs_spread_width(&work->size);
     const uint64_t size = (uint64_t)dfs_spread_at(&work->size, draw(clients, stream, 8 * number + 3, width));
 
-    task->operation = ask(clients, (enum sim_operation_kind)kind, path, kind == SIM_OP_MOVE ? to_path : NULL, size);
+    task->operation = ask(clients, (enum sim_operation_kind)kind, mix_client(clients, work, stream, 8 * number + 5),
+                          path, kind == SIM_OP_MOVE ? to_path : NULL, size);
 }
 
 static void step_ask(struct sim_real_clients *clients, struct sim_real_task *task)
@@ -314,7 +446,8 @@ static void step_ask(struct sim_real_clients *clients, struct sim_real_task *tas
     const uint64_t width = dfs_spread_width(&work->size);
     const uint64_t size = (uint64_t)dfs_spread_at(&work->size, draw(clients, 0, number, width));
 
-    task->operation = ask(clients, work->kind, work->path, work->kind == SIM_OP_MOVE ? work->to_path : NULL, size);
+    task->operation = ask(clients, work->kind, work->client.index, work->path,
+                          work->kind == SIM_OP_MOVE ? work->to_path : NULL, size);
     task->operation->step = (uint32_t)number;
 }
 
@@ -353,8 +486,19 @@ static void mix_plan(struct sim_real_clients *clients, const struct sim_work *wo
 void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_real_site *site,
                            const struct sim_scenario *scenario, uint64_t seed)
 {
+    const struct sim_programs_env env = {.arg = clients,
+                                         .now = program_now,
+                                         .call = program_call,
+                                         .misread = program_misread,
+                                         .ended = program_ended,
+                                         .ledger = &clients->ledger,
+                                         .has_timed_commits = scenario->cluster.mount.timed_commit,
+                                         .release_ns = RELEASE_NS};
+
     *clients = (struct sim_real_clients){.site = site, .scenario = scenario, .seed = seed, .violations = json_array()};
     sim_ledger_init(&clients->ledger);
+    clients->mounts = sim_real_mounts_used(scenario);
+    clients->programs = sim_programs_new(&env);
     for (size_t i = 0; i < scenario->works_count; i++) {
         const struct sim_work *work = &scenario->works[i];
 
@@ -367,14 +511,29 @@ void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_re
 
 void sim_real_clients_close(struct sim_real_clients *clients)
 {
+    for (size_t i = 0; i < SIM_REAL_RUNNING_MAX; i++) {
+        if (clients->worker_owners[i] != NULL)
+            sim_real_worker_stop(&clients->workers[i]);
+    }
+    sim_programs_free(clients->programs);
     sim_ledger_close(&clients->ledger);
     dfs_free(clients->tasks);
     json_decref(clients->violations);
 }
 
-static bool is_waiting(const struct sim_real_task *task)
+/* Returns the task that has been due for longest, so that a backlog starves no entry of the workload; NULL: none. */
+static struct sim_real_task *next_due(const struct sim_real_clients *clients)
 {
-    return task->pid == 0 && (task->operation == NULL || (task->audit && task->operation->answered_at == DFS_NEVER));
+    const dfs_time_ns now = sim_real_now(clients->site);
+    struct sim_real_task *next = NULL;
+
+    for (size_t i = 0; i < clients->tasks_count; i++) {
+        struct sim_real_task *task = &clients->tasks[i];
+
+        if (!task->has_started && task->at <= now && (next == NULL || task->at < next->at))
+            next = task;
+    }
+    return next;
 }
 
 void sim_real_clients_step(struct sim_real_clients *clients)
@@ -385,11 +544,23 @@ void sim_real_clients_step(struct sim_real_clients *clients)
 
         if (task->pid > 0 && waitpid(task->pid, &status, WNOHANG) == task->pid)
             task_end(clients, task, status);
-        if (is_waiting(task) && task->at <= sim_real_now(clients->site) && clients->running < SIM_REAL_RUNNING_MAX) {
-            task_ask(clients, task);
-            task_start(clients, task);
-        }
     }
+    for (struct sim_real_task *task; clients->running < SIM_REAL_RUNNING_MAX && (task = next_due(clients)) != NULL;) {
+        task->has_started = true;
+        task_ask(clients, task);
+        if (task->operation->kind >= SIM_OP_PROGRAMS)
+            program_start(clients, task->operation);
+        else
+            task_start(clients, task);
+    }
+}
+
+void sim_real_clients_wait(struct sim_real_clients *clients)
+{
+    const dfs_time_ns end = sim_real_now(clients->site) + SIM_REAL_TICK_NS;
+
+    for (dfs_time_ns now = end - SIM_REAL_TICK_NS; now < end; now = sim_real_now(clients->site))
+        sim_real_workers_wait(clients->workers, SIM_REAL_RUNNING_MAX, end - now);
 }
 
 bool sim_real_clients_all_answered(const struct sim_real_clients *clients)
@@ -405,6 +576,16 @@ bool sim_real_clients_all_answered(const struct sim_real_clients *clients)
 
 /* Audit ------------------------------------------------------------------------------------------------------------- */
 
+static void audit_closed(void *arg, const char *path)
+{
+    struct sim_real_clients *clients = arg;
+    struct sim_real_task *task = task_add(clients, sim_real_now(clients->site));
+
+    task->audit = true;
+    task->operation = sim_ledger_ask(&clients->ledger, SIM_OP_READ, clients->mounts, path, NULL, task->at);
+    task->operation->audit = true;
+}
+
 void sim_real_clients_audit_begin(struct sim_real_clients *clients)
 {
     const size_t paths = clients->ledger.paths_count;
@@ -417,8 +598,9 @@ void sim_real_clients_audit_begin(struct sim_real_clients *clients)
         struct sim_real_task *task = task_add(clients, sim_real_now(clients->site));
 
         task->audit = true;
-        task->operation = ask(clients, SIM_OP_GET, path->name, NULL, 0);
+        task->operation = ask(clients, SIM_OP_GET, 0, path->name, NULL, 0);
     }
+    sim_programs_files(clients->programs, audit_closed, clients);
 }
 
 void sim_real_clients_audit_end(struct sim_real_clients *clients)
@@ -434,12 +616,14 @@ void sim_real_clients_audit_end(struct sim_real_clients *clients)
 
         if (answered && operation->status == DFS_OK)
             continue;
+        if (answered && operation->kind == SIM_OP_READ && operation->status == DFS_NOT_FOUND)
+            continue; /* close_told has judged whether the file may be missing */
         clients->unread++;
         if (sim_expect_means_loss(clients->scenario, operation->path->name))
             continue;
         (void)snprintf(text, sizeof text, "\"%s\" cannot be read back: %s", operation->path->name,
                        answered ? dfs_status_name(operation->status) : "timed out");
-        violation(clients, "acked_data", text);
+        sim_real_clients_violation(clients, "acked_data", text);
     }
 }
 

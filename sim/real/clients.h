@@ -1,6 +1,7 @@
 /*
  * clients.h - runs the operations of a scenario against a real cluster. Each is a `dfs` command in a process of its
- * own, and the ledger checks its answer.
+ * own, and the ledger checks its answer. Programs (sim/workload/programs.h) are the same code as in a simulation, and
+ * check their own reads, but a worker process makes their system calls on a real mount.
  *
  * The seed decides an operation's time, path, size and bytes, but not when its answer comes.
  */
@@ -9,6 +10,7 @@
 
 #include "sim/model/ledger.h"
 #include "sim/real/site.h"
+#include "sim/real/worker.h"
 #include "sim/scenario/scenario.h"
 
 /* Operations at a time, because each is a process. More wait for their turn. */
@@ -22,6 +24,10 @@ struct sim_real_clients {
     struct sim_real_task *tasks; /* one for each operation; owned */
     size_t tasks_count;
     size_t running;
+    uint32_t mounts; /* without the audit's */
+    struct sim_programs *programs;
+    struct sim_real_worker workers[SIM_REAL_RUNNING_MAX];
+    const struct sim_operation *worker_owners[SIM_REAL_RUNNING_MAX]; /* NULL: the slot is free */
     json_t *violations; /* broken promises, as `run --json` shows them; owned */
     uint64_t unread;    /* acknowledged files that could not be read at the end */
 };
@@ -34,9 +40,16 @@ void sim_real_clients_close(struct sim_real_clients *clients);
 /* Handles commands that have ended, and starts those that are due. */
 void sim_real_clients_step(struct sim_real_clients *clients);
 
+/* Waits for one tick. Meanwhile, programs continue as soon as their calls return. */
+void sim_real_clients_wait(struct sim_real_clients *clients);
+
+/* Records a violation, unless the scenario has turned this checker off. */
+void sim_real_clients_violation(struct sim_real_clients *clients, const char *checker, const char *message);
+
 bool sim_real_clients_all_answered(const struct sim_real_clients *clients);
 
-/* Plans a GET for every file that must exist; sim_real_clients_step carries them out. */
+/* Plans a GET for every file that must exist, and a `read` for every file that programs have closed.
+ * sim_real_clients_step carries them out. */
 void sim_real_clients_audit_begin(struct sim_real_clients *clients);
 /* Reports every file that could not be read as a violation of acked_data, unless the scenario means it to be lost. */
 void sim_real_clients_audit_end(struct sim_real_clients *clients);

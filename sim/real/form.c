@@ -1,6 +1,10 @@
 #include "sim/real/form.h"
 
+#include "sim/real/mounts.h"
 #include "sim/scenario/roles.h"
+
+#include <stdio.h>
+#include <string.h>
 
 static bool fault_is_real(const struct sim_fault *fault)
 {
@@ -45,10 +49,12 @@ static bool cuts_journal(const struct sim_fault *fault, struct sim_host_counts c
     return false;
 }
 
+/* The checkers of `calls` need each lookup and inode of the kernel, which only the simulated one reveals. */
 static bool work_is_real(const struct sim_work *work)
 {
     static const uint32_t kinds = 1u << SIM_OP_PUT | 1u << SIM_OP_GET | 1u << SIM_OP_STAT | 1u << SIM_OP_LIST |
-                                  1u << SIM_OP_MOVE | 1u << SIM_OP_REMOVE;
+                                  1u << SIM_OP_MOVE | 1u << SIM_OP_REMOVE | 1u << SIM_OP_READ | 1u << SIM_OP_EDIT |
+                                  1u << SIM_OP_LOG | 1u << SIM_OP_UNTAR | 1u << SIM_OP_RSYNC | 1u << SIM_OP_DATABASE;
 
     if (!work->is_mix)
         return (kinds >> work->kind & 1u) != 0 && work->token == SIM_TOKEN_GOOD;
@@ -57,6 +63,69 @@ static bool work_is_real(const struct sim_work *work)
             return false;
     }
     return true;
+}
+
+static bool affects_mount(const struct sim_fault *fault, const struct sim_scenario *scenario)
+{
+    const struct sim_host_counts counts = sim_scenario_hosts(scenario);
+    struct sim_host_set groups[SIM_GROUPS_MAX];
+    struct sim_host_set named = {{0}};
+    bool affects = false;
+
+    sim_host_refs_expand(&fault->hosts, counts, &named);
+    sim_host_refs_expand(&fault->from, counts, &named);
+    sim_host_refs_expand(&fault->to, counts, &named);
+    sim_host_groups_expand(fault->groups, fault->groups_count, counts, groups);
+    for (uint32_t i = 0; i < sim_scenario_mounts(scenario); i++) {
+        affects |= sim_host_set_has(&named, 2 + counts.data + i);
+        for (uint32_t g = 0; g < fault->groups_count; g++)
+            affects |= sim_host_set_has(&groups[g], 2 + counts.data + i);
+    }
+    return affects;
+}
+
+/* Linux would resolve other paths to a file that the model knows by another name, or to one outside the mount. */
+static bool is_canonical(const char *path)
+{
+    char enclosed[DFS_PATH_BYTES_MAX + 3];
+
+    (void)snprintf(enclosed, sizeof enclosed, "/%s/", path);
+    return strstr(enclosed, "//") == NULL && strstr(enclosed, "/./") == NULL && strstr(enclosed, "/../") == NULL;
+}
+
+static enum dfs_status check_mounts(const struct sim_scenario *scenario, struct dfs_why *ret_why)
+{
+    if (sim_scenario_mounts(scenario) >= SIM_CLIENTS_MAX) {
+        dfs_why_set(ret_why, "--real supports at most %d mounts", SIM_CLIENTS_MAX - 1);
+        return DFS_BAD_CONFIG;
+    }
+    if (scenario->cluster.mount.exercise > 0 || scenario->cluster.mount.unmount) {
+        dfs_why_set(ret_why, "--real does not support the keys \"exercise\" and \"unmount\"");
+        return DFS_BAD_CONFIG;
+    }
+    if (scenario->cluster.settings.durability == DFS_SETTING_DURABILITY_ASYNC) {
+        dfs_why_set(ret_why, "--real does not support mounts with the durability \"async\"");
+        return DFS_BAD_CONFIG;
+    }
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        if (!affects_mount(&scenario->faults[i], scenario))
+            continue;
+        dfs_why_set(ret_why,
+                    "line %u: --real does not support faults on a client with a mount; "
+                    "name only servers (\"rest\" includes the clients)",
+                    scenario->faults[i].line);
+        return DFS_BAD_CONFIG;
+    }
+    for (size_t i = 0; i < scenario->works_count; i++) {
+        const struct sim_work *work = &scenario->works[i];
+
+        if (work->is_mix || work->kind < SIM_OP_PROGRAMS || is_canonical(work->path))
+            continue;
+        dfs_why_set(ret_why, "line %u: --real does not support \".\", \"..\" or empty names in a path on a mount",
+                    work->line);
+        return DFS_BAD_CONFIG;
+    }
+    return DFS_OK;
 }
 
 enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_why *ret_why)
@@ -137,9 +206,9 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             continue;
         dfs_why_set(ret_why,
                     "line %u: --real does not support this step (only put, get, stat, "
-                    "list, move and remove with a valid token)",
+                    "list, move, remove, read, edit, log, untar, rsync and database with a valid token)",
                     scenario->works[i].line);
         return DFS_BAD_CONFIG;
     }
-    return DFS_OK;
+    return sim_real_mounts_used(scenario) > 0 ? check_mounts(scenario, ret_why) : DFS_OK;
 }

@@ -158,7 +158,7 @@ static bool took_effect(const struct sim_real_course *course, size_t first)
     return effect;
 }
 
-/* Tells whether the run proved nothing. `reason` names a fault that had no effect; it is unchanged when no PUT was
+/* Tells whether the run proved nothing. `reason` says why; it is unchanged when no PUT was
  * acknowledged. */
 static bool is_vacuous(const struct sim_real_course *course, char *reason, size_t room)
 {
@@ -171,6 +171,17 @@ static bool is_vacuous(const struct sim_real_course *course, char *reason, size_
             continue;
         (void)snprintf(reason, room, "fault %zu (line %u, %s) never took effect", i, fault->line,
                        sim_fault_name(fault->kind));
+        return true;
+    }
+    uint64_t writers = 0;
+    uint64_t succeeded = 0;
+
+    for (unsigned kind = SIM_OP_READ + 1; kind < SIM_OP_CALLS; kind++) {
+        writers += ledger->asked[kind];
+        succeeded += ledger->ok[kind];
+    }
+    if (writers > 0 && succeeded == 0) {
+        (void)snprintf(reason, room, "no program succeeded in writing to a mount");
         return true;
     }
     return ledger->asked[SIM_OP_PUT] > 0 && ledger->put_acknowledged == 0;

@@ -6,6 +6,7 @@
 #include "sim/real/faults.h"
 #include "sim/real/form.h"
 #include "sim/real/judge.h"
+#include "sim/real/mounts.h"
 #include "sim/real/site.h"
 #include "sim/job/process.h"
 
@@ -21,6 +22,7 @@ struct real {
     const struct sim_scenario *scenario;
     struct sim_real_site site;
     struct sim_real_daemons daemons;
+    struct sim_real_mounts mounts;
     struct sim_real_faults faults;
     struct sim_real_events events;
     struct sim_real_clients clients;
@@ -28,10 +30,14 @@ struct real {
 
 static void step(struct real *real)
 {
+    struct dfs_why why;
+
+    if (sim_real_mounts_reap(&real->mounts, &why))
+        sim_real_clients_violation(&real->clients, "exits", why.text);
     sim_real_faults_step(&real->faults);
     sim_real_clients_step(&real->clients);
     sim_real_events_read(&real->events);
-    sim_real_wait_tick();
+    sim_real_clients_wait(&real->clients);
 }
 
 /* End of the workload ----------------------------------------------------------------------------------------------- */
@@ -177,6 +183,7 @@ static pid_t keeper_start(struct real *real)
     (void)!read(fds[0], &last, 1);
     sim_real_daemons_down(&real->daemons);
     end_strays(&real->site);
+    sim_real_mounts_down(&real->mounts);
     sim_real_site_close(&real->site);
     _exit(0);
 }
@@ -212,6 +219,7 @@ static json_t *play(struct real *real, uint64_t seed)
     course.end = sim_real_now(&real->site);
     json_t *result = sim_real_judge(&course);
 
+    sim_real_mounts_down(&real->mounts); /* first: a worker cannot exit while its mount hangs */
     sim_real_clients_close(&real->clients);
     sim_real_faults_close(&real->faults);
     sim_real_events_close(&real->events);
@@ -228,12 +236,14 @@ json_t *sim_real_run(const struct sim_scenario *scenario, uint64_t seed, const c
     if (sim_real_form(scenario, ret_why) != DFS_OK)
         return NULL;
     *ret_code = 7;
-    if (sim_real_site_open(&real.site, program, ret_why) != DFS_OK)
+    if (sim_real_mounts_init(&real.mounts, &real.site, scenario, ret_why) != DFS_OK ||
+        sim_real_site_open(&real.site, program, ret_why) != DFS_OK)
         return NULL;
     real.daemons.site = &real.site;
     const pid_t keeper = keeper_start(&real);
 
-    if (sim_real_daemons_up(&real.daemons, &real.site, scenario, ret_why) == DFS_OK)
+    if (sim_real_daemons_up(&real.daemons, &real.site, scenario, ret_why) == DFS_OK &&
+        sim_real_mounts_up(&real.mounts, ret_why) == DFS_OK)
         result = play(&real, seed);
     sim_real_daemons_down(&real.daemons);
     sim_real_site_close(&real.site);

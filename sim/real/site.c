@@ -16,9 +16,6 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Pause between two checks of children, logs and the clock. */
-#define TICK_NS (10 * DFS_MILLISECONDS)
-
 /* Clock ------------------------------------------------------------------------------------------------------------- */
 
 static dfs_time_ns machine_now(void)
@@ -41,7 +38,7 @@ dfs_time_ns sim_real_now(const struct sim_real_site *site)
 
 void sim_real_wait_tick(void)
 {
-    const struct timespec pause = {.tv_nsec = TICK_NS};
+    const struct timespec pause = {.tv_nsec = SIM_REAL_TICK_NS};
 
     (void)nanosleep(&pause, NULL);
 }

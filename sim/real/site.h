@@ -25,6 +25,9 @@
 /* A client's command, or the start or end of a cluster, that takes longer is taken for hanging. */
 #define SIM_REAL_COMMAND_LIMIT_NS (600 * DFS_SECONDS)
 
+/* Pause between two checks of children, logs and the clock. */
+#define SIM_REAL_TICK_NS (10 * DFS_MILLISECONDS)
+
 /* Arguments of one command. The longest is `dfs local up` with every setting. */
 #define SIM_REAL_WORDS_MAX 256
 

@@ -4,6 +4,7 @@
  */
 #include "sim/real/clients.h"
 #include "sim/real/form.h"
+#include "sim/real/mounts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -70,6 +71,20 @@ static void several_metadata_servers_are_supported_unless_cut_from_the_journal(v
 #undef CUT
 }
 
+static void unsupported_uses_of_mounts_are_refused(void **state)
+{
+#define EDIT(rest) "{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"edit\": \"a\"}],\n" rest "}"
+    (void)state;
+    no_form(EDIT("\"faults\": [{\"at\": \"1s\", \"crash\": \"c1\"}]"), "line 2: --real does not support faults on");
+    no_form(EDIT("\"faults\": [{\"at\": \"1s\", \"partition\": [\"d1\", \"rest\"]}]"), "client with a mount");
+    no_form(EDIT("\"cluster\": {\"clients\": 64}"), "at most 63 mounts");
+    no_form(EDIT("\"cluster\": {\"mount\": {\"unmount\": true}}"), "\"unmount\"");
+    no_form(EDIT("\"cluster\": {\"config\": {\"durability\": \"async\"}}"), "\"async\"");
+    no_form("{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"calls\": \"a\"}]}", "this step");
+    no_form("{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"edit\": \"../a\"}]}", "\"..\"");
+#undef EDIT
+}
+
 /* A `dfs` script that keeps files under their names. The test decides what `put` and `get` do. */
 struct stage {
     struct sim_real_site home; /* folder of the script */
@@ -100,7 +115,7 @@ static void stage_run(struct stage *stage)
 {
     while (!sim_real_clients_all_answered(&stage->clients) && sim_real_now(&stage->site) < 600 * DFS_SECONDS) {
         sim_real_clients_step(&stage->clients);
-        sim_real_wait_tick();
+        sim_real_clients_wait(&stage->clients);
     }
     assert_true(sim_real_clients_all_answered(&stage->clients));
 }
@@ -173,6 +188,55 @@ static void acknowledged_files_that_are_gone_are_found_by_the_audit(void **state
     stage_close(&stage);
 }
 
+/* Runs programs in a local directory, which stands for the mounts of c1 and of the audit. */
+static void stage_run_programs(struct stage *stage)
+{
+    char path[SIM_REAL_PATH_BYTES];
+
+    stage_open(stage,
+               "{\"dfs_scenario\": 1, \"cluster\": {\"clients\": 1}, \"workload\": ["
+               "{\"at\": \"0s\", \"edit\": \"a\", \"size\": \"2MB\"}, {\"at\": \"0s\", \"log\": \"b\"},"
+               "{\"at\": \"0s\", \"database\": \"c\"}, {\"at\": \"0s\", \"untar\": \"d\"},"
+               "{\"at\": \"0s\", \"rsync\": \"e\"}, {\"at\": \"0s\", \"put\": \"ab\"}]}",
+               "cp \"$3\" \"$here/$4\"; echo \"[{\\\"version\\\": 1}]\"", "cp \"$here/$2\" \"$3\"");
+    for (uint32_t i = 0; i < 2; i++) {
+        sim_real_mount_path(&stage->site, i, path);
+        assert_int_equal(symlink(stage->home.top, path), 0);
+    }
+    stage_run(stage);
+    for (unsigned kind = SIM_OP_EDIT; kind <= SIM_OP_DATABASE; kind++)
+        assert_int_equal(stage->clients.ledger.ok[kind], 1);
+}
+
+static void the_audit_finds_exactly_the_damaged_file_among_those_of_programs(void **state)
+{
+    static const struct {
+        const char *path;
+        bool is_unreadable; /* otherwise it is emptied */
+        const char *message;
+    } cases[] = {{"a", false, "differ from every version"},
+                 {"b", false, "lacks the line"},
+                 {"d/2", false, "differ from every version"},
+                 {"e/1", true, "cannot be read back"},
+                 {"ab", false, "never written"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct stage stage;
+        char path[SIM_REAL_PATH_BYTES];
+
+        stage_run_programs(&stage);
+        sim_real_path(&stage.home, path, "%s", cases[i].path);
+        assert_true(cases[i].is_unreadable ? unlink(path) == 0 && mkdir(path, 0700) == 0 : truncate(path, 0) == 0);
+        sim_real_clients_audit_begin(&stage.clients);
+        stage_run(&stage);
+        sim_real_clients_audit_end(&stage.clients);
+        assert_int_equal(json_array_size(stage.clients.violations), 1);
+        assert_non_null(strstr(message(&stage, 0), cases[i].message));
+        stage_close(&stage);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +245,8 @@ int main(void)
         cmocka_unit_test(files_of_puts_that_timed_out_may_be_read),
         cmocka_unit_test(bytes_of_no_put_are_a_violation),
         cmocka_unit_test(acknowledged_files_that_are_gone_are_found_by_the_audit),
+        cmocka_unit_test(unsupported_uses_of_mounts_are_refused),
+        cmocka_unit_test(the_audit_finds_exactly_the_damaged_file_among_those_of_programs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
