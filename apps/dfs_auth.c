@@ -398,8 +398,8 @@ static int print_reply(const struct order *order, const char *text)
     if (json_is_true(json_object_get(reply, "ok"))) {
         status = DFS_OK;
         if (strcmp(order->noun, PROMOTE) == 0)
-            (void)printf("this auth server is now the primary; if the former primary returns, it will shut down "
-                         "as soon as this server reaches it\n");
+            (void)printf("this auth server is now the primary; if the former primary returns, it will shut down as "
+                         "soon as the two servers are in contact\n");
         if (order->json && users != NULL) {
             char *list = json_dumps(users, JSON_INDENT(1));
 

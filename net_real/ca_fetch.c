@@ -99,8 +99,8 @@ enum dfs_status dfs_ca_fetch(const struct dfs_addr *server, const uint8_t finger
         ret_ca->certificate = find(ssl, fingerprint);
         status = ret_ca->certificate != NULL ? DFS_OK : DFS_WRONG_CLUSTER;
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                       "its CA fingerprint does not match; check that this is the right cluster and that the "
-                       "fingerprint or token is complete");
+                       "the server's CA fingerprint does not match; check that this is the right cluster and that "
+                       "the fingerprint or token is complete");
         (void)SSL_shutdown(ssl);
     }
     SSL_free(ssl);

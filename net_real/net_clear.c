@@ -148,7 +148,7 @@ static bool keep_small(struct dfs_tls_stream *stream, const uint8_t *bytes)
     if (way->part >= DFS_CLEAR_SMALL_BYTES || stream->out_count + way->part + sizeof way->tag > DFS_REAL_OUT_BYTES)
         return false;
     if (!dfs_tls_keep(stream, bytes, way->part) || !dfs_tls_keep(stream, way->tag, sizeof way->tag))
-        dfs_unreachable("there was room");
+        dfs_unreachable("the connection's output buffer is unexpectedly full");
     way->part = 0;
     return true;
 }
@@ -203,7 +203,7 @@ enum dfs_tls_result dfs_clear_write(struct dfs_tls_stream *stream, const uint8_t
 
         way->part = 0;
         if (tag_sent < sizeof way->tag && !dfs_tls_keep(stream, way->tag + tag_sent, sizeof way->tag - tag_sent))
-            dfs_unreachable("the output was empty");
+            dfs_unreachable("the connection's output buffer is unexpectedly full");
     }
     return DFS_TLS_DONE;
 }

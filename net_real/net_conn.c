@@ -163,7 +163,7 @@ static int wanted_events(const struct dfs_net_conn *conn)
     case DFS_CONN_GONE:
         return 0;
     }
-    dfs_unreachable("phase");
+    dfs_unreachable("unexpected connection state");
 }
 
 void dfs_conn_watch(struct dfs_net_conn *conn)

@@ -821,7 +821,7 @@ static struct dfs_peer peer_of(const struct dfs_tls_stream *stream, X509 *cert, 
     } else if (!is_in_dates(cert)) {
         peer.doubt = X509_verify_cert_error_string(X509_V_ERR_CERT_HAS_EXPIRED);
     } else if (!cluster_fits(stream->tls, ret_identity)) {
-        peer.doubt = "it belongs to another cluster";
+        peer.doubt = "the certificate belongs to another cluster";
     } else {
         peer.kind = DFS_PEER_NODE;
         peer.role = ret_identity->role;
@@ -858,15 +858,15 @@ enum dfs_status dfs_tls_identify(struct dfs_tls_stream *stream, enum dfs_role ro
 static void explain_verdict(long verdict, const char *date, char *ret_why, size_t count)
 {
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED)
-        (void)snprintf(ret_why, count, "its certificate, or the CA's, expired on %s", date);
+        (void)snprintf(ret_why, count, "the peer's certificate or the CA certificate expired on %s", date);
     else if (verdict == X509_V_ERR_CERT_NOT_YET_VALID)
-        (void)snprintf(ret_why, count, "its certificate is not valid before %s; check the clocks", date);
+        (void)snprintf(ret_why, count, "the peer's certificate is not valid before %s; check the clocks", date);
     else if (is_foreign(verdict))
         (void)snprintf(ret_why, count,
-                       "its certificate was issued by an unknown CA; the peer may belong to another cluster, or the "
-                       "local CA file is outdated");
+                       "the peer's certificate was issued by an unknown CA; the peer may belong to another cluster, "
+                       "or the local CA file is outdated");
     else
-        (void)snprintf(ret_why, count, "its certificate: %s", X509_verify_cert_error_string(verdict));
+        (void)snprintf(ret_why, count, "the peer's certificate: %s", X509_verify_cert_error_string(verdict));
 }
 
 /* The certificate was verified, but it is not that of the server which was asked for. */
@@ -875,16 +875,16 @@ static void explain_identity(const struct dfs_tls *tls, X509 *cert, enum dfs_rol
     struct identity identity = {0};
 
     if (!is_in_dates(cert))
-        (void)snprintf(ret_why, count, "its certificate has expired");
+        (void)snprintf(ret_why, count, "the peer's certificate has expired");
     else if (!certificate_identity(cert, &identity))
-        (void)snprintf(ret_why, count, "its certificate is not a dfs server certificate");
+        (void)snprintf(ret_why, count, "the peer's certificate is not a dfs server certificate");
     else if (!cluster_fits(tls, &identity))
-        (void)snprintf(ret_why, count, "its certificate belongs to another cluster");
+        (void)snprintf(ret_why, count, "the peer's certificate belongs to another cluster");
     else if (identity.role != role)
-        (void)snprintf(ret_why, count, "its certificate has the role \"%s\", not \"%s\"", dfs_role_name(identity.role),
-                       dfs_role_name(role));
+        (void)snprintf(ret_why, count, "the peer's certificate has the role \"%s\", not \"%s\"",
+                       dfs_role_name(identity.role), dfs_role_name(role));
     else
-        (void)snprintf(ret_why, count, "its certificate belongs to a different server of this cluster");
+        (void)snprintf(ret_why, count, "the peer's certificate belongs to a different server of this cluster");
 }
 
 bool dfs_tls_explain(const struct dfs_tls_stream *stream, enum dfs_role role, char *ret_why, size_t count)

@@ -142,7 +142,7 @@ static bool passes(struct dfs_udp *udp, bool incoming, const struct dfs_addr *ad
         udp->real->stats.datagrams_dropped++;
         return false;
     }
-    dfs_unreachable("verdict");
+    dfs_unreachable("unknown fault injection action");
 }
 
 static bool faults_are_set(const struct dfs_udp *udp)

@@ -119,7 +119,7 @@ static bool judge_frame(struct dfs_net_conn *conn, const void *head, size_t head
     case DFS_FAULT_DROP:
         return false;
     }
-    dfs_unreachable("verdict");
+    dfs_unreachable("unknown fault injection action");
 }
 
 void dfs_net_send(void *ctx, dfs_conn id, const void *head, size_t head_bytes, struct dfs_buf *bulk, size_t bulk_offset,

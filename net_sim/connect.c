@@ -376,7 +376,7 @@ static void handshake_go(struct sim_conn *conn)
     case SIM_CONN_MADE:
         break;
     }
-    dfs_unreachable("handshake_go");
+    dfs_unreachable("unexpected handshake state");
 }
 
 void sim_conn_on_handshake(struct sim_world *world, struct sim_conn *conn)

@@ -128,7 +128,7 @@ static void keep_next(struct sim_disk *disk, const struct sim_file *file, uint64
             return;
         }
     }
-    dfs_unreachable("keep_next");
+    dfs_unreachable("expected a later unsynced change to this file, but found none");
 }
 
 /* Only one file can have a name. If two files would have it, the one that got it last keeps it. The other one then

@@ -363,7 +363,7 @@ static enum standing standing_of(const struct sim_world *world, const struct wai
     case SIM_ITEM_WAKE:
         return AT_ONCE;
     }
-    dfs_unreachable("standing_of");
+    dfs_unreachable("unknown simulator event type");
 }
 
 /* Choices ------------------------------------------------------------------------------------------------------------ */

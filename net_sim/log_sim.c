@@ -392,7 +392,7 @@ static enum dfs_status carry_out(struct sim_log_pending *pending, const struct d
     case DFS_LOG_VERB_COUNT:
         break;
     }
-    dfs_unreachable("carry_out");
+    dfs_unreachable("unexpected journal operation");
 }
 
 /* The moment of the operation. */

@@ -150,7 +150,7 @@ void sim_item_run(struct sim_world *world, struct sim_item *item)
         sim_pass_run(world, item);
         return;
     }
-    dfs_unreachable("sim_item_run");
+    dfs_unreachable("unknown simulator event type");
 }
 
 void sim_item_drop(struct sim_world *world, struct sim_item *item)
@@ -200,7 +200,7 @@ void sim_item_drop(struct sim_world *world, struct sim_item *item)
         sim_pass_drop(world, item);
         return;
     }
-    dfs_unreachable("sim_item_drop");
+    dfs_unreachable("unknown simulator event type");
 }
 
 /* Handles the next thing that is due, if that is not after `until`. At equal times the queue comes before deadlines. */

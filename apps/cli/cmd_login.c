@@ -25,7 +25,7 @@ static const struct dfs_option login_list[] = {
     [LOGIN_METADATA] = {"metadata", 0, "HOST:PORT[,...]", "metadata servers to save in the profile"},
     [LOGIN_CA] = {"ca", 0, "FILE", "the cluster's CA certificate, to save in the profile"},
     [LOGIN_CLUSTER] = {"cluster", 0, "HOST[:PORT]",
-                       "fetch the CA certificate from this auth server, and save it with the server addresses;\n"
+                       "fetch the CA certificate from this auth server, and save it in the profile;\n"
                        "the metadata server is assumed to be on the same host unless --metadata is given"},
     [LOGIN_FINGERPRINT] = {"fingerprint", 0, "HEX",
                            "with --cluster: the CA's fingerprint, as printed by dfs cluster init"},

@@ -34,7 +34,9 @@ static enum dfs_status read_names(struct dfs_key_reader *reader, const struct df
 #define TEXT_AT(member) AT(member), .size = sizeof(((struct dfs_profile *)NULL)->member), .min = 0, .default_text = ""
 
 static const struct dfs_conf_key rows[] = {
-    {.name = "$schema", .type = DFS_KEY_IGNORED, .help = "Ignored; lets editors find a JSON Schema."},
+    {.name = "$schema",
+     .type = DFS_KEY_IGNORED,
+     .help = "Ignored by dfs; tells text editors where to find the JSON Schema of this file."},
     {.name = "auth",
      .type = DFS_KEY_CUSTOM,
      AT(auth),
@@ -78,7 +80,7 @@ static const struct dfs_conf_key rows[] = {
      AT(require_sealed),
      .seen = DFS_KEY_SEEN_AT(struct dfs_profile, has_require_sealed),
      .default_text = "false",
-     .help = "Refuse to store files unencrypted; dfs login sets it if the cluster uses client-side encryption."},
+     .help = "Refuse to store files unencrypted; dfs login turns this on if the cluster uses client-side encryption."},
     {.name = "names",
      .type = DFS_KEY_CUSTOM,
      AT(names),

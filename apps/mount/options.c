@@ -48,7 +48,8 @@ static const struct dfs_option list[] = {
     [FOLDER] = {"path", 0, "DIRECTORY", "mount only this directory of the cluster"},
     [READ_ONLY] = {"read-only", 'r', NULL, "mount read-only"},
     [DURABILITY] = {"durability", 0, "sync|async",
-                    "async is faster, but a power failure can lose closed files; default: the cluster's setting"},
+                    "whether writes are synced to disk; async is faster, but a power failure\n"
+                    "can lose recently closed files; default: the cluster's setting"},
     [UID] = {"uid", 0, "USER", "user shown for files that have no stored owner; default: the mounting user"},
     [GID] = {"gid", 0, "GROUP", "group shown for files that have no stored group; default: the mounting user's group"},
     [CACHE] = {"cache", 0, "DIRECTORY",
@@ -57,7 +58,7 @@ static const struct dfs_option list[] = {
     [CACHE_SIZE] = {"cache-size", 0, "SIZE",
                     "size limit of the --cache directory, at least 2MiB; default: half of its free space"},
     [WRITEBACK] = {"writeback", 0, NULL,
-                   "let the kernel batch small writes; only for files that one host uses at a time"},
+                   "let the kernel batch small writes; safe only if hosts never use the same file at once"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
                       "which writes become visible to other hosts within 5 s\n"
                       "even if the file stays open; default: appends"},

@@ -79,7 +79,7 @@ int dfs_options_next(struct dfs_options *options, int argc, char **argv)
     for (size_t i = 0; i < options->count; i++)
         if (found == FOUND_FIRST + (int)i || found == options->list[i].letter)
             return (int)i;
-    dfs_unreachable("dfs_options_next");
+    dfs_unreachable("getopt returned an option that is not in the option table");
 }
 
 /* "-j, --jobs N" */

@@ -130,7 +130,7 @@ void dfs_auth_metrics(const struct dfs_auth *auth,
     DFS_AUTH_COUNTERS(X)
 #undef X
     emit(ctx, "accounts", "Accounts", auth->registry.accounts.count);
-    emit(ctx, "keys", "Keys for signing tokens, including old ones that now only verify them",
+    emit(ctx, "keys", "Number of token signing keys, including old keys that are kept only to verify existing tokens",
          auth->registry.keys.count);
     emit(ctx, "conns", "Open connections", auth->conns_count);
     emit(ctx, "followers", "Secondary auth servers that replicate from this server", auth->followed.count);
@@ -314,7 +314,7 @@ static void step_event(struct dfs_auth *auth, const struct dfs_event *event)
     case DFS_EV_COUNT:
         break;
     }
-    dfs_unreachable("dfs_auth_step");
+    dfs_unreachable("unexpected event type");
 }
 
 dfs_time_ns dfs_auth_step(struct dfs_auth *auth, const struct dfs_event *event)

@@ -297,5 +297,5 @@ bool dfs_auth_client_step(struct dfs_auth_client *client, const struct dfs_event
     case DFS_AUTH_CLIENT_PHASE_COUNT:
         break;
     }
-    dfs_unreachable("dfs_auth_client_step");
+    dfs_unreachable("unexpected login state");
 }

@@ -136,8 +136,8 @@ static bool take_offer(struct dfs_auth_follow *follow, const struct dfs_m_backup
 static void refuse_older(struct dfs_auth_follow *follow)
 {
     give_up(follow, DFS_OLDER_JOURNAL,
-            "the primary has lost accounts that this server still has. To keep them, promote this server with "
-            "dfs-auth promote. To discard them, empty this server's \"data_dir\"");
+            "the primary auth server has lost account data that this secondary still has. To keep the data, stop "
+            "the primary and run dfs-auth promote here. To discard the data, empty this secondary's \"data_dir\"");
 }
 
 static void on_offer(struct dfs_auth_follow *follow, const struct dfs_m_backup_files *m)

@@ -58,7 +58,7 @@ static bool may_serve(const struct dfs_auth_registry *registry, struct dfs_link 
     }
     if (link->peer.kind == DFS_PEER_NONE) {
         refuse(link, request, DFS_BAD_REQUEST, 0,
-               "login requires a client certificate, to which the token is bound; a self-signed one is sufficient");
+               "login requires a client certificate; a self-signed certificate is sufficient");
         return false;
     }
     return true;

@@ -283,7 +283,7 @@ static bool job_start(struct dfs_auth_registry *registry, struct job *job)
     case DFS_AUTH_STOP:
         break;
     }
-    dfs_unreachable("job_start");
+    dfs_unreachable("unexpected account or key command");
 }
 
 /* Why accounts and keys are not changed here; NULL: they are, or the command changes none. */
@@ -456,7 +456,7 @@ static void make_first_key(struct dfs_auth_registry *registry)
     dfs_list_remove(last);
     dfs_list_push_front(&registry->jobs, last);
     if (!start_rotate(registry, 0, DFS_AUTH_KEY_ROTATE))
-        dfs_unreachable("make_first_key");
+        dfs_unreachable("cannot create the first signing key");
 }
 
 static void keys_read(struct dfs_auth_registry *registry, enum dfs_auth_store_outcome outcome)

@@ -387,5 +387,5 @@ enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, co
     case DFS_AUTH_STORE_PHASE_COUNT:
         break;
     }
-    dfs_unreachable("dfs_auth_store_step");
+    dfs_unreachable("unexpected state of the account storage");
 }

@@ -25,6 +25,6 @@ extern void (*dfs_panic_hook)(const char *line);
     } while (0)
 
 /* For the end of a switch over an enum that names every case. */
-#define dfs_unreachable(where) dfs_panic(__FILE__, __LINE__, __func__, "unreachable: " where)
+#define dfs_unreachable(where) dfs_panic(__FILE__, __LINE__, __func__, "internal error: " where)
 
 #endif

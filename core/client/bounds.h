@@ -12,21 +12,26 @@
       "Maximum number of data servers for which a client keeps connection state. The default is enough for a " \
       "thousand data servers.") \
     X(session_window, 200, 20, \
-      "Maximum number of requests that a client has outstanding at the metadata server. A request that reports an " \
-      "upload's stored blocks counts as twenty.") \
+      "Maximum number of requests that a client has outstanding at the metadata server. A request that commits an " \
+      "upload is large, so it counts as twenty requests.") \
     X(put_window, 4, 1, \
-      "Maximum number of unsent frames that an uploading client buffers per block. The setting `frame` is their size.") \
+      "Maximum number of frames (pieces of a block) that a client buffers for each block that it uploads. The " \
+      "setting `frame` sets the frame size.") \
     X(excluded, 16, 1, \
-      "Maximum number of failed data servers that a client remembers per block and avoids when it retries the write.") \
+      "When a client retries a block write, it avoids the data servers that have already failed. This is the " \
+      "maximum number of such servers per block.") \
     X(place_unknown, 4, 1, \
       "Number of blocks that a client asks the metadata server to allocate at once when it uploads a file of unknown " \
       "size, such as a pipe.") \
     X(get_window, 2, 1, \
-      "Maximum number of frames that a downloading client buffers per block. The setting `frame` is their size.") \
+      "Maximum number of frames (pieces of a block) that a client buffers for each block that it downloads. The " \
+      "setting `frame` sets the frame size.") \
     X(streams, 2, 1, \
-      "Maximum number of replicas of a block that a client reads at once. It tries another one if the first is slow.") \
+      "Maximum number of replicas of a block that a client reads at once. The client tries another replica if the " \
+      "first is slow.") \
     X(bad, 16, 9, \
-      "Maximum number of corrupt replicas that a client remembers per block and avoids when it retries the read.") \
+      "When a client retries a block read, it avoids the replicas that it found corrupt. This is the maximum " \
+      "number of such replicas per block.") \
     X(waste, 1048576, 0, \
       "Maximum number of bytes that a client receives and discards after it cancels a block read. If more of the " \
       "block remains, it closes the connection instead.")

@@ -17,7 +17,7 @@ static const struct {
     {"shared journal is unavailable", "share does not answer", RANK_LACKS,
      "start the etcd members that are down to restore a majority; if they are running, check the network"},
     {"auth server's public keys", "public keys of auth", RANK_LACKS,
-     "start dfs-auth; if it is running, check the dfs-meta log for why it is unreachable"},
+     "start dfs-auth; if it is running, check the dfs-meta log for why dfs-meta cannot reach it"},
     {"; the leader is at ", "; the one at ", RANK_RUNS, "list all metadata servers under \"metadata\" in the profile"},
 };
 

@@ -143,7 +143,7 @@ static void on_identity_changed(struct client_identity *identity, enum client_id
         dfs_client_session_kick(&client->session);
         return;
     }
-    dfs_unreachable("on_identity_changed");
+    dfs_unreachable("unexpected change of login state");
 }
 
 struct dfs_client *dfs_client_new(const struct dfs_client_config *config, const struct dfs_env *env)
@@ -225,7 +225,7 @@ static void step_event(struct dfs_client *client, const struct dfs_event *event)
     case DFS_EV_COUNT:
         break;
     }
-    dfs_unreachable("dfs_client_step");
+    dfs_unreachable("unexpected event type");
 }
 
 dfs_time_ns dfs_client_step(struct dfs_client *client, const struct dfs_event *event)

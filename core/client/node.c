@@ -554,7 +554,7 @@ void dfs_client_node_on_event(struct client_node *node, const struct dfs_event *
     case DFS_EV_COUNT:
         break;
     }
-    dfs_unreachable("dfs_client_node_on_event");
+    dfs_unreachable("unexpected event type");
 }
 
 /* Begin and end --------------------------------------------------------------------------------------------------------------------------- */

@@ -16,9 +16,9 @@ static struct client_page *page_new(uint32_t first, uint32_t count, size_t repli
 
     DFS_ASSERT(count > 0);
     _Static_assert(sizeof(struct client_page) % _Alignof(struct dfs_w_plan_block) == 0,
-                   "the plan stands behind the page");
+                   "the block list that follows struct client_page in memory must be aligned");
     _Static_assert(sizeof(struct dfs_w_plan_block) % _Alignof(struct dfs_w_replica) == 0,
-                   "and the replicas behind the plan");
+                   "the replica list that follows the block list in memory must be aligned");
     dfs_list_init(&page->link);
     page->first = first;
     page->count = count;

@@ -11,8 +11,8 @@ const char *dfs_client_parts_fault(const struct dfs_client_put *wanted)
     uint64_t new_bytes = 0;
 
     if (wanted->parts_count > DFS_RUNS_PAGE_MAX)
-        return "cannot upload only the changes to this file, because they split it into more than 1024 ranges; upload "
-               "the whole file";
+        return "cannot upload only the changes to this file, because the file would consist of more than 1024 "
+               "ranges; upload the whole file";
     for (uint32_t i = 0; i < wanted->parts_count; i++) {
         const struct dfs_client_part *part = &wanted->parts[i];
 

@@ -843,7 +843,7 @@ static void on_timer(struct client_timer *timer)
     case CLIENT_PUT_BLOCK_PHASE_COUNT:
         break;
     }
-    dfs_unreachable("put_block on_timer");
+    dfs_unreachable("a timer fired in an unexpected block upload state");
 }
 
 /* Begin ------------------------------------------------------------------------------------------------------------------------------ */

@@ -101,7 +101,7 @@ static void blocks_lost(struct client_put *put, const struct dfs_m_put_done *m)
     if (++put->commit_tries > COMMIT_TRIES_MAX) {
         dfs_client_put_fail(
             put, DFS_BLOCK_LOST,
-            "the upload cannot complete, because data servers keep losing its blocks; check dfs node list");
+            "the upload cannot complete, because data servers keep losing the uploaded blocks; check dfs node list");
         return;
     }
     if (!put->rereadable) {

@@ -344,7 +344,7 @@ static void on_timer(struct client_timer *timer)
     case CLIENT_SESSION_PHASE_COUNT:
         break;
     }
-    dfs_unreachable("session on_timer");
+    dfs_unreachable("a timer fired in an unexpected session state");
 }
 
 void dfs_client_session_kick(struct client_session *session)
@@ -808,7 +808,7 @@ void dfs_client_session_on_event(struct client_session *session, const struct df
     case DFS_EV_COUNT:
         break;
     }
-    dfs_unreachable("dfs_client_session_on_event");
+    dfs_unreachable("unexpected event type");
 }
 
 /* Begin and end ------------------------------------------------------------------------------------------------------------------- */

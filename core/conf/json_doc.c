@@ -9,7 +9,7 @@
 #include <string.h>
 
 _Static_assert(JANSSON_VERSION_HEX >= 0x020b00,
-               "jansson 2.11 is needed: it keeps members in the order of the file and numbers its errors");
+               "jansson 2.11 or later is required, for its error codes and because it preserves the order of keys");
 
 /* Shares of the line of an error. */
 #define FILE_BYTES 256
@@ -621,7 +621,7 @@ struct dfs_quoted dfs_json_described(const json_t *value)
     case JSON_NULL:
         return dfs_quote_text("null");
     }
-    dfs_unreachable("dfs_json_described");
+    dfs_unreachable("unknown JSON value type");
 }
 
 static enum dfs_status refuse_node(const struct dfs_json_doc *doc, const struct dfs_json_node *node, uint32_t line,

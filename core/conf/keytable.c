@@ -98,7 +98,7 @@ static enum dfs_status number_read(struct dfs_key_reader *reader, const struct d
     case DFS_KEY_LIST:
     case DFS_KEY_CUSTOM:
     case DFS_KEY_IGNORED:
-        dfs_unreachable("number_read");
+        dfs_unreachable("unexpected configuration key type");
     }
     if (dfs_key_check_range(row, reader->is_relaxed, *ret_value, &why) != DFS_OK)
         return dfs_key_refuse(reader, node, "%s", why.text);
@@ -345,7 +345,7 @@ static enum dfs_status value_read(struct dfs_key_reader *reader, const struct df
     case DFS_KEY_IGNORED:
         return DFS_OK;
     }
-    dfs_unreachable("value_read");
+    dfs_unreachable("unexpected configuration key type");
 }
 
 enum dfs_status dfs_key_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,

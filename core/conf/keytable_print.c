@@ -110,7 +110,7 @@ static json_t *value_json(const struct dfs_conf_key *row, int64_t value)
     case DFS_KEY_IGNORED:
         break;
     }
-    dfs_unreachable("value_json");
+    dfs_unreachable("unexpected configuration key type");
 }
 
 json_t *dfs_keytable_export(const struct dfs_keytable *table, const void *base)
@@ -264,7 +264,7 @@ static json_t *plain_schema(struct schema *schema, const struct dfs_conf_key *ro
     case DFS_KEY_IGNORED:
         return object_new();
     }
-    dfs_unreachable("plain_schema");
+    dfs_unreachable("unexpected configuration key type");
 }
 
 static json_t *list_schema(json_t *take_items, json_int_t min, json_int_t max)

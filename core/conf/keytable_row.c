@@ -135,7 +135,7 @@ enum dfs_status dfs_key_number_from_text(const struct dfs_conf_key *row, const c
     case DFS_KEY_IGNORED:
         break;
     }
-    dfs_unreachable("dfs_key_number_from_text");
+    dfs_unreachable("unexpected configuration key type");
 }
 
 enum dfs_status dfs_key_text_set(const struct dfs_conf_key *row, void *field, const char *text, struct dfs_why *ret_why)
@@ -225,7 +225,7 @@ const char *dfs_key_type_name(enum dfs_key_type type)
     case DFS_KEY_IGNORED:
         return "value";
     }
-    dfs_unreachable("dfs_key_type_name");
+    dfs_unreachable("unexpected configuration key type");
 }
 
 /* An example of the type, as it stands in JSON; NULL: there is none for all rows of the type. */
@@ -256,7 +256,7 @@ static const char *example(enum dfs_key_type type)
     case DFS_KEY_IGNORED:
         return NULL;
     }
-    dfs_unreachable("example");
+    dfs_unreachable("unexpected configuration key type");
 }
 
 struct dfs_why dfs_key_object_wanted(const struct dfs_keytable *table)
@@ -317,7 +317,7 @@ struct dfs_quoted dfs_key_value_text(const struct dfs_conf_key *row, int64_t val
     case DFS_KEY_IGNORED:
         break;
     }
-    dfs_unreachable("dfs_key_value_text");
+    dfs_unreachable("unexpected configuration key type");
 }
 
 bool dfs_key_is_quoted(const struct dfs_conf_key *row)

@@ -17,17 +17,18 @@
     X(reads_per_peer, 64, 1, \
       "Maximum concurrent block reads per connection on a data server, so that one client cannot starve others.") \
     X(read_window, 4, 1, \
-      "Maximum number of frames of a block that a data server reads ahead from disk while it sends the block. The " \
-      "setting `frame` is their size.") \
+      "Maximum number of frames (pieces of a block) that a data server reads ahead from disk while it sends the " \
+      "block. The setting `frame` sets the frame size.") \
     X(pass_window, 64, 1, \
-      "Maximum number of frames of a block that a data server buffers while it forwards the block to the next data " \
-      "server. Pieces that do not fit are reread from disk. The setting `frame` is their size.") \
+      "Maximum number of frames (pieces of a block) that a data server keeps in memory while it forwards a block " \
+      "to the next data server. Frames beyond this limit are reread from disk. The setting `frame` sets the frame " \
+      "size.") \
     X(copies, 16, 1, \
-      "Maximum concurrent re-replication transfers on a data server. " \
-      "It rejects further ones, and the metadata server retries.") \
+      "Maximum concurrent re-replication transfers on a data server. Additional transfers are rejected, and the " \
+      "metadata server retries them later.") \
     X(verifies, 8, 1, \
-      "Maximum concurrent checksum verifications on a data server. " \
-      "It rejects further ones, and the metadata server retries.") \
+      "Maximum concurrent checksum verifications on a data server. Additional requests are rejected, and the " \
+      "metadata server retries them later.") \
     X(removals, 16, 1, "Maximum concurrent requests to delete blocks on a data server, each for at most 256 blocks.") \
     X(changes_kept, 65536, 1, \
       "Maximum number of block additions and removals that a data server queues until the metadata server " \

@@ -295,7 +295,7 @@ static void dispatch(struct dfs_data *data, const struct dfs_event *event)
     case DFS_EV_COUNT:
         break;
     }
-    dfs_unreachable("dispatch");
+    dfs_unreachable("unexpected event type");
 }
 
 static void leave(struct dfs_data *data)
@@ -375,8 +375,7 @@ void dfs_data_metrics(const struct dfs_data *data,
     emit(ctx, "dfs_data_join_attempts",
          "Failed attempts to join the cluster since the metadata server last acknowledged a heartbeat",
          data->control.attempts);
-    emit(ctx, "dfs_data_incarnation",
-         "Sequence number of this server's current membership; it increases each time the server joins the cluster",
+    emit(ctx, "dfs_data_incarnation", "A number that increases each time this data server joins or rejoins the cluster",
          server->incarnation);
     emit(ctx, "dfs_data_blocks", "Blocks stored", store->index.blocks.count);
     emit(ctx, "dfs_data_blocks_bytes", "Total size of the block files", store->index.bytes);

@@ -10,7 +10,8 @@
 #define STICKY 01000u
 
 #define LOST_NAME_WORDS \
-    "the mount's session ended, so another host may now own this lock file; to remove or rename it, retry in 10 s"
+    "cannot remove or rename this lock file yet: the mount's session ended, so another host may now own the file; " \
+    "retry in 10 s"
 
 struct change {
     struct files_request base; /* node: the directory of `name`; other: that of `to`, or NULL */

@@ -661,7 +661,7 @@ void dfs_files_writeback_advance(struct files_dirty *dirty)
     case FILES_DIRTY_PHASE_COUNT:
         break;
     }
-    dfs_unreachable("dfs_files_writeback_advance");
+    dfs_unreachable("unexpected file upload state");
 }
 
 /* Bytes that were fetched for the file, and bytes that were sent. */

@@ -9,37 +9,37 @@
 /* X(name, most, least, reason) */
 #define DFS_META_BOUND_MAP(X) \
     X(answers_per_peer, 64, 1, \
-      "Maximum number of responses per connection that the metadata server holds back until their changes are " \
-      "written to the journal. At this limit, the metadata server stops reading from the connection.") \
+      "The metadata server responds to a change only after writing it to the journal. When this many responses " \
+      "are waiting on one connection, the server stops reading requests from that connection.") \
     X(uploads, 16384, 1, \
       "Maximum number of uploads in progress in the cluster; enough for 64 clients with 256 files each. " \
       "Beyond that, clients are asked to retry.") \
     X(upload_vain, 65536, 9, \
-      "Maximum number of times that an upload may retry a failed replica write on another data server. Even the " \
-      "minimum allows one retry per replica of a block.") \
+      "Maximum number of times that an upload may retry a failed replica write on another data server.") \
     X(uploads_ended, 64, 1, \
       "Maximum number of idle uploads and expired trash entries that the metadata server removes per event loop " \
       "iteration, so that it stays responsive when many expire at once.") \
-    X(extents, 512, 1, \
-      "Maximum number of a file's blocks listed in one journal record. The list must fit on the call stack.") \
+    X(extents, 512, 1, "Maximum number of a file's blocks listed in one journal record.") \
     X(lost, 1024, 1, \
       "Maximum number of lost blocks that the metadata server asks an uploading client to resend in one response. " \
-      "The default fills one message.") \
+      "The default is the most that one response can hold.") \
     X(checkpoint_piece, 131072, 65, \
       "Number of bytes of a metadata snapshot that the metadata server serializes per event loop iteration. The " \
       "default takes about 0.1 ms.") \
     X(checkpoint_writes, 2, 1, \
-      "Maximum number of concurrent disk writes while a metadata snapshot is saved. Two let the server prepare one " \
-      "part while it writes the previous one.") \
+      "Maximum number of concurrent disk writes while a metadata snapshot is saved. With a value of 2, the server " \
+      "prepares one part of the snapshot while it writes the previous part.") \
     X(checkpoint_extents, 2048, 1, \
       "Maximum number of a file's blocks listed in one record of a checkpoint (metadata snapshot).") \
     X(list_looks, 8192, 1, \
-      "Maximum number of paths examined for one page of a listing, including those that the user may not see; " \
-      "takes about 1 ms.") \
+      "Maximum number of paths that the metadata server examines for one page of a listing, including paths that " \
+      "the user may not see. With the default, a page takes about 1 ms.") \
     X(fsck_blocks, 16384, 1, \
       "Maximum number of blocks that the metadata server examines for one dfs fsck request, " \
       "which takes a few milliseconds.") \
-    X(nodes_page, 256, 1, "Data servers listed per response to dfs node list, about 150 bytes each.") \
+    X(nodes_page, 256, 1, \
+      "Maximum number of data servers in one response to dfs node list. Each entry takes " \
+      "about 150 bytes.") \
     X(walk_slice, 4096, 1, \
       "Number of replicas or blocks that the metadata server checks per event loop iteration during a full scan. The " \
       "default takes about 1 ms.") \
@@ -47,11 +47,11 @@
       "Maximum number of block additions and removals that the metadata server buffers while a data server is " \
       "sending its full block list. If there are more, the list must be sent again.") \
     X(strays, 1048576, 1, \
-      "Maximum number of orphaned blocks (blocks of no file) that the metadata server processes from a data server's " \
-      "full block list. The rest wait until that server sends its list again.") \
+      "Maximum number of orphaned blocks (blocks that belong to no file) that the metadata server processes from " \
+      "a data server's full block list. The rest wait until that server sends its list again.") \
     X(removals_per_node, 524288, 1, \
-      "Maximum number of block deletions that are queued for one data server (up to 24 MB of memory). Deletions that " \
-      "do not fit are found again later, from that server's full block list.") \
+      "Maximum number of block deletions that are queued for one data server (up to 24 MB of memory). If the " \
+      "queue overflows, the remaining blocks are deleted after that server next sends its full block list.") \
     X(verifies, 256, 9, \
       "Maximum number of replicas whose checksums are verified at a time in the cluster. It must be at least the " \
       "number of replicas of a block, because all of them are verified before a surplus replica is deleted.") \
@@ -64,8 +64,8 @@
       "Maximum number of under- or over-replicated blocks that the metadata server examines per event loop " \
       "iteration.") \
     X(graces, 4096, 1, \
-      "Maximum number of blocks that the metadata server queues for repair per event loop iteration once their delay " \
-      "(repair_grace) has passed.")
+      "Maximum number of blocks that the metadata server adds to the repair queue per event loop iteration, after " \
+      "the waiting time repair_grace has expired.")
 
 struct dfs_meta_bounds {
     DFS_META_BOUND_MAP(DFS_BOUND_FIELD)

@@ -288,5 +288,5 @@ void meta_dispatch(struct dfs_meta *meta, const struct dfs_event *event)
     case DFS_EV_COUNT:
         break;
     }
-    dfs_unreachable("meta_dispatch");
+    dfs_unreachable("unexpected event type");
 }

@@ -243,7 +243,7 @@ static void on_stop(struct dfs_meta *meta, uint64_t id)
     case META_PHASE_COUNT:
         break;
     }
-    dfs_unreachable("on_stop");
+    dfs_unreachable("unexpected metadata server state");
 }
 
 static void on_checkpoint_command(struct dfs_meta *meta, uint64_t id)
@@ -523,7 +523,7 @@ static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
     case DFS_EV_COUNT:
         break;
     }
-    dfs_unreachable("on_event");
+    dfs_unreachable("unexpected event type");
 }
 
 /* What does not wait for events. Returns when it wants to be asked again. */

@@ -112,7 +112,7 @@ static void emit_nodes(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_older_journal_total",
          "Join requests rejected because the data server has seen newer metadata than this server has.",
          c->older_journal);
-    emit(ctx, "dfs_meta_resumes_total", "Times that a data server reconnected and was still a cluster member.",
+    emit(ctx, "dfs_meta_resumes_total", "Times that a data server reconnected without having to rejoin the cluster.",
          c->resumes);
     emit(ctx, "dfs_meta_resumes_refused_total",
          "Times that a data server reconnected but had to join the cluster again.", c->resumes_refused);
@@ -140,13 +140,13 @@ static void emit_nodes(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_controls_silent_total", "Connections to data servers closed because they were unresponsive.",
          c->controls_silent);
     emit(ctx, "dfs_meta_digests_wrong_total",
-         "Times that a data server had to resend its full block list because the list's checksum in a heartbeat was "
-         "wrong.",
+         "Times that a data server had to resend its full block list because a heartbeat showed that the metadata "
+         "server's copy of the list was wrong.",
          c->digests_wrong);
     emit(ctx, "dfs_meta_evictions_total", "Evictions.", c->evictions);
     emit(ctx, "dfs_meta_copies_bad_total", "Replicas found corrupt.", c->copies_bad);
     emit(ctx, "dfs_meta_receipts_of_copies_bad_total",
-         "Repair transfers whose signed confirmation from the receiving data server was invalid.",
+         "Repair transfers for which the receiving data server returned an invalid confirmation.",
          c->copy_receipts_bad);
     emit(ctx, "dfs_meta_orphans_total", "Blocks found on data servers that belong to no file.", c->orphans);
     emit(ctx, "dfs_meta_removals_waiting", "Replica removals pending.", meta->removals->count);
@@ -214,7 +214,7 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_disk_full", "1 while changes are rejected because the metadata disk is full.",
          meta->space->is_short);
     emit(ctx, "dfs_meta_journal_position",
-         "Position in the journal (the metadata's write-ahead log) up to which it is synced to disk.",
+         "Position of the last synced write in the journal (the metadata's write-ahead log).",
          meta_journal_position(meta->journal));
     emit(ctx, "dfs_meta_journal_bytes_total", "Bytes written to the journal since startup.",
          meta->journal->bytes_written);

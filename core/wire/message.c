@@ -324,7 +324,7 @@ static enum dfs_status decode_field(const struct dfs_field *field, struct dfs_rd
     case DFS_FIELD_LIST:
         return decode_list(field, r, arena, base);
     }
-    dfs_unreachable("decode_field");
+    dfs_unreachable("unknown message field type");
 }
 
 static enum dfs_status decode_fields(const struct dfs_layout *layout, struct dfs_rd *r, struct dfs_arena *arena,

@@ -110,7 +110,8 @@
     MESSAGE(60, JOIN, join, BOTH, "A data server joins the cluster.") \
     MESSAGE(61, JOINED, joined, BOTH, "The metadata server admits a data server and sends its keys.") \
     MESSAGE(62, RESUME, resume, V1, "A data server reconnects to the metadata server.") \
-    MESSAGE(63, RESUMED, resumed, V1, "Tells a reconnected data server which reports of added or removed blocks to resend.") \
+    MESSAGE(63, RESUMED, resumed, V1, "Tells a reconnected data server which of its block updates it must send " \
+                                      "again.") \
     MESSAGE(64, INVENTORY, inventory, V1, "A paginated list of the blocks on a data server's disk.") \
     MESSAGE(65, INVENTORY_END, inventory_end, V1, "A data server has listed all its blocks.") \
     MESSAGE(66, BLOCK_EVENTS, block_events, V1, "A data server reports added, removed and corrupt replicas.") \
@@ -212,7 +213,8 @@
             MADE, WRITE, DFS_ONCE | DFS_QUIET, "set properties of") \
     /* Client-side encryption */ \
     EXTENDED(169, PUT_PLAN_2, PUT_PLAN, put_plan, SUBSET, "Tells a client where to store an upload, and which key to encrypt it with.") \
-    EXTENDED(170, PUT_PLACED_2, PUT_PLACED, put_placed, SUBSET, "Tells a client where to store further blocks, and which keys authenticate their data.") \
+    EXTENDED(170, PUT_PLACED_2, PUT_PLACED, put_placed, SUBSET,  \
+        "Tells a client where to store further blocks, and provides the keys for authenticating the block data.") \
     EXTENDED(171, BLOCK_BAD_2, BLOCK_BAD, block_bad, SUBSET, \
              "A client reports a replica that it cannot decrypt.") \
     EXTENDED(172, BLOCK_DATA_2, BLOCK_DATA, block_data, SUBSET, \
@@ -224,7 +226,8 @@
     REPLY(175, SESSION_OPENED, session_opened, V6, "The ID of a new session.") \
     REQUEST(176, RENEW, renew, V6, "A client renews its session and lists the file versions that it has open.", \
             RENEWED, ANY, DFS_QUIET, "renew session") \
-    REPLY(177, RENEWED, renewed, V6, "The session is renewed; lists the open files that have changed.") \
+    REPLY(177, RENEWED, renewed, V6, "Confirms that a client's session was renewed, and lists which of the " \
+                                     "client's open files have changed.") \
     REQUEST(178, SESSION_CLOSE, session_close, V6, "A client or an operator ends a session.", \
             STATUS, ANY, DFS_QUIET, "end session") \
     REQUEST(179, SESSIONS, sessions, V6, "An operator lists the client sessions, or one session's locks and reserved file names.", \
@@ -232,7 +235,8 @@
     REPLY(180, SESSIONS_PAGE, sessions_page, V6, "A paginated list of client sessions, or of locks and reserved file names.") \
     REQUEST(181, CREATE, create, V6, "A mount reserves the name of a new file.", \
             MADE, WRITE, DFS_ONCE | DFS_QUIET, "create") \
-    REQUEST(182, ABANDON, abandon, V6, "A mount releases the name that it reserved for a new file that it could not store.", \
+    REQUEST(182, ABANDON, abandon, V6, "A mount releases a reserved file name, because the new file could not be " \
+                                       "stored.", \
             STATUS, ANY, DFS_QUIET, "abandon file") \
     REQUEST(183, LOCK, lock, V6, "A mount acquires, tests or releases locks on a file.", \
             LOCKED, ANY, DFS_QUIET, "lock") \

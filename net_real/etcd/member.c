@@ -30,7 +30,7 @@ struct dfs_etcd_message dfs_etcd_member_ask(const struct dfs_etcd_member *member
     case DFS_ETCD_MEMBER_METRICS:
         return (struct dfs_etcd_message){.method = "metrics"};
     }
-    dfs_unreachable("a step of a member");
+    dfs_unreachable("unexpected state while querying an etcd member");
 }
 
 /* Returns whether it had both size and quota. */
@@ -101,7 +101,7 @@ bool dfs_etcd_member_take(struct dfs_etcd_member *member, const struct dfs_etcd_
         member->metrics_due = now + DFS_ETCD_METRICS_EVERY_NS;
         return true;
     }
-    dfs_unreachable("a step of a member");
+    dfs_unreachable("unexpected state while querying an etcd member");
 }
 
 void dfs_etcd_members_report(const struct dfs_etcd_member *members, unsigned count, struct dfs_etcd_verb *tell)

@@ -430,7 +430,7 @@ static bool take_response(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *j
     case DFS_LOG_VERB_COUNT:
         break;
     }
-    dfs_unreachable("unknown journal operation");
+    dfs_unreachable("unexpected journal operation");
 }
 
 bool dfs_etcd_verb_take(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *journal,

@@ -298,8 +298,8 @@ static void print_table(const struct figures *figures)
         (void)printf("%-12s %14.0f %16s %8s  the first case, with the invariant checkers turned off\n", "unchecked-5",
                      figures->unchecked.events_per_second, "", "");
         (void)printf(
-            "%-12s %14.0f %16s %8s  a minimal event loop with as many pending events as the first case (%zu); each "
-            "event hashes and forwards 100 bytes\n",
+            "%-12s %14.0f %16s %8s  baseline for comparison: a minimal event loop with %zu pending events, each of "
+            "which hashes and forwards 100 bytes\n",
             "bare loop", figures->bare, "", "", figures->in_flight);
         (void)printf("speed of the first case relative to the minimal event loop: %.3f\n",
                      figures->results[0].events_per_second / figures->bare);

@@ -144,7 +144,8 @@ static void on_answer(struct sim_run *run, void *arg, const struct sim_seen *see
         dfs_map_find(&state->shown, &seen->message->conn) != NULL || is_refusal(run, seen))
         return;
     sim_run_violation(run, "authority", seen->message->from,
-                      "sent the message %s to a client that has not presented its own valid token on this connection",
+                      "sent the message %s to a client that has not authenticated with a valid token on this "
+                      "connection",
                       dfs_message_name(seen->number));
 }
 

@@ -267,8 +267,8 @@ static void on_evicted_false(struct sim_run *run, void *arg, struct sim_host *ho
     if (beat->arrived > beat->sequence && beat->arrived_at > state->started_at &&
         fair_wait(run, state, beat) < 2 * (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns)
         sim_run_violation(run, "no_false_eviction", host,
-                          "%s was evicted although its heartbeat number %llu had reached the metadata server, which "
-                          "last accepted number %llu",
+                          "%s was evicted although its heartbeat number %llu had reached the metadata server; the "
+                          "last heartbeat accepted was number %llu",
                           sim_host_name(run->cluster->data[sim_checker_data_index(run, &trace->node)].host),
                           (unsigned long long)beat->arrived, (unsigned long long)beat->sequence);
 }

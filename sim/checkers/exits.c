@@ -89,8 +89,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         sim_host_set_add(&state->altered, number); /* its directory now records that it was replaced */
     if (sim_host_set_has(&state->explained, number) || sim_host_set_has(&state->altered, number))
         return;
-    sim_run_violation(run, "exits", host, "exited although no fault affected it: %s: %s", dfs_status_name(status),
-                      words != NULL ? words : dfs_status_words(status));
+    sim_run_violation(run, "exits", host, "the process exited although no fault affected it: %s: %s",
+                      dfs_status_name(status), words != NULL ? words : dfs_status_words(status));
     sim_host_set_add(&state->explained, number);
 }
 

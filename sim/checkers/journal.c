@@ -300,8 +300,8 @@ static void on_deleted(struct sim_run *run, void *arg, struct sim_host *host, co
             continue;
         if (order->reign < orders->told[data])
             sim_run_violation(run, "orders", host,
-                              "obeyed a former metadata leader and deleted block %u of a file, although it had already "
-                              "reported that block to the new leader",
+                              "a data server deleted block %u of a file at the request of a former metadata leader, "
+                              "after reporting that block to the new leader",
                               trace->block.index);
         return; /* the newest order for the block counts */
     }

@@ -179,7 +179,7 @@ static void structures_check(struct sim_run *run)
 
     if (broken != NULL)
         sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),
-                          "the links and counters of the metadata server's %s are inconsistent", broken);
+                          "an internal data structure of the metadata server (%s) is inconsistent", broken);
 }
 
 /* Checking takes time in proportion to the state, so it is done ever more rarely. */

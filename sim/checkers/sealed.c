@@ -231,7 +231,8 @@ static void on_data(struct sim_run *run, void *arg, const struct sim_seen *seen,
                           "allowed a retried write of block %u to bypass TLS; retries must always use TLS",
                           transfer->index);
     if (!message->bulk_is_sealed && !transfer->is_retry && (is_from_client || is_for_client))
-        sim_run_violation(run, "sealed", message->from, "did not mark encrypted block %u as encrypted",
+        sim_run_violation(run, "sealed", message->from,
+                          "sent block %u of an encrypted file without the flag that marks it as encrypted",
                           transfer->index);
     if (message->bulk_is_checked && !is_for_client && sim_message_number(message) != DFS_TYPE_BLOCK_DATA_2)
         sim_run_violation(run, "sealed", message->from,

@@ -82,8 +82,8 @@ void sim_token_clock_told(struct sim_token_clock *clock, struct sim_run *run, co
         clock->told[index] = told;
     else if (told.away > told.at - answered_at(clock, run, seen->message->from, told.at) + SLACK_NS)
         sim_run_violation(run, "authority", seen->message->from,
-                          "overstated the auth server's downtime to d%u, which "
-                          "would therefore accept expired tokens for too long",
+                          "told d%u that the auth server had been down for longer than it really was, so that data "
+                          "server would accept expired tokens for too long",
                           index + 1);
 }
 

@@ -353,8 +353,8 @@ static void check_trim_on(struct sim_run *run, enum level level, const struct si
         block->found_bad || sim_copies_was_taken(run, block))
         return;
     sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
-                      "the wrong surplus replica of block %u is being deleted: it is the only one in the %s of d%u, "
-                      "while two other replicas share a %s",
+                      "the wrong surplus replica of block %u is being deleted: it is the only replica in the %s of "
+                      "d%u, while two other replicas share a %s",
                       block->id.index, level_names[level], victim + 1, level_names[level]);
 }
 
@@ -457,8 +457,8 @@ static void end(struct sim_run *run, void *arg, bool settled)
     if (settled && state->is_abandoned)
         sim_run_violation(
             run, "zones", sim_cluster_meta_host(run->cluster),
-            "at the end of the run, %llu blocks have replicas that should be moved apart, and none is being moved; "
-            "replicas of \"%s\" share a %s, although another has an eligible server",
+            "at the end of the run, %llu blocks have misplaced replicas that are not being moved; for example, "
+            "replicas of \"%s\" share a %s, although an eligible server exists elsewhere",
             (unsigned long long)found->count, found->path, level_names[found->level]);
 }
 

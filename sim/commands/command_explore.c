@@ -141,7 +141,8 @@ static const struct sim_option options[] = {
      .argument = "TIME",
      .type = SIM_OPTION_DURATION,
      .offset = AT(explore.scope.pause_ns),
-     .help = "also pause one host for this long, at any point where it could crash (default: no pause)"},
+     .help = "also try pausing a host for this long, at each point where the search would try a crash\n"
+             "(default: no pause)"},
     {.name = "overtakes",
      .argument = "R",
      .type = SIM_OPTION_CUSTOM,
@@ -164,8 +165,8 @@ static const struct sim_option options[] = {
     {.name = "late",
      .type = SIM_OPTION_FLAG,
      .offset = AT(explore.scope.late),
-     .help = "also try restarting a crashed host later\n"
-             "(default: it restarts before simulated time advances)"},
+     .help = "also try keeping a crashed host down while time passes\n"
+             "(default: the host restarts before simulated time advances)"},
     {.name = "hosts",
      .argument = "LIST",
      .type = SIM_OPTION_CUSTOM,

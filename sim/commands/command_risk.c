@@ -59,9 +59,9 @@ static bool read_zones(void *base, const char *text, struct dfs_why *ret_why)
     }
 
 static const struct sim_option options[] = {
-    RATE("disk-failures", read_disks, "the share of disks that fail in a year (default: 2%)"),
-    RATE("host-failures", read_hosts, "the share of hosts that lose all their disks in a year (default: 0%)"),
-    RATE("zone-failures", read_zones, "the share of zones that lose all their disks in a year (default: 0%)"),
+    RATE("disk-failures", read_disks, "the percentage of disks that fail in a year (default: 2%)"),
+    RATE("host-failures", read_hosts, "the percentage of hosts that lose all their disks in a year (default: 0%)"),
+    RATE("zone-failures", read_zones, "the percentage of zones that lose all their disks in a year (default: 0%)"),
     {.name = "replace",
      .argument = "24h",
      .type = SIM_OPTION_DURATION,

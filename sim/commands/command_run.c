@@ -174,7 +174,8 @@ static const struct sim_option options[] = {
      .seen = SIM_OPTION_SEEN_AT(struct run_options, why_options),
      .min = 1,
      .max = SIM_WHY_SUFFIXES_MAX,
-     .help = "with --why: how many times to rerun from each examined point, with new random numbers (default 16)"},
+     .help = "with --why: the number of reruns, each with different random numbers, that start at each candidate "
+             "event (default 16)"},
     SIM_OPTION_TIME(AT(time_ns), SIM_OPTION_SEEN_AT(struct run_options, why_options), "300s",
                     "stop --why and print the findings so far"),
     SIM_OPTION_TIMEOUT(AT(timeout_ns)),

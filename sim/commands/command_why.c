@@ -164,7 +164,8 @@ static void print_words(const struct sim_why_options *options, const struct sim_
         (void)printf("\nNo event was found that makes the failure inevitable: %s\n",
                      result->out_of_time
                          ? "the search reached its time limit."
-                         : "some reruns avoided it even when the random numbers changed at the last moment.");
+                         : "some reruns avoided the failure even when they switched to new random numbers just "
+                           "before it.");
     }
     (void)printf("\n%s reruns%s\n", sim_grouped(result->branches, branches),
                  result->out_of_time ? "; time limit reached (increase --time)" : "");

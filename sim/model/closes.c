@@ -177,7 +177,8 @@ static const char *log_read(struct file *file, const uint8_t *bytes, size_t coun
             dfs_why_set(ret_why, "%s at byte %zu",
                         line == NULL    ? "an incomplete line"
                         : line->is_seen ? "a duplicate line"
-                                        : "a line whose writer failed to close the file",
+                                        : "a log line that should be invisible, because its writer failed to "
+                                          "close the file",
                         at);
             return "append_once";
         }

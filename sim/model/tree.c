@@ -601,7 +601,7 @@ enum dfs_status sim_tree_change(struct sim_tree *tree, struct sim_tree_names *na
     case SIM_TREE_LIST:
         break;
     }
-    dfs_unreachable("sim_tree_change");
+    dfs_unreachable("unexpected directory tree operation");
 }
 
 /* Likeness ------------------------------------------------------------------------------------------------------------ */

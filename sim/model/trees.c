@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-_Static_assert(DFS_STATUS_COUNT <= 64, "a status is a bit of sim_tree_done.statuses");
+_Static_assert(DFS_STATUS_COUNT <= 64, "every status code needs one bit in the 64-bit mask sim_tree_done.statuses");
 #define BIT(status) (UINT64_C(1) << (status))
 
 void sim_trees_init(struct sim_trees *trees)

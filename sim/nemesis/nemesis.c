@@ -548,7 +548,7 @@ static void say_nothing_happened(const struct sim_planned *plan, size_t index)
     if (kind == SIM_FAULT_RANDOM && plan->passed_over > 0)
         sim_run_verdict(run, SIM_VACUOUS,
                         "fault %zu (line %u, random) never took effect: all %llu generated faults were skipped, "
-                        "because no host was eligible or they could have destroyed a block's last replica",
+                        "because no host was eligible or the faults could have destroyed a block's last replica",
                         index, plan->fault->line, (unsigned long long)plan->passed_over);
     else if (kind == SIM_FAULT_RANDOM && !plan->fired)
         sim_run_verdict(run, SIM_VACUOUS,

@@ -201,7 +201,7 @@ static uint32_t stop_command(enum dfs_role role)
     case DFS_ROLE_COUNT:
         break;
     }
-    dfs_unreachable("stop_command");
+    dfs_unreachable("unexpected host role");
 }
 
 static void leave(struct sim_injection *injection, uint32_t number, struct sim_host *host)
@@ -721,7 +721,8 @@ static const struct action actions[SIM_FAULT_COUNT] = {
     [SIM_FAULT_JOURNAL] = {.begin = sim_injection_journal, .end = sim_injection_journal_end},
     [SIM_FAULT_PROMOTE] = {.host = promote},
 };
-_Static_assert(SIM_FAULT_COUNT == 37, "an action for each kind");
+_Static_assert(SIM_FAULT_COUNT == 37, "a fault kind was added or removed; update the fault actions in this file, "
+                                      "then this count");
 
 void sim_injection_begin(struct sim_injection *injection)
 {

@@ -192,7 +192,7 @@ static enum sim_fault_kind draw_kind(const struct moment *moment)
         if (sim_fault_kinds_have(kinds, (enum sim_fault_kind)i) && at-- == 0)
             return (enum sim_fault_kind)i;
     }
-    dfs_unreachable("draw_kind");
+    dfs_unreachable("the random choice is out of range");
 }
 
 static void fire_moment(void *arg, struct sim_world *world)

@@ -103,7 +103,8 @@ static void check_list(struct sim_accounts *accounts, struct sim_host *host, con
                     host, user, "the list of users shows the wrong scope");
         }
         require(accounts, accounts->of[user].exists & exists, host, user,
-                exists == PRESENT ? "it is listed, but was removed" : "it is missing from the list of users");
+                exists == PRESENT ? "the account was removed, but is still in the list of users"
+                                  : "the account is missing from the list of users");
     }
 }
 
@@ -132,11 +133,11 @@ static void on_changed(void *arg, const struct dfs_auth_answer *answer)
         return;
     if (answer->status == DFS_NOT_FOUND || answer->status == DFS_BAD_REQUEST)
         require(accounts, after->exists != PRESENT && (accounts->change.before.exists & ABSENT) != 0, host, user,
-                "a valid change was rejected");
+                "a valid change to the account was rejected");
     if (answer->status != DFS_OK)
         return;
     require(accounts, after->exists == PRESENT || (accounts->change.before.exists & PRESENT) != 0, host, user,
-            "it was changed, but does not exist");
+            "a change to the account succeeded, although the account does not exist");
     if (!is_replicated(accounts))
         return;
     account->exists = after->exists != 0 ? after->exists : PRESENT;
@@ -254,7 +255,7 @@ static void check_granted(struct sim_accounts *accounts, const struct request *r
     struct account *account = &accounts->of[user];
     struct sim_host *host = seen->message->from;
 
-    require(accounts, account->exists & PRESENT, host, user, "it was accepted, but does not exist");
+    require(accounts, account->exists & PRESENT, host, user, "a login succeeded, although the account does not exist");
     if (request->number == DFS_MSG_LOGIN)
         require(accounts, account->passwords >> request->password & 1, host, user, "a wrong password was accepted");
     else if (has_exact_dates(accounts, account))
@@ -285,7 +286,7 @@ static void check_refused(struct sim_accounts *accounts, const struct request *r
         return;
     if (status == DFS_RATE_LIMITED)
         require(accounts, accounts->failures >= (uint64_t)settings->login_rate_per_minute, host, proof->user,
-                "it was rate-limited before login_rate logins had failed");
+                "a login was rate-limited before the number of failed logins reached login_rate");
     else if (request->number == DFS_MSG_LOGIN)
         require(accounts, account->passwords != 1u << request->password, host, proof->user,
                 "the correct password was rejected");

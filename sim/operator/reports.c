@@ -236,7 +236,7 @@ static void check_server(struct sim_console *console, const struct census *censu
     const size_t index = (size_t)(node - console->run->cluster->data);
     const bool is_up = sim_host_is_up(node->host);
 
-    sim_console_subject(console, "the list of servers, for %s", sim_host_name(node->host));
+    sim_console_subject(console, "the entry for %s in the list of data servers", sim_host_name(node->host));
     SIM_EQUAL(console, server->state, is_up ? DFS_NODE_ACTIVE : DFS_NODE_EVICTED);
     SIM_EQUAL(console, server->gone_ms == 0, is_up);
     SIM_EQUAL(console, server->gone.count == 0, is_up);
@@ -289,7 +289,7 @@ static void check_old_list(struct sim_console *console, const struct census *cen
     uint64_t replicas = 0;
     uint64_t used_bytes = 0;
 
-    sim_console_subject(console, "the list of servers in protocol 1");
+    sim_console_subject(console, "the list of data servers in protocol version 1");
     do {
         page = SIM_REQUEST(console, DFS_OK, NODES, nodes, .after = after);
         for (uint32_t i = 0; page != NULL && i < page->nodes_count; i++) {
@@ -322,7 +322,7 @@ static void check_without(struct sim_console *console, const struct census *cens
         expected.thin += missing > 0;
         expected.thin_bytes += missing * block->length_bytes;
     }
-    sim_console_subject(console, "the effect of stopping %u servers", count);
+    sim_console_subject(console, "the predicted effect of stopping %u data servers", count);
     do {
         const struct dfs_m_without_page *page =
             SIM_REQUEST(console, DFS_OK, WITHOUT, without, .nodes = members, .nodes_count = count, .next = sum.next);

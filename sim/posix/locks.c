@@ -106,7 +106,7 @@ static enum sim_posix_verdict check_granted(const struct sim_posix_history *hist
         if (change != NULL && unfenced_change(history, lock, call->ended) != NULL)
             return sim_posix_violated(
                 history, change, ret,
-                "changed a file while its lock was lost and had been granted to another host by %s",
+                "changed a file after losing its lock, although another host had since acquired the lock with %s",
                 sim_posix_describe(history, call).text);
     }
     return SIM_POSIX_HOLDS;
@@ -182,7 +182,7 @@ static enum sim_posix_verdict check_progress(const struct sim_posix_history *his
         if (overtakes(rival, call) && ++overtaken[rival->host] > turns)
             return sim_posix_violated(
                 history, call, ret,
-                "starved waiting for a lock: another host got the lock ahead of it %u times, most recently with %s",
+                "starved waiting for a lock: another host got the lock first %u times, most recently with %s",
                 turns + 1, sim_posix_describe(history, rival).text);
         const uint64_t until = conflicts(rival, call) ? other->gone_at : rival->ended;
 

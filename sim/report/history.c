@@ -63,7 +63,7 @@ static const char *function_of(const struct sim_operation *operation)
     case SIM_OP_COUNT:
         return NULL;
     }
-    dfs_unreachable("function_of");
+    dfs_unreachable("unknown workload operation");
 }
 
 static bool is_read(const struct sim_operation *operation)

@@ -139,7 +139,7 @@ static const struct machine_words machines[] = {
       {"CLOSED", "The connection is closed."}}},
     {"checkpoint",
      "inside",
-     {{"IDLE", "No checkpoint is in progress."},
+     {{"IDLE", "The metadata server is not writing a checkpoint (metadata snapshot)."},
       {"ROTATING", "The metadata server starts a new journal file before it writes the checkpoint."},
       {"CREATING", "The checkpoint file is created."},
       {"WALKING", "The full state is written to the checkpoint file."},
@@ -154,7 +154,7 @@ static const struct machine_words machines[] = {
      {{"RECEIVING", "A data server is receiving the block."},
       {"SYNCING", "The data server syncs the block file."},
       {"PUBLISHING", "The block file is renamed into place."},
-      {"COMPARING", "The block already exists and is compared with the new data."},
+      {"COMPARING", "The data server already has this block, and compares it with the newly received data."},
       {"NAMING", "The data server syncs the directory."},
       {"CHAINING",
        "This data server has stored the block and is waiting for the servers to which it forwarded the block."},
@@ -167,19 +167,22 @@ static const struct machine_words machines[] = {
       {"ENDED", "The next data server has responded, or this server has stopped waiting for it."}}},
 };
 
-#define ASKED_BY_OPERATORS "No scenario reaches this: simulated clients do not send this administrative request."
+#define ASKED_BY_OPERATORS \
+    "No scenario triggers this transition: simulated clients do not send this " \
+    "administrative request."
 
 /* Events with a way of their own. The others are explained by their kind. */
 static const struct words events[] = {
     {"timeout", "Make the peer unresponsive with the fault \"stall\", \"partition\" or \"pause\", or lose its response "
                 "with \"drop\"."},
-    {"stranger", "No scenario reaches this: simulated clients always authenticate."},
-    {"slow", "No known scenario reaches this: a client would have to stop in the middle of a message."},
+    {"stranger", "No scenario triggers this transition: simulated clients always authenticate."},
+    {"slow", "No known scenario triggers this transition: a client would have to stop in the middle of a message."},
     {"idle", "Pause clients for several minutes."},
-    {"open", "Every run reaches this at startup. To reach it again later, use the fault \"reset\" or \"restart\"."},
+    {"open", "This transition occurs at the start of every run. To trigger it again later, use the fault \"reset\" "
+             "or \"restart\"."},
     {"closed", "Break the connection while the component is in this state, with the fault \"reset\" or \"crash\"."},
-    {"frame_bad", "No scenario reaches this: simulated hosts send complete messages."},
-    {"unexpected", "No scenario reaches this: simulated hosts follow the protocol."},
+    {"frame_bad", "No scenario triggers this transition: simulated hosts send complete messages."},
+    {"unexpected", "No scenario triggers this transition: simulated hosts follow the protocol."},
     {"replaced", "Use the fault \"half_open\" or \"impersonate\", so that a data server connects while its "
                  "old connection is still open."},
     {"exists", "Make a client send the same block twice: break its connection with the fault \"reset\" after all data "
@@ -192,7 +195,7 @@ static const struct words events[] = {
     {"log", "Use two metadata servers (\"metadata\": 2 in \"cluster\"), and apply the fault \"crash\" or \"pause\" to "
             "the leader."},
     {"standby", "Use two metadata servers (\"metadata\": 2 in \"cluster\")."},
-    {"source", "No scenario reaches this: simulated clients never wait for local files."},
+    {"source", "No scenario triggers this transition: simulated clients never wait for local files."},
     {"sink", "Add a \"get\" to the workload."},
     {"start", "This happens when a host starts. To repeat it during a run, use the fault \"restart\"."},
     {"load", "This happens when the auth server starts. To repeat it during a run, apply the fault \"restart\" to that "
@@ -206,13 +209,13 @@ static const struct words events[] = {
      "Exceed a connection limit: add \"clients\", or lower the setting `conns_max` or the limits in \"bounds\"."},
     {"fenced",
      "Cut a data server off from the metadata server with the fault \"partition\" while clients write to it."},
-    {"events", "No known scenario reaches this: the data server would have to lose track of a block that "
-               "it added or removed."},
+    {"events", "No known scenario triggers this transition: the data server would have to lose track of a block "
+               "that it added or removed."},
     {"store_lost", "Restart the server on an empty disk with the fault \"start_on\", or remove its disk with the fault "
                    "\"disk_vanish\"."},
     {"token_expired", "Set a short `token_lifetime`, and take the auth server down."},
     {"key_ended", "Use the fault \"rotate_keys\": \"now\" to revoke the keys that sign tokens."},
-    {"bad", "No scenario reaches this: simulated hosts follow the protocol."},
+    {"bad", "No scenario triggers this transition: simulated hosts follow the protocol."},
     {"reset", "Apply the fault \"reset\" to the two hosts while a block is sent."},
     {"heartbeat_again", "Use the fault \"duplicate\" with \"message\": \"HEARTBEAT\"."},
     {"heartbeat_late", "Use the fault \"delay\" with \"message\": \"HEARTBEAT\", for longer than the setting "
@@ -220,7 +223,7 @@ static const struct words events[] = {
     {"heartbeat_stale",
      "Apply the fault \"restart\" to a data server, then resend its old heartbeats with the fault \"replay\"."},
     {"heartbeat_forged", "Use the fault \"forge\" with \"message\": \"HEARTBEAT\"."},
-    {"turn", "No scenario reaches this: simulated clients accept blocks in any order."},
+    {"turn", "No scenario triggers this transition: simulated clients accept blocks in any order."},
     {"backup", ASKED_BY_OPERATORS},
     {"backup_data", ASKED_BY_OPERATORS},
     {"backup_end", ASKED_BY_OPERATORS},
@@ -249,8 +252,8 @@ static const struct words events[] = {
     {"NOT_FOUND", "Request a path that was removed."},
     {"EXISTS", "Add a \"put\" with \"if_absent\": true on a path that exists."},
     {"PRECONDITION_FAILED",
-     "No scenario reaches this: simulated clients never make a request conditional on a file's version."},
-    {"DENIED", "No scenario reaches this: simulated users have access to every path."},
+     "No scenario triggers this transition: simulated clients never make a request conditional on a file's version."},
+    {"DENIED", "No scenario triggers this transition: simulated users have access to every path."},
     {"TOKEN_EXPIRED", "Add a workload step with \"token\": \"expired\"."},
     {"TOKEN_INVALID", "Add a workload step with \"token\": \"forged\"."},
     {"TOKEN_MISSING", "Add a workload step with \"token\": \"none\"."},
@@ -265,15 +268,16 @@ static const struct words events[] = {
     {"DATA_LOST", "Apply the fault \"crash\" to as many data servers as a block has replicas."},
     {"NO_SPACE", "Use the fault \"disk_full\", or a small \"capacity\"."},
     {"NOT_ENOUGH_NODES", "Apply the fault \"crash\" to data servers until fewer remain than the replication factor."},
-    {"UNREACHABLE", "No scenario reaches this: simulated clients retry until they fail with TIMEOUT."},
+    {"UNREACHABLE", "No scenario triggers this transition: simulated clients retry until they fail with TIMEOUT."},
     {"TIMEOUT",
      "Make the servers unreachable for a client for more than two minutes, with the fault \"partition\" or \"pause\"."},
     {"UNAVAILABLE", "Apply the fault \"restart\" to the server, and send a request while it starts."},
     {"IO", "Apply the fault \"disk_error\" to all data servers for two minutes."},
     {"ABORTED", "Add the operation \"abort_put\" to the workload."},
-    {"BAD_REQUEST", "No scenario reaches this: simulated clients send only valid requests."},
-    {"RECEIPT_INVALID", "No scenario reaches this: simulated data servers confirm only blocks that they stored."},
-    {"TOO_LARGE", "No scenario reaches this: simulated clients stay within the limits."},
+    {"BAD_REQUEST", "No scenario triggers this transition: simulated clients send only valid requests."},
+    {"RECEIPT_INVALID", "No scenario triggers this transition: simulated data servers confirm only blocks that they "
+                        "stored."},
+    {"TOO_LARGE", "No scenario triggers this transition: simulated clients stay within the limits."},
 };
 
 static const char *const by_kind[DFS_CAUSE_KIND_COUNT] = {

@@ -327,7 +327,8 @@ static void decide_balanced(struct state *state)
 
     if (state->looked_at < (dfs_time_ns)state->expect->by_ns) {
         state->at = DFS_NEVER;
-        (void)snprintf(state->message, sizeof state->message, "the run ended before the time of this expectation");
+        (void)snprintf(state->message, sizeof state->message,
+                       "the run ended before this expectation was due to be checked");
     } else if (!worst->is_measured) {
         state->ok = true; /* why_vacuous reports it */
     } else if (state->at == DFS_NEVER) {
@@ -505,8 +506,8 @@ static void decide_readable(struct state *state)
     if (!state->begun || (!state->expect->all && state->readings_count == 0)) {
         state->at = state->begun ? (dfs_time_ns)state->expect->at_ns : DFS_NEVER;
         (void)snprintf(state->message, sizeof state->message, "%s",
-                       state->begun ? "no acknowledged file exists at this path at that time"
-                                    : "the run ended before the time of this expectation");
+                       state->begun ? "no acknowledged file existed at this path when the expectation was checked"
+                                    : "the run ended before this expectation was due to be checked");
         return;
     }
     state->ok = true;
@@ -699,7 +700,7 @@ static void decide(struct state *state)
     case SIM_EXPECT_COUNT:
         break;
     }
-    dfs_unreachable("decide");
+    dfs_unreachable("unknown expectation type");
 }
 
 /* Whether the step with this id reads or writes the file at this path. */
@@ -825,9 +826,9 @@ static void why_vacuous(struct state *state, char *text, size_t room)
     case SIM_EXPECT_EVENT:
     case SIM_EXPECT_REPAIRS:
         if (expect->at_least == 0 && expect->at_most == INT64_MAX)
-            (void)snprintf(text, room, "every possible count lies between \"at_least\" and \"at_most\"");
+            (void)snprintf(text, room, "\"at_least\" and \"at_most\" allow every possible count");
         else if ((dfs_time_ns)expect->from_ns > sim_run_time(run))
-            (void)snprintf(text, room, "the run ended before the time of this expectation");
+            (void)snprintf(text, room, "the run ended before this expectation was due to be checked");
         return;
     case SIM_EXPECT_LOST:
         if (run->settled && run->audited + run->unread_count == 0 && !run->options.no_audit)
@@ -895,7 +896,7 @@ static bool waits(const struct state *state, dfs_time_ns now)
     case SIM_EXPECT_COUNT:
         return false;
     }
-    dfs_unreachable("waits");
+    dfs_unreachable("unknown expectation type");
 }
 
 static bool at_rest(struct sim_run *run, void *listener, char *why, size_t room)

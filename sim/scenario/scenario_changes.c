@@ -13,7 +13,8 @@ static const char *const changeable[] = {
     "checkpoint_every", "journal_batch",       "conns_max",    "token_cache",       "login_rate",
 };
 #define CHANGEABLE_COUNT (sizeof changeable / sizeof changeable[0])
-_Static_assert(CHANGEABLE_COUNT <= SIM_CHANGES_MAX, "one fault can change all of them");
+_Static_assert(CHANGEABLE_COUNT <= SIM_CHANGES_MAX,
+               "SIM_CHANGES_MAX must be at least the number of settings that a fault can change");
 
 static bool is_changeable(const char *name)
 {
@@ -91,7 +92,7 @@ enum dfs_status sim_changes_check(struct dfs_key_reader *reader, const struct df
         return dfs_json_refuse_key(
             reader->doc, config, reader->error,
             "takes effect when the server restarts, so it requires a \"restart\" fault, or a \"leave\" or \"crash\" "
-            "fault that has \"for\"");
+            "fault with a duration (\"for\")");
     for (uint32_t h = 0; h < fault->hosts.count; h++) {
         const unsigned program = program_of(fault->hosts.refs[h]);
 

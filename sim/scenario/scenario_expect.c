@@ -162,9 +162,10 @@ static const struct dfs_conf_key rows[] = {
                  "between `from` and `to`. An error that is the correct answer, such as NOT_FOUND for a missing file, "
                  "is not a failure."),
     KIND(BALANCED, "balanced", DFS_KEY_SHARE, .offset = AT(tolerance_ppb),
-         SIM_NOT_DRAWN("the swarm sets no deadlines for rebalancing"),
-         .help = "At the time `by`, no active data server deviates from its share of the stored data by more than "
-                 "this fraction of that share. Shares are proportional to disk capacity."),
+         SIM_NOT_DRAWN("random scenarios set no deadlines for rebalancing"),
+         .help = "Expects the data to be evenly spread at the time `by`. The value is the tolerance: with 0.1, each "
+                 "active data server must store within 10% of its fair share, which is proportional to its disk "
+                 "capacity."),
     {.name = "succeed",
      .type = DFS_KEY_SHARE,
      .offset = AT(succeed_ppb),
@@ -182,7 +183,7 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(longest_gap_ns),
      .seen = SEEN(longest_gap_seen),
      .min = 1,
-     .help = "The longest allowed time in which operations are pending or failing and none succeeds."},
+     .help = "The longest allowed outage. An outage is a period in which operations are attempted but none succeeds."},
     SIM_HOSTS_ROW("clients", struct sim_expect, clients, 0,
                   .help = "The clients whose operations this expectation checks (default: all)."),
     {.name = "client",
@@ -191,7 +192,7 @@ static const struct dfs_conf_key rows[] = {
      .offset = AT(client),
      .read = sim_hosts_read,
      .schema = SIM_REF_SCHEMA("client"),
-     .help = "The client that reads the files for this expectation (default: one without faults)."},
+     .help = "The client that reads the files for this expectation (default: a client that no fault affects)."},
     {.name = "from",
      .type = DFS_KEY_DURATION,
      .offset = AT(from_ns),

@@ -35,7 +35,8 @@ static enum dfs_status check_random(struct dfs_key_reader *reader, const struct 
     if (fault->for_seen)
         return belongs(reader, object, "for", "a single fault; random faults last 1 to 10 s each");
     if (fault->after_seen || fault->every_seen)
-        return belongs(reader, object, fault->after_seen ? "after" : "every", "a fault that starts \"on\" an event");
+        return belongs(reader, object, fault->after_seen ? "after" : "every",
+                       "a fault that is triggered by an event (the key \"on\")");
     if (fault->repeat.every_ns > 0 || fault->repeat.until_seen)
         return belongs(reader, object, fault->repeat.every_ns > 0 ? "repeat" : "until",
                        "a single fault; use \"rate\" and \"to\" for random faults");
@@ -86,9 +87,9 @@ static enum dfs_status check_times(struct dfs_key_reader *reader, const struct d
     if (!fault->at_seen && !fault->on_seen)
         return dfs_key_refuse(reader, object, "requires a start time (\"at\") or a triggering event (\"on\")");
     if (!fault->on_seen && fault->after_seen)
-        return belongs(reader, object, "after", "a fault that starts \"on\" an event");
+        return belongs(reader, object, "after", "a fault that is triggered by an event (the key \"on\")");
     if (!fault->on_seen && fault->every_seen)
-        return belongs(reader, object, "every", "a fault that starts \"on\" an event");
+        return belongs(reader, object, "every", "a fault that is triggered by an event (the key \"on\")");
     if (fault->from_seen || fault->to_seen)
         return belongs(reader, object, fault->from_seen ? "from" : "to", "random faults");
     if (fault->for_seen && is_momentary(fault->kind))
@@ -97,7 +98,7 @@ static enum dfs_status check_times(struct dfs_key_reader *reader, const struct d
     if (fault->on_seen && fault->repeat.every_ns > 0)
         return belongs(
             reader, object, "repeat",
-            "a fault that starts \"at\" a time; to repeat a fault that starts \"on\" an event, use \"every\"");
+            "a fault with a start time (\"at\"); to repeat a fault that is triggered by an event, use \"every\"");
     return sim_repeat_check(reader, object, fault->at_ns, &fault->repeat,
                             "to limit how long a fault lasts, use \"for\"");
 }
@@ -243,7 +244,7 @@ static enum dfs_status check_start_on(struct dfs_key_reader *reader, const struc
         return dfs_key_refuse(reader, value, "the snapshot (\"taken\") must be earlier than the fault (\"at\")");
     if (fault->disk == SIM_START_LATE && !fault->for_seen)
         return dfs_key_refuse(reader, object,
-                              "missing key \"for\" (how long the host runs before its \"late\" disk is mounted)");
+                              "missing key \"for\" (how long the host runs before its disk is mounted)");
     if (fault->disk == SIM_START_OWN && fault->for_seen)
         return refuse_for(reader, object, "\"disk\": \"own\", which is permanent");
     for (uint32_t i = 0; i < fault->hosts.count && fault->disk == SIM_START_NEW; i++) {

@@ -118,14 +118,14 @@ static const struct dfs_conf_key trigger_rows[] = {
      .schema = SIM_EVENT_SCHEMA,
      .help = "The kind of event."},
     HOSTS_ROW("host", on.host, 0, .help = "The host that the event concerns (default: any)."),
-    HOSTS_ROW("from", on.from, 0, .help = "For a message: its sender."),
-    HOSTS_ROW("to", on.to, 0, .help = "For a message: its receiver."),
+    HOSTS_ROW("from", on.from, 0, .help = "For the event `message`: the host that sends the message."),
+    HOSTS_ROW("to", on.to, 0, .help = "For the event `message`: the host that receives the message."),
     {.name = "message",
      .type = DFS_KEY_CUSTOM,
      .offset = AT(on.message),
      .read = sim_message_read,
      .schema = SIM_MESSAGE_SCHEMA,
-     .help = "For a message: its name (default: any)."},
+     .help = "For the event `message`: the message type (default: any)."},
     {.name = "operation",
      .type = DFS_KEY_CHOICE,
      .offset = AT(on.operation),
@@ -137,17 +137,17 @@ static const struct dfs_conf_key trigger_rows[] = {
      .type = DFS_KEY_TEXT,
      .offset = AT(on.machine),
      .size = SIM_STATE_NAME_BYTES,
-     .help = "For a transition: the state machine, as listed by `dfs-sim paths`."},
+     .help = "For the event `transition`: the state machine, as listed by `dfs-sim paths`."},
     {.name = "leaves",
      .type = DFS_KEY_TEXT,
      .offset = AT(on.leaves),
      .size = SIM_STATE_NAME_BYTES,
-     .help = "For a transition: the old state (default: any)."},
+     .help = "For the event `transition`: the state that the state machine leaves (default: any)."},
     {.name = "enters",
      .type = DFS_KEY_TEXT,
      .offset = AT(on.enters),
      .size = SIM_STATE_NAME_BYTES,
-     .help = "For a transition: the new state (default: any)."},
+     .help = "For the event `transition`: the state that the state machine enters (default: any)."},
     {.name = "nth",
      .type = DFS_KEY_COUNT,
      .offset = AT(on.nth),
@@ -223,7 +223,7 @@ static const struct dfs_conf_key clock_rows[] = {
      .seen = SEEN(offset_seen),
      .min = -OFFSET_MAX_NS,
      .max = OFFSET_MAX_NS,
-     .help = "The offset of the wall clock."},
+     .help = "How far the host's wall clock is shifted from the true time."},
     {.name = "drift_ppm",
      .type = DFS_KEY_COUNT,
      .offset = AT(drift_ppm),
@@ -250,9 +250,9 @@ static const struct dfs_conf_key rot_rows[] = {
     {.name = "undetectable",
      .type = DFS_KEY_FLAG,
      .offset = AT(undetectable),
-     SIM_NOT_DRAWN("only in sealed clusters, by swarm_durability.c"),
-     .help = "Corrupt a data server's blocks so that all checksums still match. The damage is detected only if a "
-             "block is encrypted, when a client decrypts it."},
+     SIM_NOT_DRAWN("swarm_durability.c adds this key separately, and only to clusters with client-side encryption"),
+     .help = "Corrupt a data server's blocks so that all checksums still match. Only a client that decrypts an "
+             "encrypted block can detect the damage."},
 };
 static const struct dfs_keytable rot_table = {.name = "bit_rot", SIM_ROWS(rot_rows)};
 
@@ -289,19 +289,19 @@ static const struct dfs_conf_key start_on_rows[] = {
              "host named in `of`. \"late\": its own disk, mounted only after the duration `for`, while the host runs. "
              "\"own\": its own disk. \"new\": a replacement disk, on which a data server starts with "
              "--fresh-store."},
-    HOSTS_ROW("of", other, 0, .help = "With \"disk\": \"other\": the host whose disk is copied."),
+    HOSTS_ROW("of", other, 0, .help = "The host whose disk is copied. Only valid if `disk` is \"other\"."),
     {.name = "taken",
      .type = DFS_KEY_DURATION,
      .offset = AT(taken_ns),
      .seen = SEEN(taken_seen),
-     .help =
-         "With \"disk\": \"older\": the scenario time of the disk snapshot, which must be before the fault starts."},
+     .help = "The host restarts with the disk contents that it had at this time. The time must be before the start of "
+             "the fault. Only valid if `disk` is \"older\"."},
     {.name = "restored",
      .type = DFS_KEY_FLAG,
      .offset = AT(restored),
-     .help = "With \"disk\": \"older\": the metadata server starts as if the snapshot had been restored with `dfs "
-             "meta restore`, so data servers accept the older metadata. When the fault ends, its original disk is "
-             "also treated as a restored backup. If the fault is permanent, files newer than the snapshot are lost."},
+     .help = "Treat the metadata server's older disk as a backup that was restored with `dfs meta restore`, so that "
+             "data servers accept the older metadata. The original disk is treated the same way when the fault "
+             "ends. If the fault never ends, newer files are lost. Only valid if `disk` is \"older\"."},
     {.name = "starts",
      .type = DFS_KEY_COUNT,
      .offset = AT(starts),
@@ -377,7 +377,7 @@ static const struct dfs_keytable ends_table = {.name = "ends", SIM_ROWS(ends_row
 static const struct dfs_conf_key link_rows[] = {
     HOSTS_ROW("from", from, DFS_KEY_REQUIRED, PLACES_OK, .help = "The sending hosts."),
     HOSTS_ROW("to", to, DFS_KEY_REQUIRED, PLACES_OK,
-              .help = "The receiving hosts. The reverse direction is a separate link."),
+              .help = "The receiving hosts. Traffic in the opposite direction is not affected."),
     SIM_NETWORK_ROWS(struct sim_fault, network.),
 };
 static const struct dfs_keytable link_table = {.name = "link", SIM_ROWS(link_rows)};
@@ -397,7 +397,7 @@ static const struct dfs_conf_key replay_rows[] = {
 static const struct dfs_keytable replay_table = {.name = "replay", SIM_ROWS(replay_rows)};
 
 /* Why the swarm draws no fault of the journal. */
-#define ONE_METADATA "the swarm draws clusters with one metadata server"
+#define ONE_METADATA "random scenarios have only one metadata server"
 
 /* The words have the order of enum sim_journal_trouble. */
 static const struct dfs_conf_key journal_rows[] = {
@@ -439,8 +439,8 @@ static const struct dfs_conf_key journal_rows[] = {
      .offset = AT(taken_ns),
      .seen = SEEN(taken_seen),
      SIM_NOT_DRAWN(ONE_METADATA),
-     .help = "For the journal fault \"put back\": the scenario time of the snapshot that is restored (default: the "
-             "start of the scenario)."},
+     .help = "The journal fault \"put back\" rolls the journal back to the contents that it had at this time "
+             "(default: the start of the scenario)."},
 };
 static const struct dfs_keytable journal_table = {.name = "journal", SIM_ROWS(journal_rows)};
 
@@ -629,8 +629,9 @@ static enum dfs_status rebalance_read(struct dfs_key_reader *reader, const struc
 static const struct dfs_conf_key rows[] = {
     KIND(CRASH, "crash", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "The host crashes and stays down for the duration `for`, or until a `restart`."),
-    KIND(RESTART, "restart", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN("it is the end of a crash"),
-         .help = "Restarts the host from the contents of its disk."),
+    KIND(RESTART, "restart", DFS_KEY_CUSTOM, OF_HOSTS,
+         SIM_NOT_DRAWN("in random scenarios, a host restarts when its crash fault ends"),
+         .help = "Restarts the host, which keeps only the state that is stored on its disk."),
     KIND(PAUSE, "pause", DFS_KEY_CUSTOM, OF_HOSTS, .help = "Suspends the process, like SIGSTOP."),
     KIND(SLOW, "slow", DFS_KEY_OBJECT, .offset = 0, .table = &slow_table,
          .help = "Slows down all processing on the host."),
@@ -679,13 +680,14 @@ static const struct dfs_conf_key rows[] = {
          .help = "The primary auth server switches to a new signing key. With \"now\", the old "
                  "keys and all their tokens are revoked immediately."),
     KIND(RANDOM, "random", DFS_KEY_OBJECT, .offset = 0, .table = &random_table,
-         SIM_NOT_DRAWN("the swarm draws all faults itself"), .help = "Generates random faults from the seed."),
+         SIM_NOT_DRAWN("random scenarios already list each generated fault explicitly"),
+         .help = "Generates random faults from the seed."),
     KIND(
         START_ON, "start_on", DFS_KEY_CUSTOM, HOST_OR(start_on_table, "start_on"),
         .help =
             "The host crashes and restarts with a different disk. When the fault ends, it restarts with its own disk."),
     KIND(SYNC_SLOW, "sync_slow", DFS_KEY_CUSTOM, HOST_OR(disk_slow_table, "disk_slow"),
-         .help = "Slows down disk syncs, so that a crash finds more unsynced data."),
+         .help = "Slows down disk syncs, so that more data is still unsynced if the host crashes."),
     KIND(EXHAUST, "exhaust", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "The host runs out of file descriptors or memory. Opening files and "
                  "connections fails; those already open keep working."),
@@ -693,7 +695,8 @@ static const struct dfs_conf_key rows[] = {
          .help = "A configured address points to the wrong host, or to none."),
     KIND(DRAIN, "drain", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "An operator drains the data server with `dfs drain`, and runs `dfs undrain` when the fault ends."),
-    KIND(UNDRAIN, "undrain", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN("drained servers are switched off"),
+    KIND(UNDRAIN, "undrain", DFS_KEY_CUSTOM, OF_HOSTS,
+         SIM_NOT_DRAWN("random scenarios shut drained servers down instead of returning them to service"),
          .help = "An operator runs `dfs undrain`."),
     KIND(REBALANCE, "rebalance", DFS_KEY_CUSTOM, BY_HAND(rebalance_read, "{\"const\":true}"),
          .help = "An operator runs `dfs rebalance`, which moves blocks to emptier data servers."),
@@ -726,7 +729,7 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = AT(every),
      .seen = SEEN(every_seen),
-     SIM_NOT_DRAWN("a fault at every such event would leave nothing to judge"),
+     SIM_NOT_DRAWN("a fault at every matching event would stop all progress, leaving nothing to check"),
      .help = "Trigger the fault on every matching event, not only the first."},
     {.name = "for",
      .type = DFS_KEY_DURATION,
@@ -740,8 +743,8 @@ static const struct dfs_conf_key rows[] = {
      .seen = SEEN(in_turn_seen),
      SIM_DRAWN(100, 0, 2000 * SIM_MS),
      .help = "Apply the fault to one host at a time, as in a rolling restart. The value is the pause between hosts. "
-             "It begins when the fault ends on a host or, if that host is a data server, when it has rejoined the "
-             "cluster."},
+             "The pause begins when the fault ends on the previous host. For a data server, it begins only once "
+             "that server has rejoined the cluster."},
     {.name = "config",
      .type = DFS_KEY_CUSTOM,
      .flags = DFS_KEY_FIXED,
@@ -784,8 +787,8 @@ static const struct dfs_conf_key rows[] = {
      .default_text = "default",
      .words = "default|silent|reset",
      .help = "For a crash: what happens to the host's TCP connections. \"silent\": they stop responding, as in a "
-             "power failure. \"reset\": they are reset, as when a process exits. By default, they are reset unless "
-             "the fault crashes several hosts."},
+             "power failure. \"reset\": they are reset, as when a process exits. The default is \"reset\" if one "
+             "host crashes, and \"silent\" if several do."},
 };
 
 static const struct dfs_key_synonym synonyms[] = {

@@ -18,7 +18,7 @@ static const struct dfs_conf_key holds_rows[] = {
     {.name = "full",
      .type = DFS_KEY_SHARE,
      .offset = AT(full_ppb),
-     SIM_NOT_DRAWN("`files` says it, and small clusters run faster"),
+     SIM_NOT_DRAWN("random scenarios use the key `files` instead, because less data simulates faster"),
      .help = "The fraction of the total disk capacity to fill with preloaded files; an alternative to `data`."},
     {.name = "files",
      .type = DFS_KEY_COUNT,

@@ -54,7 +54,8 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_DURATION,
      .offset = AT(upgraded_ns),
      .min = 1,
-     .help = "When the current release is installed on these hosts. It replaces `protocol` at their next restart."},
+     .help = "The time at which these hosts are upgraded. From their next restart on, they ignore `protocol` and "
+             "offer the newest protocol version."},
 };
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)

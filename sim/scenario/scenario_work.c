@@ -83,7 +83,7 @@ static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs
 #define HELP_MOVE "Moves a file to `to_path`."
 #define HELP_REMOVE "Moves a file to the trash."
 #define HELP_RESTORE "Restores a removed version."
-#define HELP_LOGIN "Logs in as this user, or as the client's own user if true."
+#define HELP_LOGIN "Logs in. The value is a user name, or true for the client's own user."
 #define HELP_ABORT_PUT "Starts storing a file, and aborts after `after_bytes`."
 #define HELP_PURGE "Permanently deletes a removed version."
 #define HELP_APPEND "Appends `size` bytes to a file. The client retries if another client changed the file first."
@@ -100,8 +100,8 @@ static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs
 #define HELP_RSYNC "rsync on a mount creates a directory with three files, writing each under a temporary name first."
 #define HELP_DATABASE "A database on a mount changes pages in the middle of a file and syncs them."
 #define HELP_CALLS \
-    "A process makes random system calls, or those of `script`, in this top-level directory. Without a mount, it runs " \
-    "dfs commands."
+    "A process makes system calls in this top-level directory. The calls are random unless `script` lists them. " \
+    "On a client without a mount, the process runs dfs commands instead."
 
 static const struct dfs_conf_key weight_rows[] = {
 #define X(NAME, text) \
@@ -111,7 +111,7 @@ static const struct dfs_conf_key weight_rows[] = {
      .help = HELP_##NAME, \
      .max = 1000000, \
      SIM_NOT_DRAWN(SIM_OP_##NAME == SIM_OP_RESTORE || SIM_OP_##NAME == SIM_OP_PURGE \
-                       ? "most would find no removed version" \
+                       ? "most random restores and purges would fail, because the file has no version in the trash" \
                        : NULL)},
     SIM_OPERATION_MAP(X)
 #undef X
@@ -146,7 +146,7 @@ static const struct dfs_conf_key rows[] = {
      .read = SIM_OP_##NAME == SIM_OP_LOGIN ? user_read : path_read, \
      .schema = SIM_OP_##NAME == SIM_OP_LOGIN ? SIM_REF_SCHEMA("login") : SIM_REF_SCHEMA("path"), \
      .seen = SEEN(kinds_seen[SIM_OP_##NAME]), \
-     SIM_NOT_DRAWN("`mix` asks all kinds, and single steps upload"), \
+     SIM_NOT_DRAWN("random scenarios generate operations with `mix`, and use single steps only for uploads"), \
      .help = HELP_##NAME},
     SIM_OPERATION_MAP(X)
 #undef X
@@ -180,13 +180,14 @@ static const struct dfs_conf_key rows[] = {
      .max = INT64_C(1) << 50, /* a petabyte, so that sums of some thousand stay exact */
      .default_text = SIZE_DEFAULT,
      SIM_DRAWN(100, 0, 60000),
-     .help = "Size of the stored file, sampled for each operation."},
+     .help = "Size of the file to store. If this is a range, each operation picks a random size from the range."},
     {.name = "token",
      .type = DFS_KEY_CHOICE,
      .offset = AT(token),
      .default_text = "good",
      SIM_NOT_DRAWN(
-         "a step with a bad token waits for the other steps of its client, which a mix has not and its record has"),
+         "a step with an invalid token waits for the client's other steps, so a recording of a random scenario "
+         "would replay differently"),
      .words = "good|expired|forged|stolen|wrong_issuer|none",
      .help = "The kind of authentication token that the client sends in this step. \"stolen\" is another client's "
              "token."},
@@ -227,8 +228,8 @@ static const struct dfs_conf_key rows[] = {
     {.name = "version",
      .type = DFS_KEY_COUNT,
      .offset = AT(version),
-     SIM_NOT_DRAWN("nobody knows before the run which versions there will be"),
-     .help = "For a restore, purge, get or stat: the version; 0 means the latest."},
+     SIM_NOT_DRAWN("version numbers are not known before the run"),
+     .help = "For a restore, purge, get or stat: the version of the file to use; 0 means the latest."},
     {.name = "ack",
      .type = DFS_KEY_CHOICE,
      .offset = AT(ack),
@@ -240,7 +241,7 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_CHOICE,
      .offset = AT(durability),
      .default_text = "default",
-     SIM_NOT_DRAWN("async files may be lost in a power cut, so checkers could say less"),
+     SIM_NOT_DRAWN("files stored with \"async\" may be lost in a power failure, so the checkers could verify less"),
      .words = "default|sync|async",
      .help = "For a put: whether the file must be on stable storage before the put is acknowledged."},
     {.name = "if_absent",
@@ -275,9 +276,8 @@ static const struct dfs_conf_key rows[] = {
      .help = "For a random mix of operations: when it ends (default: the end of the scenario)."},
     SIM_HOSTS_ROW(
         "clients", struct sim_work, clients, 0, .seen = SEEN(clients_seen),
-        .help =
-            "For a random mix of operations: the clients that run it (default: all). For a single step: the clients "
-            "that each issue the step, as an alternative to `client`."),
+        .help = "The clients that run this random mix of operations (default: all). In a single step, use this key "
+                "instead of `client` to run the step on several clients."),
     {.name = "rate",
      .type = DFS_KEY_DECIMAL,
      .offset = AT(rate_millionths),
@@ -299,9 +299,9 @@ static const struct dfs_conf_key rows[] = {
      .seen = SEEN(folders_seen),
      .max = 1000,
      .default_text = "0",
-     .help = "For a random mix of operations: use N top-level directories with N subdirectories each, where N is "
-             "this value. The key `paths` then sets the number of files per directory. 0 puts all files in one "
-             "directory."},
+     .help = "For a random mix of operations: the number of top-level directories, and also the number of "
+             "subdirectories in each. The key `paths` then sets the number of files per directory. 0 puts all files "
+             "in one directory."},
     {.name = "mix",
      .type = DFS_KEY_OBJECT,
      .offset = 0,

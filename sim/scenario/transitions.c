@@ -33,7 +33,7 @@ static enum dfs_status check_state(struct dfs_key_reader *reader, const struct d
         if (is_wanted(state, gate->names[i]))
             return DFS_OK;
     }
-    return dfs_key_refuse(reader, node, "the machine \"%s\" has no state \"%s\"%s", gate->machine,
+    return dfs_key_refuse(reader, node, "the state machine \"%s\" has no state \"%s\"%s", gate->machine,
                           dfs_quote_text(state).text, dfs_words_suggest_see(state, gate->names, gate->count, SEE).text);
 }
 
@@ -53,7 +53,8 @@ static enum dfs_status check_edge(struct dfs_key_reader *reader, const struct df
                 return DFS_OK;
         }
     }
-    return dfs_key_refuse(reader, object, "the machine \"%s\" has no such transition; see `" SEE "`", gate->machine);
+    return dfs_key_refuse(reader, object, "the state machine \"%s\" has no such transition; see `" SEE "`",
+                          gate->machine);
 }
 
 enum dfs_status sim_transition_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
@@ -72,7 +73,7 @@ enum dfs_status sim_transition_check(struct dfs_key_reader *reader, const struct
     if (on->event != SIM_EVENT_TRANSITION)
         return DFS_OK;
     if (on->machine[0] == '\0')
-        return dfs_key_refuse(reader, object, "missing key \"machine\"; `" SEE "` lists the machines");
+        return dfs_key_refuse(reader, object, "missing key \"machine\"; `" SEE "` lists the state machines");
     for (const struct sim_role_gates *role = sim_role_gates; role->role != NULL; role++) {
         for (const struct dfs_gate *const *gate = role->gates; *gate != NULL; gate++) {
             if (strcmp((*gate)->machine, on->machine) == 0)

@@ -361,7 +361,7 @@ static uint64_t way_after(const struct sim_scope *scope, const struct sim_move *
     case SIM_MOVE_PAUSE:
         return sim_mix(before, now + WAY_PAUSE);
     }
-    dfs_unreachable("way_after");
+    dfs_unreachable("unknown search step type");
 }
 
 uint64_t sim_scope_way(const struct sim_scope *scope, const struct sim_move *move)
@@ -536,7 +536,7 @@ static void choice_words(const struct sim_scope *scope, const struct sim_choice 
                        (double)(choice->at - scope->run->zero) / 1e9, host);
         return;
     }
-    dfs_unreachable("choice_words");
+    dfs_unreachable("unknown simulator event type");
 }
 
 static void loss_words(const struct sim_choice *choice, char *words, size_t room)
@@ -585,7 +585,7 @@ static void move_words(const struct sim_scope *scope, const struct sim_move *mov
         (void)snprintf(words, SIM_MOVE_WORDS_BYTES, "PAUSE of %s", sim_host_name(sim_run_host(scope->run, move->host)));
         return;
     }
-    dfs_unreachable("move_words");
+    dfs_unreachable("unknown search step type");
 }
 
 void sim_scope_words(struct sim_scope *scope, const struct sim_move *moves, size_t at, char words[SIM_MOVE_WORDS_BYTES])

@@ -148,7 +148,7 @@ static bool is_same(struct pass *pass)
     case WAY_ABORTED:
         return false;
     }
-    dfs_unreachable("is_same");
+    dfs_unreachable("unknown failure type");
 }
 
 static enum outcome branch_outcome(struct pass *pass)

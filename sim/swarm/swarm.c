@@ -364,7 +364,7 @@ void sim_swarm_draw(uint64_t seed, struct sim_scenario *scenario)
     if (sim_scenario_read(scenario, words.name, text, strlen(text), seed, &error) != DFS_OK) {
         (void)fprintf(stderr, "dfs-sim: internal error: the random scenario for seed %llu is invalid: %s\n%s",
                       (unsigned long long)seed, error.text, text);
-        dfs_unreachable("sim_swarm_draw");
+        dfs_unreachable("the randomly generated scenario is invalid");
     }
     dfs_free(text);
     forget_lines(scenario);

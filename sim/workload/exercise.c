@@ -67,7 +67,8 @@ static void check_leaks(struct exercise_mount *mount)
     }
     if (leak != NULL && !exercise->is_over)
         sim_run_violation(exercise->run, "sessions", exercise_host(mount),
-                          "the mount has leaked %s: all files are closed, and the kernel has forgotten all inodes",
+                          "the mount has leaked %s, although all files are closed and the kernel has forgotten all "
+                          "inodes",
                           leak);
     exercise->is_over = true;
 }
@@ -82,7 +83,7 @@ static void check_space(struct exercise_mount *mount)
     exercise_sleep(mount, DFS_SECONDS);
     for (unsigned i = 0; i < 2; i++) { /* the second answer is cached */
         exercise_status(mount, "statfs", exercise_call(mount, DFS_FILES_SPACE, NULL, 0), DFS_OK);
-        exercise_equal(mount, "the number of impossible results of statfs",
+        exercise_equal(mount, "the number of statfs calls that returned impossible values",
                        result->files == 0 || result->usable_bytes == 0 || result->usable_bytes > result->capacity_bytes,
                        0);
     }
@@ -117,7 +118,7 @@ static void unmount_while_writing(struct exercise_mount *mount)
 
     EXPECT(mount, DFS_OK, LOCK, lock, .handle = write.handle, .range = range);
     exercise_status(mount, "WRITE", exercise_write(mount, write, "last"), DFS_OK);
-    exercise_equal(mount, "the number of pending bytes",
+    exercise_equal(mount, "the number of written bytes that are not uploaded yet",
                    dfs_files_unstored_bytes(sim_host_machine(exercise_host(mount))), 4);
     unmount(mount);
     mount = mount->other;

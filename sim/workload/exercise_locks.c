@@ -187,7 +187,8 @@ void exercise_fencing(struct exercise_mount *mount)
     exercise_status(heir.mount, "closing a locked file", exercise_close(heir.mount, heir.handle), DFS_OK);
     if (way != NEW_FILE)
         check_fenced(mount, guard.handle, data);
-    exercise_status(mount, "closing a lost file or lock", exercise_close(mount, guard.handle), DFS_SESSION_ENDED);
+    exercise_status(mount, "closing a file whose lock or reserved name was lost", exercise_close(mount, guard.handle),
+                    DFS_SESSION_ENDED);
     exercise_status(mount, "closing a file after the session ended", exercise_close(mount, data),
                     way == NEW_FILE ? DFS_OK : DFS_SESSION_ENDED);
     if (way == LOCK_FILE)

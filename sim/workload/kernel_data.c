@@ -259,7 +259,7 @@ void sim_data_advance(struct sim_kernel *kernel, struct sim_call *call)
         sim_kernel_send(kernel, call, DFS_FILES_LOCK, &lock, sizeof lock);
         return;
     default:
-        dfs_unreachable("sim_data_advance");
+        dfs_unreachable("unexpected system call");
     }
 }
 

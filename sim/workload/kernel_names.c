@@ -423,7 +423,7 @@ void sim_names_answered(struct sim_kernel *kernel, struct sim_call *call, const 
         sim_inode_refresh(kernel, &result->attributes, kernel->clock);
         break;
     default:
-        dfs_unreachable("sim_names_answered");
+        dfs_unreachable("unexpected file system request");
     }
     sim_kernel_finish(kernel, call, DFS_OK);
 }

@@ -195,5 +195,5 @@ uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct 
     case SIM_OP_COUNT:
         break;
     }
-    dfs_unreachable("sim_wish_send");
+    dfs_unreachable("unknown workload operation");
 }

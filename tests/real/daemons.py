@@ -70,7 +70,7 @@ def test_why_a_server_cannot_join():
         cluster.stop("d1")
         cluster.set("d1", "metadata", f"127.0.0.1:{ports['auth']}")
         cluster.up_without_waiting("d1")
-        says(cluster, "d1", f"cannot join 127.0.0.1:{ports['auth']}: its certificate has the role \"auth\", not \"meta\" (1 attempt)")
+        says(cluster, "d1", f"cannot join 127.0.0.1:{ports['auth']}: the peer's certificate has the role \"auth\", not \"meta\" (1 attempt)")
 
         # A part of a name has at most 63 letters, so no name server is asked.
         cluster.stop("d1")
@@ -100,7 +100,8 @@ def test_why_a_client_cannot_begin():
             with open(cluster.path("wrong.json"), "w", encoding="utf-8") as file:
                 json.dump({**profile, key: f"127.0.0.1:{ports[other]}", **({"token": ""} if key == "auth" else {})}, file)
             line = cluster.bad(3, "UNREACHABLE", "ls", profile=cluster.path("wrong.json"))
-            expect(f"its certificate has the role \"{other}\", not \"{role}\"" in line and "gave up" not in line, line)
+            expect(f"the peer's certificate has the role \"{other}\", not \"{role}\"" in line
+                   and "gave up" not in line, line)
 
         cluster.stop("meta")
         with subprocess.Popen([harness.program("dfs"), "ls"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,

@@ -103,7 +103,8 @@ def test_what_is_wrong():
             cluster.kill(name)
         wait_until(lambda: "LOST_BLOCKS" in cluster.checks() and cluster.checks().count("SERVER_GONE") == 2, 60, "the file is lost")
         code, out, _ = cluster.dfs("status")
-        expect(code == 1 and f"{names[0]}: its connection closed".encode() in out, f"exit {code}: {out.decode()}")
+        expect(code == 1 and f"{names[0]}: the server's connection closed".encode() in out,
+               f"exit {code}: {out.decode()}")
         refused = cluster.bad(3, "REFUSED", "node", "forget", names[0])
         expect("last replicas" in refused, refused)
         cluster.good("rm", "kept")

@@ -244,7 +244,7 @@ def profile(**keys: object) -> Callable[[Cluster], Mend]:
 
 
 TROUBLES = (
-    Trouble("a data server is killed", ends("d2"), ("SERVER_GONE", "d2", "the process or its host", "restart it")),
+    Trouble("a data server is killed", ends("d2"), ("SERVER_GONE", "d2", "the process or its host", "restart the")),
     Trouble("a data server hangs", hangs("d2"), ("SERVER_GONE", "d2", "host hangs")),
     Trouble("the cable of a data server is cut", fault("d2", lambda cluster: {"cut": {"addr": "127.0.0.1:0"}}), ("SERVER_GONE", "d2", "the network")),
     Trouble("the UDP of a data server is blocked", fault("d2", lambda cluster: {"drop": {"message": "HEARTBEAT"}}), ("UDP_BLOCKED", "d2", "allow UDP")),
@@ -265,7 +265,7 @@ TROUBLES = (
     Trouble("an older copy of metadata is started", older_metadata, ("OTHER_JOURNAL", "dfs meta restore"), slow=True),
     Trouble("a certificate ends within a month", certificate_ends, ("CERTIFICATE_ENDS", "d2", "dfs ca renew", "reload")),
     Trouble("a data server has a wrong address of metadata", configured("d2", lambda cluster: {"metadata": address(cluster, "auth")}),
-            ("d2 was shut down", "check its log"), log=("d2", 'its certificate has the role "auth", not "meta"')),
+            ("d2 was shut down", "check its log"), log=("d2", 'certificate has the role "auth", not "meta"')),
     Trouble("a data server has the CA of another cluster", configured("d2", another_ca, "d2.pem: was not issued by the CA"),
             ("d2 was shut down", "check its log"), log=("d2", "d2.pem: was not issued by the CA")),
     Trouble("a data server has the certificate of auth", configured("d2", lambda cluster: {key: cluster.daemons_file("auth", key) for key in ("certificate", "key")},

@@ -94,7 +94,8 @@ static void print_fsck(struct fsck *fsck, bool as_json)
         (void)printf("MISPLACED  %s\n", cli_shown(json_string_value(entry), path));
     }
     if (json_array_size(fsck->misplaced) > 0)
-        (void)printf("MISPLACED: replicas of %zu intact file%s share a host or zone, although others are\n"
+        (void)printf("MISPLACED: replicas of %zu intact file%s share a host or zone, although other hosts or zones "
+                     "are\n"
                      "available. The replicas are moved in the background; dfs status shows the progress.\n",
                      json_array_size(fsck->misplaced), cli_plural(json_array_size(fsck->misplaced)));
     if (fsck->has_closed)

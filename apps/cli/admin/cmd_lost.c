@@ -91,7 +91,8 @@ static void print_groups(json_t *groups)
                      cli_size(number_of(group, "bytes"), size));
         if (json_is_true(json_object_get(group, "foreign")))
             (void)printf(
-                "from unknown files, such as those newer than a restored backup: kept until you run dfs lost rm\n");
+                "from unknown files, such as files created after the backup that was restored: kept until you run "
+                "dfs lost rm\n");
         else if (due_ms > now_ms)
             (void)printf("left over from before the metadata server last started: will be removed on %s\n",
                          cli_time(due_ms, due));

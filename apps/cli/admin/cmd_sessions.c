@@ -178,7 +178,7 @@ static int end(const struct cli_options *cli, const char *typed, bool yes)
     if (rc == 0 && cli->json)
         cli_print_json(json_pack("{s:o}", "id", cli_json_number(order.session)));
     else if (rc == 0)
-        (void)printf("session %llu has ended; its locks, and the names that it reserved for new files, are released\n",
+        (void)printf("session %llu has ended; its locks and reserved file names were released\n",
                      (unsigned long long)order.session);
     return rc;
 }

@@ -15,7 +15,7 @@ static const char *ack_name(unsigned ack)
 
 enum { STAT_VERSION };
 static const struct dfs_option stat_list[] = {
-    [STAT_VERSION] = {"version", 0, "ID", "use this version; default: the current one"},
+    [STAT_VERSION] = {"version", 0, "ID", "show this version of the file; default: the current version"},
     CLI_OPTIONS,
 };
 

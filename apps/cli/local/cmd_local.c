@@ -336,8 +336,8 @@ static bool is_other(struct local_options *local, int64_t wanted, enum dfs_role 
     if (wanted == 0 || (size_t)wanted == count)
         return false;
     (void)cli_bad_usage(&local->cli,
-                        "the cluster in %s has %zu %s servers; for a different number, create a new cluster "
-                        "with another --dir",
+                        "the cluster in %s has %zu %s servers; to use a different number of servers, create a new "
+                        "cluster with another --dir",
                         local->cluster.directory, count, name);
     return true;
 }

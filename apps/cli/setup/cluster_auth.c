@@ -52,14 +52,13 @@ int cluster_auth(const struct cli_options *cli, const char *config_dir, const ch
         cli_print_json(json_pack("{s:s, s:s, s:s}", "directory", out, "address", address, "follow", first));
         return 0;
     }
-    (void)printf(
-        "%s contains the files for the auth server %s, a secondary of %s.\n"
-        "They are secret: copy them to the new host, then delete them here.\n\n"
-        "  on the new host:          install -o dfs -g dfs -m 600 FILE... /etc/dfs\n"
-        "                            systemctl enable --now dfs-auth\n"
-        "  on all other hosts:       add %s to the addresses in \"auth\"\n"
-        "  to withhold the CA key:   delete ca.key and the setting \"ca_key\"; the new server then cannot issue "
-        "certificates\n",
-        out, address, first, address);
+    (void)printf("%s contains the files for the auth server %s, a secondary of %s.\n"
+                 "The files include private keys. Copy the files to the new host, then delete them from this host.\n\n"
+                 "  on the new host:          install -o dfs -g dfs -m 600 FILE... /etc/dfs\n"
+                 "                            systemctl enable --now dfs-auth\n"
+                 "  on all other hosts:       add %s to the \"auth\" setting in each configuration file and profile\n"
+                 "  optional:                 if the new server should not issue certificates, delete its ca.key and "
+                 "\"ca_key\" setting\n",
+                 out, address, first, address);
     return 0;
 }

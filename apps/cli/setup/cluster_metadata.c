@@ -97,10 +97,12 @@ int cluster_metadata(const struct cli_options *cli, const char *config_dir, cons
         return 0;
     }
     (void)printf("%s contains the files for the metadata server %s.\n"
-                 "They are secret: copy them to the new host, then delete them here.\n\n"
+                 "The files include secret keys. Copy the files to the new host, then delete them from this "
+                 "host.\n\n"
                  "  on the new host:             install -o dfs -g dfs -m 600 FILE... /etc/dfs\n"
                  "                               systemctl enable --now dfs-meta\n"
-                 "  on data hosts and clients:   add %s to the addresses in \"metadata\"\n",
+                 "  on data hosts and clients:   add %s to the \"metadata\" setting in each configuration file and "
+                 "profile\n",
                  out, order.address, order.address);
     return 0;
 }

@@ -55,9 +55,8 @@ static enum dfs_status check_lost(const char *file, const struct dfs_data_secret
         if (secrets->list[i].number == number) {
             dfs_why_set(
                 ret_why,
-                "%.200s still contains data secret %u, so it is not lost. If dfs-meta reports that the secret "
-                "with this number is wrong, change the number on its line to a higher, unused one, and run this "
-                "command again",
+                "%.200s still contains data secret %u, so it is not lost. If dfs-meta reports that this is the "
+                "wrong secret, give the secret a higher, unused number in that file, and run this command again",
                 file, number);
             return DFS_BAD_CONFIG;
         }

@@ -37,7 +37,8 @@ enum {
 
 static const struct dfs_option cluster_list[] = {
     [CLUSTER_ADDRESS] = {"address", 0, "HOST[:PORT]",
-                         "init, auth: the name at which others reach this host; default: its host name.\n"
+                         "init, auth: the name at which clients and servers reach this host; default: its host "
+                         "name.\n"
                          "The auth server listens on PORT (default: " DFS_PORT_AUTH "), the metadata server on PORT+1"},
     [CLUSTER_CONFIG_DIR] = {"config-dir", 0, "DIR",
                             "directory for configuration files, keys and certificates; default: " SERVICE_CONFIG_DIR},

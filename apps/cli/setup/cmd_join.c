@@ -43,9 +43,9 @@ static const struct dfs_option join_list[] = {
          "the address at which clients reach this host; default: the local address of its connection to the cluster"},
     [JOIN_PORT] = {"port", 0, "PORT",
                    "port to listen on; default: " DFS_PORT_DATA
-                   ", or the next one that no data server on this host uses"},
+                   ", or the next port that no data server on this host uses"},
     [JOIN_METADATA] = {"metadata", 0, "HOST:PORT[,...]",
-                       "addresses of the metadata servers; default: the auth servers' addresses, with the port plus 1"},
+                       "addresses of the metadata servers; default: the auth servers' hosts, on the next higher port"},
     [JOIN_CONFIG_DIR] = {"config-dir", 0, "DIR",
                          "directory for the configuration and certificate; default: " SERVICE_CONFIG_DIR},
     CLI_OPTIONS,
@@ -267,7 +267,8 @@ static int run(struct join *join)
     if (is_configured)
         return cli_bad_usage(
             join->cli,
-            "%s/%s.json belongs to another data server; use another --name, or remove this file if you replaced its disk",
+            "%s/%s.json belongs to another data server; use another --name, or remove this file if you replaced "
+            "that server's disk",
             join->config_dir, join->name);
     if (has_store)
         return cli_bad_usage(join->cli,

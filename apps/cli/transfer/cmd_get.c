@@ -18,7 +18,7 @@ enum { GET_RECURSIVE, GET_RANGE, GET_VERSION, GET_PARALLEL, GET_SYNC };
 static const struct dfs_option get_list[] = {
     [GET_RECURSIVE] = {"recursive", 'r', NULL, "download a directory recursively into the directory LOCAL"},
     [GET_RANGE] = {"range", 0, "A-B", "download only bytes A to B (zero-based, inclusive); \"A-\" reads to the end"},
-    [GET_VERSION] = {"version", 0, "ID", "use this version; default: the current one"},
+    [GET_VERSION] = {"version", 0, "ID", "download this version of the file; default: the current version"},
     [GET_PARALLEL] = CLI_OPTION_PARALLEL,
     [GET_SYNC] = {"sync", 0, NULL, "sync the local file to disk before renaming it into place"},
     CLI_OPTIONS,

@@ -32,7 +32,7 @@ static const struct dfs_option put_list[] = {
     [PUT_DURABILITY] = {"durability", 0, "sync|async",
                         "async: acknowledge before the data is synced to disk; default: the cluster's setting"},
     [PUT_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the path already exists"},
-    [PUT_IF_VERSION] = {"if-version", 0, "ID", "fail unless this is the current version"},
+    [PUT_IF_VERSION] = {"if-version", 0, "ID", "fail unless the stored file currently has this version number"},
     [PUT_BLOCK_SIZE] = {"block-size", 0, "SIZE", "block size, such as 4MB; default: chosen by the cluster"},
     [PUT_GROWING] = {"growing", 0, NULL,
                      "allow files, such as logs, to grow during the upload; the added data is not stored"},

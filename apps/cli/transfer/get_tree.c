@@ -36,8 +36,8 @@ size_t get_tree_files(struct transfer *transfer, const struct get_tree *tree)
             continue;
         if (inside != NULL) {
             (void)fprintf(stderr,
-                          "dfs: get: skipping \"%s\", because a local directory with the same name is needed for "
-                          "\"%s\"; download the skipped file separately under another name\n",
+                          "dfs: get: skipping \"%s\", because this file has the same name as a directory in the "
+                          "path \"%s\"; download the skipped file separately under another name\n",
                           dfs_quote_text(entry->path).text, dfs_quote_text(inside).text);
             left_out++;
             continue;

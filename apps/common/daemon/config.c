@@ -92,7 +92,9 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
  * use in this table. */
 #define ROWS(port, http_port) \
     { \
-        {.name = "$schema", .type = DFS_KEY_IGNORED, .help = "Ignored; lets editors find a JSON Schema."}, \
+        {.name = "$schema", \
+         .type = DFS_KEY_IGNORED, \
+         .help = "Ignored by dfs; tells text editors where to find the JSON Schema of this file."}, \
             {.name = "cluster", \
              .type = DFS_KEY_CUSTOM, \
              AT(cluster), \
@@ -118,8 +120,9 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              AT(advertise), \
              .read = dfs_config_read_address, \
              .schema = STRING_SCHEMA, \
-             .help = "Address at which others reach this server; default: the value of listen, unless that is a " \
-                     "wildcard address. A metadata server needs it only if its journal is in etcd."}, \
+             .help = "Address at which clients and other servers reach this server; default: the value of listen, " \
+                     "unless that is a wildcard address. A metadata server needs this setting only if its journal " \
+                     "is in etcd."}, \
             {.name = "auth", \
              .type = DFS_KEY_CUSTOM, \
              .roles = DFS_FOR_META | DFS_FOR_DATA, \
@@ -134,8 +137,8 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              AT(follow), \
              .read = dfs_config_read_addresses, \
              .schema = STRING_SCHEMA, \
-             .help = "Address of the primary auth server. If set, this server is a secondary that replicates " \
-                     "its accounts and keys."}, \
+             .help = "Address of the primary auth server. If set, this server is a secondary that replicates the " \
+                     "primary's accounts and keys."}, \
             {.name = "metadata", \
              .type = DFS_KEY_CUSTOM, \
              .roles = DFS_FOR_DATA, \
@@ -172,8 +175,8 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              TEXT_AT(host), \
              .min = 0, \
              .default_text = "", \
-             .help = "The machine that this server runs on; if empty, its advertised IP address. " \
-                     "Replicas are spread across hosts."}, \
+             .help = "The name of the physical machine that this server runs on; default: the server's advertised " \
+                     "IP address. A block's replicas are placed on different machines where possible."}, \
             {.name = "capacity", \
              .type = DFS_KEY_SIZE, \
              .roles = DFS_FOR_DATA, \
@@ -217,16 +220,16 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              TEXT_AT(root_secret), \
              .min = 1, \
              .default_text = "root.secret", \
-             .help = "File with the root secret (64 hexadecimal digits), from which the keys that authorize " \
-                     "block access are derived."}, \
+             .help = "File with the root secret (64 hexadecimal digits). The keys that authorize access to blocks " \
+                     "are derived from this secret."}, \
             {.name = "data_secrets", \
              .type = DFS_KEY_TEXT, \
              .roles = DFS_FOR_META, \
              TEXT_AT(data_secrets), \
              .min = 1, \
              .default_text = "data.secrets", \
-             .help = "File with the secrets from which the keys of client-encrypted files are derived; " \
-                     "\"dfs cluster secret\" adds one."}, \
+             .help = "File with the master secrets for client-side encryption. Each file's key is derived from " \
+                     "one of them. To add a secret, run \"dfs cluster secret\"."}, \
             {.name = "journal", \
              .type = DFS_KEY_CHOICE, \
              .roles = DFS_FOR_META, \
@@ -249,22 +252,23 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              TEXT_AT(journal_ca), \
              .min = 0, \
              .default_text = "", \
-             .help = "File with etcd's CA certificate (PEM); if empty, the value of ca."}, \
+             .help = "File with etcd's CA certificate (PEM); if empty, the setting \"ca\" is used."}, \
             {.name = "journal_certificate", \
              .type = DFS_KEY_TEXT, \
              .roles = DFS_FOR_META, \
              TEXT_AT(journal_certificate), \
              .min = 0, \
              .default_text = "", \
-             .help = "File with the client certificate for etcd (PEM), whose common name is the etcd user; " \
-                     "if empty, the value of certificate."}, \
+             .help = "File with the client certificate for etcd (PEM); if empty, the setting \"certificate\" is " \
+                     "used. The certificate's common name is the etcd user name."}, \
             {.name = "journal_key", \
              .type = DFS_KEY_TEXT, \
              .roles = DFS_FOR_META, \
              TEXT_AT(journal_key), \
              .min = 0, \
              .default_text = "", \
-             .help = "File with the private key of journal_certificate (PEM); if empty, the value of key."}, \
+             .help = "File with the private key of journal_certificate (PEM); if empty, the setting \"key\" is " \
+                     "used."}, \
             {.name = "ca_key", \
              .type = DFS_KEY_TEXT, \
              .roles = DFS_FOR_AUTH, \
@@ -279,8 +283,8 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
              TEXT_AT(control), \
              .min = 1, \
              .default_text = "auth.control", \
-             .help = "Unix socket through which \"dfs-auth user ...\" reaches the running server. " \
-                     "Only its owner can connect."}, \
+             .help = "Unix socket through which \"dfs-auth user ...\" reaches the running server. Only the " \
+                     "socket's owner can connect."}, \
             {.name = "log_level", \
              .type = DFS_KEY_CHOICE, \
              AT(log_level), \

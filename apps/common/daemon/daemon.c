@@ -395,8 +395,8 @@ static int resolve(const struct daemon *daemon, struct dfs_addr *ret_listen, str
         return refuse(daemon, "advertise", why.text);
     if (is_any(&start->addr))
         return refuse(daemon, "advertise",
-                      "must be set to the address at which others reach this server, because \"listen\" is "
-                      "a wildcard address");
+                      "must be set to the address at which other hosts reach this server, because \"listen\" is a "
+                      "wildcard address");
     if (has_shared_journal(daemon) && dfs_address_is_loopback(&start->addr) && !dfs_address_is_loopback(ret_listen))
         return refuse(daemon, "advertise",
                       "resolves to a loopback address, which other metadata servers cannot reach; "
@@ -745,7 +745,7 @@ static const struct dfs_option option_list[] = {
 
 static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION_OWN] = {
     [DFS_ROLE_DATA] = {{"accept-older-journal", 0, NULL,
-                        "join the cluster even if its metadata has been rolled back to an earlier state,\n"
+                        "join the cluster even if the cluster's metadata has been rolled back to an earlier state,\n"
                         "for example by restoring a backup"}},
     [DFS_ROLE_META] = {{"move-journal", 0, "etcd|local",
                         "move the journal from the data directory to etcd, or back, then exit;\n"

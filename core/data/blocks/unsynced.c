@@ -112,8 +112,8 @@ static void on_synced(const struct data_io *io, const struct dfs_disk_done *done
     /* Linux reports lost pages only once, so no later sync says anything about these blocks. */
     dfs_mark_move(&unsynced->cleared, &unsynced->covered);
     dfs_trace_note(&unsynced->server->env, done->status,
-                   "cannot sync blocks that were written with durability \"async\"; check the disk. Their checksums "
-                   "will be verified at the next start");
+                   "cannot sync blocks that were written with durability \"async\"; check the disk. These blocks' "
+                   "checksums will be verified at the next start");
 }
 
 static void on_sync_timer(struct data_timer *timer)

@@ -574,7 +574,7 @@ void data_on_status(struct data_control *control, struct data_peer *peer, const 
     case DATA_NODE_COUNT:
         break;
     }
-    dfs_unreachable("data_on_status");
+    dfs_unreachable("unexpected data server state");
 }
 
 static bool is_expected(struct data_control *control, struct data_peer *peer, uint32_t request,

@@ -16,9 +16,9 @@
 
 /* X(field, help) */
 #define DATA_COUNTERS(X) \
-    X(joins, "Requests to join the cluster sent to the metadata server") \
+    X(joins, "Join requests that this data server sent to the metadata server") \
     X(joined, "Requests to join the cluster that the metadata server accepted") \
-    X(resumed, "Reconnections to the metadata server after which this server was still a cluster member") \
+    X(resumed, "Times that this server reconnected to the metadata server without having to rejoin the cluster") \
     X(heartbeats, "Heartbeats sent, including retransmissions") \
     X(heartbeats_acknowledged, "Heartbeats acknowledged") \
     X(datagrams_refused, "UDP datagrams received that were not a valid heartbeat acknowledgement") \
@@ -30,7 +30,8 @@
       "Block requests rejected because the metadata server had not authorized them, or the authorization had expired") \
     X(frames_discarded, "Pieces of block data discarded because they arrived after their transfer had ended") \
     X(frames_lagged, \
-      "Pieces of block data reread from disk because the data server to which they were forwarded was too slow") \
+      "Pieces of block data reread from disk because the next data server in the replication chain was too slow " \
+      "to receive them") \
     X(frames_corrupt, "Pieces of block data received with a wrong checksum") \
     X(frames_forged, "Pieces of encrypted block data that failed authentication despite a valid checksum, " \
                      "which indicates tampering") \

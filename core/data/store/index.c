@@ -6,7 +6,8 @@
 #include "core/data/store/rejected.h"
 #include "core/wire/grant.h"
 
-_Static_assert(sizeof(struct dfs_block_id) == DFS_ID_BYTES + 8, "a block id is a key: no padding");
+_Static_assert(sizeof(struct dfs_block_id) == DFS_ID_BYTES + 8,
+               "struct dfs_block_id is used as a hash key, so it must have no padding");
 
 void data_index_init(struct data_index *index, struct data_server *server, struct data_changes *changes,
                      struct data_room *room)

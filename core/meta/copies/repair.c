@@ -240,7 +240,7 @@ static void evaluate_missing(struct meta_repair *repair, meta_block_no number, c
     case META_QUEUE_COUNT:
         break;
     }
-    dfs_unreachable("look_at_missing");
+    dfs_unreachable("unknown repair queue");
 }
 
 void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum meta_repair_cause cause,

@@ -107,7 +107,7 @@ struct meta_copying *meta_copying_newest(const struct meta_repair *repair, meta_
         if (copying_of(at)->block == block)
             return copying_of(at);
     }
-    dfs_unreachable("meta_copying_newest");
+    dfs_unreachable("expected a running transfer of this block, but found none");
 }
 
 const struct meta_copying *meta_repair_find(const struct meta_repair *repair, uint32_t slot, uint32_t generation)

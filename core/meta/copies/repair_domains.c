@@ -11,7 +11,7 @@
 
 #define KINDS_ROOM_FIRST 4096
 
-_Static_assert(DFS_REPLICAS_MAX <= 9, "each count is one digit of a kind");
+_Static_assert(DFS_REPLICAS_MAX <= 9, "kind_of() stores each replica count in one decimal digit, so the maximum is 9");
 
 static uint32_t lesser(uint32_t a, uint32_t b)
 {

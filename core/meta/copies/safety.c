@@ -160,7 +160,7 @@ static void warm_up_end(struct dfs_meta *meta)
         if (node->state != DFS_NODE_EVICTED)
             continue; /* it is joining just now */
         node->absence.gone_at = dfs_time_max(meta->fair, 1);
-        meta_node_gone(meta, node, "it has not rejoined the cluster since the metadata server started");
+        meta_node_gone(meta, node, "this data server has not rejoined the cluster since the metadata server started");
         meta_append_node(meta, node);
     }
     nodes->expected = 0;

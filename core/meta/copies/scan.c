@@ -156,7 +156,7 @@ static bool scan_go_on(struct dfs_meta *meta, struct meta_node *node, uint32_t c
     case META_SCAN_NONE:
         break;
     }
-    dfs_unreachable("scan_go_on");
+    dfs_unreachable("unexpected block scan type");
 }
 
 enum meta_scan_kind meta_scan_step(struct dfs_meta *meta, struct meta_node *node, uint32_t count)

@@ -201,8 +201,8 @@ static bool on_there(struct meta_journal *journal, const struct dfs_log_done *do
         return false;
     }
     if (done->count < bytes || memcmp(journal->shared.there->bytes, first_of(journal)->bytes, bytes) != 0)
-        return fail(journal, "another process with this metadata server's identity is writing to the journal; stop one "
-                             "of the two, and give it its own certificate and node ID");
+        return fail(journal, "another process with this metadata server's identity is writing to the journal; stop "
+                             "one of the two processes, and give that one a new certificate and node ID");
     return land(journal);
 }
 

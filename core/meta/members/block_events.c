@@ -115,7 +115,7 @@ void meta_change_apply(struct dfs_meta *meta, struct meta_node *node, const stru
         bad(meta, node, &reported);
         return;
     }
-    dfs_unreachable("meta_change_apply");
+    dfs_unreachable("unknown block update type");
 }
 
 static void start_over(struct dfs_meta *meta, struct meta_node *node, const char *words)
@@ -134,7 +134,7 @@ static void keep_early(struct dfs_meta *meta, struct meta_node *node, const stru
         inventory->early_first = events->first;
     if (events->first != inventory->early_first + inventory->early_count) {
         start_over(meta, node,
-                   "some of the data server's reports of added or removed blocks are missing; it must resend its list "
+                   "the metadata server missed some block updates from the data server, which must resend its list "
                    "of blocks");
         return;
     }
@@ -170,7 +170,7 @@ void meta_on_block_events(struct dfs_meta *meta, struct meta_peer *peer, uint32_
     }
     if (events->first > node->report.applied + 1) {
         start_over(meta, node,
-                   "some of the data server's reports of added or removed blocks are missing; it must resend its list "
+                   "the metadata server missed some block updates from the data server, which must resend its list "
                    "of blocks");
         return;
     }

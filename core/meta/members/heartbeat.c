@@ -111,5 +111,5 @@ void meta_members_on_datagram(struct dfs_meta *meta, const struct dfs_addr *from
         counters->heartbeats_stale++;
         return;
     }
-    dfs_unreachable("meta_members_on_datagram");
+    dfs_unreachable("unexpected result of checking a heartbeat");
 }

@@ -73,7 +73,7 @@ void meta_on_inventory(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         meta->counters.inventories_bad++;
         node->control.rejoin_asked = true;
         meta_send_status(meta, peer, request, DFS_STALE_INCARNATION,
-                         "part of the data server's list of blocks arrived out of order; it must resend the list");
+                         "part of the data server's list of blocks arrived out of order; the list must be sent again");
         return;
     }
     node->inventory->pages++;

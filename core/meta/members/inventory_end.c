@@ -68,7 +68,8 @@ void meta_on_inventory_end(struct dfs_meta *meta, struct meta_peer *peer, uint32
         meta->counters.inventories_bad++;
         node->control.rejoin_asked = true;
         meta_send_status(meta, peer, request, DFS_STALE_INCARNATION,
-                         "the data server's list of blocks has a wrong count or checksum; it must resend the list");
+                         "the data server's list of blocks has a wrong count or checksum; the list must be sent "
+                         "again");
         return;
     }
     inventory->ended = true;

@@ -71,8 +71,8 @@ static bool is_welcome(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         /* Metadata's own disk may be an old copy, which lacks files that clients were told are stored. */
         meta->counters.older_journal++;
         refuse(meta, peer, request, DFS_OLDER_JOURNAL,
-               "the metadata server's metadata is older than, or differs from, what this data server last saw; put "
-               "the newest metadata directory back, or restore a backup with dfs meta restore");
+               "the cluster's metadata was rolled back or replaced since this data server last connected; put the "
+               "newest metadata directory back, or restore a backup with dfs meta restore");
         return false;
     }
     return true;
@@ -210,7 +210,8 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     if (node != NULL && node->scan->kind == META_SCAN_DROP && !meta_member_scan(meta, node)) {
         meta_send_status(
             meta, peer, request, DFS_UNAVAILABLE,
-            "this data server will rejoin shortly: the metadata server must first discard its old list of blocks");
+            "this data server will rejoin shortly: the metadata server must first discard the old list of this "
+            "server's blocks");
         return;
     }
     if (node != NULL)

@@ -52,7 +52,7 @@ static uint8_t rights_of(const struct meta_node *node)
     case DFS_NODE_STATE_COUNT:
         break;
     }
-    dfs_unreachable("rights_of");
+    dfs_unreachable("unexpected data server state");
 }
 
 static void rights_follow(struct dfs_meta *meta, struct meta_node *node)
@@ -107,16 +107,17 @@ static const char *reason(const struct dfs_meta *meta, const struct meta_node *n
     const struct meta_control *control = &node->control;
 
     if (strcmp(why, "store_lost") == 0)
-        return "it is running, but its blocks are missing: its disk is not mounted, has failed or was replaced";
+        return "the server is running, but its blocks are missing: its disk is not mounted, has failed or was "
+               "replaced";
     if (node->member.leaving)
-        return "it was shut down cleanly, but did not return within the time set by \"maintenance\"";
+        return "the server was shut down cleanly, but did not return within the time set by \"maintenance\"";
     if (control->peer == NULL && control->certificate_s != 0 && control->certificate_s <= meta->wall / DFS_SECONDS)
-        return "its certificate has expired, so it cannot connect";
+        return "the server's certificate has expired, so it cannot connect";
     if (control->peer == NULL)
-        return "its connection closed and its heartbeats stopped: the process or its host is down";
+        return "the server's connection closed and its heartbeats stopped: the process or its host is down";
     if (node->udp_blocked)
-        return "it is connected, but no heartbeats arrive: UDP to the metadata server is blocked";
-    return "it stopped responding without closing its connection: the network failed, or its host hangs";
+        return "the server is connected, but no heartbeats arrive: UDP to the metadata server is blocked";
+    return "the server stopped responding without closing its connection: the network failed, or its host hangs";
 }
 
 static void on_evicted(struct dfs_meta *meta, struct meta_node *node, const char *why)

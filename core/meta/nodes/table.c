@@ -321,7 +321,7 @@ bool meta_nodes_serves(const struct dfs_meta *meta, uint16_t index)
     case DFS_NODE_STATE_COUNT:
         break;
     }
-    dfs_unreachable("meta_nodes_serves");
+    dfs_unreachable("unexpected data server state");
 }
 
 bool meta_nodes_replica(const struct dfs_meta *meta, uint16_t index, struct dfs_w_replica *ret_replica)

@@ -587,5 +587,5 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
     case META_RECORD_TOLD:
         return DFS_BAD_REQUEST; /* they are in checkpoints or beside the journal, and others read them */
     }
-    dfs_unreachable("meta_apply");
+    dfs_unreachable("unknown journal record type");
 }

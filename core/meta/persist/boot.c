@@ -626,7 +626,8 @@ static void boot_open(struct dfs_meta *meta)
     }
     if (meta->restored && boot->loaded_segment != 0 && boot->segments_count == 0) {
         meta_fail(meta, DFS_IO,
-                  "the journal that follows the checkpoint (metadata snapshot) is missing; restore another backup");
+                  "the journal of changes since the last checkpoint (metadata snapshot) is missing; restore another "
+                  "backup");
         return;
     }
     /* After a restore it goes on with the state of the checkpoint: the shared journal is lost. */

@@ -438,5 +438,5 @@ void meta_checkpoint_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *
     case CHECKPOINT_PHASE_COUNT:
         break;
     }
-    dfs_unreachable("meta_checkpoint_on_disk");
+    dfs_unreachable("unexpected checkpoint state");
 }

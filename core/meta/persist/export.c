@@ -176,5 +176,5 @@ void meta_export_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done
     case DFS_DISK_VERB_COUNT:
         break;
     }
-    dfs_unreachable("meta_export_on_disk");
+    dfs_unreachable("unexpected disk operation");
 }

@@ -193,7 +193,7 @@ void meta_fetch_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     case DFS_DISK_VERB_COUNT:
         break;
     }
-    dfs_unreachable("meta_fetch_on_disk");
+    dfs_unreachable("unexpected disk operation");
 }
 
 /* Answers ------------------------------------------------------------------------------------------------ */

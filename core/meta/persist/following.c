@@ -65,8 +65,8 @@ static bool remember_beyond(struct dfs_meta *meta, uint64_t mark, bool cut)
     meta_append(meta, META_RECORD_EPOCH, &record);
     if (cut)
         dfs_trace_note(&meta->env, DFS_OLDER_JOURNAL,
-                       "data servers have blocks of files that are missing from this metadata, as after a restore; "
-                       "dfs lost ls shows them");
+                       "data servers have blocks of files that are missing from this metadata, for example after a "
+                       "restore; list the blocks with dfs lost ls");
     return true;
 }
 

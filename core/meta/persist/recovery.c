@@ -94,8 +94,9 @@ static void refuse_risks(struct dfs_meta *meta, const struct meta_recovery_facts
 
     if (others->leader != NULL || facts->diverges)
         report(meta, DFS_REFUSED,
-               "etcd has changes that this server lacks. If another server has been the leader since etcd lost data, "
-               "the two have diverged: add --force to keep this server's metadata and discard the changes in etcd");
+               "etcd has changes that this server lacks. If another server has been the leader since etcd lost "
+               "data, etcd and this server have diverged: add --force to keep this server's metadata and discard "
+               "the changes in etcd");
     else if (others->silent != NULL)
         report(meta, DFS_REFUSED, "the server at %s may have newer changes; start it, " FORCE_HINT,
                dfs_addr_text(&others->silent->told.addr, host));

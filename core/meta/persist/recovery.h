@@ -13,8 +13,8 @@
 
 #define META_REMEDY_RECOVER "stop dfs-meta on one metadata host, and run dfs-meta --recover-journal there"
 #define META_REMEDY_OTHER_HISTORY \
-    "this server has changes that the cluster lacks. To keep them, run dfs-meta --recover-journal --force here; to " \
-    "rejoin without them, move its data_dir aside"
+    "this server has changes that the cluster lacks. To keep them, run dfs-meta --recover-journal --force here; " \
+    "to rejoin without them, move this server's data_dir aside"
 
 /* What this server has, and what the shared journal has. */
 struct meta_recovery_facts {

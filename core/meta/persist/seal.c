@@ -111,8 +111,8 @@ bool meta_seal_check(struct dfs_meta *meta)
     number = meta->records->secret_missing & DFS_DATA_SECRET_MAX;
     (void)snprintf(
         words, sizeof words,
-        "files are encrypted with %sdata secret %u, which this metadata server does not have; put its line back into "
-        "the \"data_secrets\" file. If the secret is lost, give up these files with: dfs cluster secret --lost %u",
+        "files are encrypted with %sdata secret %u, which this metadata server does not have; add the secret to the "
+        "\"data_secrets\" file. If the secret is lost, give up these files with: dfs cluster secret --lost %u",
         find(meta, number) != NULL ? "a different " : "", (unsigned)number, (unsigned)number);
     meta_fail(meta, DFS_BAD_CONFIG, words);
     return false;

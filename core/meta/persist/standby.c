@@ -216,7 +216,7 @@ static bool is_other_ahead(struct dfs_meta *meta)
             continue;
         (void)snprintf(words, sizeof words,
                        "not becoming leader: etcd has lost changes that the server at %.64s has; run dfs-meta "
-                       "--recover-journal there, or, if that server is lost, here with --force",
+                       "--recover-journal there. If that server is lost, run the command here with --force",
                        dfs_addr_text(&server->told.addr, host));
         if (!meta->standby->has_yielded)
             dfs_trace_note(&meta->env, DFS_OLDER_JOURNAL, words);

@@ -194,7 +194,8 @@ void meta_on_backup(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         meta_epochs_judge(meta->epochs, ask->mark, ask->batch, meta->journal->synced) != META_EPOCHS_FOLLOWS) {
         meta_reply_status(
             meta, peer, request, DFS_OLDER_JOURNAL,
-            "the standby has changes that the leader's journal lacks, so the leader cannot send it a snapshot");
+            "cannot send a metadata snapshot to this standby: the standby has changes that the leader's journal "
+            "lacks");
         return;
     }
     if (is_taken(meta, &ask->operation)) {

@@ -184,9 +184,9 @@ static void check_disk(const struct saying *saying, const struct meta_node *node
         say(saying, META_CHECK_SERVER_DISK, node,
             "the data server's disk rejects writes; its blocks can still be read");
     else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes == 0)
-        say(saying, META_CHECK_SERVER_FULL, node, "its disk is full");
+        say(saying, META_CHECK_SERVER_FULL, node, "the server's disk is full");
     else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
-        say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "its disk is nearly full");
+        say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk is nearly full");
 }
 
 /* Of `node`, or of the server that `whose` names. */
@@ -213,7 +213,7 @@ static void check_server(const struct saying *saying, const struct meta_node *no
      * same at first, but then stays silent. */
     if (node->udp_blocked && !node->forgotten && node->control.peer != NULL &&
         meta->fair - node->control.peer->heard_at < 2 * meta->config.heartbeat_interval_ns * DFS_REJOIN_INTERVALS_MAX) {
-        say(saying, META_CHECK_UDP_BLOCKED, node, "it is connected, but its UDP heartbeats do not arrive");
+        say(saying, META_CHECK_UDP_BLOCKED, node, "the server is connected, but its UDP heartbeats do not arrive");
         return;
     }
     if (node->state == DFS_NODE_EVICTED) {
@@ -226,12 +226,12 @@ static void check_server(const struct saying *saying, const struct meta_node *no
         return;
     if (node->state == DFS_NODE_SUSPECT)
         say(saying, META_CHECK_SERVER_SILENT, node,
-            node->control.peer == NULL ? "its connection was lost" : "it missed its last heartbeat");
+            node->control.peer == NULL ? "the server's connection was lost" : "the server missed its last heartbeat");
     if (node->member.present && meta_lateness_is_slow(&node->lateness))
         say(saying, META_CHECK_SERVER_SLOW, node,
-            "it stores or acknowledges new blocks much more slowly than the others");
+            "this server stores or acknowledges new blocks much more slowly than the others");
     else if (meta_node_is_slow(meta, node, saying->usual))
-        say(saying, META_CHECK_SERVER_SLOW, node, "it takes %llu ms to respond, much longer than the others",
+        say(saying, META_CHECK_SERVER_SLOW, node, "this server takes %llu ms to respond, much longer than the others",
             (unsigned long long)(meta_node_answer(meta, node) / DFS_MILLISECONDS));
     check_disk(saying, node);
     check_certificate(saying, node, "", node->control.certificate_s);
@@ -387,8 +387,8 @@ static void check_other_auth(const struct saying *saying, uint32_t index, bool i
 
     (void)snprintf(whose, sizeof whose, "auth server %s: ", hello->others_trouble[index].host);
     if (is_probed && other->failure[0] != '\0')
-        say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; it cannot serve logins if the primary fails", whose,
-            other->failure);
+        say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; this secondary cannot serve logins if the primary fails",
+            whose, other->failure);
     check_certificate(saying, NULL, whose, other->certificate_s);
 }
 
@@ -418,7 +418,7 @@ static void check_backup(const struct saying *saying)
     if (backup_ms == 0 && meta_served_ms(meta) >= FIRST_BACKUP_MS)
         say(saying, META_CHECK_NO_BACKUP, NULL,
             "the metadata has not been backed up since the cluster was created or restored: if the metadata disk "
-            "fails, files that are in no backup will be lost");
+            "fails, all files stored since then will be lost");
     else if (backup_ms != 0 && wall_ms > backup_ms + OLD_BACKUP_MS)
         say(saying, META_CHECK_OLD_BACKUP, NULL, "the last recorded metadata backup is %llu days old",
             (unsigned long long)((wall_ms - backup_ms) / FIRST_BACKUP_MS));

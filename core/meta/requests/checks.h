@@ -9,8 +9,8 @@
 
 /* X(NAME, remedy) */
 #define META_CHECK_MAP(X) \
-    X(LOST_BLOCKS, "bring the failed data servers back; dfs fsck lists the affected files; delete them with dfs rm " \
-                   "only if those servers are permanently lost") \
+    X(LOST_BLOCKS, "bring the failed data servers back; dfs fsck lists the affected files; delete these files " \
+                   "with dfs rm only if those servers are permanently lost") \
     X(ONE_COPY, "keep all data servers running until these blocks are re-replicated") \
     X(FEW_COPIES, \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
@@ -20,13 +20,16 @@
     X(FEW_SERVERS, "start the data servers that are down, or add one") \
     X(CLUSTER_FULL, "add a data server or disk, or delete files and empty the trash") \
     X(CLUSTER_NEARLY_FULL, "add a data server or disk, or delete files") \
-    X(SERVER_FULL, "free some space on its disk, or run dfs rebalance to move blocks to emptier data servers") \
-    X(SERVER_NEARLY_FULL, "free some space on its disk, or run dfs rebalance to move blocks to emptier data servers") \
+    X(SERVER_FULL, "free some space on the server's disk, or run dfs rebalance to move blocks to emptier data " \
+                   "servers") \
+    X(SERVER_NEARLY_FULL, "free some space on the server's disk, or run dfs rebalance to move blocks to emptier " \
+                          "data servers") \
     X(SERVER_DISK, "check that the disk is mounted and writable; see the kernel log and the data server's log") \
-    X(SERVER_GONE, "restart it; if it is running, check its log; if it is permanently lost, run dfs node forget") \
+    X(SERVER_GONE, "restart the data server; if it is running, check its log; if it is permanently lost, run dfs " \
+                   "node forget") \
     X(UDP_BLOCKED, "allow UDP to the metadata server's port in every firewall between the two hosts") \
-    X(SERVER_SILENT, "if it does not recover, check its host and its log") \
-    X(SERVER_SLOW, "check the load, disk and network of its host") \
+    X(SERVER_SILENT, "if the data server does not recover, check its host and its log") \
+    X(SERVER_SLOW, "check the load, disk and network of the data server's host") \
     X(CERTIFICATE_ENDS, \
       "on that server's host, run dfs ca renew CONFIG, then reload the server with systemctl reload") \
     X(STARTING, "wait; data servers join automatically") \
@@ -35,7 +38,8 @@
     X(METADATA_DISK_FULL, "free some space on the metadata server's disk") \
     X(METADATA_FILES_GONE, "do not touch the metadata directory; the server rewrites the deleted files automatically") \
     X(OTHER_JOURNAL, "put the newest metadata directory back, or restore a backup with dfs meta restore") \
-    X(STANDBY_GONE, "restart it and check its log; if it is permanently lost, run dfs node forget") \
+    X(STANDBY_GONE, "restart that metadata server and check its log; if it is permanently lost, run dfs node " \
+                    "forget") \
     X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
     X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \
                     "metadata servers") \
@@ -44,20 +48,19 @@
     X(JOURNAL_FULL, "start the metadata servers that are down, or remove them with dfs node forget: old journal " \
                     "entries are deleted only after enough servers have written a metadata snapshot") \
     X(ETCD_FULL, META_REMEDY_ETCD_FULL) \
-    X(ETCD_NEARLY_FULL, \
-      "start etcd with " META_HISTORY_FLAG " and run etcdctl defrag --cluster, or raise its --quota-backend-bytes") \
+    X(ETCD_NEARLY_FULL, "start etcd with " META_HISTORY_FLAG " and run etcdctl defrag --cluster, or raise etcd's " \
+                        "--quota-backend-bytes") \
     X(ETCD_NOT_COMPACTED, "restart the etcd members one at a time with " META_HISTORY_FLAG) \
     X(ETCD_CERTIFICATE, META_REMEDY_ETCD_CERTIFICATE) \
     X(SETTINGS_DIFFER, \
       "use the same settings on all metadata servers and restart those that you change; otherwise a failover " \
       "changes the cluster's behavior") \
-    X(AUTH_AWAY, \
-      "start dfs-auth there; if it is running, check its log and the network between it and the metadata server") \
+    X(AUTH_AWAY, "start dfs-auth there; if it is running, check its log and that the metadata server can reach it") \
     X(FIRST_AUTH_AWAY, \
       "start dfs-auth there; if that host is permanently lost, promote a secondary with dfs-auth promote") \
     X(SECOND_AUTH_AWAY, \
-      "start dfs-auth there; if it is running, check its log; if it is permanently lost, remove it from " \
-      "\"auth\" in the metadata server's configuration") \
+      "start dfs-auth there; if it is running, check its log; if that host is permanently lost, remove its " \
+      "address from \"auth\" in the metadata server's configuration") \
     X(OLD_CLIENT, "upgrade the mounts and libdfs programs of that account") \
     X(NO_BACKUP, "back up the metadata nightly with dfs meta backup FILE") \
     X(OLD_BACKUP, "back up the metadata nightly with dfs meta backup FILE")

@@ -108,8 +108,8 @@ static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
     const dfs_duration_ns left = stopped->member.until > meta->fair ? stopped->member.until - meta->fair : 0;
 
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                   "%s was shut down, and its blocks will be re-replicated unless it returns within %llu s; if it "
-                   "was restarted, check its log for why it has not joined",
+                   "%s was shut down, and its blocks will be re-replicated unless it returns within %llu s; if you "
+                   "have already restarted this server, check its log",
                    meta_node_label(meta, stopped, label), (unsigned long long)(left / DFS_SECONDS));
     return true;
 }
@@ -137,8 +137,8 @@ static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%llu blocks have replicas that share a host or zone; %s",
                    (unsigned long long)misplaced,
                    meta->rebalance->is_stuck
-                       ? "the replicas cannot be moved now: either other hosts or zones lack free space, or these "
-                         "blocks are waiting for repair or for a server to return"
+                       ? "the replicas cannot be moved now. Possible causes: other hosts or zones are full, the "
+                         "blocks need repair first, or a server is down"
                        : "the replicas are being moved in the background, at the rate set by rebalance_bandwidth");
     return misplaced > 0;
 }

@@ -467,7 +467,8 @@ const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_pee
     if (!dfs_scope_gains_by_move(peer->claims.scope, path.at, path.count, to_path.at, to_path.count, is_directory))
         return NULL;
     meta->counters.denied++;
-    return "denied: the move would give you read access that you lack at the source; ask for read access there";
+    return "denied: you may not read the source path, and the move would make its contents readable to you; ask for "
+           "read access to the source path";
 }
 
 /* Audit -------------------------------------------------------------------------------------------------- */

@@ -274,7 +274,7 @@ static const char *whole_fault(const struct meta_upload *upload, const struct df
     }
     for (uint32_t i = 0; i < composition->own && !upload->composed; i++) {
         if ((known || i + 1 < composition->own) && upload->placed[i].length_bytes != meta_upload_length(upload, i))
-            return "cannot complete the upload: a block is shorter than the part of the file that it should hold";
+            return "cannot complete the upload: a block is shorter than expected";
     }
     if (composition->blocks != body->blocks || composition->size_bytes != body->size_bytes)
         return "cannot complete the upload: the block lengths do not add up to the file size";

@@ -224,6 +224,6 @@ bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_
         return false;
     if (!meta_park(meta, peer, request, until, meta->now))
         meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
-                          "a mount still has this directory cached, so it cannot be changed yet; try again in 2 s");
+                          "cannot change this directory yet, because a mount still has it cached; try again in 2 s");
     return true;
 }

@@ -183,7 +183,7 @@ static void peer_end(struct dfs_meta *meta, struct meta_peer *peer, bool gone, c
         meta->reports->leader_closed(meta);
         return;
     }
-    dfs_unreachable("peer_end");
+    dfs_unreachable("unknown peer type");
 }
 
 void meta_peer_close(struct dfs_meta *meta, struct meta_peer *peer, enum dfs_status status, const char *why)

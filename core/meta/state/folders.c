@@ -2,7 +2,8 @@
 
 #include "core/base/assert.h"
 
-_Static_assert(sizeof(struct meta_folder) == 80, "a folder's share of memory is promised");
+_Static_assert(sizeof(struct meta_folder) == 80,
+               "the size of struct meta_folder has changed; update the documented memory use");
 
 static uint64_t hash_of(const void *owner, uint32_t no)
 {

@@ -74,8 +74,10 @@ bool meta_path_is_valid(const char *path, size_t path_bytes)
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-_Static_assert(sizeof(struct meta_version) == 120, "a version's share of memory is promised");
-_Static_assert(sizeof(struct meta_trash) == 32, "a removed version's share of memory is promised");
+_Static_assert(sizeof(struct meta_version) == 120,
+               "the size of struct meta_version has changed; update the documented memory use");
+_Static_assert(sizeof(struct meta_trash) == 32,
+               "the size of struct meta_trash has changed; update the documented memory use");
 
 static uint64_t hash_of(const struct dfs_id *file)
 {

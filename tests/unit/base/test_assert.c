@@ -64,7 +64,7 @@ static void unreachable_code_panics_with_its_name(void **state)
 {
     (void)state;
     assert_true(
-        panics(reach_the_unreachable, "reach_the_unreachable: assertion failed: unreachable: after the switch"));
+        panics(reach_the_unreachable, "reach_the_unreachable: assertion failed: internal error: after the switch"));
 }
 
 static void without_a_hook_a_panic_is_silent(void **state)

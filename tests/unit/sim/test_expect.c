@@ -92,7 +92,7 @@ static void an_expectation_that_could_not_fail_is_vacuous(void **state)
     ends_with(HEAD ONE_FILE EXPECT("\"never_evicted\":\"all\""), SIM_PASS, NULL);
     ends_with(HEAD ONE_FILE EXPECT("\"repairs\":{\"at_least\":0}"), SIM_VACUOUS, "every possible count");
     ends_with(HEAD ONE_FILE EXPECT("\"event\":\"evicted\",\"at_most\":0,\"from\":\"10m\""), SIM_VACUOUS,
-              "before the time of this expectation");
+              "before this expectation was due");
     ends_with(HEAD NO_FILES EXPECT("\"lost\":{\"at_most\":0}"), SIM_VACUOUS, "none could be lost");
     ends_with(HEAD ONE_FILE EXPECT("\"operations\":\"get\""), SIM_VACUOUS, "no get was issued");
     ends_with(HEAD ONE_FILE EXPECT("\"operations\":\"put\",\"longest_gap\":\"1m\""), SIM_VACUOUS, "longest_gap");

@@ -68,13 +68,13 @@ static void a_server_that_went_says_why(void **state)
     r.nodes[4].dead = true;
     nrig_break(&r, 4);
     nrig_live(&r, 4 * I);
-    only(META_CHECK_SERVER_GONE, "web4: its connection closed");
+    only(META_CHECK_SERVER_GONE, "web4: the server's connection closed");
     nrig_restart(&r); /* it is journaled */
     for (unsigned n = 0; n < 4; n++)
         nrig_up(&r, n);
     nrig_up(&r, 5);
     nrig_live(&r, 2 * I);
-    only(META_CHECK_SERVER_GONE, "web4: its connection closed");
+    only(META_CHECK_SERVER_GONE, "web4: the server's connection closed");
     r.nodes[4].dead = false;
     nrig_up(&r, 4);
     look();
@@ -176,7 +176,7 @@ static void full_and_broken_disks_are_named(void **state)
     only(META_CHECK_SERVER_DISK, "web1: the data server's disk rejects writes");
     r.nodes[1].free_bytes = DFS_ROOM_FULL;
     nrig_live(&r, 2 * I);
-    only(META_CHECK_SERVER_FULL, "web1: its disk is full");
+    only(META_CHECK_SERVER_FULL, "web1: the server's disk is full");
     r.nodes[1].free_bytes = 100000000;
     nrig_live(&r, 2 * I);
     only(META_CHECK_SERVER_NEARLY_FULL, "web1");

@@ -158,11 +158,12 @@ static void a_second_auth_server_that_is_down_is_reported(void **state)
     assert_second_auth("");
     fake_pass(&r.n.f, DFS_FINDER_SILENCE_NS);
     assert_second_auth(
-        "auth server two: timed out waiting for a response; it cannot serve logins if the primary fails");
+        "auth server two: timed out waiting for a response; this secondary cannot serve logins if the primary fails");
 
     first_auth_answers();
     fake_closed(&r.n.f, fake_connected(&r.n.f), DFS_UNREACHABLE);
-    assert_second_auth("auth server two: cannot connect to the host; it cannot serve logins if the primary fails");
+    assert_second_auth(
+        "auth server two: cannot connect to the host; this secondary cannot serve logins if the primary fails");
 
     first_auth_answers();
     const dfs_conn second = fake_connected(&r.n.f);
