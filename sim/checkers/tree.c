@@ -27,6 +27,7 @@ struct asked {
     bool is_composed;
     uint64_t arrival;      /* counts requests */
     bool is_parked;        /* after the previous step */
+    bool is_refused;       /* it was parked for too long, and has changed nothing */
     bool is_new;           /* it has arrived in this step */
     struct dfs_id planned; /* OPEN: the file that was promised; zeros: none yet */
     dfs_time_ns at;
@@ -439,8 +440,10 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     dfs_list_each(at, &state->asked)
     {
         struct asked *asked = dfs_container_of(at, struct asked, link);
+        const bool was_parked = asked->is_parked;
 
         asked->is_parked = asked->is_new && sim_watch_is_parked(meta, asked->request, &asked->asks.operation);
+        asked->is_refused |= was_parked && !asked->is_parked && !sim_watch_is_decided(meta, &asked->asks.operation);
         asked->is_new = false;
     }
 }
@@ -706,7 +709,7 @@ static void ended(const struct sim_run *run, struct state *state)
     {
         struct asked *asked = dfs_container_of(at, struct asked, link);
 
-        if (!asked->is_passed && !asked->is_parked && sim_tree_changes(asked->asks.verb) &&
+        if (!asked->is_passed && !asked->is_parked && !asked->is_refused && sim_tree_changes(asked->asks.verb) &&
             !operation_of(state, &asked->asks.operation)->is_answered)
             open[count++] = request_now(state, asked);
     }

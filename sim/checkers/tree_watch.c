@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/state/namespace.h"
+#include "core/meta/state/outcomes.h"
 #include "core/meta/state/sessions.h"
 
 void sim_watch_close(struct sim_watch *watch)
@@ -103,4 +104,9 @@ bool sim_watch_is_parked(const struct dfs_meta *meta, uint32_t request, const st
             return true;
     }
     return false;
+}
+
+bool sim_watch_is_decided(const struct dfs_meta *meta, const struct dfs_id *operation)
+{
+    return meta_outcomes_find(meta->outcomes, operation) != NULL;
 }

@@ -40,4 +40,7 @@ void sim_watch_step(struct sim_watch *watch, const struct dfs_meta *meta, bool m
 /* Whether a request with this ID, for this operation or file, is parked. */
 bool sim_watch_is_parked(const struct dfs_meta *meta, uint32_t request, const struct dfs_id *operation);
 
+/* Whether the leader has recorded an outcome for this operation or file. */
+bool sim_watch_is_decided(const struct dfs_meta *meta, const struct dfs_id *operation);
+
 #endif
