@@ -271,7 +271,18 @@ class Cluster:
     def is_running(self, name):
         code, out, _ = run(program("dfs"), "local", "status", "--dir", self.dir, "--json")
         expect(code in (0, 1), "local status")
-        return any(daemon["name"] == name and daemon["running"] for daemon in json.loads(out))
+        return any(daemon["name"] == name and daemon["running"] for daemon in json.loads(out)) or self.is_exiting(name)
+
+    def is_exiting(self, name):
+        """A killed daemon loses its command line first, but holds its ports and locks until its last thread exits."""
+        try:
+            with open(f"/proc/{self.pid(name)}/status", encoding="utf-8") as file:
+                status = dict(line.split()[:2] for line in file if line.startswith(("Name:", "State:", "Threads:")))
+            with open(f"/proc/{self.pid(name)}/cmdline", "rb") as file:
+                is_ours = status["Name:"].startswith(("dfs-", "etcd")) and not file.read()
+        except OSError:
+            return False
+        return is_ours and (status["State:"] != "Z" or status["Threads:"] != "1")
 
     def states(self):
         return {node["name"]: node["state"] for node in self.json("nodes")}
