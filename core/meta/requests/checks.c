@@ -169,7 +169,10 @@ bool meta_node_is_slow(const struct dfs_meta *meta, const struct meta_node *node
 dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node)
 {
     const struct meta_control *control = &node->control;
-    const dfs_duration_ns waited = control->asked_since == 0 ? 0 : meta->fair - control->asked_since;
+    /* While etcd accepts nothing, the request has not even been sent. */
+    const bool is_held =
+        meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full || meta->journal->shared.is_full;
+    const dfs_duration_ns waited = control->asked_since == 0 || is_held ? 0 : meta->fair - control->asked_since;
 
     return waited > control->took_ns ? waited : control->took_ns;
 }
