@@ -72,13 +72,15 @@ bool meta_deletions_are_held(const struct dfs_meta *meta)
 
 /* Start-up safe mode ------------------------------------------------------------------------------------- */
 
-/* Blocks that no server has reported wait for the servers in maintenance. */
-static void set_away(struct dfs_meta *meta)
+void meta_safety_update_away(struct dfs_meta *meta)
 {
     struct meta_nodes *nodes = meta->nodes;
     dfs_time_ns until = 0;
 
+    meta->safety->away_next = DFS_NEVER;
     for (uint32_t i = 0; i < nodes->count; i++) {
+        if (nodes->by_index[i]->away_until > 0)
+            meta->safety->away_next = dfs_time_min(meta->safety->away_next, nodes->by_index[i]->away_until);
         if (!nodes->by_index[i]->member.draining) /* what is drained is not waited for */
             until = dfs_time_max(until, nodes->by_index[i]->away_until);
     }
@@ -120,13 +122,16 @@ void meta_safety_start(struct dfs_meta *meta)
         struct meta_node *node = nodes->by_index[i];
 
         nodes->expected += node->expected;
-        if (node->away_until <= meta->wall)
-            node->away_until = 0;
-        else
-            node->away_until = meta->fair + (node->away_until - meta->wall);
+        if (node->away_wall_ms == 0)
+            continue;
+        const dfs_duration_ns left = dfs_time_max(node->away_wall_ms * DFS_MILLISECONDS, meta->wall) - meta->wall;
+
+        /* The clock may have been set back, and standbys of earlier releases saved a time decades ahead. */
+        node->away_until = dfs_time_max(meta->fair + dfs_time_min(left, meta->config.maintenance_ns), 1);
+        node->away_wall_ms = 0;
     }
     meta->safety->warm_until = meta->fair + warm_up_length(meta);
-    set_away(meta);
+    meta_safety_update_away(meta);
 }
 
 void meta_safety_met(struct dfs_meta *meta, struct meta_node *node)
@@ -140,7 +145,7 @@ void meta_safety_met(struct dfs_meta *meta, struct meta_node *node)
     }
     if (node->away_until > 0) {
         node->away_until = 0;
-        set_away(meta);
+        meta_safety_update_away(meta);
     }
 }
 
@@ -170,12 +175,30 @@ static void warm_up_end(struct dfs_meta *meta)
 
 /* Time --------------------------------------------------------------------------------------------------- */
 
+static void expire_maintenance(struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        struct meta_node *node = meta->nodes->by_index[i];
+
+        if (node->away_until == 0 || node->away_until > meta->fair)
+            continue;
+        node->away_until = 0;
+        if (node->state == DFS_NODE_EVICTED) {
+            meta_node_gone(meta, node, META_WORDS_MAINTENANCE_EXPIRED);
+            meta_append_node(meta, node);
+        }
+    }
+    meta_safety_update_away(meta);
+}
+
 bool meta_safety_step(struct dfs_meta *meta)
 {
     const bool warm_now = !meta->nodes->warm && (meta->nodes->expected == 0 || meta->fair >= warm_up_ends_at(meta));
 
     if (warm_now)
         warm_up_end(meta);
+    if (meta->nodes->warm && meta->fair >= meta->safety->away_next)
+        expire_maintenance(meta);
     if (meta->safety->safe_mode && meta->fair >= meta->safety->until)
         meta_safety_release(meta);
     return warm_now;
@@ -183,7 +206,7 @@ bool meta_safety_step(struct dfs_meta *meta)
 
 dfs_time_ns meta_safety_deadline(const struct dfs_meta *meta)
 {
-    const dfs_time_ns warm = meta->nodes->warm ? DFS_NEVER : warm_up_ends_at(meta);
+    const dfs_time_ns next = meta->nodes->warm ? meta->safety->away_next : warm_up_ends_at(meta);
 
-    return meta->safety->safe_mode ? dfs_time_min(warm, meta->safety->until) : warm;
+    return meta->safety->safe_mode ? dfs_time_min(next, meta->safety->until) : next;
 }

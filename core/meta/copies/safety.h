@@ -21,7 +21,11 @@
 /* Servers that vanished within so many intervals count together. */
 #define META_SAFE_MODE_WINDOW_INTERVALS 10
 
+#define META_WORDS_MAINTENANCE_EXPIRED \
+    "the server was shut down cleanly, but did not return within the time set by \"maintenance\""
+
 struct meta_safety {
+    dfs_time_ns away_next;  /* the earliest meta_node.away_until */
     dfs_time_ns warm_until; /* fair: the end of start-up safe mode (nodes->warm) */
     bool safe_mode;
     dfs_time_ns until; /* fair: safe mode ends, if no further server vanishes */
@@ -34,6 +38,8 @@ void meta_safety_close(struct dfs_meta *meta);
 void meta_safety_start(struct dfs_meta *meta);
 /* A server known from the journal has joined completely. */
 void meta_safety_met(struct dfs_meta *meta, struct meta_node *node);
+/* Blocks that no server has reported wait for the servers in maintenance, unless those are being drained. */
+void meta_safety_update_away(struct dfs_meta *meta);
 /* A server was evicted, or is missing at the end of start-up safe mode: begins safe mode if too many were. */
 void meta_safety_test(struct dfs_meta *meta);
 /* Ends safe mode; nothing happens without it. */

@@ -59,7 +59,8 @@ void meta_scan_begin(struct dfs_meta *meta, struct meta_node *node, enum meta_sc
     DFS_ASSERT(kind == META_SCAN_DROP || kind == META_SCAN_MISSING || kind == META_SCAN_EVALUATE);
     if (kind == META_SCAN_EVALUATE && scan->kind == META_SCAN_DROP)
         return; /* none of its copies counts any more */
-    scan->cause = cause;
+    /* The scan of the last server to rejoin outlasts the warm-up, and must not cut another's maintenance short. */
+    scan->cause = !meta->nodes->warm && meta->repair->away_until > meta->fair ? META_REPAIR_ABSENT : cause;
     if (kind == META_SCAN_EVALUATE && (scan->kind == META_SCAN_MISSING || scan->kind == META_SCAN_STRAYS)) {
         scan->again = true;
         return;

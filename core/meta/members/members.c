@@ -110,7 +110,7 @@ static const char *reason(const struct dfs_meta *meta, const struct meta_node *n
         return "the server is running, but its blocks are missing: its disk is not mounted, has failed or was "
                "replaced";
     if (node->member.leaving)
-        return "the server was shut down cleanly, but did not return within the time set by \"maintenance\"";
+        return META_WORDS_MAINTENANCE_EXPIRED;
     if (control->peer == NULL && control->certificate_s != 0 && control->certificate_s <= meta->wall / DFS_SECONDS)
         return "the server's certificate has expired, so it cannot connect";
     if (control->peer == NULL)

@@ -228,8 +228,7 @@ void meta_nodes_apply_node(struct dfs_meta *meta, const struct meta_r_node *reco
         return; /* the caller of meta_append does the rest */
     node->member.incarnation = record->incarnation;
     node->expected = record->state != DFS_NODE_EVICTED && record->state != DFS_NODE_MAINTENANCE;
-    /* For now the wall clock's time: meta_safety_start makes fair time of it. */
-    node->away_until = record->state == DFS_NODE_MAINTENANCE ? record->until_ms * DFS_MILLISECONDS : 0;
+    node->away_wall_ms = record->state == DFS_NODE_MAINTENANCE ? record->until_ms : 0;
 }
 
 /* `text` may be what `to` holds already. */
@@ -282,11 +281,12 @@ void meta_node_record(const struct dfs_meta *meta, const struct meta_node *node,
         .zone = dfs_text_of(meta->nodes->zones[node->zone]),
         .capacity_bytes = node->capacity_bytes,
         .draining = node->member.draining,
+        .until_ms = node->away_wall_ms,
     };
     /* A server that has not joined since this start is still what it was. */
     if (node->expected)
         ret_record->state = DFS_NODE_SUSPECT;
-    else if (node->away_until > 0)
+    else if (node->away_until > 0 || node->away_wall_ms > 0)
         ret_record->state = DFS_NODE_MAINTENANCE;
     const dfs_time_ns until = node->state == DFS_NODE_MAINTENANCE ? node->member.until : node->away_until;
 

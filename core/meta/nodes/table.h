@@ -50,7 +50,8 @@ struct meta_node {
     uint16_t version; /* of the protocol, as agreed at its last JOIN since this start; 0: none */
 
     bool expected;          /* known from the journal, not met since this start */
-    dfs_time_ns away_until; /* expected: it is in maintenance; 0: no */
+    dfs_time_ns away_until; /* fair: the end of a maintenance that began before this epoch; 0: none */
+    uint64_t away_wall_ms;  /* the same by the wall clock, until this server leads */
     bool has_past;          /* it had followed a journal before it joined: an empty store has not */
     bool udp_blocked;       /* evicted while its connection worked, and no heartbeat came since */
     bool store_away;        /* it joined without its store, which may come back with all copies */

@@ -2,6 +2,7 @@
  * drain.c - DRAIN: an operator starts or cancels emptying a data server. Its replicas can still be read and copied,
  * but no longer count toward the replication factor.
  */
+#include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/append.h"
@@ -40,6 +41,7 @@ void meta_on_drain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         record.draining = drain->on;
         meta_append(meta, META_RECORD_NODE, &record);
         meta_member_refresh(meta, node, "drain");
+        meta_safety_update_away(meta);
         if (node->state == before) /* joining or in maintenance: no state change triggers the scan */
             meta_scan_begin(meta, node, META_SCAN_EVALUATE, META_REPAIR_NEWS);
     }
