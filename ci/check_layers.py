@@ -21,8 +21,8 @@ PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copi
         "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/walk")  # decision files of core/meta
 META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "requests", "names")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
-SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "checkers", "run",
-       "report", "swarm", "job",
+SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",
+       "run", "report", "swarm", "job",
        "search", "risk", "real", "bench", "commands")  # directories of sim: each uses those before it
 
 # Layer -> what its files may include, beside their own layer. The longest matching path is the layer of a file.

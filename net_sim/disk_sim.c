@@ -152,6 +152,18 @@ void sim_disk_put(struct sim_disk *disk, const char *name, const void *bytes, si
     sim_disk_settle(disk);
 }
 
+void sim_disk_delete(struct sim_disk *disk, const char *name)
+{
+    struct sim_name *text = sim_name_ref_text(disk, name, strlen(name));
+    struct sim_file *file = text->file;
+
+    DFS_ASSERT(file != NULL);
+    file->open = false;
+    sim_file_rename(disk, file, NULL);
+    sim_file_settle(disk, file);
+    sim_name_unref(text);
+}
+
 uint64_t sim_disk_charge(const struct sim_disk *disk, uint64_t bytes)
 {
     return sim_file_charge_for(disk, bytes);

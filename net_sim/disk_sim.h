@@ -59,6 +59,9 @@ void sim_disk_touch(struct sim_disk *disk, const char *name);
 /* The same with a file that has bytes. Asserts that the name is free. */
 void sim_disk_put(struct sim_disk *disk, const char *name, const void *bytes, size_t count);
 
+/* Deletes an existing file, as an operator might. */
+void sim_disk_delete(struct sim_disk *disk, const char *name);
+
 /* What a file of this size takes of the capacity. */
 uint64_t sim_disk_charge(const struct sim_disk *disk, uint64_t bytes);
 

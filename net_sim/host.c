@@ -101,11 +101,9 @@ static void env_trace(void *ctx, const struct dfs_trace *trace)
     struct sim_host *host = ctx;
     struct sim_world *world = host->world;
 
-    if (trace->kind == DFS_TRACE_AUDIT)
-        return; /* for people who run a cluster */
     if (trace->kind == DFS_TRACE_STATE)
         sim_trace_mix(world, edge_hash(world, trace), (uint64_t)trace->status << 24 | host->index);
-    else
+    else if (trace->kind != DFS_TRACE_AUDIT) /* only observers get those */
         trace_fact(world, host, trace);
     if ((host->hears_traces >> trace->kind & 1) != 0)
         tell_trace(host, trace);
@@ -593,9 +591,9 @@ void sim_host_disk_set(struct sim_host *host, struct sim_disk *disk)
 
 void sim_host_log_set(struct sim_host *host, struct sim_log *log)
 {
-    DFS_ASSERT(host->life == 0);
+    DFS_ASSERT(!sim_host_is_up(host));
     host->log = log;
-    host->env.log = &sim_log_ops;
+    host->env.log = log != NULL ? &sim_log_ops : NULL;
 }
 
 void sim_host_exhaust(struct sim_host *host, bool exhausted)

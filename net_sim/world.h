@@ -223,7 +223,7 @@ bool sim_host_command(struct sim_host *host, uint64_t id, uint32_t code, const v
 /* Gives the host another disk from now on. Asserts that the host is down. The former disk keeps its files. */
 void sim_host_disk_set(struct sim_host *host, struct sim_disk *disk);
 
-/* Gives the host a log, before its first start. */
+/* Gives a host that is down a log, or none. */
 void sim_host_log_set(struct sim_host *host, struct sim_log *log);
 
 /* Simulates a host without free descriptors or memory: its connects fail at once with UNREACHABLE, and it accepts no

@@ -44,7 +44,8 @@ if(main)
   list(POP_BACK printed manual)
   install(FILES ${printed} ${PROJECT_SOURCE_DIR}/tests/golden/costs.txt DESTINATION ${data} COMPONENT dfs-sim)
   install(FILES ${manual} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT dfs-sim)
-  install(DIRECTORY scenarios DESTINATION ${data} COMPONENT dfs-sim FILES_MATCHING PATTERN *.json PATTERN README.md)
+  install(DIRECTORY scenarios DESTINATION ${data} COMPONENT dfs-sim FILES_MATCHING PATTERN *.json PATTERN README.md
+          PATTERN scripts EXCLUDE)
   install(FILES ${PROJECT_SOURCE_DIR}/docs/simulator.md ${PROJECT_SOURCE_DIR}/docs/scenarios.md
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim COMPONENT dfs-sim)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-sim RENAME copyright COMPONENT dfs-sim)

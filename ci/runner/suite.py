@@ -17,6 +17,7 @@ from schedule import PATHS, Test
 SIM = "build/ci/release/bin/dfs-sim"
 SCENARIOS = "sim/scenarios/*.json"
 REGRESSIONS = "sim/scenarios/regressions/*.json"
+SCRIPTS = "sim/scenarios/scripts/*.json"
 RELEASE = ("build/release",)
 
 # The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
@@ -152,6 +153,7 @@ def simulator() -> list[Test]:
               f"$(ls {SCENARIOS} | grep -vE '/({FIXED_METADATA})[.]json') --seeds 1 --metadata 2", 60),
         sweep("scenarios/sealed", f"{SCENARIOS} --seeds 1 --sealed", 60),
         sweep("scenarios/regressions", f"{REGRESSIONS} --seeds own", 20),
+        sweep("scenarios/scripts", f"{SCRIPTS} --seeds 1..20", 30),
         sweep("scenarios/others", f"{REGRESSIONS} sim/scenarios/explore/*.json --seeds 1", 20),
         sweep("swarm/plain", "--seeds 1..600", 100),
         sweep("swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),

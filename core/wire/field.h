@@ -1,4 +1,4 @@
-/* field.h - reads a field of a struct by its descriptor. For core/wire only. `base` is the struct. */
+/* field.h - reads a field of a struct by its descriptor. `base` is the struct. */
 #ifndef DFS_CORE_WIRE_FIELD_H
 #define DFS_CORE_WIRE_FIELD_H
 

@@ -187,6 +187,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             return DFS_BAD_CONFIG;
         }
     }
+    if (scenario->script[0] != '\0') {
+        dfs_why_set(ret_why, "--real does not support \"script\"");
+        return DFS_BAD_CONFIG;
+    }
     for (size_t i = 0; i < scenario->expects_count; i++) {
         if (scenario->expects[i].kind == SIM_EXPECT_BALANCED) {
             dfs_why_set(ret_why, "line %u: --real does not support the expectation \"balanced\"",

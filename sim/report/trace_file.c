@@ -118,6 +118,8 @@ static void on_trace(void *arg, struct sim_host *host, const struct dfs_trace *e
 {
     struct sim_trace_file *trace = arg;
 
+    if (event->kind == DFS_TRACE_AUDIT)
+        return;
     if (begin(trace, host, dfs_trace_name(event->kind)))
         print_trace(trace, event);
     end(trace);

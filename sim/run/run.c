@@ -12,6 +12,7 @@
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/operator.h"
+#include "sim/script/script.h"
 #include "sim/world/random.h"
 #include "sim/workload/exercise.h"
 #include "sim/workload/workload.h"
@@ -347,7 +348,8 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
         sim_run_listen(run, "coverage", &coverage_hooks, NULL);
     }
     for (size_t i = 0; sim_checkers[i] != NULL && !options->no_checkers; i++) {
-        if (sim_scenario_without(scenario, sim_checkers[i]->name) == NULL)
+        if (sim_scenario_without(scenario, sim_checkers[i]->name) == NULL &&
+            (scenario->script[0] == '\0' || sim_script_allows_checker(sim_checkers[i]->name)))
             (void)sim_listeners_add_owned(run, sim_checkers[i]->name, &sim_checkers[i]->hooks,
                                           sim_checkers[i]->state_bytes);
     }
@@ -363,6 +365,7 @@ void sim_run_free(struct sim_run *run)
         return;
     sim_listeners_free(run->listeners);
     sim_world_free(run->world);
+    sim_script_free(run);
     sim_operator_free(run->admin);
     sim_expects_free(run->expects);
     sim_nemesis_free(run->nemesis);
@@ -489,6 +492,8 @@ void sim_run_end(struct sim_run *run)
         sim_exercise_finish(run, sim_workload_kernels(run->workload));
     if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
         sim_operator_finish(run->admin);
+    if (run->scenario->script[0] != '\0' && run->verdict == SIM_PASS)
+        sim_script_run(run);
     sim_tell_finish(run);
 }
 

@@ -493,6 +493,15 @@ static const struct dfs_conf_key rows[] = {
      SIM_NOT_DRAWN("checkers judge these runs"),
      .help = "Conditions that this scenario must meet, in addition to the invariants that the checkers "
              "verify in every run."},
+    {.name = "script",
+     .type = DFS_KEY_CUSTOM,
+     .flags = DFS_KEY_FIXED,
+     .offset = AT(script),
+     .read = sim_script_lines_read,
+     .schema = "{\"type\":\"array\",\"items\":{\"type\":\"string\"}}",
+     SIM_NOT_DRAWN("scripts are directed tests"),
+     .help = "For developers of dfs: steps with exact results, which replace the workload, the faults and most "
+             "checkers. The syntax may change between releases; see sim/script/script.h."},
     {.name = "without",
      .type = DFS_KEY_OBJECT,
      .flags = DFS_KEY_FIXED,

@@ -32,6 +32,7 @@
 #define SIM_TEXT_BYTES 512 /* descriptions */
 
 #define SIM_SCRIPT_BYTES 256
+#define SIM_SCENARIO_SCRIPT_BYTES 12288
 
 /* Entries of one array. A recorded run has some thousand. */
 #define SIM_ENTRIES_MAX 100000
@@ -275,6 +276,7 @@ struct sim_scenario {
     size_t faults_count;
     struct sim_expect *expects;
     size_t expects_count;
+    char script[SIM_SCENARIO_SCRIPT_BYTES]; /* each line ends with a line break */
     char drawn[SIM_TEXT_BYTES]; /* what the seed drew for "between" and "one_of": `faults[0].for "5m", ...` */
 };
 

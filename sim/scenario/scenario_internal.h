@@ -191,4 +191,9 @@ void sim_expect_defaults(struct sim_expect *expect);
 
 #define SIM_ROWS(array) .rows = (array), .count = sizeof(array) / sizeof((array)[0])
 
+/* scenario_script.c */
+enum dfs_status sim_script_lines_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
+                                      const struct dfs_json_node *node, void *field);
+json_t *sim_script_lines_json(const char *script);
+
 #endif

@@ -408,6 +408,8 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
     put(object, "workload", works);
     put(object, "faults", faults);
     put(object, "expect", expects);
+    if (scenario->script[0] != '\0')
+        put(object, "script", sim_script_lines_json(scenario->script));
     sim_scenario_close(&defaults);
     return object;
 }

@@ -165,7 +165,7 @@ const struct sim_machine_ops *sim_cluster_machine_ops(enum dfs_role role)
     dfs_unreachable("sim_cluster_machine_ops");
 }
 
-static const struct sim_machine_ops *client_machine_ops(const struct sim_node *node)
+const struct sim_machine_ops *sim_cluster_client_ops(const struct sim_node *node)
 {
     static const struct sim_machine_ops mount_ops = {mount_create, mount_step, mount_destroy};
 
@@ -246,7 +246,10 @@ static void local_answer(void *arg, uint64_t command, const void *result)
 
 static void server_answer(void *arg, uint64_t command, const void *result)
 {
-    (void)result;
+    const struct sim_cluster *cluster = ((struct sim_node *)arg)->cluster;
+
+    if (command >= SIM_SCRIPT_COMMANDS && cluster->script != NULL)
+        cluster->script_answered(cluster->script, command, result);
     if (command == SIM_STOP_COMMAND)
         stop_soon(arg);
 }
@@ -330,7 +333,8 @@ static struct dfs_files_bounds mount_bounds(uint64_t large_bytes)
     return bounds;
 }
 
-static struct dfs_files_config mount_config(const struct sim_cluster *cluster, const struct dfs_client_config *client)
+struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *cluster,
+                                                 const struct dfs_client_config *client)
 {
     return (struct dfs_files_config){.client = *client,
                                      .root = "",
@@ -443,7 +447,7 @@ static void configure(struct sim_cluster *cluster)
         dfs_setup_client(settings, &config);
         sim_bounds_client(bounds, &config.bounds);
         if (node->is_mount)
-            node->config.files = mount_config(cluster, &config);
+            node->config.files = sim_cluster_mount_config(cluster, &config);
         else
             node->config.client = config;
     }
@@ -765,7 +769,7 @@ bool sim_cluster_start(struct sim_cluster *cluster, dfs_duration_ns limit)
             sim_host_start(cluster->data[i].host, sim_cluster_machine_ops(DFS_ROLE_DATA), &cluster->data[i]);
     }
     for (uint32_t i = 0; i < cluster->options.clients; i++)
-        sim_host_start(cluster->clients[i].host, client_machine_ops(&cluster->clients[i]), &cluster->clients[i]);
+        sim_host_start(cluster->clients[i].host, sim_cluster_client_ops(&cluster->clients[i]), &cluster->clients[i]);
     if (!run_until(cluster, end, servers_are_up))
         return false;
     for (uint32_t i = 0; i < cluster->options.clients; i++) {

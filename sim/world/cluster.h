@@ -29,6 +29,7 @@
 #define SIM_AUTH_ROTATE_COMMAND (SIM_STOP_COMMAND + 1)
 #define SIM_AUTH_PROMOTE_COMMAND (SIM_STOP_COMMAND + 2)
 #define SIM_AUTH_OPERATOR_COMMAND (SIM_STOP_COMMAND + 3)
+#define SIM_SCRIPT_COMMANDS (SIM_STOP_COMMAND + 1024) /* and above */
 
 /* Hosts listen on this port. Further data servers at the same address use the next ones. */
 #define SIM_PORT 7000
@@ -130,6 +131,8 @@ struct sim_cluster {
     uint32_t disks_made;                                                    /* by sim_cluster_disk_new */
     void (*auth_answered)(void *arg, const struct dfs_auth_answer *answer); /* for SIM_AUTH_OPERATOR_COMMAND */
     void *auth_answered_arg;
+    void (*script_answered)(void *script, uint64_t command, const void *answer); /* for SIM_SCRIPT_COMMANDS */
+    void *script;
     struct sim_node stranger;
     struct sim_admin *admin; /* NULL: no data server was drained yet */
 };
@@ -211,5 +214,8 @@ void sim_client_fingerprint(const struct sim_cluster *cluster, uint32_t client,
 
 /* The machine of each role, for a host that is added later (the fault `impersonate`). */
 const struct sim_machine_ops *sim_cluster_machine_ops(enum dfs_role role);
+const struct sim_machine_ops *sim_cluster_client_ops(const struct sim_node *node);
+struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *cluster,
+                                                 const struct dfs_client_config *client);
 
 #endif

@@ -126,7 +126,8 @@ def plan(program: str, seconds: float) -> list[str]:
     swarm = (timed(f"--seeds {1 + chunk * SWARM_CHUNK}..{(chunk + 1) * SWARM_CHUNK} {mode}")
              for chunk, mode in enumerate(itertools.cycle(SWARM_MODES)))
     chosen = []
-    for runs in (sorted(map(timed, scenarios("*.json", "1") + scenarios("regressions/*.json", "own"))), swarm):
+    files = scenarios("*.json", "1") + scenarios("scripts/*.json", "1") + scenarios("regressions/*.json", "own")
+    for runs in (sorted(map(timed, files)), swarm):
         spent = 0.0
         for cost, words in runs:
             if (spent := spent + cost) > seconds / 2:

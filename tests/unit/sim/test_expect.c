@@ -127,6 +127,27 @@ static void a_partition_stops_something(void **state)
 #undef CUT
 }
 
+static void a_script_fails_at_its_first_wrong_step(void **state)
+{
+#define SCRIPT(line) HEAD "\"script\":[\"client a; a PUT path=f data=a2b3\",\"" line "\"]}"
+    (void)state;
+    ends_with(SCRIPT("a GET path=f -> data=a2b3 bytes=5..5 words~get as f; a STAT path=f -> file=$f.file"), SIM_PASS,
+              NULL);
+    ends_with(SCRIPT("a GET path=f -> data=a5"), SIM_FAIL, "found data='a2b3'");
+    ends_with(SCRIPT("a GET path=f -> bytes=6.. bytes=0..4 data!~b"), SIM_FAIL, "bytes='5' bytes='5' data=");
+    ends_with(SCRIPT("a GET path=f -> typo!=1"), SIM_FAIL, "no field typo");
+    ends_with(SCRIPT("a GET path=f -> IO|DENIED"), SIM_FAIL, "found OK");
+    ends_with(SCRIPT("within 1s a GET path=g"), SIM_FAIL, "found NOT_FOUND");
+    ends_with(SCRIPT("d1 crash; for 5s a HEALTH -> checks="), SIM_FAIL, "SERVER_SILENT");
+    ends_with(SCRIPT("d1 drop LOGIN"), SIM_FAIL, "never applied");
+    ends_with(SCRIPT("a GET typo=1"), SIM_FAIL, "unknown field");
+    ends_with(SCRIPT("a GET path=$typo"), SIM_FAIL, "unknown variable");
+    ends_with(SCRIPT("d9 crash"), SIM_FAIL, "unknown host");
+    ends_with(SCRIPT("d1 crash; d1 crash"), SIM_FAIL, "is down");
+    ends_with(SCRIPT("repeat 2"), SIM_FAIL, "has no \"end\"");
+#undef SCRIPT
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +158,7 @@ int main(void)
         cmocka_unit_test(an_expectation_that_could_not_fail_is_vacuous),
         cmocka_unit_test(some_operation_of_each_kind_succeeds),
         cmocka_unit_test(a_partition_stops_something),
+        cmocka_unit_test(a_script_fails_at_its_first_wrong_step),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

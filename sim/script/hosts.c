@@ -1,0 +1,269 @@
+/* Actions on processes, the network and etcd. */
+#include "net_sim/partition.h"
+#include "sim/script/script_internal.h"
+
+/* crash: a power failure. */
+static void crash(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    (void)script, (void)words;
+    sim_host_crash(host, SIM_UNSYNCED_LOSE, SIM_STREAMS_SILENT);
+}
+
+/* kill: only the process ends. */
+static void kill_process(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    (void)script, (void)words;
+    sim_host_crash(host, SIM_UNSYNCED_KEEP, SIM_STREAMS_RESET);
+}
+
+/* stop: a clean shutdown. */
+static void stop(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct sim_node *node = sim_host_user(host);
+
+    script_await(script, script_call(script, node, node->role == DFS_ROLE_DATA ? "LEAVE" : "STOP", words));
+    if (sim_host_is_up(host))
+        sim_host_stop(host);
+}
+
+/* start [FIELD=VALUE...]: changes the configuration permanently. A running process is killed first. */
+static void start(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct sim_node *node = sim_host_user(host);
+
+    if (sim_host_lives(host) == 0) {
+        script_fail(script, "the host has not joined yet");
+        return;
+    }
+    if (sim_host_is_up(host))
+        kill_process(script, host, words);
+    script_fields_set(script, script_config_of(node), &node->config, words);
+    sim_host_restart(host);
+    script_sleep(script, 0);
+}
+
+/* journal local|etcd: that setting of a stopped metadata server. */
+static void set_journal(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    if (sim_host_is_up(host))
+        script_fail(script, "the host must be down");
+    else
+        sim_host_log_set(host, strcmp(words->at[0], "etcd") == 0 ? script->run->cluster->log : NULL);
+}
+
+/* pause TIME */
+static void pause_for(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    sim_host_pause(host);
+    script_sleep(script, script_number(script, words->at[0]));
+    if (sim_host_is_paused(host))
+        sim_host_resume(host);
+}
+
+/* clock OFFSET */
+static void set_clock(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    sim_host_clock(host, (int64_t)script_number(script, words->at[0]), 0);
+}
+
+/* certificate TIME: new connections show one that expires after this time. */
+static void set_certificate(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct dfs_peer peer = *sim_host_peer(host);
+
+    peer.expires_s = (sim_host_wall(host) + script_number(script, words->at[0])) / DFS_SECONDS;
+    sim_host_peer_set(host, &peer);
+}
+
+/* foreign 1|0: whether its certificate is from another cluster. */
+static void set_foreign(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct dfs_peer peer = *sim_host_peer(host);
+
+    peer.kind = script_number(script, words->at[0]) != 0 ? DFS_PEER_CLIENT : DFS_PEER_NODE;
+    sim_host_peer_set(host, &peer);
+}
+
+/* cut HOST...: a partition between this host and those. */
+static void cut(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    for (size_t i = 0; i < words->count; i++) {
+        struct sim_host *other = script_host(script, words->at[i]);
+        const struct sim_group groups[] = {{.hosts = &host, .count = 1}, {.hosts = &other, .count = 1}};
+
+        if (other != NULL && other != host)
+            (void)sim_partition_cut(script->run->world, groups, 2, false);
+    }
+}
+
+/* reset HOST -> count: breaks the connections between the two. */
+static void reset(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct sim_host *other = script_host(script, words->at[0]);
+
+    if (other != NULL)
+        script_add_number(script->result, "count", sim_streams_reset(host, other));
+}
+
+/* heal: ends the faults of this host, and all partitions. */
+static void heal(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    (void)words;
+    sim_partition_heal_all(script->run->world);
+    script_traffic_heal(script, host);
+    if (sim_host_disk(host) != NULL) {
+        sim_disk_full(sim_host_disk(host), false);
+        sim_disk_vanish(sim_host_disk(host), false);
+        sim_disk_slow(sim_host_disk(host), 1);
+    }
+}
+
+static void put_client_state(json_t *result, const struct dfs_client *client, uint64_t command)
+{
+    const struct dfs_w_item *item = dfs_client_item(client, command);
+    uint64_t done = 0;
+    uint64_t total = 0;
+    uint64_t expires_s = 0;
+
+    script_put(result, "trouble", dfs_client_trouble(client));
+    script_put(result, "warning", dfs_client_warning(client));
+    script_put(result, "token", dfs_client_token(client, &expires_s));
+    script_put_number(result, "expires_s", expires_s);
+    script_put_number(result, "running", dfs_client_running(client));
+    script_put_number(result, "has_progress", dfs_client_progress(client, command, &done, &total));
+    script_put_number(result, "done", done);
+    script_put_number(result, "total", total);
+    script_put_number(result, "version", item != NULL ? item->version : 0);
+}
+
+/* The oldest command with "&" that the script has not waited for. */
+static struct script_call *background_of(const struct sim_script *script, const struct sim_host *host)
+{
+    struct script_call *oldest = NULL;
+
+    for (struct script_call *call = script->calls; call != NULL; call = call->next) {
+        if (call->is_background && call->node->host == host)
+            oldest = call;
+    }
+    return oldest;
+}
+
+/* state: what the machine reports to its program. The status is that with which a server would exit. */
+static void state(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    const struct sim_node *node = sim_host_user(host);
+    const struct script_call *call = background_of(script, host);
+    const void *machine = sim_host_machine(host);
+    enum dfs_status status = DFS_OK;
+    const char *reason = "";
+
+    (void)words;
+    script_add_number(script->result, "up", machine != NULL);
+    script_put_number(script->result, "pending", call != NULL && call->result == NULL);
+    if (machine == NULL)
+        return;
+    if (node->role == DFS_ROLE_AUTH) {
+        status = dfs_auth_failure(machine, &reason);
+        script_add_number(script->result, "ready", dfs_auth_serves(machine));
+        script_add_number(script->result, "has_store", dfs_auth_has_directory(machine));
+    } else if (node->role == DFS_ROLE_META) {
+        status = dfs_meta_failure(machine, &reason);
+        script_add_number(script->result, "ready", dfs_meta_is_ready(machine));
+    } else if (node->role == DFS_ROLE_DATA) {
+        status = dfs_data_failure(machine, &reason);
+        script_add_number(script->result, "ready", dfs_data_is_joined(machine));
+        script_add_number(script->result, "has_store", dfs_data_has_store(machine));
+    } else {
+        put_client_state(script->result, node->is_mount ? dfs_files_client(machine) : machine,
+                         call != NULL ? call->id : 0);
+        script_put_number(script->result, "unstored", node->is_mount ? dfs_files_unstored_bytes(machine) : 0);
+    }
+    script_put(script->result, "status", dfs_status_name(status));
+    script_put(script->result, "words", reason);
+}
+
+/* wait: the result of the oldest command with "&". */
+static void wait_for(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct script_call *call = background_of(script, host);
+
+    (void)words;
+    if (call == NULL) {
+        script_fail(script, "no command was started with \"&\"");
+        return;
+    }
+    call->is_background = false;
+    script_await(script, call);
+}
+
+static void on_metric(void *result, const char *name, const char *help, uint64_t value)
+{
+    char key[SCRIPT_KEY_BYTES];
+    size_t count = 0;
+
+    (void)help;
+    for (name += strncmp(name, "dfs_", 4) == 0 ? strlen("dfs_meta_") : 0; *name != '\0' && count + 1 < sizeof key;
+         name++) {
+        if (strchr("{=,", *name) != NULL)
+            key[count++] = '.';
+        else if (strchr("\"}", *name) == NULL)
+            key[count++] = *name;
+    }
+    key[count] = '\0';
+    script_add_number(result, key, value);
+}
+
+/* metrics: dfs_meta_check{name="X"} is the field check.name.X. */
+static void metrics(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    const struct sim_node *node = sim_host_user(host);
+    const void *machine = sim_host_machine(host);
+
+    (void)words;
+    if (machine != NULL && node->role == DFS_ROLE_AUTH)
+        dfs_auth_metrics(machine, on_metric, script->result);
+    else if (machine != NULL && node->role == DFS_ROLE_META)
+        dfs_meta_metrics(machine, on_metric, script->result);
+    else if (machine != NULL && node->role == DFS_ROLE_DATA)
+        dfs_data_metrics(machine, on_metric, script->result);
+}
+
+/* journal is down|full|healthy|saved|restored|erased */
+static void change_etcd(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct sim_log *log = script->run->cluster->log;
+    const char *how = words->at[0];
+
+    (void)host;
+    if (strcmp(how, "saved") == 0) {
+        sim_log_snapshot_free(script->journal);
+        script->journal = sim_log_snapshot_take(log);
+    } else if (strcmp(how, "restored") == 0 || strcmp(how, "erased") == 0) {
+        sim_log_snapshot_put_back(log, strcmp(how, "erased") == 0 ? NULL : script->journal);
+    } else if (strcmp(how, "down") == 0 || strcmp(how, "full") == 0 || strcmp(how, "healthy") == 0) {
+        sim_log_majority(log, strcmp(how, "down") != 0);
+        sim_log_full(log, strcmp(how, "full") == 0);
+    } else {
+        script_fail(script, "unknown state \"%s\"", how);
+    }
+}
+
+const struct script_action script_host_actions[] = {
+    {"crash", 0, SCRIPT_UP, crash},
+    {"kill", 0, SCRIPT_UP, kill_process},
+    {"stop", 0, SCRIPT_UP, stop},
+    {"start", 0, SCRIPT_NODE, start},
+    {"journal", 1, SCRIPT_JOURNAL, set_journal},
+    {"pause", 1, SCRIPT_UP, pause_for},
+    {"clock", 1, SCRIPT_NODE, set_clock},
+    {"certificate", 1, SCRIPT_NODE, set_certificate},
+    {"foreign", 1, SCRIPT_NODE, set_foreign},
+    {"cut", 1, SCRIPT_ANY, cut},
+    {"reset", 1, SCRIPT_NODE, reset},
+    {"heal", 0, SCRIPT_ANY, heal},
+    {"state", 0, SCRIPT_NODE, state},
+    {"wait", 0, SCRIPT_NODE, wait_for},
+    {"metrics", 0, SCRIPT_NODE, metrics},
+    {"is", 1, SCRIPT_JOURNAL, change_etcd},
+    {0},
+};

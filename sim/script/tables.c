@@ -1,0 +1,239 @@
+/* The commands and configurations of the machines, described like messages. Add a field when a script needs it. */
+#include "sim/script/script_internal.h"
+
+#define FIELD(member, kind_) \
+    { \
+        .name = #member, .kind = (kind_), .offset = offsetof(TYPE, member), \
+        .width = sizeof(__typeof__(((TYPE *)NULL)->member)) \
+    }
+#define NUM(member) FIELD(member, DFS_FIELD_NUM)
+#define ID(member) FIELD(member, DFS_FIELD_ID)
+#define KEY(member) FIELD(member, DFS_FIELD_KEY)
+#define ADDR(member) FIELD(member, DFS_FIELD_ADDR)
+#define STRING(member) FIELD(member, SCRIPT_FIELD_STRING)
+#define CHARS(member) FIELD(member, SCRIPT_FIELD_CHARS)
+#define PART(member, layout) \
+    { \
+        .name = "", .kind = DFS_FIELD_PART, .offset = offsetof(TYPE, member), .part = &(layout) \
+    }
+
+/* Layouts have counts of 32 bits, so this names the low half of a size_t. */
+#define LOW_HALF(member) \
+    (offsetof(TYPE, member) + (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? sizeof((TYPE *)NULL)->member - 4 : 0))
+#define LIST(member, layout) \
+    { \
+        .name = #member, .kind = DFS_FIELD_LIST, .offset = offsetof(TYPE, member), \
+        .count_offset = LOW_HALF(member##_count), .max = UINT16_MAX, .part = &(layout) \
+    }
+#define LAYOUT(...) \
+    { \
+        .fields = (const struct dfs_field[]){__VA_ARGS__}, \
+        .count = SCRIPT_COUNT(((const struct dfs_field[]){__VA_ARGS__})), .bytes = sizeof(TYPE) \
+    }
+
+#define TYPE struct dfs_files_name
+static const struct dfs_layout files_name = LAYOUT(NUM(parent), STRING(name));
+#undef TYPE
+#define TYPE struct dfs_files_node
+static const struct dfs_layout files_node = LAYOUT(NUM(node));
+#undef TYPE
+#define TYPE struct dfs_files_handle
+static const struct dfs_layout files_handle = LAYOUT(NUM(handle), NUM(owner));
+#undef TYPE
+#define TYPE struct dfs_files_forget
+static const struct dfs_layout files_forget = LAYOUT(NUM(node), NUM(times));
+#undef TYPE
+#define TYPE struct dfs_files_access
+static const struct dfs_layout files_access =
+    LAYOUT(NUM(reads), NUM(writes), NUM(appends), NUM(truncates), NUM(is_unprivileged));
+#undef TYPE
+#define TYPE struct dfs_files_make
+static const struct dfs_layout files_make = LAYOUT(NUM(parent), STRING(name), NUM(mode), NUM(uid), NUM(gid),
+                                                   STRING(target), NUM(exclusive), PART(access, files_access));
+#undef TYPE
+#define TYPE struct dfs_files_set
+static const struct dfs_layout files_set = LAYOUT(NUM(node), NUM(handle), NUM(sets), NUM(size_bytes), NUM(only_extends),
+                                                  PART(attributes, dfs_layout_attributes));
+#undef TYPE
+#define TYPE struct dfs_files_rename
+static const struct dfs_layout files_rename =
+    LAYOUT(NUM(parent), STRING(name), NUM(to_parent), STRING(to_name), NUM(if_absent));
+#undef TYPE
+#define TYPE struct dfs_files_open
+static const struct dfs_layout files_open = LAYOUT(NUM(node), PART(access, files_access));
+#undef TYPE
+#define TYPE struct dfs_files_lock
+static const struct dfs_layout files_lock =
+    LAYOUT(NUM(handle), NUM(owner), NUM(pid), NUM(waits), PART(range, dfs_layout_range));
+#undef TYPE
+#define TYPE struct dfs_files_read
+static const struct dfs_layout files_read = LAYOUT(NUM(handle), NUM(offset), NUM(bytes));
+#undef TYPE
+#define TYPE struct dfs_files_write
+static const struct dfs_layout files_write =
+    LAYOUT(NUM(handle), NUM(offset), NUM(appends), NUM(is_mapped), NUM(is_unprivileged));
+#undef TYPE
+#define TYPE struct dfs_files_read_folder
+static const struct dfs_layout files_read_folder = LAYOUT(NUM(handle), NUM(cookie), NUM(most), NUM(looks));
+#undef TYPE
+#define TYPE struct dfs_files_interrupt
+static const struct dfs_layout files_interrupt = LAYOUT(NUM(command));
+#undef TYPE
+#define TYPE struct dfs_files_attributes
+static const struct dfs_layout files_attributes =
+    LAYOUT(NUM(node), NUM(entry), NUM(kind), NUM(mode), NUM(uid), NUM(gid), NUM(size_bytes), NUM(modified_ns),
+           NUM(keep_ns), NUM(name_keep_ns), NUM(is_removed));
+#undef TYPE
+#define TYPE struct dfs_files_entry
+static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), PART(attributes, files_attributes));
+#undef TYPE
+#define TYPE struct dfs_files_result
+const struct dfs_layout script_files_result =
+    LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
+           PART(lock, dfs_layout_range), NUM(pid), STRING(text), NUM(count), LIST(entries, files_entry),
+           NUM(capacity_bytes), NUM(usable_bytes), NUM(files));
+#undef TYPE
+#define TYPE struct dfs_client_login
+static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(password));
+#undef TYPE
+#define TYPE struct dfs_client_token
+static const struct dfs_layout client_token =
+    LAYOUT(STRING(token), NUM(expires_s), STRING(user), STRING(secret), NUM(is_credential));
+#undef TYPE
+#define TYPE struct dfs_client_part
+static const struct dfs_layout client_part =
+    LAYOUT(NUM(version), NUM(first), NUM(count), NUM(length_bytes), NUM(crc32c));
+#undef TYPE
+#define TYPE struct dfs_client_put
+static const struct dfs_layout client_put =
+    LAYOUT(STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version),
+           NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from));
+#undef TYPE
+#define TYPE struct dfs_client_get
+static const struct dfs_layout client_get =
+    LAYOUT(STRING(path), NUM(version), NUM(first), NUM(last), NUM(ordered), ID(file));
+#undef TYPE
+#define TYPE struct dfs_client_cancel
+static const struct dfs_layout client_cancel = LAYOUT(NUM(command));
+#undef TYPE
+#define TYPE struct dfs_auth_user
+static const struct dfs_layout auth_user = LAYOUT(STRING(user), STRING(password), STRING(scope), NUM(expires_s));
+#undef TYPE
+#define TYPE struct dfs_auth_answer
+const struct dfs_layout script_auth_result = LAYOUT(NUM(status), STRING(words), LIST(users, auth_user));
+#undef TYPE
+#define TYPE struct dfs_client_config
+static const struct dfs_layout client_config =
+    LAYOUT(ADDR(auth), ADDR(meta), NUM(parallel), NUM(frame_bytes), NUM(pool_bytes), NUM(request_timeout_ns),
+           NUM(hedge_after_ns), NUM(give_up_after_ns), NUM(is_long_lived), NUM(unsealed), NUM(least_version),
+           NUM(protocol_cap));
+#undef TYPE
+#define TYPE struct dfs_files_config
+static const struct dfs_layout files_config =
+    LAYOUT(PART(client, client_config), STRING(root), NUM(durability), NUM(stage_bytes), NUM(memory_bytes),
+           NUM(keep_ns), NUM(has_writeback_cache), NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file),
+           NUM(bounds.stream), NUM(bounds.whole), NUM(bounds.folder_page));
+#undef TYPE
+#define TYPE struct dfs_auth_config
+static const struct dfs_layout auth_config =
+    LAYOUT(ID(cluster), CHARS(issuer), NUM(login_lifetime_ns), NUM(login_rate), NUM(conns_max), NUM(fresh_store),
+           NUM(follows), ADDR(follow), NUM(follow_limit_ns));
+#undef TYPE
+#define TYPE struct dfs_meta_config
+static const struct dfs_layout meta_config =
+    LAYOUT(ID(cluster), KEY(root), NUM(replication), NUM(trash_keep_ns), NUM(maintenance_ns), NUM(repair_grace_ns),
+           NUM(journal_move), NUM(force), NUM(seals), NUM(has_clear_bulk), NUM(conns_max), NUM(data_secrets_count),
+           NUM(data_secrets[0].number), KEY(data_secrets[0].key), NUM(data_secrets[1].number), KEY(data_secrets[1].key),
+           NUM(lost_secrets_count), NUM(lost_secrets[0].number));
+#undef TYPE
+#define TYPE struct dfs_data_config
+static const struct dfs_layout data_config = LAYOUT(ID(cluster), CHARS(name), CHARS(zone), CHARS(host), NUM(filesystem),
+                                                    NUM(capacity_bytes), NUM(conns_max), NUM(accept_older_journal));
+#undef TYPE
+static const struct dfs_layout none = {.fields = (const struct dfs_field[1]){{0}}};
+
+#define AUTH(NAME, layout) \
+    { \
+        DFS_ROLE_AUTH, DFS_AUTH_##NAME, #NAME, &(layout), "" \
+    }
+#define CLIENT(NAME, layout, defaults) \
+    { \
+        SCRIPT_CLIENT, DFS_CLIENT_##NAME, #NAME, &(layout), defaults \
+    }
+#define FILES(NAME, layout, defaults) \
+    { \
+        SCRIPT_CLIENT, DFS_FILES_##NAME, #NAME, &(layout), defaults \
+    }
+
+static const struct script_command commands[] = {
+    AUTH(RELOAD, none),
+    AUTH(USER_LIST, none),
+    AUTH(KEY_ROTATE, none),
+    AUTH(KEY_REPLACE, none),
+    AUTH(PROMOTE, none),
+    AUTH(STOP, none),
+    AUTH(USER_SET, auth_user),
+    AUTH(USER_REMOVE, auth_user),
+    AUTH(USER_LOGOUT, auth_user),
+    {DFS_ROLE_META, DFS_META_STOP, "STOP", &none, ""},
+    {DFS_ROLE_META, DFS_META_CHECKPOINT, "CHECKPOINT", &none, ""},
+    {DFS_ROLE_META, DFS_META_BRAKE_RELEASE, "BRAKE_RELEASE", &none, ""},
+    {DFS_ROLE_DATA, DFS_DATA_LEAVE, "LEAVE", &none, ""},
+    {DFS_ROLE_DATA, DFS_DATA_RECONNECT, "RECONNECT", &none, ""},
+    CLIENT(LOGIN, client_login, "user= password="),
+    CLIENT(SET_TOKEN, client_token, "token="),
+    CLIENT(PUT, client_put, "path= rereadable=1"),
+    CLIENT(GET, client_get, "path= last=-1"),
+    CLIENT(CANCEL, client_cancel, ""),
+    CLIENT(CLOSE, none, ""),
+    CLIENT(KEEP, none, ""),
+    FILES(LOOKUP, files_name, "parent=1 name="),
+    FILES(FORGET, files_forget, "times=1"),
+    FILES(GET_ATTRIBUTES, files_node, ""),
+    FILES(SET_ATTRIBUTES, files_set, ""),
+    FILES(READ_LINK, files_node, ""),
+    FILES(MAKE_FOLDER, files_make, "parent=1 name= mode=0755"),
+    FILES(MAKE_LINK, files_make, "parent=1 name= target="),
+    FILES(REMOVE, files_name, "parent=1 name="),
+    FILES(REMOVE_FOLDER, files_name, "parent=1 name="),
+    FILES(RENAME, files_rename, "parent=1 name= to_parent=1 to_name="),
+    FILES(CREATE, files_make, "parent=1 name= mode=0644 reads=1 writes=1"),
+    FILES(OPEN, files_open, "reads=1"),
+    FILES(READ, files_read, "bytes=1MB"),
+    FILES(WRITE, files_write, ""),
+    FILES(FLUSH, files_handle, "owner=1"),
+    FILES(SYNC, files_handle, ""),
+    FILES(RELEASE, files_handle, ""),
+    FILES(OPEN_FOLDER, files_node, ""),
+    FILES(READ_FOLDER, files_read_folder, "most=100"),
+    FILES(SPACE, none, ""),
+    FILES(INTERRUPT, files_interrupt, ""),
+    FILES(LOCK, files_lock, "owner=1 type=2 last=-1"),
+    FILES(TEST_LOCK, files_lock, "owner=1 type=2 last=-1"),
+    FILES(LEAVE, none, ""),
+    FILES(STOP, none, ""),
+};
+
+bool script_command_find(const struct sim_node *node, const char *name, struct script_command *ret_command)
+{
+    uint32_t number;
+
+    for (size_t i = 0; i < SCRIPT_COUNT(commands); i++) {
+        *ret_command = commands[i];
+        if (commands[i].role == node->role && strcmp(commands[i].name, name) == 0 &&
+            (node->is_mount || commands[i].code < DFS_FILES_LOOKUP))
+            return true;
+    }
+    if (node->role != SCRIPT_CLIENT || !dfs_message_find(name, &number))
+        return false;
+    *ret_command =
+        (struct script_command){SCRIPT_CLIENT, DFS_CLIENT_REQUESTS + number, name, dfs_message_layout(number), ""};
+    return dfs_client_request_of(ret_command->code) != 0;
+}
+
+const struct dfs_layout *script_config_of(const struct sim_node *node)
+{
+    if (node->role == SCRIPT_CLIENT || node->role == DFS_ROLE_CLIENT)
+        return node->is_mount ? &files_config : &client_config;
+    return node->role == DFS_ROLE_AUTH ? &auth_config : node->role == DFS_ROLE_META ? &meta_config : &data_config;
+}
