@@ -164,9 +164,10 @@ static void check_rate(struct sim_console *console)
     sim_console_subject(console, "wrong passwords");
     while (attempts < 2 * rate && sim_console_login(console, "guest", "wrong") == DFS_LOGIN_FAILED)
         attempts++;
-    const uint64_t failed_logins = sim_metric(auth, "logins_failed") - before; /* includes the client's retries */
+    const uint64_t failed_logins = sim_metric(auth, "logins_failed") - before; /* includes retries and other users */
 
-    SIM_WITHIN(console, failed_logins, rate, rate + rate * (sim_run_time(console->run) - begin) / (60 * DFS_SECONDS));
+    SIM_WITHIN(console, failed_logins, rate, UINT64_MAX);
+    SIM_WITHIN(console, attempts, 0, rate + rate * (sim_run_time(console->run) - begin) / (60 * DFS_SECONDS));
     if (attempts < 2 * rate)
         (void)sim_console_status(console, "LOGIN", console->status, DFS_RATE_LIMITED);
 }
