@@ -315,9 +315,13 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
                   text(result, "verdict"));
     if (json_is_string(json_object_get(result, "drawn")))
         (void)fprintf(out, "  drawn        %s\n", text(result, "drawn"));
-    (void)fprintf(out, "  simulated    %.3f s, %s events, %s messages; trace hash %s\n",
-                  (double)integer(result, "virtual_ms") / 1e3, sim_grouped((uint64_t)integer(result, "events"), events),
-                  sim_grouped((uint64_t)integer(result, "messages"), messages), text(result, "trace_hash"));
+    if (json_is_true(json_object_get(stats, "real")))
+        (void)fprintf(out, "  real time    %.3f s\n", (double)integer(result, "virtual_ms") / 1e3);
+    else
+        (void)fprintf(out, "  simulated    %.3f s, %s events, %s messages; trace hash %s\n",
+                      (double)integer(result, "virtual_ms") / 1e3,
+                      sim_grouped((uint64_t)integer(result, "events"), events),
+                      sim_grouped((uint64_t)integer(result, "messages"), messages), text(result, "trace_hash"));
     print_operations(out, json_object_get(result, "operations"));
     sim_report_times(out, "  latency      ", json_object_get(result, "operations"));
     print_random_faults(out, json_object_get(stats, "random_faults"));
