@@ -27,7 +27,7 @@ struct asked {
     bool is_composed;
     uint64_t arrival;      /* counts requests */
     bool is_parked;        /* after the previous step */
-    bool is_refused;       /* it was parked for too long, and has changed nothing */
+    bool is_undecided;     /* it has no outcome: it waits, or its client must retry */
     bool is_new;           /* it has arrived in this step */
     struct dfs_id planned; /* OPEN: the file that was promised; zeros: none yet */
     dfs_time_ns at;
@@ -440,10 +440,10 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     dfs_list_each(at, &state->asked)
     {
         struct asked *asked = dfs_container_of(at, struct asked, link);
-        const bool was_parked = asked->is_parked;
 
         asked->is_parked = asked->is_new && sim_watch_is_parked(meta, asked->request, &asked->asks.operation);
-        asked->is_refused |= was_parked && !asked->is_parked && !sim_watch_is_decided(meta, &asked->asks.operation);
+        asked->is_undecided = (asked->is_new || asked->is_undecided) && asked->asks.verb != SIM_TREE_LEAVE &&
+                              !sim_watch_is_decided(meta, &asked->asks.operation);
         asked->is_new = false;
     }
 }
@@ -667,8 +667,14 @@ static void on_answer(struct sim_run *run, void *arg, const struct sim_seen *see
     struct asked *asked = NULL;
 
     (void)when;
-    if (!state->is_on || seen->message->from != sim_cluster_meta_host(run->cluster))
+    if (!state->is_on)
         return;
+    if (seen->message->from != sim_cluster_meta_host(run->cluster)) {
+        /* A deposed leader's late reply gives its client an entry number that the model cannot learn any more. */
+        if (seen->number == DFS_MSG_MADE)
+            sim_trees_give_up(&state->trees);
+        return;
+    }
     dfs_list_each(at, &state->asked)
     {
         asked = dfs_container_of(at, struct asked, link);
@@ -709,7 +715,7 @@ static void ended(const struct sim_run *run, struct state *state)
     {
         struct asked *asked = dfs_container_of(at, struct asked, link);
 
-        if (!asked->is_passed && !asked->is_parked && !asked->is_refused && sim_tree_changes(asked->asks.verb) &&
+        if (!asked->is_passed && !asked->is_parked && !asked->is_undecided && sim_tree_changes(asked->asks.verb) &&
             !operation_of(state, &asked->asks.operation)->is_answered)
             open[count++] = request_now(state, asked);
     }

@@ -144,7 +144,7 @@ static void cluster(struct swarm *swarm)
     if (words->bounds.meta_strays < REMOVALS_FEW || words->bounds.meta_removals_per_node < REMOVALS_FEW ||
         settings->remove_page < REMOVALS_FEW || words->bounds.data_peers_out < STREAMS_FEW ||
         words->bounds.client_streams < STREAMS_FEW || settings->parallel < STREAMS_FEW ||
-        words->bounds.meta_answers_per_peer < ANSWERS_FEW)
+        words->bounds.meta_answers_per_peer < ANSWERS_FEW || words->bounds.client_nodes < STREAMS_FEW)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
     if (words->bounds.data_writes < WRITES_FEW)
         swarm->scenario->admin.commands = 0;
