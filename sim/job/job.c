@@ -9,6 +9,7 @@
 #include "sim/report/perfetto.h"
 #include "sim/report/progress.h"
 #include "sim/job/crash.h"
+#include "sim/job/heap.h"
 #include "sim/job/process.h"
 #include "sim/job/record.h"
 #include "sim/swarm/swarm.h"
@@ -176,6 +177,8 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
                                             .events_max = job->events_max,
                                             .attach = attach,
                                             .attach_arg = attachments};
+
+    sim_heap_begin();
     struct sim_run *run = sim_run_new(scenario, &options);
     json_t *outcome;
 
@@ -199,6 +202,7 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
     sim_pcap_free(attachments->pcap);
     sim_perfetto_free(attachments->perfetto);
     sim_history_free(attachments->history);
+    sim_heap_end();
     return outcome;
 }
 

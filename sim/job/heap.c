@@ -1,0 +1,185 @@
+#include "sim/job/heap.h"
+
+#include "core/base/assert.h"
+#include "core/base/list.h"
+#include "core/base/map.h"
+#include "core/base/mem.h"
+#include "sim/job/symbols.h"
+
+#include <dlfcn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GUARD_BYTES 32
+/* Only the start of an allocation is filled. Larger ones mostly hold file data, which has checksums. */
+#define FILL_BYTES 2048
+/* Freed memory is not reused until this many further allocations were freed. Large buffers are reused at once, which
+ * keeps them in the processor's cache. */
+#define QUARANTINE_SLOTS 256
+#define QUARANTINE_BYTES_MAX 8192
+/* Limits the overhead in clusters with millions of blocks. Further allocations are not checked. */
+#define ALLOCATIONS_MAX 50000
+
+struct allocation {
+    uint8_t *key; /* equals `bytes` */
+    size_t count;
+    const void *caller;
+    struct dfs_list link;                  /* unlinked: freed */
+    _Alignas(max_align_t) uint8_t bytes[]; /* followed by the guard */
+};
+
+static struct {
+    bool is_on; /* false also while the map allocates for itself */
+    uint8_t pattern[FILL_BYTES];
+    struct dfs_map by_address;
+    struct dfs_list live;
+    struct allocation *quarantine[QUARANTINE_SLOTS];
+    size_t frees;
+} heap;
+
+__typeof__(dfs_alloc) __real_dfs_alloc, __wrap_dfs_alloc, __real_dfs_alloc_zero, __wrap_dfs_alloc_zero;
+__typeof__(dfs_alloc_zero_array) __real_dfs_alloc_zero_array, __wrap_dfs_alloc_zero_array;
+__typeof__(dfs_realloc_array) __real_dfs_realloc_array, __wrap_dfs_realloc_array;
+__typeof__(dfs_free) __real_dfs_free, __wrap_dfs_free;
+
+static _Noreturn void fail(const struct allocation *allocation, const char *error)
+{
+    char name[SIM_SYMBOL_BYTES];
+    char text[SIM_SYMBOL_BYTES + 128];
+
+    sim_symbol_name(allocation->caller, name);
+    (void)snprintf(text, sizeof text, "%s: %zu bytes allocated by %s", error, allocation->count, name);
+    dfs_panic(__FILE__, __LINE__, __func__, text);
+}
+
+static size_t filled_bytes(size_t count)
+{
+    return count < FILL_BYTES ? count : FILL_BYTES;
+}
+
+/* Absurd sizes are left to the real functions, which reject them. */
+static bool is_checked(size_t count, size_t size)
+{
+    return heap.is_on && heap.by_address.count < ALLOCATIONS_MAX && count <= INT32_MAX && size <= INT32_MAX;
+}
+
+static struct allocation *find(void *memory)
+{
+    return heap.is_on && memory != NULL ? dfs_map_find(&heap.by_address, &memory) : NULL;
+}
+
+static void *allocate(size_t count, bool is_zeroed, const void *caller)
+{
+    const size_t total = sizeof(struct allocation) + count + GUARD_BYTES;
+    struct allocation *allocation = is_zeroed ? __real_dfs_alloc_zero(total) : __real_dfs_alloc(total);
+
+    allocation->key = allocation->bytes;
+    allocation->count = count;
+    allocation->caller = caller;
+    if (!is_zeroed)
+        memcpy(allocation->bytes, heap.pattern, filled_bytes(count));
+    memcpy(allocation->bytes + count, heap.pattern, GUARD_BYTES);
+    dfs_list_push(&heap.live, &allocation->link);
+    heap.is_on = false;
+    dfs_map_insert(&heap.by_address, allocation);
+    heap.is_on = true;
+    return allocation->bytes;
+}
+
+static void release(struct allocation *allocation)
+{
+    if (allocation == NULL)
+        return;
+    if (memcmp(allocation->bytes, heap.pattern, filled_bytes(allocation->count)) != 0)
+        fail(allocation, "write after free");
+    heap.is_on = false;
+    (void)dfs_map_remove(&heap.by_address, &allocation->key);
+    heap.is_on = true;
+    __real_dfs_free(allocation);
+}
+
+void __wrap_dfs_free(void *memory)
+{
+    struct allocation *allocation = find(memory);
+
+    if (allocation == NULL) {
+        __real_dfs_free(memory);
+        return;
+    }
+    if (!dfs_list_linked(&allocation->link))
+        fail(allocation, "double free");
+    if (memcmp(allocation->bytes + allocation->count, heap.pattern, GUARD_BYTES) != 0)
+        fail(allocation, "buffer overflow");
+    dfs_list_remove(&allocation->link);
+    memcpy(allocation->bytes, heap.pattern, filled_bytes(allocation->count));
+    if (allocation->count > QUARANTINE_BYTES_MAX) {
+        release(allocation);
+        return;
+    }
+    struct allocation **slot = &heap.quarantine[heap.frees++ % QUARANTINE_SLOTS];
+
+    release(*slot);
+    *slot = allocation;
+}
+
+void *__wrap_dfs_alloc(size_t bytes)
+{
+    return is_checked(bytes, 1) ? allocate(bytes, false, __builtin_return_address(0)) : __real_dfs_alloc(bytes);
+}
+
+void *__wrap_dfs_alloc_zero(size_t bytes)
+{
+    return is_checked(bytes, 1) ? allocate(bytes, true, __builtin_return_address(0)) : __real_dfs_alloc_zero(bytes);
+}
+
+void *__wrap_dfs_alloc_zero_array(size_t count, size_t size)
+{
+    return is_checked(count, size) ? allocate(count * size, true, __builtin_return_address(0))
+                                   : __real_dfs_alloc_zero_array(count, size);
+}
+
+/* A small array always moves, which exposes stale pointers into it. A large one is no longer checked, because copying it
+ * for each new element would take quadratic time. */
+void *__wrap_dfs_realloc_array(void *array, size_t count, size_t size)
+{
+    const struct allocation *old = find(array);
+
+    if (array != NULL && old == NULL)
+        return __real_dfs_realloc_array(array, count, size);
+    void *moved = is_checked(count, size) && (old == NULL || old->count <= QUARANTINE_BYTES_MAX)
+                      ? allocate(count * size, false, __builtin_return_address(0))
+                      : __real_dfs_realloc_array(NULL, count, size);
+
+    if (old != NULL) {
+        memcpy(moved, array, old->count < count * size ? old->count : count * size);
+        __wrap_dfs_free(array);
+    }
+    return moved;
+}
+
+void sim_heap_begin(void)
+{
+    DFS_ASSERT(!heap.is_on);
+    if (dlsym(RTLD_DEFAULT, "__asan_init") != NULL)
+        return;
+    /* Determinism tests set this variable to vary the content of new memory. Neither pattern is a valid pointer. */
+    memset(heap.pattern, getenv("MALLOC_PERTURB_") == NULL ? 0xA5 : 0x5A, sizeof heap.pattern);
+    dfs_map_init(&heap.by_address, offsetof(struct allocation, key), sizeof(void *), 0);
+    dfs_list_init(&heap.live);
+    heap.is_on = true;
+}
+
+void sim_heap_end(void)
+{
+    if (!heap.is_on)
+        return;
+    for (size_t i = 0; i < QUARANTINE_SLOTS; i++) {
+        release(heap.quarantine[i]);
+        heap.quarantine[i] = NULL;
+    }
+    if (!dfs_list_empty(&heap.live))
+        fail(dfs_container_of(heap.live.next, struct allocation, link), "memory leak");
+    heap.is_on = false;
+    dfs_map_close(&heap.by_address);
+}
