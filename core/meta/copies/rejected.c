@@ -50,7 +50,7 @@ static void tell_server(struct dfs_meta *meta, meta_copy_no copy)
     const struct meta_node *node = meta_node_at(meta, meta_blockmap_copy(meta->map, copy)->node);
     const struct dfs_block_id id = id_of(meta, meta_copy_block(meta->map, copy));
 
-    if (node->control.peer != NULL && node->member.present)
+    if (node->control.peer != NULL && node->member.present && !node->member.join_pending)
         meta_position_tell_rejected(meta, node->control.peer, &id);
 }
 

@@ -72,7 +72,7 @@ void meta_position_tell_all(struct dfs_meta *meta)
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
 
-        if (node->control.peer != NULL && node->member.present)
+        if (node->control.peer != NULL && node->member.present && !node->member.join_pending)
             meta_position_tell(meta, node->control.peer);
     }
 }
