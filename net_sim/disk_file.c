@@ -562,3 +562,16 @@ const struct sim_file *sim_disk_find(const struct sim_disk *disk, enum sim_view 
             return at->file;
     return NULL;
 }
+
+size_t sim_disk_open_files(const struct sim_disk *disk)
+{
+    size_t count = 0;
+
+    dfs_list_each(at, &disk->active)
+    {
+        const struct sim_file *file = dfs_container_of(at, struct sim_file, of_disk);
+
+        count += file->open && file->name != NULL && !file->broken;
+    }
+    return count;
+}

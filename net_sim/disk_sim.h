@@ -143,6 +143,9 @@ uint64_t sim_file_version(const struct sim_file *file);
 /* When a fault last flipped a bit of this file; DFS_NEVER: never. */
 dfs_time_ns sim_disk_rotted_at(const struct sim_disk *disk, const struct sim_file *file);
 
+/* The number of files that were created and not yet published, removed or forgotten. */
+size_t sim_disk_open_files(const struct sim_disk *disk);
+
 /* When the disk vanished; DFS_NEVER: it has not. */
 dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk);
 

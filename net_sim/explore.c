@@ -793,3 +793,8 @@ void sim_explorer_end(struct sim_explorer *explorer)
         }
     }
 }
+
+bool sim_world_is_explored(const struct sim_world *world)
+{
+    return world->frame_by_frame;
+}

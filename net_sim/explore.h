@@ -106,4 +106,7 @@ uint64_t sim_explorer_history(struct sim_explorer *explorer, const struct sim_ho
  * machine and no crash can tell them apart. */
 uint64_t sim_disk_fingerprint(const struct sim_disk *disk);
 
+/* Whether an explorer decides the order of events, which may then be delayed or lost without a fault. */
+bool sim_world_is_explored(const struct sim_world *world);
+
 #endif

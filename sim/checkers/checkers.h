@@ -51,6 +51,9 @@ extern const struct sim_checker sim_checker_status;
 extern const struct sim_checker sim_checker_metrics;
 extern const struct sim_checker sim_checker_accounts;
 extern const struct sim_checker sim_checker_commands;
+extern const struct sim_checker sim_checker_replies;
+extern const struct sim_checker sim_checker_retries;
+extern const struct sim_checker sim_checker_resources;
 
 /* Finds the data server by the id that a message or a trace names. UINT32_MAX: the cluster has none with this id. */
 uint32_t sim_checker_data_index(const struct sim_run *run, const struct dfs_id *id);

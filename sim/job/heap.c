@@ -91,7 +91,8 @@ static void release(struct allocation *allocation)
 {
     if (allocation == NULL)
         return;
-    if (memcmp(allocation->bytes, heap.pattern, filled_bytes(allocation->count)) != 0)
+    if (allocation->count <= QUARANTINE_BYTES_MAX &&
+        memcmp(allocation->bytes, heap.pattern, filled_bytes(allocation->count)) != 0)
         fail(allocation, "write after free");
     heap.is_on = false;
     (void)dfs_map_remove(&heap.by_address, &allocation->key);
@@ -139,8 +140,8 @@ void *__wrap_dfs_alloc_zero_array(size_t count, size_t size)
                                    : __real_dfs_alloc_zero_array(count, size);
 }
 
-/* A small array always moves, which exposes stale pointers into it. A large one is no longer checked, because copying it
- * for each new element would take quadratic time. */
+/* A small array always moves, which exposes stale pointers into it. A large one is no longer checked, because copying
+ * it for each new element would take quadratic time. */
 void *__wrap_dfs_realloc_array(void *array, size_t count, size_t size)
 {
     const struct allocation *old = find(array);
@@ -170,7 +171,7 @@ void sim_heap_begin(void)
     heap.is_on = true;
 }
 
-void sim_heap_end(void)
+void sim_heap_end(bool checks_leaks)
 {
     if (!heap.is_on)
         return;
@@ -178,7 +179,7 @@ void sim_heap_end(void)
         release(heap.quarantine[i]);
         heap.quarantine[i] = NULL;
     }
-    if (!dfs_list_empty(&heap.live))
+    if (checks_leaks && !dfs_list_empty(&heap.live))
         fail(dfs_container_of(heap.live.next, struct allocation, link), "memory leak");
     heap.is_on = false;
     dfs_map_close(&heap.by_address);

@@ -8,9 +8,11 @@
 #ifndef DFS_SIM_JOB_HEAP_H
 #define DFS_SIM_JOB_HEAP_H
 
-/* Everything that is allocated between the two calls must be freed between them. Under AddressSanitizer, both do
- * nothing. */
+#include <stdbool.h>
+
+/* Checks the memory that is allocated between the two calls. Under AddressSanitizer, both do nothing. Leaked memory
+ * must not be freed later. */
 void sim_heap_begin(void);
-void sim_heap_end(void);
+void sim_heap_end(bool checks_leaks);
 
 #endif

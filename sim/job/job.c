@@ -194,6 +194,8 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
         json_decref(outcome);
         outcome = cannot_write(job->record_file);
     }
+    const bool has_passed = run->verdict == SIM_PASS;
+
     sim_crash_follow(NULL);
     sim_run_free(run);
     sim_record_free(attachments->record);
@@ -202,7 +204,7 @@ static json_t *run_scenario(const struct sim_job *job, const struct sim_scenario
     sim_pcap_free(attachments->pcap);
     sim_perfetto_free(attachments->perfetto);
     sim_history_free(attachments->history);
-    sim_heap_end();
+    sim_heap_end(has_passed); /* an abort would hide the violations */
     return outcome;
 }
 

@@ -240,7 +240,10 @@ struct sim_cluster_words {
     X(status) \
     X(metrics) \
     X(accounts) \
-    X(commands)
+    X(commands) \
+    X(replies) \
+    X(retries) \
+    X(resources)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256

@@ -16,17 +16,24 @@ static void on_metric(void *arg, const char *name, const char *help, uint64_t va
         metric->value = value;
 }
 
-uint64_t sim_metric(struct sim_host *host, const char *name)
+void sim_metrics_each(struct sim_host *host,
+                      void (*each)(void *arg, const char *name, const char *help, uint64_t value), void *arg)
 {
     const struct sim_node *node = sim_host_user(host);
-    struct metric metric = {name, UINT64_MAX};
 
     if (node->role == DFS_ROLE_META)
-        dfs_meta_metrics(sim_host_machine(host), on_metric, &metric);
+        dfs_meta_metrics(sim_host_machine(host), each, arg);
     else if (node->role == DFS_ROLE_DATA)
-        dfs_data_metrics(sim_host_machine(host), on_metric, &metric);
+        dfs_data_metrics(sim_host_machine(host), each, arg);
     else if (node->role == DFS_ROLE_AUTH)
-        dfs_auth_metrics(sim_host_machine(host), on_metric, &metric);
+        dfs_auth_metrics(sim_host_machine(host), each, arg);
+}
+
+uint64_t sim_metric(struct sim_host *host, const char *name)
+{
+    struct metric metric = {name, UINT64_MAX};
+
+    sim_metrics_each(host, on_metric, &metric);
     return metric.value;
 }
 

@@ -6,6 +6,8 @@
 
 /* A metric of a running server. UINT64_MAX: it has none of this name. */
 uint64_t sim_metric(struct sim_host *host, const char *name);
+void sim_metrics_each(struct sim_host *host,
+                      void (*each)(void *arg, const char *name, const char *help, uint64_t value), void *arg);
 
 /* The number of failed health checks with this name, about `node` unless that is NULL. */
 uint32_t sim_findings(const struct dfs_m_health_done *health, const char *name, const struct dfs_id *node);
