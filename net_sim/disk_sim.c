@@ -273,7 +273,7 @@ static void rules_apply(struct sim_disk *disk, struct sim_disk_pending *pending)
             pending->misdirected = true;
             break;
         case SIM_DISK_FAULT_COUNT:
-            dfs_unreachable("rules_apply");
+            dfs_unreachable("unknown disk fault");
         }
     }
 }
@@ -810,7 +810,7 @@ void sim_disk_carry_out(struct sim_disk_pending *pending)
     case DFS_DISK_SPACE:
         break; /* calculated when the answer is sent */
     case DFS_DISK_VERB_COUNT:
-        dfs_unreachable("sim_disk_carry_out");
+        dfs_unreachable("unexpected disk operation");
     }
 }
 

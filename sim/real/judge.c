@@ -127,7 +127,7 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     case SIM_EXPECT_COUNT:
         break;
     }
-    dfs_unreachable("expected");
+    dfs_unreachable("unsupported expectation type");
 }
 
 /* Judges all expectations, in the form of `run --json`. *ret_failed becomes true when one did not come about. */

@@ -476,7 +476,8 @@ static void upgrades_vacuity(struct sim_run *run)
         is_planned = true;
     }
     if (is_planned)
-        sim_run_verdict(run, SIM_VACUOUS, "no host was upgraded: none restarted after its \"upgraded\" time");
+        sim_run_verdict(run, SIM_VACUOUS,
+                        "no host was upgraded: an upgrade needs a restart after the time given in \"upgraded\"");
 }
 
 void sim_run_end(struct sim_run *run)

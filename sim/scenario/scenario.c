@@ -31,7 +31,8 @@
 
 static const struct dfs_conf_key between_rows[] = {
     BETWEEN_ROW("latency", DFS_KEY_DURATION, DFS_KEY_SPREAD, latency, latency_seen, 0, LATENCY_MAX_NS,
-                "One-way latency, sampled for each message (default: the same as within a site).",
+                "One-way latency between sites. If this is a range, each message gets a random value from the range "
+                "(default: the same as within a site).",
                 SIM_DRAWN(80, 1 * SIM_MS, 30 * SIM_MS)),
     BETWEEN_ROW("loss", DFS_KEY_SHARE, 0, loss_ppb, loss_seen, 0, 0,
                 "Fraction of packets lost (default: the same as within a site). Between sites, packet loss also limits "
@@ -96,28 +97,34 @@ static const struct dfs_conf_key operator_rows[] = {
      .offset = offsetof(struct sim_operator_words, status_ns),
      .min = SIM_MS,
      SIM_DRAWN(50, 200 * SIM_MS, 1000 * SIM_MS),
-     .help = "Requests the cluster status at this interval. At the end, compares all reports with the disks."},
+     .help = "The simulated operator requests the cluster status at this interval. At the end of the run, the "
+             "cluster's reports are compared with the actual disk contents."},
     {.name = "accounts",
      .type = DFS_KEY_DURATION,
      .offset = offsetof(struct sim_operator_words, accounts_ns),
      .min = SIM_MS,
      SIM_DRAWN(20, 150 * SIM_MS, 600 * SIM_MS),
-     .help = "Changes or uses an account at this interval. At the end, tests scopes, rate limits and join tokens."},
+     .help = "The simulated operator changes or uses a user account at this interval. At the end of the run, the "
+             "operator also tests permissions, login rate limits and join tokens."},
     {.name = "commands",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_operator_words, commands),
      .max = 500,
      SIM_DRAWN(25, 20, 100),
-     .help = "Number of random commands on versions, the trash and properties to run at the end."},
+     .help = "Number of random commands that the simulated operator issues at the end of the run to test file "
+             "versions, the trash and file properties."},
     {.name = "shutdown",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_operator_words, shutdown),
      .default_text = "false",
      SIM_DRAWN(25, 1, 1),
-     .help = "At the end, takes a backup, removes a data server from the cluster, and stops the others cleanly."},
+     .help = "At the end of the run, the simulated operator backs up the metadata, removes one data server from the "
+             "cluster, and shuts down the other data servers."},
 };
 static const struct dfs_keytable operator_table = {
-    .name = "operator", SIM_ROWS(operator_rows), .help = "An operator whose commands are checked against a model."};
+    .name = "operator",
+    SIM_ROWS(operator_rows),
+    .help = "A simulated operator who runs administrative commands. The simulator checks the result of each command."};
 
 /* ---- Cluster --------------------------------------------------------------------------------------------------------------- */
 
@@ -155,8 +162,8 @@ static const struct dfs_conf_key mount_rows[] = {
      .offset = offsetof(struct sim_mount_words, large_bytes),
      .default_text = "20MB",
      SIM_DRAWN(60, 1000, 30000),
-     .help = "A mount treats a file above this size as large: it reads and uploads the file in parts, and may upload "
-             "before the file is closed. This can only lower the built-in thresholds."},
+     .help = "A mount reads and uploads files above this size in parts, and may start an upload before the file is "
+             "closed. A value above the mount's built-in thresholds has no effect."},
     {.name = "names_kept",
      .type = DFS_KEY_DURATION,
      .offset = offsetof(struct sim_mount_words, names_kept_ns),
@@ -174,7 +181,7 @@ static const struct dfs_conf_key mount_rows[] = {
      .default_text = "0",
      .max = 10000,
      .help = "After the run, make this many rounds of file system calls on the first two mounts, and compare each "
-             "result with an exact model. This is skipped while any fault lasts."},
+             "result with the expected one. The calls are skipped if a fault is still active."},
     {.name = "unmount",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_mount_words, unmount),
@@ -225,7 +232,7 @@ static const struct dfs_conf_key cluster_rows[] = {
      .min = 1,
      .max = SIM_METADATA_MAX,
      .default_text = "1",
-     SIM_NOT_DRAWN("--metadata runs the same seeds with several"),
+     SIM_NOT_DRAWN("random scenarios have one metadata server; use --metadata to run them with several"),
      .help = "Number of metadata servers, named `meta`, `meta2` and so on. Multiple servers share a journal in a "
              "simulated etcd, whose host name is `journal`."},
     {.name = "auth",
@@ -254,9 +261,9 @@ static const struct dfs_conf_key cluster_rows[] = {
      .offset = AT(mounts),
      .max = SIM_CLIENTS_MAX,
      .default_text = "0",
-     .help = "Number of clients with a mount, starting at c1. Workload steps that simulate programs, such as `edit` "
-             "and `log`, run on these clients. 0 means all clients if the workload has such steps, and none "
-             "otherwise."},
+     .help = "Number of clients that mount the file system, counted from c1. Workload steps that simulate programs, "
+             "such as `edit` and `log`, run on these clients. With 0, every client gets a mount if the workload "
+             "needs mounts."},
     {.name = "mount",
      .type = DFS_KEY_OBJECT,
      .offset = AT(mount),
@@ -344,8 +351,8 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "1",
      SIM_NOT_DRAWN("files are small already"),
      .help = "The factor by which files, blocks and disks are scaled down to speed up the simulation. Times and "
-             "results are reported at full scale. They can differ from those of an unscaled run by a few percent, "
-             "partly because the 48-byte overhead of each block file is not scaled."},
+             "results are reported at full scale. The results can differ from those of an unscaled run by a few "
+             "percent."},
 };
 
 /* A run has many logins, and each costs real time. So scenarios use the cheapest unless they set it. */

@@ -106,7 +106,8 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
      .max = SIM_NETWORK_LATENCY_MAX_NS, \
      .default_text = (latency_default), \
      SIM_DRAWN(100, 20000, 2 * SIM_MS), \
-     .help = "Latency of each disk operation, chosen at random. Time spent waiting for earlier operations is added."}, \
+     .help = "Latency of a disk operation, not counting the time that it waits in the disk's queue. If this is a " \
+             "range, each operation gets a random value from the range."}, \
         {.name = "sync_latency", \
          .type = DFS_KEY_DURATION, \
          .flags = DFS_KEY_SPREAD, \
@@ -114,7 +115,7 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
          .seen = DFS_KEY_SEEN_AT(T, sync_latency_seen), \
          .max = SIM_NETWORK_LATENCY_MAX_NS, \
          SIM_DRAWN(30, 20000, 30 * SIM_MS), \
-         .help = "Latency of a sync (default: `latency`)."}, \
+         .help = "Latency of a disk sync (default: the value of `latency`)."}, \
     { \
         .name = "throughput", .type = DFS_KEY_RATE, .offset = offsetof(T, throughput_bytes_per_s), \
         .seen = DFS_KEY_SEEN_AT(T, throughput_seen), .min = 1, .default_text = (throughput_default), \
@@ -163,7 +164,9 @@ void sim_expect_defaults(struct sim_expect *expect);
     }
 #define SIM_NETWORK_ROWS(T, P) \
     SIM_NETWORK_ROW(T, P, "latency", DFS_KEY_DURATION, DFS_KEY_SPREAD, latency, latency_seen, 0, \
-                    SIM_NETWORK_LATENCY_MAX_NS, "One-way latency, sampled for each message (default: 0.2ms to 2ms).", \
+                    SIM_NETWORK_LATENCY_MAX_NS, \
+                    "One-way network latency. If this is a range, each message gets a random value from the " \
+                    "range (default: 0.2ms to 2ms).", \
                     SIM_DRAWN(100, 20000, 3 * SIM_MS)), \
         SIM_NETWORK_ROW(T, P, "loss", DFS_KEY_SHARE, 0, loss_ppb, loss_seen, 0, 0, \
                         "Fraction of packets lost. TCP packets are retransmitted; UDP datagrams are not.", \
@@ -178,8 +181,8 @@ void sim_expect_defaults(struct sim_expect *expect);
                         "Maximum delay of a reordered datagram (default: ten times the maximum latency).", \
                         SIM_DRAWN(20, 1 * SIM_MS, 100 * SIM_MS)), \
         SIM_NETWORK_ROW(T, P, "bandwidth", DFS_KEY_RATE, 0, bandwidth_bytes_per_s, bandwidth_seen, 1, 0, \
-                        "Bandwidth of each host in each direction, shared by all its traffic (default: unlimited). " \
-                        "In a `link` fault, it limits each link instead.", \
+                        "Bandwidth of each host in each direction, shared by all its traffic (default: " \
+                        "unlimited). In a `link` fault, the limit applies to each pair of hosts instead.", \
                         SIM_DRAWN(100, 10 * SIM_MB, 125 * SIM_MB)), \
         SIM_NETWORK_ROW(T, P, "queue", DFS_KEY_DURATION, 0, queue_ns, queue_seen, 1, SIM_NETWORK_LATENCY_MAX_NS, \
                         "Maximum time that a datagram may be queued before it is dropped (default: 100ms).", \

@@ -344,7 +344,7 @@ static json_t *expect_json(const struct sim_expect *expect)
         put_duration(object, "by", expect->by_ns);
         break;
     case SIM_EXPECT_COUNT:
-        dfs_unreachable("expect_json");
+        dfs_unreachable("unknown expectation type");
     }
     put_rows(object, &sim_expect_table, rest, defaults);
     json_decref(bounds);

@@ -64,7 +64,7 @@ static enum sim_operation_kind draw_kind(const struct sim_mix *mix)
             return (enum sim_operation_kind)i;
         at -= weight;
     }
-    dfs_unreachable("draw_kind");
+    dfs_unreachable("the random choice is out of range");
 }
 
 /* Paths ------------------------------------------------------------------------------------------------------------------ */

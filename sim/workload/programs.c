@@ -456,7 +456,7 @@ static void next(struct program *program)
         read_file(program);
         return;
     default:
-        dfs_unreachable("next");
+        dfs_unreachable("unexpected workload operation");
     }
 }
 
