@@ -157,6 +157,7 @@ static void check_rate(struct sim_console *console)
     const dfs_time_ns begin = sim_run_time(console->run);
     struct sim_host *auth = console->run->cluster->auth_primary->host;
     const uint64_t before = sim_metric(auth, "logins_failed");
+    const uint64_t servers = console->run->cluster->options.has_auth2 ? 2 : 1; /* each has its own limit */
     uint64_t attempts = 0;
 
     if (rate > RATE_TESTED_MAX)
@@ -167,7 +168,8 @@ static void check_rate(struct sim_console *console)
     const uint64_t failed_logins = sim_metric(auth, "logins_failed") - before; /* includes retries and other users */
 
     SIM_WITHIN(console, failed_logins, rate, UINT64_MAX);
-    SIM_WITHIN(console, attempts, 0, rate + rate * (sim_run_time(console->run) - begin) / (60 * DFS_SECONDS));
+    SIM_WITHIN(console, attempts, 0,
+               servers * (rate + rate * (sim_run_time(console->run) - begin) / (60 * DFS_SECONDS)));
     if (attempts < 2 * rate)
         (void)sim_console_status(console, "LOGIN", console->status, DFS_RATE_LIMITED);
 }
