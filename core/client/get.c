@@ -429,8 +429,8 @@ static void open_answered(struct client_request *request, const struct dfs_incom
         if (!here && get->end > get->first) {
             if (!look_elsewhere(get, m)) {
                 dfs_client_get_fail(get, DFS_BAD_REQUEST,
-                                    "the metadata server's list of blocks lacks the start of the requested range; "
-                                    "check that the dfs versions are compatible");
+                                    "the metadata server returned an incomplete block list for this file; "
+                                    "check that the client and server versions are compatible");
                 return;
             }
             DFS_GATE_STAY(&get->client->env, &dfs_client_get_gate, get->phase, "get_plan");

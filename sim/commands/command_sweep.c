@@ -111,10 +111,10 @@ static enum dfs_status source_read(const struct sim_sweep *sweep, struct sim_sou
         return status;
     }
     if (sweep->own_seeds && !sim_own_seed(source, &first)) {
-        (void)snprintf(
-            ret_error->text, sizeof ret_error->text,
-            "%s has no seed for --seeds own; add a sentence such as \"Seed 1.\" at the end of its \"description\"",
-            file);
+        (void)snprintf(ret_error->text, sizeof ret_error->text,
+                       "%s has no seed. The option \"--seeds own\" reads it from the end of the \"description\"; "
+                       "append, for example, \"Seed 1.\"",
+                       file);
         return ret_error->status = DFS_BAD_CONFIG;
     }
     for (uint64_t seed = first; seed <= first + (sweep->own_seeds ? 0 : more) && status == DFS_OK; seed++) {

@@ -337,8 +337,8 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
     if (restored.is_inconsistent)
         (void)fprintf(stderr,
                       "dfs: warning: %s has a checkpoint (metadata snapshot) but not the journal files (batches-*) "
-                      "that belong to it. Files that changed while the checkpoint was being written may have been "
-                      "restored into the trash. If possible, restore from a complete copy of the data directory.\n",
+                      "that belong to it. Files that changed while the checkpoint was being written may be missing; "
+                      "look for them in the trash. If possible, restore from a complete copy of the data directory.\n",
                       from);
     if (cli->json) {
         cli_print_json(json_pack("{s:o, s:o, s:o, s:o}", "directory", cli_json_name(directory), "files",

@@ -18,7 +18,7 @@
 #define DATA_COUNTERS(X) \
     X(joins, "Join requests that this data server sent to the metadata server") \
     X(joined, "Requests to join the cluster that the metadata server accepted") \
-    X(resumed, "Times that this server reconnected to the metadata server without having to rejoin the cluster") \
+    X(resumed, "Times that this server reconnected to the metadata server without having to resend its block list") \
     X(heartbeats, "Heartbeats sent, including retransmissions") \
     X(heartbeats_acknowledged, "Heartbeats acknowledged") \
     X(datagrams_refused, "UDP datagrams received that were not a valid heartbeat acknowledgement") \
