@@ -236,8 +236,8 @@ static void on_data(struct sim_run *run, void *arg, const struct sim_seen *seen,
                           transfer->index);
     if (message->bulk_is_checked && !is_for_client && sim_message_number(message) != DFS_TYPE_BLOCK_DATA_2)
         sim_run_violation(run, "sealed", message->from,
-                          "sent block %u without protection against tampering: neither the client nor the connection "
-                          "authenticates its data",
+                          "sent block %u without protection against tampering: it was sent with neither TLS nor "
+                          "authentication tags",
                           transfer->index);
     const struct dfs_m_block_data *data = is_from_client && !seen->altered ? sim_seen_body(run, seen) : NULL;
 

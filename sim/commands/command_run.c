@@ -165,8 +165,8 @@ static const struct sim_option options[] = {
     {.name = "why",
      .type = SIM_OPTION_FLAG,
      .offset = AT(why),
-     .help = "find the event that made a failure inevitable, by rerunning from many points with different random\n"
-             "numbers; can be combined only with --seed, --json, --suffixes and --time"},
+     .help = "for a failed run, find the event after which it fails regardless of later random choices;\n"
+             "can be combined only with --seed, --json, --suffixes and --time"},
     {.name = "suffixes",
      .argument = "N",
      .type = SIM_OPTION_NUMBER_32,

@@ -140,7 +140,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
     if (wanted.sweep.last == INT64_MAX && wanted.sweep.time_ns == 0)
         return sim_usage_error("an open-ended --seeds range requires --time");
     if (wanted.sweep.own_seeds && (argc == first || wanted.sweep.shards > 1))
-        return sim_usage_error("--seeds own requires at least one SCENARIO and cannot be combined with --shard");
+        return sim_usage_error("\"--seeds own\" requires a SCENARIO and cannot be combined with --shard");
     const size_t given = (size_t)(argc - first);
     struct sim_source *sources = dfs_alloc_zero_array(given + 1, sizeof *sources);
 

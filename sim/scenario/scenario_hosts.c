@@ -159,7 +159,9 @@ static enum dfs_status add(struct dfs_key_reader *reader, const struct dfs_json_
                            struct sim_host_ref ref)
 {
     if (refs->count == SIM_HOST_REFS_MAX)
-        return dfs_key_refuse(reader, node, "more than %d hosts are listed; use a set such as \"data\"",
+        return dfs_key_refuse(reader, node,
+                              "more than %d hosts are listed; "
+                              "name a group instead, such as \"data\" for all data servers",
                               SIM_HOST_REFS_MAX);
     refs->refs[refs->count++] = ref;
     return DFS_OK;

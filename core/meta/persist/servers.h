@@ -18,8 +18,8 @@
 
 #define META_WORDS_ETCD_FULL "the etcd database is full"
 #define META_REMEDY_ETCD_FULL \
-    "as etcd's root user, run etcdctl compact REVISION (see etcdctl endpoint status -w json), etcdctl " \
-    "defrag --cluster and etcdctl alarm disarm"
+    "as etcd's root user, get REVISION from etcdctl endpoint status -w json, then run: " \
+    "etcdctl compact REVISION; etcdctl defrag --cluster; etcdctl alarm disarm"
 #define META_REMEDY_ETCD_CERTIFICATE \
     "issue a new journal_certificate with etcd's CA, then run systemctl reload dfs-meta"
 
