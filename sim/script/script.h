@@ -17,7 +17,8 @@
  *
  *     arguments      FIELD=VALUE; @NAME copies the fields of the same name from a result that "as" has saved
  *     expectations   FIELD=VALUE, FIELD=LOW..HIGH, FIELD!=VALUE, FIELD~PART_OF_TEXT
- *     values         12, 0644, 5s, 1MB, 'a text', a host or a status, $NAME.FIELD, {x*300} for 300 times x
+ *     values         12, 0644, 5s, 1MB, 'a text', a host or a status, $NAME.FIELD, {x*300} for 300 times x,
+ *                    %7f for that byte
  *     data           runs of letters, with _ for zeros: a100_20b1
  */
 #ifndef DFS_SIM_SCRIPT_SCRIPT_H

@@ -48,11 +48,17 @@ static const char *expand(struct sim_script *script, const char *text, struct sc
             script_bytes_write(word, word->count, json_string_value(value), json_string_length(value));
         return text + count;
     }
+    if (text[0] == '%' && isxdigit((unsigned char)text[1]) && isxdigit((unsigned char)text[2])) {
+        const uint8_t byte = (uint8_t)strtoul((const char[]){text[1], text[2], '\0'}, NULL, 16);
+
+        script_bytes_write(word, word->count, &byte, 1);
+        return text + 3;
+    }
     if (text[0] == '{' && text[1] != '\0' && text[2] == '*') {
         count = strtoul(text + 3, &end, 10);
         if (*end == '}' && count <= REPEATS_MAX) {
-            while (count-- > 0)
-                script_bytes_write(word, word->count, text + 1, 1);
+            script_bytes_write(word, word->count, NULL, count);
+            memset(word->at + word->count - count, text[1], count);
             return end + 1;
         }
     }
