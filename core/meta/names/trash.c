@@ -90,6 +90,7 @@ void meta_on_purge(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         return;
     }
     number = version->version;
+    meta_audit(meta, peer, "version purged from the trash", body->path.at, body->path.count);
     meta_version_purge(meta, version);
     meta_change_outcome(meta, &body->operation, number);
     meta_changed_send(meta, peer, request, DFS_OK, number, NULL);
