@@ -134,6 +134,8 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, uint3
         (void)snprintf(words, sizeof words, "the shared journal is unavailable");
     else if (meta->journal->is_ahead)
         (void)snprintf(words, sizeof words, "etcd has lost data; %s", META_REMEDY_RECOVER);
+    else if (meta_standby_is_log_closed(meta))
+        (void)snprintf(words, sizeof words, "%s; the journal was moved out of etcd", why_unavailable(meta));
     else if (term->epoch == 0 || term->released != 0 || dfs_id_equal(&term->node, &meta->config.node))
         (void)snprintf(words, sizeof words, "%s, and there is no leader yet", why_unavailable(meta));
     else

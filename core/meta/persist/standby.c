@@ -28,6 +28,7 @@ struct meta_standby {
     struct dfs_arena arena;
     bool reading;
     bool has_yielded; /* it has logged why it does not take over */
+    bool was_closed;  /* it has logged that the journal was moved out of the log */
     bool is_verified; /* the log was seen to have the same newest batch as this server, or to be past it */
     bool diverges;    /* it has another one with that number */
     bool cut_off;     /* the last read had no answer */
@@ -242,6 +243,12 @@ static void on_end(struct dfs_meta *meta)
         take_over(meta);
         return;
     }
+    const bool is_closed = meta_standby_is_log_closed(meta);
+
+    if (is_closed && !meta->standby->was_closed)
+        dfs_trace_note(&meta->env, DFS_BAD_CONFIG, META_WORDS_JOURNAL_MOVED);
+    meta->standby->was_closed = is_closed;
+
     const dfs_time_ns claim_at = meta_lead_claim_at(lead);
 
     later(meta);
@@ -270,7 +277,7 @@ static bool may_recover(struct dfs_meta *meta, const struct dfs_log_done *done)
 /* A journal that was moved out of the log has closed it for ever. Any other one may have newer changes. */
 static bool may_move_over(struct dfs_meta *meta)
 {
-    if (meta->lead->term.timeout_ns == DFS_NEVER || meta->config.force)
+    if (meta_standby_is_log_closed(meta) || meta->config.force)
         return true;
     meta_fail(meta, DFS_EXISTS,
               "etcd already has a journal for this cluster; to discard it, for example after restoring a "
@@ -400,6 +407,11 @@ static void on_read(struct dfs_meta *meta, const struct dfs_log_done *done)
         standby->read_at = meta->now;
     else
         on_end(meta);
+}
+
+bool meta_standby_is_log_closed(const struct dfs_meta *meta)
+{
+    return meta->lead->term.timeout_ns == DFS_NEVER;
 }
 
 bool meta_standby_is_cut_off(const struct dfs_meta *meta)

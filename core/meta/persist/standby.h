@@ -35,4 +35,9 @@ void meta_standby_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
 /* Reads when it is time. Returns when it wants to be asked again. */
 dfs_time_ns meta_standby_step(struct dfs_meta *meta);
 
+/* After --move-journal local, no server can become leader through the log. */
+bool meta_standby_is_log_closed(const struct dfs_meta *meta);
+#define META_WORDS_JOURNAL_MOVED \
+    "the journal was moved out of etcd with --move-journal local, so this server cannot become leader; stop it"
+
 #endif
