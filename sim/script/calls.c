@@ -24,12 +24,17 @@ static struct script_call *call_of(const struct sim_script *script, uint64_t id)
     return call;
 }
 
+static enum dfs_status local_status(const struct client *client, uint64_t id, const char *operation)
+{
+    return strcmp(call_of(client->script, id)->fails, operation) == 0 ? DFS_IO : DFS_OK;
+}
+
 static size_t on_fill(void *arg, uint64_t source, uint64_t offset, uint8_t *bytes, size_t count,
                       enum dfs_status *ret_status)
 {
     const struct script_bytes *data = &call_of(((struct client *)arg)->script, source)->data;
 
-    *ret_status = DFS_OK;
+    *ret_status = local_status(arg, source, "read");
     if (offset >= data->count)
         return 0;
     count = count < data->count - offset ? count : data->count - offset;
@@ -42,14 +47,14 @@ static enum dfs_status on_accept(void *arg, uint64_t sink, uint64_t offset, cons
     if (offset > SCRIPT_DATA_BYTES_MAX)
         return DFS_NO_SPACE;
     script_bytes_write(&call_of(((struct client *)arg)->script, sink)->data, offset, bytes, count);
-    return DFS_OK;
+    return local_status(arg, sink, "write");
 }
 
 static enum dfs_status on_finish(void *arg, uint64_t sink, bool commit)
 {
     if (!commit)
         call_of(((struct client *)arg)->script, sink)->data.count = 0;
-    return DFS_OK;
+    return local_status(arg, sink, "finish");
 }
 
 static void put_status(json_t *result, enum dfs_status status, const char *words)
@@ -204,6 +209,7 @@ struct script_call *script_call(struct sim_script *script, struct sim_node *node
                                  .node = node,
                                  .code = command.code,
                                  .id = script->calls != NULL ? script->calls->id + 1 : SIM_SCRIPT_COMMANDS,
+                                 .fails = script_option(words, "fails", ""),
                                  .data = script_data_parse(script, script_option(words, "data", ""))};
     script->calls = call;
     if (node->role == SCRIPT_CLIENT)

@@ -37,6 +37,7 @@ struct script_call {
     uint32_t code;
     bool is_background;
     struct script_bytes data; /* the local file of a PUT or GET */
+    const char *fails;        /* fails=read|write|finish: that operation on it returns IO */
     struct dfs_buf *buf;
     json_t *result; /* NULL: not answered yet */
 };

@@ -107,7 +107,10 @@ static const struct dfs_layout client_part =
 #define TYPE struct dfs_client_put
 static const struct dfs_layout client_put =
     LAYOUT(STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version),
-           NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from));
+           NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows));
+#undef TYPE
+#define TYPE struct dfs_client_put_grew
+static const struct dfs_layout client_put_grew = LAYOUT(NUM(command), NUM(bytes), NUM(is_whole));
 #undef TYPE
 #define TYPE struct dfs_client_get
 static const struct dfs_layout client_get =
@@ -126,18 +129,19 @@ const struct dfs_layout script_auth_result = LAYOUT(NUM(status), STRING(words), 
 static const struct dfs_layout client_config =
     LAYOUT(ADDR(auth), ADDR(meta), NUM(parallel), NUM(frame_bytes), NUM(pool_bytes), NUM(request_timeout_ns),
            NUM(hedge_after_ns), NUM(give_up_after_ns), NUM(is_long_lived), NUM(unsealed), NUM(least_version),
-           NUM(protocol_cap));
+           NUM(protocol_cap), NUM(bounds.nodes), NUM(bounds.excluded), NUM(bounds.waste));
 #undef TYPE
 #define TYPE struct dfs_files_config
+/* The client comes last, because it has a bounds.nodes too. */
 static const struct dfs_layout files_config =
-    LAYOUT(PART(client, client_config), STRING(root), NUM(durability), NUM(stage_bytes), NUM(memory_bytes),
-           NUM(keep_ns), NUM(has_writeback_cache), NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file),
-           NUM(bounds.stream), NUM(bounds.whole), NUM(bounds.folder_page));
+    LAYOUT(STRING(root), NUM(durability), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns), NUM(has_writeback_cache),
+           NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream), NUM(bounds.whole),
+           NUM(bounds.folder_page), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
-static const struct dfs_layout auth_config =
-    LAYOUT(ID(cluster), CHARS(issuer), NUM(login_lifetime_ns), NUM(login_rate), NUM(conns_max), NUM(fresh_store),
-           NUM(follows), ADDR(follow), NUM(follow_limit_ns));
+static const struct dfs_layout auth_config = LAYOUT(
+    ID(cluster), CHARS(issuer), NUM(login_lifetime_ns), NUM(login_rate), NUM(conns_max), NUM(fresh_store), NUM(follows),
+    ADDR(follow), NUM(follow_limit_ns), NUM(token_lifetime_ns), NUM(bounds.rate_entries), NUM(bounds.store_piece));
 #undef TYPE
 #define TYPE struct dfs_meta_config
 static const struct dfs_layout meta_config =
@@ -183,6 +187,7 @@ static const struct script_command commands[] = {
     CLIENT(LOGIN, client_login, "user= password="),
     CLIENT(SET_TOKEN, client_token, "token="),
     CLIENT(PUT, client_put, "path= rereadable=1"),
+    CLIENT(PUT_GREW, client_put_grew, ""),
     CLIENT(GET, client_get, "path= last=-1"),
     CLIENT(CANCEL, client_cancel, ""),
     CLIENT(CLOSE, none, ""),
