@@ -180,7 +180,7 @@ void sim_endpoint_closed_step(struct sim_endpoint *end, enum dfs_status status)
     struct sim_world *world = host->world;
     struct dfs_event event = {
         .kind = DFS_EV_CLOSED,
-        .net = {.conn = end->handle, .user = end->user, .status = status},
+        .net = {.conn = end->handle, .user = end->user, .status = status, .wrong_host = status == DFS_WRONG_CLUSTER},
     };
 
     sim_endpoint_finish(end);
