@@ -189,7 +189,10 @@ static dfs_duration_ns next_wait_ns(struct client_session *session)
         return 0;
     if (has_others(session) && tries > SOON_TRIES && tries < DFS_FINDER_ROUNDS_SOON)
         tries = SOON_TRIES;
-    return dfs_client_back_off(session->env, tries - 1);
+
+    const dfs_duration_ns asked_ns = dfs_time_max(session->retry_at, session->clock->now) - session->clock->now;
+
+    return dfs_time_add(asked_ns, dfs_client_back_off(session->env, tries - 1));
 }
 
 /* The connection has ended, or has to end. Its requests are sent again over the next one. */
@@ -652,7 +655,10 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
 
     session->hello = 0;
     dfs_client_timer_set_after(&session->timer, CLIENT_IDLE_NS);
-    if (has_others(session) && dfs_client_is_status(in, &answer) && answer.status == DFS_UNAVAILABLE) { /* a standby */
+    /* The back-off covers shorter hints, such as a standby's, which must not delay a failover. */
+    if (dfs_client_is_status(in, &answer) && answer.retry_after_ns > CLIENT_BACK_OFF_MAX_NS)
+        session->retry_at = dfs_time_add(session->clock->now, answer.retry_after_ns);
+    if (has_others(session) && answer.status == DFS_UNAVAILABLE) { /* a standby */
         server_failed(session, answer.status, answer.words);
         reset(session, "hello");
         return;

@@ -49,6 +49,7 @@ struct client_session {
     uint64_t serial;           /* of the token that this connection showed */
     uint32_t tries;            /* connections since the last answer */
     uint64_t refresh;          /* of the token, for which the next HELLO waits; 0: none */
+    dfs_time_ns retry_at;      /* a server that refused HELLO has asked to wait until then */
     dfs_time_ns heard_at;
     bool is_receiving;                /* a message is being handled: the link must stay open until that is done */
     bool reset_due;                   /* then it is closed */
