@@ -391,6 +391,8 @@ static void stream_end(struct client_stream *stream)
             *frame = NULL;
     }
     dfs_free(stream);
+    if (node->phase == CLIENT_NODE_OPEN && is_idle(node)) /* the timer may be set to request_timeout */
+        dfs_client_timer_set(&node->timer, dfs_time_add(node->heard_at, CLIENT_IDLE_NS));
     close_if_done(node);
 }
 
