@@ -82,7 +82,11 @@ static void cancel(struct dfs_client *client, uint64_t id, const struct dfs_clie
 
 static void on_command(struct dfs_client *client, uint64_t id, uint32_t code, const void *argument)
 {
-    if (client->commands.count >= CLIENT_COMMANDS_MAX) {
+    /* These take no room, and running commands may need them in order to end. */
+    const bool is_immediate = code == DFS_CLIENT_CANCEL || code == DFS_CLIENT_CLOSE || code == DFS_CLIENT_PUT_GREW ||
+                              code == DFS_CLIENT_SET_TOKEN;
+
+    if (!is_immediate && client->commands.count >= CLIENT_COMMANDS_MAX) {
         dfs_client_answer(&client->commands, id, DFS_UNAVAILABLE,
                           "too many concurrent commands; wait for some to finish");
         return;
