@@ -325,6 +325,8 @@ static void write_piece(struct dfs_auth_store *store)
 
 static enum dfs_auth_store_outcome save_failed(struct dfs_auth_store *store, enum dfs_status status)
 {
+    if (store->phase == DFS_AUTH_STORE_SYNCING_DIR) /* it has its final name, so the next save must remove it */
+        remember_version(store, store->writing);
     submit_remove(store, store->temporary);
     return end(store, DFS_AUTH_STORE_FAILED, status, "disk");
 }
@@ -375,7 +377,6 @@ enum dfs_auth_store_outcome dfs_auth_store_step(struct dfs_auth_store *store, co
         return DFS_AUTH_STORE_BUSY;
     }
     case DFS_AUTH_STORE_PUBLISHING:
-        store->newest = store->writing; /* the name is taken now, even if the sync of the directory fails */
         enter(store, DFS_AUTH_STORE_SYNCING_DIR, "disk");
         submit(store, (struct dfs_disk_op){.verb = DFS_DISK_SYNC_DIR});
         return DFS_AUTH_STORE_BUSY;
