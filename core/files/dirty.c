@@ -146,7 +146,7 @@ void dfs_files_dirty_due(struct files_dirty *dirty)
 
 /* Changes ---------------------------------------------------------------------------------------------------------- */
 
-static void commit_timer_start(struct files_dirty *dirty)
+void dfs_files_dirty_schedule_commit(struct files_dirty *dirty)
 {
     const struct dfs_files_config *config = &dirty->files->config;
 
@@ -169,7 +169,7 @@ static void content_changed(struct files_dirty *dirty)
     dirty->node->attributes.modified_ns = dirty->files->clock.wall;
     dirty->sets |= DFS_SETS_MODIFIED;
     dirty->has_refused_write = false;
-    commit_timer_start(dirty);
+    dfs_files_dirty_schedule_commit(dirty);
     changed(dirty);
 }
 
@@ -336,7 +336,7 @@ void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits
     later->has_offsets = later->has_offsets || edits->has_offsets;
     later->replaces = later->replaces || edits->replaces;
     later->keeps_previous = later->keeps_previous || edits->keeps_previous;
-    commit_timer_start(dirty);
+    dfs_files_dirty_schedule_commit(dirty);
 }
 
 /* Keeps only the written bytes in the stage. `gives`: nothing is reading the others, so their room is free at once. */

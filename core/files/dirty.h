@@ -108,6 +108,7 @@ struct files_dirty {
 struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_node *node);
 void dfs_files_dirty_free(struct files_dirty *dirty);
 void dfs_files_dirty_due(struct files_dirty *dirty); /* it may have something to do */
+void dfs_files_dirty_schedule_commit(struct files_dirty *dirty);
 
 static inline bool dfs_files_has_changes(const struct files_node *node)
 {

@@ -10,7 +10,8 @@
 struct set {
     struct files_request base; /* other: the directory, while the server is asked */
     struct dfs_files_set wanted;
-    bool is_writer; /* it counts as one until it is answered */
+    bool is_writer;       /* it counts as one until it is answered */
+    uint64_t sole_change; /* the truncation, if the file had no other uncommitted change; or 0 */
 };
 
 static void set_end(struct files_request *request, enum dfs_status status, const char *words)
@@ -20,6 +21,9 @@ static void set_end(struct files_request *request, enum dfs_status status, const
 
     if (set->is_writer && status == DFS_OK && !dfs_files_sibling_pages_are_valid(request))
         return;
+    /* Otherwise another writer's close would commit a truncation that has failed. */
+    if (status != DFS_OK && dfs_files_has_changes(node) && node->dirty->change == set->sole_change)
+        dfs_files_writeback_discard(node->dirty, status, words);
     if (set->is_writer) {
         node->writers--;
         if (node->dirty != NULL)
@@ -53,6 +57,7 @@ static void truncate_node(struct set *set)
         return;
     }
     struct files_dirty *dirty = dfs_files_dirty_of(files, node);
+    const bool had_changes = dfs_files_has_changes(node);
 
     if (extends(set)) {
         dfs_files_dirty_extend(dirty, set->wanted.size_bytes);
@@ -70,6 +75,7 @@ static void truncate_node(struct set *set)
         set_end(&set->base, DFS_OK, NULL);
         return;
     }
+    set->sole_change = had_changes ? 0 : dirty->change;
     set->is_writer = true;
     node->writers++;
     set->base.go = set_end;

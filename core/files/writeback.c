@@ -494,10 +494,12 @@ static bool preparation_has_failed(struct files_dirty *dirty)
     if (fetch_status == DFS_OK && dirty->lost == DFS_OK && !(dirty->has_refused_write && wants_commit(dirty)))
         return false;
     enter(dirty, FILES_DIRTY_IDLE, "failed");
-    if (fetch_status != DFS_OK)
+    if (fetch_status != DFS_OK) {
+        dfs_files_dirty_schedule_commit(dirty); /* as after a failed upload: the servers may come back */
         fail(dirty, fetch_status == DFS_NOT_FOUND ? DFS_IO : fetch_status, dirty->fill_words);
-    else
+    } else {
         fail(dirty, dirty->lost != DFS_OK ? dirty->lost : DFS_NO_SPACE, LOST_WORDS);
+    }
     return true;
 }
 
