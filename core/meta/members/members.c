@@ -109,6 +109,8 @@ static const char *reason(const struct dfs_meta *meta, const struct meta_node *n
     if (strcmp(why, "store_lost") == 0)
         return "the server is running, but its blocks are missing: its disk is not mounted, has failed or was "
                "replaced";
+    if (strcmp(why, "forget") == 0)
+        return "an administrator removed the server from the cluster";
     if (node->member.leaving)
         return META_WORDS_MAINTENANCE_EXPIRED;
     if (control->peer == NULL && control->certificate_s != 0 && control->certificate_s <= meta->wall / DFS_SECONDS)
@@ -123,7 +125,8 @@ static const char *reason(const struct dfs_meta *meta, const struct meta_node *n
 static void on_evicted(struct dfs_meta *meta, struct meta_node *node, const char *why)
 {
     DFS_ASSERT(meta_is_serving(meta));
-    node->udp_blocked = strcmp(why, "store_lost") != 0 && lacks_heartbeats_only(meta, node);
+    node->udp_blocked =
+        strcmp(why, "store_lost") != 0 && strcmp(why, "forget") != 0 && lacks_heartbeats_only(meta, node);
     meta_node_gone(meta, node, reason(meta, node, why));
     trace_node(meta, node, DFS_TRACE_EVICTED, node->heard_mono);
     meta->counters.evictions++;
