@@ -45,6 +45,29 @@ static void doubt_add(struct dfs_meta *meta, const struct dfs_block_id *block, u
     meta->doubts->count++;
 }
 
+/* A corrupt replica of a lost block may have been misread, or restored by hand. */
+static bool may_recover(const struct dfs_meta *meta, meta_copy_no number)
+{
+    const struct meta_copy *copy = meta_blockmap_copy(meta->map, number);
+
+    return (copy->flags & (META_COPY_BAD | META_COPY_UNREAD | META_COPY_EXCESS)) == META_COPY_BAD &&
+           !copy->stays_closed &&
+           meta_blockmap_block(meta->map, meta_copy_block(meta->map, number))->queue == META_QUEUE_LOST;
+}
+
+void meta_copy_recheck(struct dfs_meta *meta, meta_copy_no number)
+{
+    const struct meta_copy *copy = meta_blockmap_copy(meta->map, number);
+    struct dfs_block_id id;
+
+    if (!may_recover(meta, number) || (copy->flags & META_COPY_ASKED) != 0 ||
+        meta->doubts->count >= meta->config.bounds.doubts)
+        return;
+    meta_block_id(meta, meta_copy_block(meta->map, number), &id);
+    meta_blockmap_flags(meta->map, number, META_COPY_ASKED, 0);
+    doubt_add(meta, &id, copy->node, 0, 0);
+}
+
 void meta_copy_doubted(struct dfs_meta *meta, meta_block_no number, uint16_t index)
 {
     const meta_copy_no copy = meta_blockmap_find(meta->map, number, index);
@@ -84,6 +107,8 @@ static void doubt_resolved(struct dfs_meta *meta, const struct meta_verify *veri
         return;
     block = meta_copy_block(meta->map, copy);
     if (status == DFS_OK) {
+        if (may_recover(meta, copy))
+            meta_blockmap_flags(meta->map, copy, 0, META_COPY_BAD);
         meta_blockmap_flags(meta->map, copy, META_COPY_VERIFIED, META_COPY_DOUBTED | META_COPY_ASKED);
         meta_repair_evaluate(meta->repair, block, META_REPAIR_NEWS, meta->fair);
         return;

@@ -25,6 +25,9 @@ void meta_doubts_close(struct dfs_meta *meta);
  * and the flag with them. */
 void meta_copy_doubted(struct dfs_meta *meta, meta_block_no number, uint16_t index);
 
+/* If this is a corrupt replica of a lost block, has it verified again. It counts as good if it passes. */
+void meta_copy_recheck(struct dfs_meta *meta, meta_copy_no number);
+
 void meta_doubts_step(struct dfs_meta *meta);
 dfs_time_ns meta_doubts_deadline(const struct dfs_meta *meta); /* fair */
 

@@ -1,6 +1,7 @@
 #include "core/meta/copies/scan.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/doubts.h"
 #include "core/meta/copies/orphans.h"
 
 /* Init and close ----------------------------------------------------------------------------------------- */
@@ -117,6 +118,7 @@ static bool scan_missing(struct dfs_meta *meta, struct meta_node_scan *scan, uin
             /* Orders of the older incarnation are void, and what was verified then may have changed since. */
             meta_blockmap_flags(meta->map, no, 0, META_COPY_SEEN | META_COPY_EXCESS | META_COPY_VERIFIED);
             meta_repair_evaluate(meta->repair, block, META_REPAIR_NEWS, meta->fair);
+            meta_copy_recheck(meta, no);
         } else {
             meta->counters.inventory_missing++;
             meta_copy_gone(meta, no, META_REPAIR_NEWS);
