@@ -76,6 +76,14 @@ size_t dfs_client_reserve_max(const struct client_budget *budget)
     return budget->pool.bytes_max > headroom ? budget->pool.bytes_max - headroom : 0;
 }
 
+void dfs_client_budget_fit(struct client_budget *budget, size_t bytes)
+{
+    const size_t max = dfs_client_reserve_max(budget);
+
+    if (bytes > max)
+        budget->pool.bytes_max += bytes - max;
+}
+
 bool dfs_client_reserve(struct client_budget *budget, size_t bytes)
 {
     const size_t max = dfs_client_reserve_max(budget);

@@ -36,6 +36,8 @@ bool dfs_client_slot_is_free(const struct client_budget *budget);
 void dfs_client_slot_take(struct client_budget *budget);
 void dfs_client_slot_give(struct client_budget *budget);
 
+/* Enlarges the pool if it can never hold `bytes` at once. */
+void dfs_client_budget_fit(struct client_budget *budget, size_t bytes);
 /* Reserves `bytes` of the pool. false: they are not free now. A block that is alone always gets its memory. */
 bool dfs_client_reserve(struct client_budget *budget, size_t bytes);
 void dfs_client_unreserve(struct client_budget *budget, size_t bytes);

@@ -744,6 +744,8 @@ static enum client_start start_block(struct client_command *command)
     const uint32_t length = put->blocks == BLOCKS_UNKNOWN ? put->block_size : length_of(put, put->started);
     const size_t cost = dfs_client_put_block_cost(put, length);
 
+    if (!put->rereadable) /* the whole block stays in memory until it is stored */
+        dfs_client_budget_fit(&put->client->budget, cost);
     if (!dfs_client_reserve(&put->client->budget, cost))
         return CLIENT_NO_ROOM;
     dfs_client_put_block_start(put, put->started++, 1, cost);
