@@ -84,10 +84,10 @@ static void emit_nodes(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_nodes_suspect", "Data servers that missed a heartbeat or lost their connection.",
          nodes->states[DFS_NODE_SUSPECT]);
     emit(ctx, "dfs_meta_nodes_evicted", "Known data servers that are evicted (treated as failed).",
-         nodes->states[DFS_NODE_EVICTED] - nodes->forgotten);
+         meta_nodes_reported(meta, DFS_NODE_EVICTED));
     emit(ctx, "dfs_meta_nodes_draining", "Data servers that are being drained.", nodes->states[DFS_NODE_DRAINING]);
     emit(ctx, "dfs_meta_nodes_maintenance", "Data servers that were shut down cleanly and are expected to return.",
-         nodes->states[DFS_NODE_MAINTENANCE]);
+         meta_nodes_reported(meta, DFS_NODE_MAINTENANCE));
     emit(ctx, "dfs_meta_nodes_slow", "Data servers that store new blocks much more slowly than the others.",
          meta_nodes_slow(meta));
     emit(ctx, "dfs_meta_warm", "0 while the metadata server waits at startup for data servers to rejoin, then 1.",

@@ -268,6 +268,22 @@ void meta_node_gone(const struct dfs_meta *meta, struct meta_node *node, const c
     node->gone_ms = meta->wall / DFS_MILLISECONDS;
 }
 
+enum dfs_node_state meta_node_reported_state(const struct meta_node *node)
+{
+    return node->state == DFS_NODE_EVICTED && node->away_until > 0 && node->gone_ms == 0 && !node->forgotten
+               ? DFS_NODE_MAINTENANCE
+               : node->state;
+}
+
+uint32_t meta_nodes_reported(const struct dfs_meta *meta, enum dfs_node_state state)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        count += !meta->nodes->by_index[i]->forgotten && meta_node_reported_state(meta->nodes->by_index[i]) == state;
+    return count;
+}
+
 void meta_node_record(const struct dfs_meta *meta, const struct meta_node *node, struct meta_r_node *ret_record)
 {
     DFS_ASSERT(node->zone < meta->nodes->zones_count);

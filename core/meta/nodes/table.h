@@ -105,6 +105,10 @@ void meta_nodes_close(struct dfs_meta *meta);
 
 /* Assigns a whole record, live (inside meta_append) and at replay. The number may be new. */
 void meta_nodes_apply_node(struct dfs_meta *meta, const struct meta_r_node *record);
+/* The state for reports. A server that stopped under an earlier leader is no member, but is still in maintenance. */
+enum dfs_node_state meta_node_reported_state(const struct meta_node *node);
+/* Counts the servers with this reported state, except forgotten ones. */
+uint32_t meta_nodes_reported(const struct dfs_meta *meta, enum dfs_node_state state);
 /* The record of a server as it is now. */
 void meta_node_record(const struct dfs_meta *meta, const struct meta_node *node, struct meta_r_node *ret_record);
 /* The same for what NODE has no room for. */

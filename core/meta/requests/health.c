@@ -101,17 +101,26 @@ static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
     char label[META_LABEL_BYTES];
 
     for (uint32_t i = 0; i < meta->nodes->count && stopped == NULL; i++)
-        if (meta_node_at(meta, (uint16_t)i)->state == DFS_NODE_MAINTENANCE)
+        if (meta_node_reported_state(meta_node_at(meta, (uint16_t)i)) == DFS_NODE_MAINTENANCE)
             stopped = meta_node_at(meta, (uint16_t)i);
     if (stopped == NULL)
         return false;
-    const dfs_duration_ns left = stopped->member.until > meta->fair ? stopped->member.until - meta->fair : 0;
+    const dfs_time_ns until = stopped->state == DFS_NODE_MAINTENANCE ? stopped->member.until : stopped->away_until;
+    const dfs_duration_ns left = until > meta->fair ? until - meta->fair : 0;
 
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
                    "%s was shut down, and its blocks will be re-replicated unless it returns within %llu s; if you "
                    "have already restarted this server, check its log",
                    meta_node_label(meta, stopped, label), (unsigned long long)(left / DFS_SECONDS));
     return true;
+}
+
+/* The replicas of stopped servers still count, so the other figures do not show this. */
+static bool note_unreadable(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "some files may be unreadable, because all replicas of a block can be on stopped data servers");
+    return meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) >= meta->config.replication;
 }
 
 static bool note_few_hosts(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
@@ -144,7 +153,8 @@ static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals, note_history, note_stopped, note_few_hosts, note_misplaced, note_plain};
+    note_no_changes, note_refusals,  note_history,   note_stopped,
+    note_unreadable, note_few_hosts, note_misplaced, note_plain};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */
@@ -234,7 +244,6 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_w_metadata_serv
 
 void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_health *ask)
 {
-    const struct meta_nodes *nodes = meta->nodes;
     struct dfs_w_number states[DFS_NODE_STATE_COUNT];
     char words[NOTES][DFS_WORDS_BYTES_MAX];
     struct dfs_w_note said[NOTES];
@@ -257,9 +266,9 @@ void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         .checks = found.at,
     };
 
-    done.repair_queued = meta->repair->under > meta->repair->running ? meta->repair->under - meta->repair->running : 0;
+    done.repair_queued = done.under > done.repair_running ? done.under - done.repair_running : 0;
     for (uint32_t i = 0; i < DFS_NODE_STATE_COUNT; i++)
-        states[i].value = nodes->states[i] - (i == DFS_NODE_EVICTED ? nodes->forgotten : 0);
+        states[i].value = meta_nodes_reported(meta, (enum dfs_node_state)i);
     for (size_t i = 0; i < NOTES; i++)
         if (notes[i](meta, words[i]))
             said[done.notes_count++].words = dfs_text_of(words[i]);

@@ -19,7 +19,7 @@ static void fill(const struct dfs_meta *meta, const struct meta_node *node, stru
 {
     *ret_node = (struct dfs_w_node){
         .node = node->id,
-        .state = (uint8_t)node->state,
+        .state = (uint8_t)meta_node_reported_state(node),
         .incarnation = node->member.incarnation,
         .zone = dfs_text_of(meta->nodes->zones[node->zone]),
         .addr = node->addr,
@@ -54,8 +54,10 @@ void meta_on_nodes(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
 /* What everybody may know. */
 static void fill_server(const struct meta_node *node, struct dfs_w_server *ret_server)
 {
-    *ret_server = (struct dfs_w_server){
-        .node = node->id, .name = dfs_text_of(node->name), .state = (uint8_t)node->state, .addr = node->addr};
+    *ret_server = (struct dfs_w_server){.node = node->id,
+                                        .name = dfs_text_of(node->name),
+                                        .state = (uint8_t)meta_node_reported_state(node),
+                                        .addr = node->addr};
 }
 
 static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual,
@@ -75,7 +77,7 @@ static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node
     server->certificate_ends_ms = node->control.certificate_s * 1000;
     server->answer_us = meta_node_answer(meta, node) / DFS_MICROSECONDS;
     server->slow = meta_node_is_slow(meta, node, usual);
-    if (node->state != DFS_NODE_EVICTED)
+    if (server->state != DFS_NODE_EVICTED)
         return;
     server->gone = dfs_text_of(node->gone);
     server->gone_ms = node->gone_ms;
