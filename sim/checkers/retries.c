@@ -77,6 +77,7 @@ struct state {
     struct disk_queue *disks; /* by host */
     dfs_time_ns cause_at;     /* the earliest; DFS_NEVER: none */
     dfs_time_ns recovery_at;  /* the first; DFS_NEVER: none */
+    bool has_deleted;         /* a reader may then find that the blocks of its plan are gone */
     const struct sim_host *host;
     char recovery[256];
 };
@@ -153,7 +154,8 @@ static void on_fault(void *arg, const struct sim_begun_fault *begun)
 static void note_limit(struct state *state, enum dfs_status status)
 {
     if (status == DFS_UNAVAILABLE || status == DFS_NO_SPACE || status == DFS_NOT_ENOUGH_NODES ||
-        status == DFS_GRANT_EXPIRED || status == DFS_TOKEN_EXPIRED)
+        status == DFS_GRANT_EXPIRED || status == DFS_TOKEN_EXPIRED ||
+        (status == DFS_BLOCK_MISSING && state->has_deleted))
         cause_now(state);
 }
 
@@ -171,6 +173,12 @@ static void on_reply(struct sim_run *run, void *arg, const struct sim_seen *seen
         note_limit(arg, seen->number == DFS_MSG_STATUS      ? body->status.status
                         : seen->number == DFS_MSG_BLOCK_END ? body->block_end.status
                                                             : body->block_written.status);
+}
+
+static void on_deletion(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    (void)run, (void)seen, (void)when;
+    ((struct state *)arg)->has_deleted = true;
 }
 
 static bool matches(const char *pattern, const char *text)
@@ -218,7 +226,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     if (trace->status == DFS_OK && trace->kind != DFS_TRACE_BRAKE_ON &&
         !is_any_of(trace, recoveries, sizeof recoveries / sizeof recoveries[0]))
         return;
-    if (has_hit_limit(run) || sim_world_is_explored(run->world))
+    if (has_hit_limit(run) || (trace->status == DFS_BLOCK_MISSING && state->has_deleted) ||
+        sim_world_is_explored(run->world))
         cause_now(state);
     state->recovery_at = sim_world_now(run->world);
     state->host = host;
@@ -269,6 +278,7 @@ static void end(struct sim_run *run, void *arg, bool settled)
 
 static const struct sim_message_hook messages[] = {
     {DFS_MSG_STATUS, SIM_SENT | SIM_BLIND, on_reply},
+    {DFS_MSG_REMOVE_BLOCK, SIM_SENT | SIM_BLIND, on_deletion},
     {DFS_MSG_BLOCK_END, SIM_SENT | SIM_BLIND, on_reply},
     {DFS_MSG_BLOCK_WRITTEN, SIM_SENT | SIM_BLIND, on_reply},
 };
