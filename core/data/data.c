@@ -381,7 +381,7 @@ void dfs_data_metrics(const struct dfs_data *data,
     emit(ctx, "dfs_data_blocks_bytes", "Total size of the block files", store->index.bytes);
     emit(ctx, "dfs_data_capacity_bytes", "Capacity of the disk, or the configured capacity",
          store->room.capacity_bytes);
-    emit(ctx, "dfs_data_free_bytes", "left", store->room.free_bytes);
+    emit(ctx, "dfs_data_free_bytes", "Free space for blocks", store->room.free_bytes);
     emit(ctx, "dfs_data_write_refused",
          "1 while the data directory is not writable, so that this server receives no new blocks",
          store->probe.refused);
