@@ -195,7 +195,8 @@ static bool on_message(struct dfs_auth_client *client, const struct dfs_incoming
         end(client, "token");
         return true;
     }
-    if (in->number == DFS_MSG_ENROLLED || in->number == DFS_MSG_KEPT) {
+    if ((in->number == DFS_MSG_ENROLLED && client->ask == DFS_MSG_ENROLL) ||
+        (in->number == DFS_MSG_KEPT && client->ask == DFS_MSG_KEEP)) {
         *ret_answer = (struct dfs_auth_client_answer){.status = DFS_OK, .number = in->number, .body = in->body};
         end(client, "token");
         return true;

@@ -161,6 +161,26 @@ static void a_renewal_without_an_answer_is_tried_again(void **state)
     assert_int_equal(r->asked[DFS_MSG_REFRESH], 1);
 }
 
+static bool answer_with_a_credential(struct client_rig *r, dfs_conn conn, struct rig_node *node,
+                                     const struct fake_message *m)
+{
+    const struct dfs_m_kept kept = {.credential = dfs_text_of("a credential")};
+
+    (void)node;
+    fake_receive(&r->f, conn, m->request, DFS_MSG_KEPT, &kept, NULL, 0);
+    return true;
+}
+
+static void a_renewal_with_the_wrong_kind_of_reply_is_retried(void **state)
+{
+    struct client_rig *r = *state;
+
+    client_rig_do(r, 1, DFS_CLIENT_LOGIN, &ann);
+    r->on_message = answer_with_a_credential;
+    client_rig_pass(r, 600 * DFS_SECONDS);
+    assert_true(r->asked[DFS_MSG_REFRESH] > 1);
+}
+
 /* Auth's refusal is final, and it is the reason that commands end with. */
 static void a_token_that_auth_does_not_renew_is_used_no_more(void **state)
 {
@@ -604,6 +624,7 @@ int main(void)
         STORY(requests_without_a_token_are_refused_by_the_servers),
         STORY(a_token_is_renewed_at_half_its_life),
         STORY(a_renewal_without_an_answer_is_tried_again),
+        STORY(a_renewal_with_the_wrong_kind_of_reply_is_retried),
         STORY(a_token_that_auth_does_not_renew_is_used_no_more),
         STORY(the_token_is_kept_while_auth_is_away),
         STORY(a_wrong_clock_does_not_shorten_the_life_of_a_token),
