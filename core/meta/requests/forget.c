@@ -75,7 +75,7 @@ void meta_on_forget(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
         return;
     }
-    if (node == NULL || node->forgotten) {
+    if (node == NULL || (node->forgotten && (body->revoke == 0 || node->revoked))) {
         meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0, "no such data server; see dfs node list");
         return;
     }
