@@ -50,7 +50,7 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "lifetime of the join token; default: " TOKEN_LIFE},
     [CLUSTER_OUT] = {"out", 0, "DIR", "metadata, auth: write the new server's files to this new directory"},
     [CLUSTER_LOST] = {"lost", 0, "NUMBER",
-                      "secret: declare this encryption secret lost, so that dfs-meta can start without it"},
+                      "for dfs cluster secret: mark secret NUMBER as lost, so that dfs-meta starts without it"},
     CLI_OPTIONS,
 };
 
