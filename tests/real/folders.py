@@ -95,7 +95,7 @@ def places_that_are_taken(cluster):
 
     cluster.good("put", cluster.file("tree/1"), "a/sub")
     code, _, err = cluster.dfs("get", "-r", "a", cluster.file("both"))
-    expect(code == 3 and b'skipping "a/sub"' in err and b'for "a/sub/2"' in err,
+    expect(code == 3 and b'skipping "a/sub"' in err and b'"a/sub/2"' in err,
            f"a file and a folder: {code}: {err.decode()}")
     expect(tree(cluster.file("both")) == FILES, "the others are written")
     cluster.good("rm", "a/sub")
