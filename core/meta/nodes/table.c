@@ -372,14 +372,23 @@ bool meta_nodes_is_drained(const struct dfs_meta *meta, uint16_t index)
 
 bool meta_nodes_have_reported(const struct dfs_meta *meta)
 {
-    return meta->nodes->warm && meta->nodes->states[DFS_NODE_JOINING] == 0;
+    const struct meta_nodes *nodes = meta->nodes;
+
+    for (uint32_t i = 0; i < nodes->count && nodes->states[DFS_NODE_JOINING] > 0; i++) {
+        const struct meta_node *node = nodes->by_index[i];
+
+        /* A server whose heartbeats are blocked rejoins endlessly, and never becomes active. */
+        if (node->state == DFS_NODE_JOINING && !(node->udp_blocked && node->member.inventory_done))
+            return false;
+    }
+    return nodes->warm;
 }
 
 bool meta_nodes_are_all_here(const struct dfs_meta *meta)
 {
     const uint32_t *states = meta->nodes->states;
 
-    if (!meta_nodes_have_reported(meta) || states[DFS_NODE_EVICTED] > meta->nodes->forgotten ||
+    if (!meta->nodes->warm || states[DFS_NODE_JOINING] > 0 || states[DFS_NODE_EVICTED] > meta->nodes->forgotten ||
         states[DFS_NODE_MAINTENANCE] > 0)
         return false;
     for (uint32_t i = 0; i < meta->nodes->count; i++) {

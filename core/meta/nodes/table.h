@@ -157,8 +157,8 @@ bool meta_nodes_is_listing(const struct dfs_meta *meta, uint16_t index);
 /* An operator empties the server: its copies are read, but count nowhere, whatever state it is in. */
 bool meta_nodes_is_drained(const struct dfs_meta *meta, uint16_t index);
 
-/* Start-up safe mode is over and no member is still JOINING: a block without copies has lost them (DATA_LOST).
- * Otherwise it may only be unreported yet (UNAVAILABLE). */
+/* Start-up safe mode is over and no server is JOINING, except with blocked heartbeats: a block without copies has lost
+ * them (DATA_LOST). Otherwise it may only be unreported yet (UNAVAILABLE). */
 bool meta_nodes_have_reported(const struct dfs_meta *meta);
 /* Beside that no data server that was ever known is away: none can come back with a copy. */
 bool meta_nodes_are_all_here(const struct dfs_meta *meta);

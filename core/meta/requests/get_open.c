@@ -49,7 +49,7 @@ static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         refuse_without_secret(meta, peer, request, meta_seal_number(block));
         return false;
     }
-    if (!meta_nodes_have_reported(meta) && are_all_rejected(meta, number, nodes, count)) {
+    if (are_all_rejected(meta, number, nodes, count) && !meta_nodes_have_reported(meta)) {
         meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
                           "cannot read the file until all data servers have reported their blocks; try again");
         return false;
