@@ -281,7 +281,8 @@ void sim_ledger_got(struct sim_operation *operation, uint64_t offset, const uint
     }
     if (offset > operation->got_bytes)
         memset(operation->got + operation->got_bytes, 0, offset - operation->got_bytes);
-    memcpy(operation->got + offset, bytes, count);
+    if (count > 0)
+        memcpy(operation->got + offset, bytes, count);
     if (end > operation->got_bytes)
         operation->got_bytes = end;
 }

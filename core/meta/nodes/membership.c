@@ -39,7 +39,7 @@ static const struct dfs_path paths[] = {
     {DFS_NODE_ACTIVE, "closed", TO(SUSPECT)},
     {DFS_NODE_ACTIVE, "timeout", TO(SUSPECT) | TO(EVICTED)},
     {DFS_NODE_ACTIVE, "drain", TO(DRAINING) | TO(ACTIVE)},
-    {DFS_NODE_ACTIVE, "leave", TO(MAINTENANCE) | TO(EVICTED)},
+    {DFS_NODE_ACTIVE, "leave", TO(MAINTENANCE) | TO(EVICTED) | TO(ACTIVE)}, /* a stale LEAVE is ignored */
     {DFS_NODE_ACTIVE,
      "resume inventory inventory_end block_events copy_done remove_done verify_done status heartbeat heartbeat_again "
      "heartbeat_late heartbeat_stale heartbeat_forged",
