@@ -251,6 +251,8 @@ static void init(struct sim_run *run, void *arg)
     for (size_t i = 0; i < sizeof timeouts / sizeof timeouts[0]; i++)
         state->slow_ns = dfs_time_min(state->slow_ns, (dfs_duration_ns)timeouts[i]);
     state->slow_ns /= STEPS_PER_TIMEOUT;
+    if (run->cluster->options.journal_compaction != SIM_LOG_COMPACTION_ALLOWED) /* the leader warns about that */
+        cause(state, 0);
     state->disks = dfs_alloc_zero_array(sim_hosts_count(sim_scenario_hosts(run->scenario)), sizeof *state->disks);
     sim_world_observe(run->world, &(struct sim_observer){.arg = state,
                                                          .frame_delivered = on_arrival,
