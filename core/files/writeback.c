@@ -259,7 +259,8 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
     }
     if (is_conflict) {
         dirty->skips_compaction = true;
-        dirty->is_behind = !dirty->is_spilled;
+        /* Edits that have left the stage, in a spill or a stream, cannot be applied to another version. */
+        dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.is_mount);
         return dirty->is_behind;
     }
     if (upload->reuses_blocks && status == DFS_TOO_LARGE && !files->config.is_mount && !files->has_short_blocks) {
