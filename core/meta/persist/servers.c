@@ -66,7 +66,7 @@ static void tell(struct dfs_meta *meta)
     meta->env.log->submit(meta->env.ctx, &op);
 }
 
-static const struct meta_server *find(const struct meta_servers *servers, const struct dfs_id *id)
+const struct meta_server *meta_servers_find(const struct meta_servers *servers, const struct dfs_id *id)
 {
     for (uint32_t i = 0; i < servers->count; i++) {
         if (dfs_id_equal(&servers->at[i].id, id))
@@ -75,15 +75,11 @@ static const struct meta_server *find(const struct meta_servers *servers, const 
     return NULL;
 }
 
-bool meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id)
+void meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id)
 {
-    const struct meta_server *server = find(meta->servers, id);
     const struct dfs_log_op op = {.verb = DFS_LOG_TELL, .token = META_LOG_TOKEN(META_LOG_PEERS, 0), .server = *id};
 
-    if (server == NULL || meta_server_is_heard(meta, server))
-        return false;
     meta->env.log->submit(meta->env.ctx, &op); /* the answer shows the servers that are left */
-    return true;
 }
 
 static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
@@ -94,7 +90,7 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
     servers->count = 0;
     for (size_t i = 0; i < done->told_count && servers->count < DFS_METADATA_MAX; i++) {
         const struct dfs_log_told *told = &done->told[i];
-        const struct meta_server *known = find(&before, &told->server);
+        const struct meta_server *known = meta_servers_find(&before, &told->server);
         struct dfs_rd r = dfs_rd_make(told->record.at, told->record.count);
         enum meta_record_number number;
         union meta_any_record record;

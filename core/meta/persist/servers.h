@@ -86,8 +86,11 @@ uint64_t meta_servers_room_used(const struct dfs_meta *meta);
 /* The log now begins with batch `first`, whichever server has trimmed it. */
 void meta_servers_trimmed(struct meta_servers *servers, uint64_t first);
 
-/* An operator gives up a metadata server that says nothing any more. false: there is none with this id, or it is heard. */
-bool meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id);
+/* NULL: no metadata server has this ID. */
+const struct meta_server *meta_servers_find(const struct meta_servers *servers, const struct dfs_id *id);
+
+/* Deletes the server's report, so that trimming no longer waits for it. */
+void meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id);
 
 bool meta_server_is_heard(const struct dfs_meta *meta, const struct meta_server *server);
 

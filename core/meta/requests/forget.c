@@ -12,6 +12,7 @@
 #include "core/meta/requests/hello.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/outcomes.h"
 
 #include <stdio.h>
 
@@ -63,18 +64,41 @@ static void forget(struct dfs_meta *meta, struct meta_node *node, const struct d
     meta_append(meta, META_RECORD_OUTCOME, &(struct meta_r_outcome){.operation = *operation, .status = DFS_OK});
 }
 
+/* Appends nothing, and must not wait for room in the journal: it may be full because this server is lost. */
+static void forget_standby(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                           const struct dfs_m_forget *body, const struct meta_server *server)
+{
+    if (body->revoke != 0) {
+        meta_changed_send(
+            meta, peer, request, DFS_REFUSED, 0,
+            "a metadata server cannot be revoked; if it is compromised, replace the CA and the root secret");
+        return;
+    }
+    if (meta_server_is_heard(meta, server)) {
+        meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0,
+                          "this is a running metadata server; stop it, wait until dfs status reports it, and retry");
+        return;
+    }
+    meta_audit_node(meta, peer, "metadata server forgotten (removed from the cluster)", &body->node);
+    meta_servers_forget(meta, &body->node);
+    meta_outcomes_add(meta->outcomes, &(struct meta_outcome){.operation = body->operation, .status = DFS_OK});
+    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+}
+
 void meta_on_forget(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_forget *body)
 {
     struct meta_node *node = meta_node_by_id(meta, &body->node);
+    const struct meta_server *server = meta_servers_find(meta->servers, &body->node);
     char words[DFS_WORDS_BYTES_MAX];
     const char *why;
 
-    if (meta_change_answered(meta, peer, request, &body->operation))
-        return;
-    if (node == NULL && meta_servers_forget(meta, &body->node)) {
-        meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+    /* While etcd itself is full, no server can report, so all of them seem to be lost. */
+    if (node == NULL && server != NULL && !meta->servers->is_engine_full) {
+        forget_standby(meta, peer, request, body, server);
         return;
     }
+    if (meta_change_answered(meta, peer, request, &body->operation))
+        return;
     if (node == NULL || (node->forgotten && (body->revoke == 0 || node->revoked))) {
         meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0, "no such data server; see dfs node list");
         return;
