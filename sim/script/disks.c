@@ -36,6 +36,13 @@ static struct matches find(struct sim_host *host, const char *pattern)
     return matches;
 }
 
+const char *script_last_file(struct sim_script *script, struct sim_host *host, const char *pattern)
+{
+    const struct matches matches = find(host, pattern);
+
+    return script_copy(script, matches.last, strlen(matches.last));
+}
+
 /* files PATTERN -> count, and the name of the last one */
 static void files(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {

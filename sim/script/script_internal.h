@@ -71,7 +71,8 @@ struct script_action {
     enum { SCRIPT_ANY, SCRIPT_NODE, SCRIPT_UP, SCRIPT_DISK, SCRIPT_JOURNAL } needs;
     void (*run)(struct sim_script *script, struct sim_host *host, const struct script_words *words);
 };
-extern const struct script_action script_host_actions[], script_disk_actions[], script_traffic_actions[];
+extern const struct script_action script_host_actions[], script_disk_actions[], script_record_actions[],
+    script_traffic_actions[];
 
 /* words.c */
 void script_fail(struct sim_script *script, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -108,6 +109,9 @@ struct script_call *script_call(struct sim_script *script, struct sim_node *node
                                 const struct script_words *words);
 void script_await(struct sim_script *script, const struct script_call *call);
 void script_sleep(struct sim_script *script, dfs_duration_ns time);
+
+/* disks.c */
+const char *script_last_file(struct sim_script *script, struct sim_host *host, const char *pattern); /* or "" */
 
 /* traffic.c */
 void script_traffic_begin(struct sim_script *script);
