@@ -126,6 +126,7 @@ static void on_client_answer(void *arg, uint64_t id, const void *answer)
     struct invalidation *asked = script_alloc(client->script, sizeof *asked);
 
     *asked = (struct invalidation){client->node.host, {((const struct dfs_files_result *)answer)->attributes.node}};
+    script_traffic_count(client->script, asked->host, "INVALIDATE");
     sim_world_call(world, sim_world_now(world), invalidate, asked);
 }
 

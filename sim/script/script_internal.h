@@ -115,6 +115,7 @@ const char *script_last_file(struct sim_script *script, struct sim_host *host, c
 
 /* traffic.c */
 void script_traffic_begin(struct sim_script *script);
+void script_traffic_count(struct sim_script *script, const struct sim_host *host, const char *name);
 void script_traffic_heal(struct sim_script *script, const struct sim_host *host);
 void script_traffic_end(struct sim_script *script);
 

@@ -82,7 +82,7 @@ static const struct dfs_layout files_interrupt = LAYOUT(NUM(command));
 #define TYPE struct dfs_files_attributes
 static const struct dfs_layout files_attributes =
     LAYOUT(NUM(node), NUM(entry), NUM(kind), NUM(mode), NUM(uid), NUM(gid), NUM(size_bytes), NUM(modified_ns),
-           NUM(keep_ns), NUM(name_keep_ns), NUM(is_removed));
+           NUM(changed_ns), NUM(keep_ns), NUM(name_keep_ns), NUM(is_removed));
 #undef TYPE
 #define TYPE struct dfs_files_entry
 static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), PART(attributes, files_attributes));
@@ -136,7 +136,7 @@ static const struct dfs_layout client_config =
 static const struct dfs_layout files_config =
     LAYOUT(STRING(root), NUM(durability), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns), NUM(has_writeback_cache),
            NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream), NUM(bounds.whole),
-           NUM(bounds.folder_page), PART(client, client_config));
+           NUM(bounds.fill), NUM(bounds.folder_page), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(

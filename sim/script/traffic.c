@@ -64,7 +64,7 @@ static json_t *entry_of(json_t *table, const struct sim_host *host, json_t *(*ma
     return json_object_get(table, sim_host_name(host));
 }
 
-static void count(struct sim_script *script, const struct sim_host *host, const char *name)
+void script_traffic_count(struct sim_script *script, const struct sim_host *host, const char *name)
 {
     json_t *counts = entry_of(script->sent, host, json_object);
 
@@ -81,7 +81,7 @@ static void on_message(void *arg, const struct sim_message *message, struct sim_
         return;
     const char *name = dfs_message_name(dfs_message_number(frame.type));
 
-    count(script, message->from, name);
+    script_traffic_count(script, message->from, name);
     for (struct script_rule *rule = script->rules; rule != NULL; rule = rule->next) {
         if (rule->kind == FAIL || !applies(rule, message->from, name))
             continue;
@@ -99,7 +99,7 @@ static void on_disk(void *arg, const struct sim_disk_event *event, struct sim_di
     struct sim_script *script = arg;
     const char *name = dfs_disk_verb_name(event->op->verb);
 
-    count(script, event->host, name);
+    script_traffic_count(script, event->host, name);
     for (struct script_rule *rule = script->rules; rule != NULL; rule = rule->next) {
         if (rule->kind == FAIL && fnmatch(rule->file, event->name, 0) == 0 && applies(rule, event->host, name))
             verdict->status = (enum dfs_status)rule->value;
@@ -205,7 +205,7 @@ static void fail(struct sim_script *script, struct sim_host *host, const struct 
         script_number(script, script_option(words, "with", "IO")) % DFS_STATUS_COUNT;
 }
 
-/* sent: counts messages and disk operations by name, and all messages, since the last such step. */
+/* sent: counts messages, disk operations and a mount's INVALIDATE by name, and all messages, since the last one. */
 static void sent(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
     json_t *counts = entry_of(script->sent, host, json_object);
@@ -219,6 +219,8 @@ static void sent(struct sim_script *script, struct sim_host *host, const struct 
         script_add_number(script->result, name, number);
         script_add_number(script->result, "all", i < DFS_TYPE_END ? number : 0);
     }
+    script_add_number(script->result, "INVALIDATE",
+                      (uint64_t)json_integer_value(json_object_get(counts, "INVALIDATE")));
     (void)json_object_clear(counts);
 }
 
