@@ -25,6 +25,7 @@ struct arrival {
     uint64_t token;
     uint64_t from;
     uint64_t to;
+    bool is_incomplete; /* the stage had no room for some of them: they are not lost, but missing as before */
 };
 
 static void fill_free(struct files_fill *fill)
@@ -52,7 +53,7 @@ static void on_arrived(struct files_join *join)
 
     if (join->status != DFS_OK)
         dfs_files_dirty_lose(dirty, arrival->from, arrival->to, join->status);
-    dfs_files_pushed(&dirty->files->adapter, arrival->token, join->status);
+    dfs_files_pushed(&dirty->files->adapter, arrival->token, arrival->is_incomplete ? DFS_NO_SPACE : join->status);
     dirty->pins--;
     dfs_files_dirty_due(dirty);
     dfs_free(arrival);
@@ -78,17 +79,13 @@ static void on_push(struct files_pipe *pipe, const struct files_push *push)
         uint64_t position;
 
         if (!dfs_files_stage_take(dirty->stage, to - from, &position)) {
-            arrival->join.status = DFS_NO_SPACE;
+            arrival->is_incomplete = true;
             break;
         }
         dfs_files_extents_put(&dirty->extents, from, to, position);
         dfs_files_stage_write(dirty->stage, position, push->buf, push->buf_offset + (from - arrival->from), to - from,
                               &arrival->join);
         from = to;
-    }
-    if (arrival->join.status == DFS_NO_SPACE) { /* nothing is lost: it is missing as before */
-        arrival->from = 0;
-        arrival->to = 0;
     }
     dfs_files_joined(&arrival->join, DFS_OK);
 }
