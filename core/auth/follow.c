@@ -219,7 +219,10 @@ static void write_copy(struct dfs_auth_follow *follow)
             dfs_auth_registry_write(registry, (enum dfs_auth_family)i, &follow->parts[i].text);
     if (dfs_auth_registry_edition(registry) != follow->offered || registry->rank.heard_s == 0 ||
         registry->rank.doubts) {
-        dfs_auth_registry_write_rank(registry, &rank);
+        struct dfs_lines lines = {0};
+
+        dfs_auth_rank_write(&rank, &lines);
+        dfs_auth_registry_write(registry, DFS_AUTH_RANK, &lines);
         follow->noted_s = rank.heard_s;
     }
     drop_parts(follow);

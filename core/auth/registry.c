@@ -28,6 +28,7 @@
 struct job {
     struct dfs_list link; /* registry->jobs */
     bool is_text;
+    bool is_replicated; /* part of a copy from the primary */
     enum dfs_auth_family family;
     struct dfs_lines text;
     uint64_t id;
@@ -239,6 +240,10 @@ static bool start_text(struct dfs_auth_registry *registry, struct job *job)
 
     if (registry->rank.place == DFS_AUTH_FIRST) { /* made so while the text waited */
         text_ended(registry, DFS_REFUSED);
+        return false;
+    }
+    if (job->is_replicated && registry->texts_failure != DFS_OK) {
+        text_ended(registry, registry->texts_failure);
         return false;
     }
     dfs_lines_add(&copy, "", 1);
@@ -719,13 +724,14 @@ void dfs_auth_registry_on_disk(struct dfs_auth_registry *registry, const struct 
 
 /* Following, and being followed -------------------------------------------------------------------------------------------------- */
 
-void dfs_auth_registry_write(struct dfs_auth_registry *registry, enum dfs_auth_family family,
-                             struct dfs_lines *take_text)
+static void queue_text(struct dfs_auth_registry *registry, enum dfs_auth_family family, struct dfs_lines *take_text,
+                       bool is_replicated)
 {
     job_add(registry, 0, DFS_AUTH_RELOAD, NULL);
     struct job *job = dfs_container_of(registry->jobs.prev, struct job, link);
 
     job->is_text = true;
+    job->is_replicated = is_replicated;
     job->family = family;
     job->text = *take_text;
     *take_text = (struct dfs_lines){0};
@@ -733,12 +739,18 @@ void dfs_auth_registry_write(struct dfs_auth_registry *registry, enum dfs_auth_f
     jobs_go_on(registry);
 }
 
+void dfs_auth_registry_write(struct dfs_auth_registry *registry, enum dfs_auth_family family,
+                             struct dfs_lines *take_text)
+{
+    queue_text(registry, family, take_text, true);
+}
+
 void dfs_auth_registry_write_rank(struct dfs_auth_registry *registry, const struct dfs_auth_rank *rank)
 {
     struct dfs_lines lines = {0};
 
     dfs_auth_rank_write(rank, &lines);
-    dfs_auth_registry_write(registry, DFS_AUTH_RANK, &lines);
+    queue_text(registry, DFS_AUTH_RANK, &lines, false);
 }
 
 uint64_t dfs_auth_registry_edition(const struct dfs_auth_registry *registry)

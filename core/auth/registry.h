@@ -73,7 +73,8 @@ void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t i
 /* Answers a change that `holds` has taken over. */
 void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command);
 
-/* Replaces a family by this text, which has the form of its lines on the disk. It counts when it is there. `texts` and `texts_failure` tell how that ends. */
+/* Replaces a family with one part of a copy from the primary; `texts` and `texts_failure` report the result. After a
+ * failure the remaining parts are skipped, so that the rank never describes accounts or keys that were not written. */
 void dfs_auth_registry_write(struct dfs_auth_registry *registry, enum dfs_auth_family family,
                              struct dfs_lines *take_text);
 void dfs_auth_registry_write_rank(struct dfs_auth_registry *registry, const struct dfs_auth_rank *rank);
