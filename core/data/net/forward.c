@@ -69,9 +69,23 @@ static void forward_leave(struct data_forward *forward)
     forward->stream.guard = old.guard;
 }
 
+/* No message cancels a write, so the receiver of an incomplete block would keep its slot until it times out. Closing
+ * the connection tells it at once, but is an option only if no other block is using it. */
+static void forward_abort(struct data_forward *forward)
+{
+    struct data_peer *peer = forward->request.peer;
+
+    forward_leave(forward);
+    if (forward->phase == DATA_FORWARD_SENDING && peer->requests_count[DATA_REQUEST_FORWARD] == 0)
+        data_peer_close(peer, DFS_ABORTED);
+}
+
 static void forward_end(struct data_forward *forward, enum dfs_status status, bool source_bad, const char *why)
 {
-    forward_leave(forward);
+    if (source_bad)
+        forward_abort(forward);
+    else
+        forward_leave(forward);
     DFS_GATE(&forward->peers->server->env, &data_forward_gate, forward->phase, DATA_FORWARD_ENDED, why);
     forward->failed(forward, status, source_bad);
 }
@@ -169,7 +183,7 @@ void data_forward_stop(struct data_forward *forward, const char *why)
     if (forward->peers == NULL)
         return;
     if (data_forward_runs(forward)) {
-        forward_leave(forward);
+        forward_abort(forward);
         if (!forward->peers->server->ending)
             DFS_GATE(&forward->peers->server->env, &data_forward_gate, forward->phase, DATA_FORWARD_ENDED, why);
     }

@@ -135,9 +135,10 @@ static void test_bad_copy_is_never_a_source(void **state)
     rig_name(&s->block, name);
     fake_disk_file(&s->r.f, name)->bytes[200000] ^= 1;
     order_copy(s, &order);
-    fake_disk_run(&s->r.f);
+    assert_true(fake_disk_one(&s->r.f)); /* the footer */
     target = expect_target(s, &request);
-    fake_sent_all(&s->r.f, target);
+    fake_disk_run(&s->r.f);
+    assert_true(fake_conn_of(&s->r.f, target)->closed);
     while ((m = fake_sent(&s->r.f, target)).number == DFS_MSG_BLOCK_DATA)
         at += (uint32_t)m.bulk_count;
     assert_in_range(at, 0, 200000);
