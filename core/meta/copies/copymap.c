@@ -73,12 +73,21 @@ struct dfs_w_block meta_block_to_wire(const struct dfs_block_id *block)
 
 /* Copies ------------------------------------------------------------------------------------------------- */
 
+void meta_block_stop_timing(struct dfs_meta *meta, meta_block_no number)
+{
+    const struct meta_block *block = meta_blockmap_block(meta->map, number);
+
+    meta_lateness_forget(meta->nodes->late_blocks,
+                         dfs_placement_hash(&block->file->id, block->index, block->generation));
+}
+
 void meta_copy_gone(struct dfs_meta *meta, meta_copy_no copy, enum meta_repair_cause cause)
 {
     const meta_block_no block = meta_copy_block(meta->map, copy);
 
     DFS_ASSERT(meta_blockmap_copy(meta->map, copy)->here);
     cursors_step_over(meta, copy);
+    meta_block_stop_timing(meta, block);
     meta_blockmap_remove(meta->map, copy);
     meta_rejected_update(meta, block);
     meta_repair_evaluate(meta->repair, block, cause, meta->fair);

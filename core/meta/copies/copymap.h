@@ -48,4 +48,7 @@ void meta_block_awaited(struct dfs_meta *meta, meta_block_no block);
 /* The block leaves the map right after: it leaves the queues, and copies under way of it end. */
 void meta_block_forget(struct dfs_meta *meta, meta_block_no block);
 
+/* A replica of this block that is reported from now on does not make its server count as slow. */
+void meta_block_stop_timing(struct dfs_meta *meta, meta_block_no number);
+
 #endif

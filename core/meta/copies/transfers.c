@@ -23,6 +23,7 @@ static void note_unfinished(struct dfs_meta *meta, meta_block_no block)
 {
     struct meta_transfers *transfers = meta->transfers;
 
+    meta_block_stop_timing(meta, block);
     meta_block_id(meta, block, &transfers->unfinished[transfers->unfinished_total++ % META_UNFINISHED_TRANSFERS_MAX]);
 }
 
@@ -168,7 +169,7 @@ void meta_transfers_measure(struct dfs_meta *meta)
 
     if (meta->fair < meta_transfers_measure_at(meta))
         return;
-    transfers->rate_per_s = transfers->rate_bytes / (passed / DFS_MILLISECONDS + 1) * 1000;
+    transfers->rate_per_s = transfers->rate_bytes * 1000 / (passed / DFS_MILLISECONDS + 1);
     transfers->rate_bytes = 0;
     transfers->rate_at = meta->fair;
 }

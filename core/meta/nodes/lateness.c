@@ -21,6 +21,12 @@ void meta_lateness_stored(struct meta_late_block blocks[META_LATE_BLOCKS], struc
         lateness->stores_late = false;
 }
 
+void meta_lateness_forget(struct meta_late_block blocks[META_LATE_BLOCKS], uint64_t key)
+{
+    if (blocks[key % META_LATE_BLOCKS].key == key)
+        blocks[key % META_LATE_BLOCKS] = (struct meta_late_block){0};
+}
+
 bool meta_lateness_judge(const struct meta_late_block blocks[META_LATE_BLOCKS], uint64_t key, dfs_time_ns now,
                          bool *ret_late)
 {

@@ -57,6 +57,9 @@ static inline dfs_duration_ns meta_lateness_rank(const struct meta_lateness *lat
 void meta_lateness_stored(struct meta_late_block blocks[META_LATE_BLOCKS], struct meta_lateness *lateness, uint64_t key,
                           dfs_time_ns now);
 
+/* Further reports of this block are not part of its upload, so their delay says nothing about a server. */
+void meta_lateness_forget(struct meta_late_block blocks[META_LATE_BLOCKS], uint64_t key);
+
 /* The client of a block has all answers that it needs: *ret_late tells whether they came long after two copies were stored. false: that is not known any more. */
 bool meta_lateness_judge(const struct meta_late_block blocks[META_LATE_BLOCKS], uint64_t key, dfs_time_ns now,
                          bool *ret_late);
