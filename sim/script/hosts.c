@@ -228,6 +228,16 @@ static void metrics(struct sim_script *script, struct sim_host *host, const stru
         dfs_data_metrics(machine, on_metric, script->result);
 }
 
+/* metric NAME -> is_counter: its type on an auth or data server. */
+static void metric_type(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    const struct sim_node *node = sim_host_user(host);
+
+    script_put_number(script->result, "is_counter",
+                      node->role == DFS_ROLE_AUTH ? dfs_auth_metric_is_counter(words->at[0])
+                                                  : dfs_data_metric_is_counter(words->at[0]));
+}
+
 /* journal is down|full|healthy|saved|restored|erased */
 static void change_etcd(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
@@ -264,6 +274,7 @@ const struct script_action script_host_actions[] = {
     {"state", 0, SCRIPT_NODE, state},
     {"wait", 0, SCRIPT_NODE, wait_for},
     {"metrics", 0, SCRIPT_NODE, metrics},
+    {"metric", 1, SCRIPT_NODE, metric_type},
     {"is", 1, SCRIPT_JOURNAL, change_etcd},
     {0},
 };

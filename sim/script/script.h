@@ -9,7 +9,7 @@
  *     repeat COUNT ... end                           on lines of their own; $n counts from 0
  *
  * An action in capitals is a command of the host's machine (tables.c) or a request (core/wire/schema.h). The others are
- * in hosts.c, disks.c, records.c and traffic.c. The host "data" is each data server; numbers in the results are added.
+ * in the other files here. The host "data" is each data server; numbers in the results are added.
  * "within" retries the step until it passes; "for" requires it to pass throughout. "&" does not wait for the command.
  *
  * A result is a status, which must be OK unless another is expected (IO, or OK|IO), and a set of fields. A list has the

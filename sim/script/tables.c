@@ -151,8 +151,9 @@ static const struct dfs_layout meta_config =
            NUM(lost_secrets_count), NUM(lost_secrets[0].number));
 #undef TYPE
 #define TYPE struct dfs_data_config
-static const struct dfs_layout data_config = LAYOUT(ID(cluster), CHARS(name), CHARS(zone), CHARS(host), NUM(filesystem),
-                                                    NUM(capacity_bytes), NUM(conns_max), NUM(accept_older_journal));
+static const struct dfs_layout data_config =
+    LAYOUT(ID(cluster), CHARS(name), CHARS(zone), CHARS(host), NUM(filesystem), NUM(capacity_bytes), NUM(conns_max),
+           NUM(accept_older_journal), NUM(pool_bytes), NUM(frame_bytes), CHARS(issuer));
 #undef TYPE
 static const struct dfs_layout none = {.fields = (const struct dfs_field[1]){{0}}};
 
