@@ -12,6 +12,13 @@ void sim_log_majority(struct sim_log *log, bool has)
     log->has_majority = has;
 }
 
+void sim_log_certificate(struct sim_log *log, uint64_t expires_s)
+{
+    DFS_ASSERT(log->world->stepping == NULL);
+    sim_trace_mix(log->world, log->place->index, expires_s);
+    log->expires_s = expires_s;
+}
+
 void sim_log_full(struct sim_log *log, bool full)
 {
     DFS_ASSERT(log->world->stepping == NULL);

@@ -63,6 +63,7 @@ struct sim_log {
     bool has_majority;
     bool is_full;       /* by a fault */
     bool is_over_quota; /* the alarm, which only an operator could end */
+    uint64_t expires_s; /* the clients' certificates; 0: they have none */
     dfs_time_ns automatic_at;
     uint64_t automatic_revision; /* what the automatic compaction discards then */
     struct sim_rules rules;      /* of struct sim_log_active */

@@ -443,7 +443,10 @@ static void answer(struct sim_log_pending *pending, enum dfs_status status)
     struct sim_world *world = host->world;
     struct dfs_event event = {
         .kind = DFS_EV_LOG,
-        .log = {.verb = pending->verb, .token = pending->token, .status = status},
+        .log = {.verb = pending->verb,
+                .token = pending->token,
+                .status = status,
+                .certificate_s = pending->log->expires_s},
     };
     struct dfs_log_told *told = NULL;
 

@@ -65,6 +65,9 @@ void sim_log_majority(struct sim_log *log, bool has);
 /* Everything that would store something is refused with NO_SPACE. */
 void sim_log_full(struct sim_log *log, bool full);
 
+/* From now on, answers report a client certificate that expires at this wall time. Nothing is refused. */
+void sim_log_certificate(struct sim_log *log, uint64_t expires_s);
+
 /* What happens to one operation. */
 enum sim_log_fault {
     SIM_LOG_FINE,

@@ -258,6 +258,13 @@ static void change_etcd(struct sim_script *script, struct sim_host *host, const 
     }
 }
 
+/* journal expires TIME: the etcd client certificates, after this time. */
+static void set_etcd_certificate(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    sim_log_certificate(script->run->cluster->log,
+                        (sim_host_wall(host) + script_number(script, words->at[0])) / DFS_SECONDS);
+}
+
 const struct script_action script_host_actions[] = {
     {"crash", 0, SCRIPT_UP, crash},
     {"kill", 0, SCRIPT_UP, kill_process},
@@ -276,5 +283,6 @@ const struct script_action script_host_actions[] = {
     {"metrics", 0, SCRIPT_NODE, metrics},
     {"metric", 1, SCRIPT_NODE, metric_type},
     {"is", 1, SCRIPT_JOURNAL, change_etcd},
+    {"expires", 1, SCRIPT_JOURNAL, set_etcd_certificate},
     {0},
 };

@@ -2,6 +2,7 @@
  * Actions on what a host sends, logs and asks of its disk.
  *
  * Faults accept skip=N and times=N, and otherwise last until "heal". One that never applies fails the script.
+ * "drop", "delay" and "sent" also know requests to etcd: etcd_read, etcd_append and so on.
  */
 #include "core/wire/frame.h"
 #include "core/wire/value.h"
@@ -20,7 +21,7 @@ struct script_rule {
     struct script_words fields;
     uint64_t skip;
     uint64_t times;
-    uint64_t value; /* DELAY: the time; FAIL: the status */
+    uint64_t value; /* DELAY: the time; FAIL: the status; GARBLE: the type */
     bool has_applied;
 };
 
@@ -71,6 +72,13 @@ void script_traffic_count(struct sim_script *script, const struct sim_host *host
     (void)json_object_set_new(counts, name, json_integer(json_integer_value(json_object_get(counts, name)) + 1));
 }
 
+static void set_type(uint8_t *head, uint64_t type)
+{
+    struct dfs_wr writer = dfs_wr_make(head + 2 * sizeof(uint32_t), sizeof(uint16_t));
+
+    dfs_wr_be(&writer, type, sizeof(uint16_t));
+}
+
 static void on_message(void *arg, const struct sim_message *message, struct sim_verdict *verdict)
 {
     struct sim_script *script = arg;
@@ -86,11 +94,11 @@ static void on_message(void *arg, const struct sim_message *message, struct sim_
         if (rule->kind == FAIL || !applies(rule, message->from, name))
             continue;
         verdict->drop |= rule->kind == DROP;
-        verdict->delay += rule->value;
+        verdict->delay += rule->kind == DELAY ? rule->value : 0;
         if (rule->kind == ALTER)
             rewrite(script, rule, &frame, head + DFS_FRAME_HEADER_BYTES);
         else if (rule->kind == GARBLE)
-            memset(head + 2 * sizeof(uint32_t), 0xff, sizeof frame.type);
+            set_type(head, rule->value);
     }
 }
 
@@ -103,6 +111,28 @@ static void on_disk(void *arg, const struct sim_disk_event *event, struct sim_di
     for (struct script_rule *rule = script->rules; rule != NULL; rule = rule->next) {
         if (rule->kind == FAIL && fnmatch(rule->file, event->name, 0) == 0 && applies(rule, event->host, name))
             verdict->status = (enum dfs_status)rule->value;
+    }
+}
+
+static void etcd_name(enum dfs_log_verb verb, char ret_name[SCRIPT_KEY_BYTES])
+{
+    (void)snprintf(ret_name, SCRIPT_KEY_BYTES, "etcd_%s", dfs_log_verb_name(verb));
+}
+
+static void on_etcd(void *arg, const struct sim_log_event *event, struct sim_log_verdict *verdict)
+{
+    struct sim_script *script = arg;
+    char name[SCRIPT_KEY_BYTES];
+
+    etcd_name(event->op->verb, name);
+    script_traffic_count(script, event->host, name);
+    for (struct script_rule *rule = script->rules; rule != NULL; rule = rule->next) {
+        if (strncmp(rule->name, "etcd_", 5) != 0) /* "*" means all messages */
+            continue;
+        if (rule->kind == DROP && applies(rule, event->host, name))
+            verdict->fault = SIM_LOG_LOST_THERE;
+        else if (rule->kind == DELAY && applies(rule, event->host, name))
+            verdict->delay += rule->value;
     }
 }
 
@@ -128,6 +158,7 @@ void script_traffic_begin(struct sim_script *script)
                                           .frame_sent = on_message,
                                           .datagram_sent = on_message,
                                           .disk_submitted = on_disk,
+                                          .log_submitted = on_etcd,
                                           .trace = on_trace};
 
     sim_world_observe(script->run->world, &observer);
@@ -192,10 +223,15 @@ static void alter(struct sim_script *script, struct sim_host *host, const struct
     }
 }
 
-/* garble MESSAGE: once by default, it gets an unknown type. */
+/* garble MESSAGE [type=MESSAGE]: once by default, it gets that type, or an unknown one. */
 static void garble(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
-    (void)add_rule(script, host, GARBLE, words);
+    const char *name = script_option(words, "type", "");
+    uint32_t type = UINT16_MAX;
+
+    if (name[0] != '\0' && !dfs_message_find(name, &type))
+        script_fail(script, "unknown message \"%s\"", name);
+    add_rule(script, host, GARBLE, words)->value = type;
 }
 
 /* fail DISK_OPERATION [file=PATTERN] [with=STATUS] */
@@ -221,6 +257,12 @@ static void sent(struct sim_script *script, struct sim_host *host, const struct 
     }
     script_add_number(script->result, "INVALIDATE",
                       (uint64_t)json_integer_value(json_object_get(counts, "INVALIDATE")));
+    for (enum dfs_log_verb verb = 0; verb < DFS_LOG_VERB_COUNT; verb++) {
+        char name[SCRIPT_KEY_BYTES];
+
+        etcd_name(verb, name);
+        script_add_number(script->result, name, (uint64_t)json_integer_value(json_object_get(counts, name)));
+    }
     (void)json_object_clear(counts);
 }
 
