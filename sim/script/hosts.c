@@ -75,6 +75,16 @@ static void set_certificate(struct sim_script *script, struct sim_host *host, co
     sim_host_peer_set(host, &peer);
 }
 
+/* rekey: new connections show a certificate with another fingerprint. */
+static void rekey(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct dfs_peer peer = *sim_host_peer(host);
+
+    (void)script, (void)words;
+    peer.fingerprint[0]++;
+    sim_host_peer_set(host, &peer);
+}
+
 /* foreign 1|0: whether its certificate is from another cluster. */
 static void set_foreign(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
@@ -274,6 +284,7 @@ const struct script_action script_host_actions[] = {
     {"pause", 1, SCRIPT_UP, pause_for},
     {"clock", 1, SCRIPT_NODE, set_clock},
     {"certificate", 1, SCRIPT_NODE, set_certificate},
+    {"rekey", 0, SCRIPT_NODE, rekey},
     {"foreign", 1, SCRIPT_NODE, set_foreign},
     {"cut", 1, SCRIPT_ANY, cut},
     {"reset", 1, SCRIPT_NODE, reset},
