@@ -467,6 +467,22 @@ static bool try_change(struct search *search, struct tree *tree, struct event *e
     return true;
 }
 
+/* Whether an event that can be next may need to see this reserved entry. Otherwise its publication can wait without
+ * loss of generality. Publishing it too early may be refuted only hundreds of events later. */
+static bool is_awaited(const struct search *search, struct tree *tree, uint64_t entry, uint64_t deadline)
+{
+    for (const struct event *event = search->head.next; event != &search->head && event->step.began < deadline;
+         event = event->next) {
+        if (event->step.kind == PUBLISH || event->step.kind == ABANDON || has_result(event, SIM_POSIX_NOT_FOUND))
+            continue;
+        const struct slot *slot = slot_at(tree, event->step.parent, event->step.name);
+
+        if (slot != NULL && slot->entry == entry && !is_visible(slot, event))
+            return true;
+    }
+    return false;
+}
+
 /* Events are ordered as late as possible, and optional ones only if nothing else works. */
 static bool order_change(struct search *search, struct tree *tree, struct event *urgent)
 {
@@ -475,7 +491,9 @@ static bool order_change(struct search *search, struct tree *tree, struct event 
     for (int optional = 0; optional <= 1; optional++) {
         for (struct event *event = search->head.next; event != &search->head && event->step.began < urgent->step.ended;
              event = event->next) {
-            if (event->is_optional == optional && try_change(search, tree, event))
+            if (event->is_optional == optional &&
+                (event->step.kind != PUBLISH || is_awaited(search, tree, event->step.entry, urgent->step.ended)) &&
+                try_change(search, tree, event))
                 return true;
         }
     }

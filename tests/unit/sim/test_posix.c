@@ -280,6 +280,34 @@ static void each_defect_is_found(void **state)
     assert_non_null(search(NO_UNLOCK, sim_posix_check_locks));
 }
 
+static void record(uint32_t host, struct sim_posix_step step)
+{
+    step.call = (uint32_t)history.calls_count;
+    *sim_posix_call_add(&history) = (struct sim_posix_call){
+        .request.kind = step.kind, .host = host, .began = step.began, .ended = step.ended, .entry = step.entry};
+    if (!sim_posix_uses_descriptor(step.kind))
+        *sim_posix_step_add(&history) = step;
+}
+
+/* A search that publishes the new file early tries every subset of the PUTs before it takes that back. */
+static void a_slow_first_commit_is_decided(void **state)
+{
+    struct sim_posix_violation violation;
+
+    (void)state;
+    sim_posix_history_init(&history);
+    record(0, (struct sim_posix_step){.kind = SIM_POSIX_OPEN, .began = 1, .ended = 2, .entry = 7});
+    record(0, (struct sim_posix_step){.kind = SIM_POSIX_FSYNC, .began = 3, .ended = 200, .entry = 7});
+    record(1, (struct sim_posix_step){.kind = SIM_POSIX_REMOVE, .name = 1, .began = 4, .ended = 50});
+    for (uint64_t i = 0; i < 24; i++)
+        record(1, (struct sim_posix_step){.kind = SIM_POSIX_PUT, .name = 1, .began = 5 + i, .ended = 51 + i});
+    record(1,
+           (struct sim_posix_step){.kind = SIM_POSIX_STAT, .began = 100, .ended = 101, .result = SIM_POSIX_NOT_FOUND});
+    record(1, (struct sim_posix_step){.kind = SIM_POSIX_STAT, .began = 102, .ended = 103, .entry = 7});
+    assert_int_equal(sim_posix_check_names(&history, &violation), SIM_POSIX_HOLDS);
+    sim_posix_history_close(&history);
+}
+
 static void a_request_is_printed_as_it_is_read(void **state)
 {
     static const char *const valid[] = {"open d/a rwcx", "write2 4096 8 s", "lock 0 0 xfb", "rename d e x",
@@ -305,6 +333,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_local_file_system_passes),
         cmocka_unit_test(each_defect_is_found),
+        cmocka_unit_test(a_slow_first_commit_is_decided),
         cmocka_unit_test(a_request_is_printed_as_it_is_read),
     };
 
