@@ -8,6 +8,7 @@
 #include "core/auth/auth_internal.h"
 #include "core/base/mem.h"
 #include "core/data/data_internal.h"
+#include "core/meta/persist/history.h"
 #include "core/meta/server/server.h"
 #include "net_sim/explore.h"
 #include "sim/checkers/checkers.h"
@@ -212,14 +213,21 @@ static bool has_hit_limit(const struct sim_run *run)
     return has_hit;
 }
 
+/* A mount logs the errors of programs, and a metadata server warns if etcd refuses to compact. */
+static bool is_expected_note(struct sim_run *run, struct sim_host *host, const struct dfs_trace *trace)
+{
+    return sim_checker_role(run, host) == DFS_ROLE_CLIENT ||
+           (run->cluster->options.journal_compaction != SIM_LOG_COMPACTION_ALLOWED &&
+            strcmp(trace->text, META_WORDS_HISTORY_REFUSED) == 0);
+}
+
 static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
 {
     struct state *state = arg;
 
     if (!is_watching(state) || sim_checker_role(run, host) == DFS_ROLE_NONE)
         return;
-    /* A mount logs the errors of programs, which need no fault. */
-    if (trace->kind == DFS_TRACE_NOTE && sim_checker_role(run, host) == DFS_ROLE_CLIENT)
+    if (trace->kind == DFS_TRACE_NOTE && is_expected_note(run, host, trace))
         return;
     if (trace->kind == DFS_TRACE_TOKEN_REFUSED || is_any_of(trace, causes, sizeof causes / sizeof causes[0]))
         cause_now(state);
@@ -251,8 +259,6 @@ static void init(struct sim_run *run, void *arg)
     for (size_t i = 0; i < sizeof timeouts / sizeof timeouts[0]; i++)
         state->slow_ns = dfs_time_min(state->slow_ns, (dfs_duration_ns)timeouts[i]);
     state->slow_ns /= STEPS_PER_TIMEOUT;
-    if (run->cluster->options.journal_compaction != SIM_LOG_COMPACTION_ALLOWED) /* the leader warns about that */
-        cause(state, 0);
     state->disks = dfs_alloc_zero_array(sim_hosts_count(sim_scenario_hosts(run->scenario)), sizeof *state->disks);
     sim_world_observe(run->world, &(struct sim_observer){.arg = state,
                                                          .frame_delivered = on_arrival,

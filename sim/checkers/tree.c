@@ -61,6 +61,7 @@ struct state {
     bool is_on;
     struct sim_trees trees;
     struct dfs_list asked;
+    struct dfs_list unanswered; /* requests to earlier leaders */
     struct dfs_list operations;
     struct dfs_map operations_by_id;
     struct dfs_list uploads;
@@ -76,6 +77,7 @@ static void init(struct sim_run *run, void *arg)
     struct state *state = arg;
 
     dfs_list_init(&state->asked);
+    dfs_list_init(&state->unanswered);
     dfs_list_init(&state->operations);
     dfs_list_init(&state->uploads);
     dfs_map_init(&state->operations_by_id, offsetof(struct operation, id), sizeof(struct dfs_id), 0);
@@ -86,9 +88,9 @@ static void init(struct sim_run *run, void *arg)
         state->trees.keeps_past |= run->scenario->faults[i].kind == SIM_FAULT_START_ON;
 }
 
-static void asked_forget(struct state *state)
+static void asked_free_all(struct dfs_list *list)
 {
-    for (struct dfs_list *at; (at = dfs_list_pop(&state->asked)) != NULL;)
+    for (struct dfs_list *at; (at = dfs_list_pop(list)) != NULL;)
         dfs_free(dfs_container_of(at, struct asked, link));
 }
 
@@ -97,7 +99,8 @@ static void close_state(struct sim_run *run, void *arg)
     struct state *state = arg;
 
     (void)run;
-    asked_forget(state);
+    asked_free_all(&state->asked);
+    asked_free_all(&state->unanswered);
     for (struct dfs_list *at; (at = dfs_list_pop(&state->operations)) != NULL;)
         dfs_free(dfs_container_of(at, struct operation, link));
     for (struct dfs_list *at; (at = dfs_list_pop(&state->uploads)) != NULL;)
@@ -660,28 +663,43 @@ static void judge(struct sim_run *run, struct state *state, struct asked *asked,
         sim_trees_note(&state->trees, asked->at, sim_world_now(run->world));
 }
 
+static struct asked *asked_find(struct dfs_list *list, const struct sim_seen *reply)
+{
+    dfs_list_each(at, list)
+    {
+        struct asked *asked = dfs_container_of(at, struct asked, link);
+
+        if (asked->conn == reply->message->conn && asked->request == reply->request)
+            return asked;
+    }
+    return NULL;
+}
+
+/* A deposed leader's reply changes nothing now. Like the reply to a retry, it may be the first to name an entry. */
+static void on_late_answer(struct sim_run *run, struct state *state, const struct sim_seen *seen)
+{
+    const struct asked *asked = seen->number == DFS_MSG_MADE ? asked_find(&state->unanswered, seen) : NULL;
+    const void *body = asked == NULL ? NULL : sim_seen_body(run, seen);
+    struct sim_tree_answer answer;
+    struct dfs_why why;
+
+    if (body != NULL && answer_of(seen->number, body, &answer))
+        (void)sim_trees_answered(&state->trees, &asked->asks, &answer, true, &why);
+}
+
 static void on_answer(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     struct state *state = arg;
     struct sim_tree_answer answer;
-    struct asked *asked = NULL;
 
     (void)when;
     if (!state->is_on)
         return;
     if (seen->message->from != sim_cluster_meta_host(run->cluster)) {
-        /* A deposed leader's late reply gives its client an entry number that the model cannot learn any more. */
-        if (seen->number == DFS_MSG_MADE)
-            sim_trees_give_up(&state->trees);
+        on_late_answer(run, state, seen);
         return;
     }
-    dfs_list_each(at, &state->asked)
-    {
-        asked = dfs_container_of(at, struct asked, link);
-        if (asked->conn == seen->message->conn && asked->request == seen->request)
-            break;
-        asked = NULL;
-    }
+    struct asked *asked = asked_find(&state->asked, seen);
     const void *body = asked == NULL ? NULL : sim_seen_body(run, seen);
 
     if (body == NULL || !answer_of(seen->number, body, &answer))
@@ -723,7 +741,8 @@ static void ended(const struct sim_run *run, struct state *state)
     sim_trees_note(&state->trees, sim_world_now(run->world), sim_world_now(run->world));
     dfs_free(open);
     sim_watch_restart(&state->watch);
-    asked_forget(state);
+    for (struct dfs_list *at; (at = dfs_list_pop(&state->asked)) != NULL;)
+        dfs_list_push(&state->unanswered, at);
 }
 
 static void on_metadata(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)

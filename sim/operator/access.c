@@ -151,27 +151,41 @@ static void check_damaged_token(struct sim_console *console)
     SIM_WITHIN(console, sim_console_call(console, DFS_CLIENT_KEEP, NULL, 0), DFS_TOKEN_MISSING, DFS_TOKEN_REVOKED);
 }
 
+/* Includes retries and other users. */
+static uint64_t failed_logins(const struct sim_node *auth)
+{
+    return auth->host != NULL && sim_host_is_up(auth->host) ? sim_metric(auth->host, "logins_failed") : 0;
+}
+
+/* Each auth server has its own limit. An attempt counts for one of them if the other rejected no login meanwhile. */
 static void check_rate(struct sim_console *console)
 {
-    const uint64_t rate = (uint64_t)console->run->cluster->options.settings.login_rate_per_minute;
+    const struct sim_cluster *cluster = console->run->cluster;
+    const uint64_t rate = (uint64_t)cluster->options.settings.login_rate_per_minute;
     const dfs_time_ns begin = sim_run_time(console->run);
-    struct sim_host *auth = console->run->cluster->auth_primary->host;
-    const uint64_t before = sim_metric(auth, "logins_failed");
-    const uint64_t servers = console->run->cluster->options.has_auth2 ? 2 : 1; /* each has its own limit */
-    uint64_t attempts = 0;
+    const uint64_t before = failed_logins(cluster->auth_primary);
+    uint64_t attempts_at_auth = 0;
+    uint64_t attempts_at_auth2 = 0;
 
     if (rate > RATE_TESTED_MAX)
         return;
     sim_console_subject(console, "wrong passwords");
-    while (attempts < 2 * rate && sim_console_login(console, "guest", "wrong") == DFS_LOGIN_FAILED)
-        attempts++;
-    const uint64_t failed_logins = sim_metric(auth, "logins_failed") - before; /* includes retries and other users */
+    for (uint64_t i = 0; i < (cluster->options.has_auth2 ? 3 : 2) * rate; i++) {
+        const uint64_t at_auth = failed_logins(&cluster->auth);
+        const uint64_t at_auth2 = failed_logins(&cluster->auth2);
 
-    SIM_WITHIN(console, failed_logins, rate, UINT64_MAX);
-    SIM_WITHIN(console, attempts, 0,
-               servers * (rate + rate * (sim_run_time(console->run) - begin) / (60 * DFS_SECONDS)));
-    if (attempts < 2 * rate)
-        (void)sim_console_status(console, "LOGIN", console->status, DFS_RATE_LIMITED);
+        if (sim_console_login(console, "guest", "wrong") != DFS_LOGIN_FAILED) {
+            (void)sim_console_status(console, "LOGIN", console->status, DFS_RATE_LIMITED);
+            break;
+        }
+        attempts_at_auth += failed_logins(&cluster->auth2) == at_auth2;
+        attempts_at_auth2 += failed_logins(&cluster->auth) == at_auth;
+    }
+    const uint64_t allowed = rate + rate * (sim_run_time(console->run) - begin) / (60 * DFS_SECONDS);
+
+    SIM_WITHIN(console, failed_logins(cluster->auth_primary) - before, rate, UINT64_MAX);
+    SIM_WITHIN(console, attempts_at_auth, 0, allowed);
+    SIM_WITHIN(console, attempts_at_auth2, 0, allowed);
 }
 
 /* The machine of `dfs node join`. Each command is an ENROLL; the result goes to the console. */
