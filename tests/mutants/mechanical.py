@@ -2,8 +2,8 @@
 """Measures the simulator's reach with mutants that nobody chose: random small changes to the protocol code.
 
 Each mutant faces the same runs of the scenarios and the swarm, which cost --seconds of CPU time. Unit tests do not
-count. As in ci/test, some swarm seeds run under sanitizers. A survivor is equivalent, harmless, dead code or a gap in
-the simulator; this program cannot tell which.
+count. As in ci/test, some swarm seeds run under sanitizers, and an undeclared state machine path is a failure. A
+survivor is equivalent, harmless, dead code or a gap in the simulator; this program cannot tell which.
 """
 
 from __future__ import annotations
@@ -27,6 +27,9 @@ from collections.abc import Iterator
 import table
 from build import SIMULATOR, Builder
 from table import ROOT, Mistake
+
+sys.path.append(os.path.join(ROOT, "coverage"))
+import path_set  # noqa: E402
 
 PROTOCOL = tuple(f"core/{role}/" for role in ("auth", "meta", "data", "client", "files"))
 
@@ -93,9 +96,9 @@ def draw(tree: table.Tree, seed: int) -> list[Change]:
     return changes
 
 
-def sweep(program: str, words: str, sanitized: bool = False) -> tuple[str, float]:
-    """The first failure, or "" if there is none, and the CPU time."""
-    command = [program, "sweep", *words.split(), "--first", "--json", "-j", "1", "--timeout", f"{HANG_S}s"]
+def run_sweep(program: str, arguments: list[str], sanitized: bool) -> tuple[str, float]:
+    """The first failing verdict, or "" if there is none, and the CPU time."""
+    command = [program, "sweep", *arguments, "--first", "--json", "-j", "1", "--timeout", f"{HANG_S}s"]
     if sanitized:  # the runtime reserves terabytes, and may not start in a randomized address space
         command = ["env", f"ASAN_OPTIONS=hard_rss_limit_mb={MEMORY_BYTES >> 20}", "setarch", "-R", *command]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
@@ -107,15 +110,26 @@ def sweep(program: str, words: str, sanitized: bool = False) -> tuple[str, float
         process.returncode = os.waitstatus_to_exitcode(status)
     if not lines:
         raise Mistake(f"{' '.join(command)} exited with {process.returncode} and printed nothing")
-    failure = json.loads(lines[0])
+    return (json.loads(lines[0])["verdict"] if len(lines) > 1 else ""), usage.ru_utime + usage.ru_stime
+
+
+def sweep(program: str, declared: path_set.Declared, words: str, sanitized: bool = False) -> tuple[str, float]:
+    """The first failure, or "" if there is none, and the CPU time."""
+    taken = path_set.Taken()
+    with tempfile.NamedTemporaryFile(suffix=".paths") as paths:
+        failure, cost = run_sweep(program, [*words.split(), "--coverage", paths.name], sanitized)
+        taken.read(paths.name, words)
+    # A path that is no longer taken does not count: it shows a difference, not an error.
+    if not failure and (undeclared := taken.undeclared(declared)):
+        failure = f"undeclared path ({' '.join(undeclared[0])})"
     where = f"{words} with sanitizers" if sanitized else words
-    return (f"{failure['verdict']} in {where}" if len(lines) > 1 else ""), usage.ru_utime + usage.ru_stime
+    return (f"{failure} in {where}" if failure else ""), cost
 
 
-def plan(program: str, seconds: float) -> list[str]:
+def plan(program: str, declared: path_set.Declared, seconds: float) -> list[str]:
     """Sweeps that pass without a mutant: half of the time for the cheapest scenarios, and half for the swarm."""
     def timed(words: str) -> tuple[float, str]:
-        failure, cost = sweep(program, words)
+        failure, cost = sweep(program, declared, words)
         if failure:
             raise Mistake(f"the simulator fails without a mutant: {failure}")
         return cost, words
@@ -143,12 +157,13 @@ def judge(builder: Builder, source: str, change: Change, sweeps: list[str], seco
             program = builder.build(SIMULATOR, {change.path: change.apply(source)}, out)
         except Mistake:
             return None
+        declared = path_set.Declared(os.path.join(builder.folder, SIMULATOR))
         with_sanitizers = functools.cache(lambda: builder.build(SIMULATOR, {change.path: change.apply(source)},
                                                                 os.path.join(out, "sanitized"), SANITIZERS))
         early = len(sweeps) // 2  # most mutants die before they need a second build
         for words in (*sweeps[:early], *SANITIZED_SWEEPS, *sweeps[early:]):
             sanitized = words in SANITIZED_SWEEPS
-            failure, cost = sweep(with_sanitizers() if sanitized else program, words, sanitized)
+            failure, cost = sweep(with_sanitizers() if sanitized else program, declared, words, sanitized)
             seconds -= cost
             if failure or seconds < 0:
                 return failure if seconds >= 0 else ""
@@ -170,7 +185,8 @@ def main() -> int:
         print("\n".join(change.describe(tree.sources[change.path].text) for change in changes))
         return 0
     builder = Builder("release", set())
-    sweeps = plan(os.path.join(builder.folder, SIMULATOR), options.seconds * (1 - SANITIZED_SHARE))
+    program = os.path.join(builder.folder, SIMULATOR)
+    sweeps = plan(program, path_set.Declared(program), options.seconds * (1 - SANITIZED_SHARE))
     nothing = Change(changes[0].path, 0, 0, "", "none")
     if (failure := judge(builder, tree.sources[nothing.path].text, nothing, [], float("inf"))) != "":
         raise Mistake(f"the simulator fails without a mutant: {failure or 'it does not build'}")
