@@ -45,7 +45,7 @@ h2 { font-size: 19px; margin: 44px 0 4px; }
 h3 { font-size: 15px; margin: 0; }
 p.note { color: var(--soft); margin: 2px 0 14px; max-width: 80ch; }
 a { color: var(--accent); text-decoration: none; } a:hover { text-decoration: underline; }
-.cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(200px, 1fr)); gap: 14px; margin: 22px 0 0; }
+.cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(280px, 1fr)); gap: 14px; margin: 22px 0 0; }
 a.card { color: inherit; } a.card:hover { text-decoration: none; border-color: var(--accent); }
 .card { background: var(--card); border: 1px solid var(--line); border-radius: 10px; padding: 14px 16px; }
 .card b { display: block; font-size: 28px; font-weight: 650; letter-spacing: -0.02em; }
@@ -76,6 +76,8 @@ ul.never { columns: 2; column-gap: 34px; margin: 8px 0 0; padding: 0 0 0 18px; }
 @media (max-width: 800px) { ul.never { columns: 1; } }
 .legend span { display: inline-block; padding: 0 9px; border-radius: 4px; margin-right: 8px; font-size: 13px; }
 summary a { font-size: 13px; }
+.missed td { vertical-align: top; } .missed td:first-child { width: 26%; }
+.missed pre { margin: 0; font: 13px/1.7 ui-monospace, monospace; white-space: pre-wrap; }
 footer { color: var(--soft); margin-top: 50px; font-size: 13px; }
 """
 
@@ -201,21 +203,39 @@ def function_table(lines):
             f'<tbody>{"".join(rows)}</tbody></table>{rest}')
 
 
-def swarm_gaps(sources, lines):
-    """For each file of core, the lines that no seed of the swarm executes. The largest gaps come first."""
-    def link(path, number):
-        return f'<a href="{say(lines.pages[path])}#l{number}">{number}</a>' if path in lines.pages else str(number)
+def swarm_block(title, sources, inside):
+    total = sum(source.lines for source in sources)
+    missed = total - sum(source.lines_run for source in sources)
+    line, branch = swarm.percentages(sources)
+    return (f'<details><summary><h3>{say(title)}</h3>'
+            f'<span class=who>{missed:,} of {total:,} lines never run; {branch:.0f} % of branches taken</span>'
+            f'{bar(line, swarm.FLOOR_PERCENT, 75)}<span>{line:.1f} % run</span></summary>'
+            f'<div class=inside>{inside}</div></details>')
 
-    blocks = []
+
+def missed_table(path, source, lines):
+    text = swarm.text_of(path)
+
+    def line(number):
+        link = f'<a href="{say(lines.pages[path])}#l{number}">{number:4}</a>' if path in lines.pages else f"{number:4}"
+        return f"{link}  {say(text[number - 1].strip())}\n"
+
+    rows = "".join(f"<tr><td><code>{say(name)}</code></td><td><pre>{''.join(map(line, numbers))}</pre></td></tr>"
+                   for name, numbers in source.missed.items())
+    return f"<table class=missed>{rows}</table>"
+
+
+def swarm_gaps(sources, lines):
+    """The lines that no seed of the swarm executes, by directory and file. The files that miss most come first."""
+    directories = {}
     for path, source in sorted(sources.items(), key=lambda item: item[1].lines_run - item[1].lines):
-        rows = "".join(f"<tr><td><code>{say(name)}</code></td><td>{', '.join(link(path, at) for at in numbers)}</td></tr>"
-                       for name, numbers in source.missed.items())
-        if rows:
-            blocks.append(f'<details><summary><h3>{say(path)}</h3>'
-                          f'<span class=who>{source.branches_taken} of {source.branches} branches</span>'
-                          f'{bar(percent(source.lines_run, source.lines), swarm.FLOOR_PERCENT, 75)}'
-                          f'<span>{source.lines_run} of {source.lines}</span></summary>'
-                          f'<div class=inside><table>{rows}</table></div></details>')
+        directories.setdefault(path.split("/")[1], {})[path] = source
+    blocks = []
+    for name, files in sorted(directories.items()):
+        inside = "".join(swarm_block(path, [source], missed_table(path, source, lines))
+                         for path, source in files.items() if source.missed)
+        if inside:
+            blocks.append(swarm_block(f"core/{name}/", list(files.values()), inside))
     return "".join(blocks)
 
 
@@ -362,7 +382,8 @@ def page(lines, declared, taken, least, sources):
 not counted. <code>coverage/exclusions.md</code> must explain every function that was never called or has more than {LINES_UNEXPLAINED_MAX} uncovered lines.</p>
 {function_table(lines)}
 <h2 id=swarm>Lines that the swarm does not reach</h2>
-<p class=note>Measured by <code>coverage/swarm.py</code>, without scenario files and unit tests. <code>core/conf</code> is left out.</p>
+<p class=note>Measured by <code>coverage/swarm.py</code> in a separate, longer sweep, without scenario files or unit
+tests. <code>core/conf</code> and failing assertions are left out.</p>
 {swarm_gaps(reach, lines)}
 <footer>coverage/report</footer>
 </main></body></html>

@@ -90,6 +90,8 @@ def percentages(sources: list[Source]) -> tuple[float, float]:
 
 def load() -> dict[str, Source]:
     """The result of the last measurement."""
+    if not os.path.exists(os.path.join(ROOT, RESULT)):
+        sys.exit(f"{RESULT} does not exist; run coverage/swarm.py first")
     with open(os.path.join(ROOT, RESULT), encoding="utf-8") as file:
         return {path: Source(**fields) for path, fields in json.load(file).items()}
 
