@@ -222,6 +222,7 @@ static void on_message_watched(struct dfs_meta *meta, struct meta_peer *peer, co
     const struct meta_node *node =
         peer->kind == META_PEER_DATA && meta->nodes != NULL ? meta_node_by_id(meta, &peer->link.peer.node) : NULL;
     const enum dfs_node_state state = node != NULL ? node->state : DFS_NODE_STATE_COUNT;
+    const bool reaches_member = in->number == DFS_MSG_STATUS || (handlers[in->number].from & META_FROM_DATA) != 0;
 
     on_message(meta, peer, in);
     if (phase != META_SERVING && meta->phase == phase)
@@ -230,7 +231,7 @@ static void on_message_watched(struct dfs_meta *meta, struct meta_peer *peer, co
         return; /* it was put off */
     if (peer->phase == peer_phase)
         DFS_GATE_STAY(&meta->env, &meta_peer_gate, peer_phase, event);
-    if (node != NULL && node->state == state && in->number != DFS_MSG_HELLO)
+    if (node != NULL && node->state == state && reaches_member && in->number != DFS_MSG_HELLO)
         DFS_GATE_STAY(&meta->env, &meta_member_gate, state, event);
 }
 
