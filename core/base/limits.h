@@ -57,6 +57,22 @@
 /* Pins in one RENEW. */
 #define DFS_PINS_PAGE_MAX 2048
 
+/* Ranges that one commit changes: in total, which bounds its journal records, and in one message. */
+#define DFS_PATCHES_MAX 8192
+#define DFS_PATCHES_PAGE_MAX 1024
+/* Ranges in one EXTENTS_PAGE. */
+#define DFS_SPANS_PAGE_MAX 1024
+/* Names of one file. A commit recalls the leases of all their directories. */
+#define DFS_LINKS_MAX 1024
+/* Extended attributes of a file or directory: their number, one name (as in Linux), and all names and values. */
+#define DFS_XATTRS_MAX 32
+#define DFS_XATTR_NAME_BYTES_MAX 255
+#define DFS_XATTRS_BYTES_MAX 4096
+/* The same in the encoding of core/wire/xattrs.h. */
+#define DFS_XATTRS_TEXT_BYTES (2 * DFS_XATTRS_BYTES_MAX + 2 * DFS_XATTRS_MAX)
+/* Clients without support for a feature that the leader remembers. */
+#define DFS_OLD_CLIENTS_MAX 256
+
 /* Bytes of a file in one BACKUP_DATA: half of a frame's control part. */
 #define DFS_BACKUP_PAGE_BYTES 32768
 

@@ -59,3 +59,8 @@ void dfs_free(void *memory)
 {
     free(memory);
 }
+
+void *dfs_grow_array(void *array, size_t count, size_t size)
+{
+    return (count & (count - 1)) != 0 ? array : dfs_realloc_array(array, count == 0 ? 1 : 2 * count, size);
+}

@@ -23,6 +23,10 @@ void *dfs_alloc_aligned(size_t alignment, size_t bytes) __attribute__((malloc, r
  * then. */
 void *dfs_realloc_array(void *array, size_t count, size_t size) __attribute__((warn_unused_result, returns_nonnull));
 
+/* Makes room for one more element in an array of `count` that only this function has allocated (NULL at first). The
+ * capacity doubles, and follows from `count`. */
+void *dfs_grow_array(void *array, size_t count, size_t size) __attribute__((warn_unused_result));
+
 /* Frees memory of any function above; NULL is fine. */
 void dfs_free(void *memory);
 

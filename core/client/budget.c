@@ -3,6 +3,8 @@
 
 #include "core/base/assert.h"
 
+#include <string.h>
+
 /* Frames that no block has reserved memory for: one that arrives for an abandoned stream, one that is being received. */
 #define HEADROOM_FRAMES 2
 
@@ -42,6 +44,7 @@ void dfs_client_budget_init(struct client_budget *budget, const struct dfs_clien
     dfs_buf_pool_init(&budget->pool, config->pool_bytes + config->kept_bytes);
     dfs_buf_waiter_init(&budget->pool_waiter, on_pool_room);
     dfs_list_init(&budget->waiters);
+    dfs_buf_pool_init(&budget->zeros_pool, buffer_cost(DFS_CHUNK_BYTES));
 }
 
 void dfs_client_budget_close(struct client_budget *budget)
@@ -49,6 +52,8 @@ void dfs_client_budget_close(struct client_budget *budget)
     DFS_ASSERT(budget->slots == 0 && budget->reserved_bytes == 0 && dfs_list_empty(&budget->waiters));
     dfs_buf_pool_unwait(&budget->pool_waiter);
     dfs_buf_pool_close(&budget->pool);
+    dfs_buf_unref(budget->zeros);
+    dfs_buf_pool_close(&budget->zeros_pool);
 }
 
 /* Slots and reservations ------------------------------------------------------------------------------------------------------ */
@@ -141,4 +146,15 @@ void dfs_client_buffers_resume(struct client_budget *budget)
 
         waiter->resume(waiter);
     }
+}
+
+struct dfs_buf *dfs_client_zeros(struct client_budget *budget)
+{
+    if (budget->zeros == NULL) {
+        budget->zeros = dfs_buf_new(&budget->zeros_pool, DFS_CHUNK_BYTES);
+        DFS_ASSERT(budget->zeros != NULL);
+        budget->zeros->count = DFS_CHUNK_BYTES;
+        memset(budget->zeros->bytes, 0, DFS_CHUNK_BYTES);
+    }
+    return budget->zeros;
 }

@@ -20,6 +20,8 @@ struct client_budget {
     struct dfs_list waiters; /* client_buffer_waiter */
     struct dfs_buf_waiter pool_waiter;
     bool has_room; /* a buffer came back while somebody waited */
+    struct dfs_buf_pool zeros_pool;
+    struct dfs_buf *zeros; /* NULL until a hole is read */
 };
 
 /* A block that found the pool empty. */
@@ -53,5 +55,8 @@ struct dfs_buf *dfs_client_buffer_new(struct client_budget *budget, uint32_t byt
 
 /* At the end of a step: each block that waits for a buffer gets one try, if the pool has room again. */
 void dfs_client_buffers_resume(struct client_budget *budget);
+
+/* A buffer of zeros that all holes share, outside the budget. It belongs to the budget; nobody may write to it. */
+struct dfs_buf *dfs_client_zeros(struct client_budget *budget);
 
 #endif

@@ -115,6 +115,11 @@ struct dfs_client_put {
     uint64_t entry;
     uint64_t session;
     struct dfs_w_edit edit;
+    /* The source holds only the bytes of these patches, DFS_PATCHES_MAX at most; copied. `edit` describes the rest, and
+     * its least_bytes alone make a sparse file. REFUSED, before the source is read: the cluster lacks the feature. */
+    bool is_patch;
+    const struct dfs_w_patch *patches;
+    uint32_t patches_count;
 };
 /* More of the source of a PUT is there. Each whole block is sent. */
 struct dfs_client_put_grew {
@@ -131,7 +136,8 @@ struct dfs_client_get {
     uint64_t sink;    /* for env.local.push */
     uint64_t first;   /* range, inclusive; last DFS_SIZE_UNKNOWN: to the end */
     uint64_t last;
-    bool ordered; /* pushes in ascending order (standard output) */
+    bool ordered;     /* pushes in ascending order (standard output) */
+    bool skips_holes; /* not with `ordered`: what is never pushed reads as zeros. The last byte is always pushed */
     /* This one, wherever it is now, also in the trash; zeros: what is at the path. Older metadata: REFUSED. */
     struct dfs_id file;
 };

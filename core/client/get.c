@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/client/get_block.h"
 #include "core/env/trace.h"
 #include "core/wire/grant.h"
@@ -16,6 +17,8 @@
 
 /* How often a file may be replaced while it is read, before the command fails. */
 #define RESTARTS_MAX 8
+/* Of a hole, this much is pushed at a time. */
+#define ZEROS_BYTES (UINT64_C(1) << 20)
 
 static const char *const phase_names[] = {
 #define X(name) #name,
@@ -161,8 +164,7 @@ static void on_finished(void *user, struct client_transfer *transfer, const stru
 
 /* The sink ------------------------------------------------------------------------------------------------------------------- */
 
-void dfs_client_get_push(struct client_get *get, uint64_t file_offset, struct dfs_buf *buf, size_t buf_offset,
-                         size_t bytes)
+static void push(struct client_get *get, uint64_t file_offset, struct dfs_buf *buf, size_t buf_offset, size_t bytes)
 {
     const uint64_t end = file_offset - get->first + bytes;
 
@@ -171,6 +173,20 @@ void dfs_client_get_push(struct client_get *get, uint64_t file_offset, struct df
         get->pushed_end = end;
     /* The first byte of a range stands at 0 in the sink. */
     dfs_client_push(&get->pushes, get->sink, file_offset - get->first, buf, buf_offset, bytes);
+}
+
+static void push_zeros(struct client_get *get, uint64_t from, uint64_t to)
+{
+    for (; from < to; from += DFS_CHUNK_BYTES)
+        push(get, from, dfs_client_zeros(&get->client->budget), 0, dfs_min(to - from, DFS_CHUNK_BYTES));
+}
+
+void dfs_client_get_push(struct client_get *get, uint64_t file_offset, struct dfs_buf *buf, size_t buf_offset,
+                         size_t bytes)
+{
+    if (get->ordered) /* a small hole waits for the block after it */
+        push_zeros(get, get->first + get->pushed_end, file_offset);
+    push(get, file_offset, buf, buf_offset, bytes);
 }
 
 /* Asks for the plan of the next version, but only when the sink has taken everything of the version before: it would overwrite the new bytes. */
@@ -192,6 +208,8 @@ static void begin_again(struct client_get *get)
     dfs_client_pages_free(&get->pages);
     enter(get, CLIENT_GET_OPENING, "NOT_FOUND");
     get->planned = false;
+    get->is_sliced = false;
+    get->stale_end = get->pushed_end;
     get->version = 0;
     get->end = get->first;
     get->page_first = 0;
@@ -237,7 +255,7 @@ void dfs_client_get_moved_on(struct client_get *get, const char *why)
         dfs_client_command_ready(&get->base);
         return;
     }
-    if (get->first == 0 && get->end == get->size_bytes && get->digest_so_far != get->digest) {
+    if (!get->is_sliced && get->first == 0 && get->end == get->size_bytes && get->digest_so_far != get->digest) {
         dfs_client_get_fail(get, DFS_BLOCK_CORRUPT,
                             "the checksum of the whole downloaded file is wrong, although the checksums of its blocks "
                             "are correct; store the file again");
@@ -267,7 +285,8 @@ void dfs_client_get_ask(const struct client_get *get, struct client_request *req
                                      .version = get->version,
                                      .file = get->planned ? get->file : get->file_wanted,
                                      .first_block = first_block,
-                                     .offset = offset};
+                                     .offset = offset,
+                                     .end = get->range_last + 1};
 
     /* Before metadata has said its version it gets the older message, and answers with GET_PLAN_2 if it knows that. */
     dfs_client_request_send(request, DFS_MSG_GET_OPEN, &m);
@@ -277,8 +296,11 @@ static void open_send(struct client_request *request)
 {
     const struct client_get *get = dfs_container_of(request, struct client_get, open);
 
-    dfs_client_get_ask(get, request, get->page_first,
-                       get->phase == CLIENT_GET_OPENING && get->looked == 0 ? get->first : 0);
+    if (get->is_sliced)
+        dfs_client_get_ask(get, request, 0, get->planned_offset);
+    else
+        dfs_client_get_ask(get, request, get->page_first,
+                           get->phase == CLIENT_GET_OPENING && get->looked == 0 ? get->first : 0);
 }
 
 /* Sum of the lengths of a page's blocks. */
@@ -291,18 +313,41 @@ static uint64_t page_bytes(const struct dfs_m_get_plan *m)
     return bytes;
 }
 
-static bool page_is_good(const struct client_get *get, const struct dfs_m_get_plan *m)
+static bool slices_are_good(const struct dfs_m_get_plan *m)
 {
-    /* Its version number changes when it is renamed; the id does not. */
-    if (get->planned &&
-        (!dfs_id_equal(&m->file, &get->file) || m->size_bytes != get->size_bytes || m->blocks != get->blocks))
+    uint64_t at = m->first_offset;
+
+    if (m->slices_count != m->plan_count)
         return false;
-    if (m->blocks > DFS_BLOCKS_PER_FILE_MAX || (m->blocks == 0) != (m->size_bytes == 0))
+    for (uint32_t i = 0; i < m->plan_count; i++) {
+        const struct dfs_w_slice *slice = &m->slices[i];
+
+        if (slice->offset < at || slice->skip + slice->length > m->plan[i].length_bytes)
+            return false;
+        at = slice->offset + slice->length;
+    }
+    return at <= m->end_offset && m->end_offset <= m->size_bytes &&
+           (m->first_offset < m->end_offset || m->end_offset == m->size_bytes);
+}
+
+static bool blocks_are_good(const struct client_get *get, const struct dfs_m_get_plan *m)
+{
+    if (m->blocks > DFS_BLOCKS_PER_FILE_MAX || (m->blocks == 0) != (m->size_bytes == 0) ||
+        (get->planned && m->blocks != get->blocks))
         return false;
     if (m->blocks > 0 &&
         (m->plan_count == 0 || m->first_block >= m->blocks || m->plan_count > m->blocks - m->first_block))
         return false;
-    if (m->first_offset > m->size_bytes || page_bytes(m) > m->size_bytes - m->first_offset)
+    return m->first_offset <= m->size_bytes && page_bytes(m) <= m->size_bytes - m->first_offset;
+}
+
+static bool page_is_good(const struct client_get *get, const struct dfs_m_get_plan *m)
+{
+    /* Its version number changes when it is renamed; the id does not. */
+    if (get->planned && (!dfs_id_equal(&m->file, &get->file) || m->size_bytes != get->size_bytes ||
+                         (m->is_sliced != 0) != get->is_sliced))
+        return false;
+    if (m->is_sliced != 0 ? !slices_are_good(m) : !blocks_are_good(get, m))
         return false;
     if (m->seals_count != 0 && m->seals_count != m->plan_count)
         return false;
@@ -326,6 +371,7 @@ static bool take_figures(struct client_get *get, const struct dfs_m_get_plan *m)
     char words[CLIENT_WORDS_BYTES];
 
     get->planned = true;
+    get->is_sliced = m->is_sliced != 0;
     get->file = m->file;
     get->version = m->version;
     get->size_bytes = m->size_bytes;
@@ -387,6 +433,47 @@ static void take_page(struct client_get *get, const struct dfs_m_get_plan *m)
     get->planned_offset = m->first_offset + page_bytes(m);
 }
 
+/* Reads a sliced version from here on. */
+static void seek(struct client_get *get, uint64_t offset)
+{
+    get->next = get->page_first = 0;
+    get->next_offset = get->planned_offset = offset;
+    get->base.done_bytes = offset - get->first;
+    get->open.least = DFS_PROTOCOL_6;
+}
+
+void dfs_client_get_replan(struct client_get *get)
+{
+    const struct client_get_block *head = dfs_container_of(get->running.next, struct client_get_block, link);
+    const uint64_t offset = get->ordered ? get->first + get->pushed_end : head->offset;
+
+    get_stop(get);
+    dfs_client_pages_free(&get->pages);
+    seek(get, offset);
+    plan_ahead(get);
+    dfs_client_get_moved_on(get, "get_plan");
+}
+
+static void take_slices(struct client_get *get, const struct dfs_m_get_plan *m)
+{
+    if (get->phase == CLIENT_GET_OPENING) {
+        seek(get, get->first);
+        enter(get, CLIENT_GET_READING, "get_plan");
+    } else {
+        DFS_GATE_STAY(&get->client->env, &dfs_client_get_gate, get->phase, "get_plan");
+    }
+    if (m->first_offset != get->planned_offset)
+        return; /* the first request may have had no offset, because the server's version was not known yet */
+    get->planned_offset = m->end_offset;
+    if (m->plan_count == 0)
+        return;
+    struct client_page *page = dfs_client_page_of_plan(m);
+
+    page->first = get->page_first;
+    get->page_first += page->count;
+    dfs_list_push(&get->pages, &page->link);
+}
+
 /* Begins with the block of this page in which the range begins. */
 static void begin_reading(struct client_get *get, const struct dfs_m_get_plan *m)
 {
@@ -414,7 +501,7 @@ static void open_answered(struct client_request *request, const struct dfs_incom
     const struct dfs_m_get_plan *m = dfs_client_get_page(get, in);
 
     /* The first page of a range may have been asked for by its offset. */
-    if (m == NULL || (m->first_block != get->page_first && (get->planned || get->first == 0))) {
+    if (m == NULL || (m->is_sliced == 0 && m->first_block != get->page_first && (get->planned || get->first == 0))) {
         dfs_client_get_fail(
             get, DFS_BAD_REQUEST,
             "invalid GET_OPEN response from the metadata server; check that the dfs versions are compatible");
@@ -423,7 +510,9 @@ static void open_answered(struct client_request *request, const struct dfs_incom
     dfs_client_command_progress(&get->base);
     if (!get->planned && !take_figures(get, m))
         return;
-    if (get->phase == CLIENT_GET_OPENING) {
+    if (get->is_sliced && (get->phase == CLIENT_GET_OPENING || m->first_offset == get->planned_offset)) {
+        take_slices(get, m);
+    } else if (get->phase == CLIENT_GET_OPENING) {
         const bool here = get->first >= m->first_offset && get->first < m->first_offset + page_bytes(m);
 
         if (!here && get->end > get->first) {
@@ -471,19 +560,54 @@ static void drop_pages(struct client_get *get)
     }
 }
 
+/* Moves on over the hole that ends at `to`. false: the rest must wait for the sink, or for earlier blocks. */
+static bool pass_hole(struct client_get *get, uint64_t to, bool has_block_after)
+{
+    const uint64_t from = get->next_offset;
+
+    if (from >= to)
+        return true;
+    if (get->skips_holes && from - get->first >= get->stale_end) {
+        push_zeros(get, to == get->end ? to - 1 : to, to);
+        get->next_offset = to;
+    } else if (get->ordered && has_block_after && to - from <= ZEROS_BYTES) {
+        get->next_offset = to;
+    } else if (!dfs_client_local_is_busy(&get->pushes) && (!get->ordered || dfs_list_empty(&get->running))) {
+        get->next_offset = dfs_min(to, from + ZEROS_BYTES);
+        push_zeros(get, from, get->next_offset);
+    }
+    get->base.done_bytes += get->next_offset - from;
+    return get->next_offset == to;
+}
+
+/* The part of the next block that the range needs. false: there is none yet, or no more. */
+static bool next_slice(struct client_get *get, const struct client_page *page, struct dfs_w_slice *ret_slice)
+{
+    const struct dfs_w_slice *slice = page == NULL ? NULL : &page->slices[get->next - page->first];
+    const uint64_t from = dfs_min(dfs_max(slice == NULL ? get->planned_offset : slice->offset, get->first), get->end);
+    const bool is_wanted = slice != NULL && from < get->end;
+
+    if ((get->is_sliced && !pass_hole(get, from, is_wanted)) || !is_wanted)
+        return false;
+    *ret_slice = (struct dfs_w_slice){from, slice->skip + (uint32_t)(from - slice->offset),
+                                      (uint32_t)(dfs_min(slice->offset + slice->length, get->end) - from)};
+    return true;
+}
+
 static enum client_start start_block(struct client_command *command)
 {
     struct client_get *get = get_of(command);
 
     if (get->phase != CLIENT_GET_READING || get->next_offset >= get->end || get->waiting > 0)
         return CLIENT_NOTHING_TO_START;
-    struct client_page *page;
+    struct dfs_w_slice slice;
+    struct client_page *page = NULL;
     const struct dfs_w_plan_block *planned = dfs_client_page_find(&get->pages, get->next, &page);
 
-    if (planned == NULL)
-        return CLIENT_NOTHING_TO_START; /* the page is on its way */
+    if (!next_slice(get, planned == NULL ? NULL : page, &slice))
+        return CLIENT_NOTHING_TO_START;
     const struct dfs_w_seal *seal = dfs_client_page_seal(page, get->next);
-    size_t cost = dfs_client_get_block_cost(get, get->next_offset, planned->length_bytes, seal != NULL);
+    size_t cost = dfs_client_get_block_cost(get, slice, planned->length_bytes, seal != NULL);
     const bool through = get->ordered && cost > dfs_client_reserve_max(&get->client->budget);
 
     if (through) {
@@ -494,9 +618,9 @@ static enum client_start start_block(struct client_command *command)
     }
     if (!dfs_client_reserve(&get->client->budget, cost))
         return CLIENT_NO_ROOM;
-    dfs_client_get_block_start(get, planned, seal, get->next, get->next_offset, cost, through);
+    dfs_client_get_block_start(get, planned, seal, get->next, slice, cost, through);
     get->next++;
-    get->next_offset += planned->length_bytes;
+    get->next_offset = slice.offset + slice.length;
     drop_pages(get);
     plan_ahead(get);
     return CLIENT_STARTED;
@@ -533,6 +657,7 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
     get->path = dfs_client_copy_text(wanted->path);
     get->sink = wanted->sink;
     get->ordered = wanted->ordered;
+    get->skips_holes = wanted->skips_holes && !wanted->ordered;
     get->version = wanted->version;
     get->version_wanted = wanted->version;
     get->file_wanted = wanted->file;

@@ -33,6 +33,7 @@ struct client_get {
     char *path;
     uint64_t sink;
     bool ordered;
+    bool skips_holes;
     uint64_t version_wanted;   /* 0: the newest */
     struct dfs_id file_wanted; /* zeros: what is at the path */
     uint64_t first;            /* byte of the range */
@@ -42,6 +43,7 @@ struct client_get {
     /* The plan */
     struct client_request open;
     bool planned;
+    bool is_sliced; /* pages are requested by offset, and the client numbers the slices itself */
     struct dfs_id file;
     uint64_t version; /* 0 until the first plan says which is the newest */
     uint64_t size_bytes;
@@ -59,13 +61,14 @@ struct client_get {
     /* Blocks */
     struct dfs_list running; /* client_get_block, by index */
     uint32_t next;           /* block to start */
-    uint64_t next_offset;    /* where it begins in the file */
+    uint64_t next_offset;    /* where it begins in the file, or the hole before it */
     uint32_t waiting;        /* blocks that gave back slot and memory, because they wait for a plan */
 
     /* The sink */
     struct client_local pushes;
     struct client_local finish;
     uint64_t pushed_end;     /* the sink holds nothing from here on */
+    uint64_t stale_end;      /* below this, it may hold bytes of a version that was replaced */
     enum dfs_status failure; /* CLOSING: the answer */
     char failure_words[CLIENT_WORDS_BYTES];
 };
@@ -79,6 +82,8 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
 void dfs_client_get_fail(struct client_get *get, enum dfs_status status, const char *words);
 /* Metadata refused a GET_OPEN: fails, or begins again with the version that replaced this one. */
 void dfs_client_get_refused(struct client_get *get, const struct client_status *answer);
+/* The slices have changed: drops all blocks, and continues with a new plan. */
+void dfs_client_get_replan(struct client_get *get);
 /* A block ended or a push was answered: finishes the sink when everything is there. */
 void dfs_client_get_moved_on(struct client_get *get, const char *why);
 void dfs_client_get_push(struct client_get *get, uint64_t file_offset, struct dfs_buf *buf, size_t buf_offset,

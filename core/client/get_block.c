@@ -67,14 +67,6 @@ static uint32_t chunk_down(uint32_t offset)
     return offset - offset % DFS_CHUNK_BYTES;
 }
 
-/* The part of a block that the range needs. */
-static void wanted_part(const struct client_get *get, uint64_t offset, uint32_t length, uint32_t *ret_from,
-                        uint32_t *ret_to)
-{
-    *ret_from = get->first > offset ? (uint32_t)(get->first - offset) : 0;
-    *ret_to = get->end - offset < length ? (uint32_t)(get->end - offset) : length;
-}
-
 /* The client asks for whole chunks, as data servers have them, because checksums and keys cover these. */
 static void read_part(bool is_sealed, uint32_t length, uint32_t *from, uint32_t *to)
 {
@@ -86,14 +78,14 @@ static void read_part(bool is_sealed, uint32_t length, uint32_t *from, uint32_t 
     *to = end < stored ? end : stored;
 }
 
-size_t dfs_client_get_block_cost(const struct client_get *get, uint64_t offset, uint32_t length, bool is_sealed)
+size_t dfs_client_get_block_cost(const struct client_get *get, struct dfs_w_slice wanted, uint32_t length,
+                                 bool is_sealed)
 {
     const struct dfs_client *client = get->client;
     const uint64_t window = (uint64_t)client->config.bounds.get_window * client->budget.frame_bytes;
-    uint32_t from;
-    uint32_t to;
+    uint32_t from = wanted.skip;
+    uint32_t to = wanted.skip + wanted.length;
 
-    wanted_part(get, offset, length, &from, &to);
     read_part(is_sealed, length, &from, &to);
     return dfs_client_cost(&client->budget, !get->ordered && to - from > window ? (uint32_t)window : to - from);
 }
@@ -364,10 +356,12 @@ static void plan_again(struct client_get_block *block, const char *why)
                            : "all data servers with a replica are down");
     }
     dfs_client_say(words, "block %u: %.250s", (unsigned)block->index, block->worst_words);
-    if (!block->hopeful && block->plans > 0) {
+    /* Compaction may have deleted the replicas since the last plan. The next one tells. */
+    if (!block->hopeful && block->plans > 0 && (!get->is_sliced || block->was_hopeless)) {
         dfs_client_get_fail(get, DFS_DATA_LOST, words);
         return;
     }
+    block->was_hopeless = !block->hopeful;
     dfs_client_command_error(&get->base, block->worst, words);
     dfs_client_timer_stop(&block->timer);
     enter(block, CLIENT_GET_BLOCK_PLANNING, why);
@@ -492,13 +486,15 @@ static void deliver(struct client_get_block *block, struct dfs_buf *buf, size_t 
     block->delivered_bytes += to - from;
     get->base.done_bytes += to - from;
     if (!get->ordered || block->through) {
-        dfs_client_get_push(get, block->offset + from, buf, at, to - from);
+        dfs_client_get_push(get, block->offset + (from - block->want_from), buf, at, to - from);
         return;
     }
     struct held *held = dfs_alloc(sizeof *held);
 
-    *held =
-        (struct held){.buf = dfs_buf_ref(buf), .buf_offset = at, .bytes = to - from, .offset = block->offset + from};
+    *held = (struct held){.buf = dfs_buf_ref(buf),
+                          .buf_offset = at,
+                          .bytes = to - from,
+                          .offset = block->offset + (from - block->want_from)};
     dfs_list_push(&block->held, &held->link);
 }
 
@@ -645,7 +641,14 @@ static void plan_send(struct client_request *request)
 {
     const struct client_get_block *block = dfs_container_of(request, struct client_get_block, plan);
 
-    dfs_client_get_ask(block->get, request, block->index, 0);
+    dfs_client_get_ask(block->get, request, block->index, block->get->is_sliced ? block->offset : 0);
+}
+
+static bool was_compacted(const struct client_get_block *block, const struct dfs_m_get_plan *m)
+{
+    const struct dfs_w_block *before = &block->granted.grant.block;
+
+    return !dfs_id_equal(&m->plan[0].grant.block.file, &before->file) || m->plan[0].grant.block.index != before->index;
 }
 
 static void plan_answered(struct client_request *request, const struct dfs_incoming *in)
@@ -660,8 +663,12 @@ static void plan_answered(struct client_request *request, const struct dfs_incom
     }
     const struct dfs_m_get_plan *m = dfs_client_get_page(get, in);
 
-    if (m == NULL || m->plan_count == 0 || m->first_block != block->index || m->plan[0].length_bytes != block->length ||
-        m->plan[0].crc32c != block->crc_wanted) {
+    if (m != NULL && get->is_sliced && m->plan_count > 0 && was_compacted(block, m)) {
+        dfs_client_get_replan(get);
+        return;
+    }
+    if (m == NULL || m->plan_count == 0 || (!get->is_sliced && m->first_block != block->index) ||
+        m->plan[0].length_bytes != block->length || m->plan[0].crc32c != block->crc_wanted) {
         dfs_client_get_fail(
             get, DFS_BAD_REQUEST,
             "invalid GET_OPEN response from the metadata server; check that the dfs versions are compatible");
@@ -788,8 +795,8 @@ static void on_timer(struct client_timer *timer)
 /* Begin ---------------------------------------------------------------------------------------------------------------------------------- */
 
 void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_block *planned,
-                                const struct dfs_w_seal *seal, uint32_t index, uint64_t offset, size_t reserved,
-                                bool through)
+                                const struct dfs_w_seal *seal, uint32_t index, struct dfs_w_slice wanted,
+                                size_t reserved, bool through)
 {
     struct dfs_client *client = get->client;
     struct client_get_block *block = dfs_alloc_zero(sizeof *block);
@@ -797,12 +804,13 @@ void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_
     block->get = get;
     block->phase = CLIENT_GET_BLOCK_READING;
     block->index = index;
-    block->offset = offset;
+    block->offset = wanted.offset;
     block->length = planned->length_bytes;
     block->crc_wanted = planned->crc32c;
     block->reserved = reserved;
     block->through = through;
-    wanted_part(get, offset, block->length, &block->want_from, &block->want_to);
+    block->want_from = wanted.skip;
+    block->want_to = wanted.skip + wanted.length;
     block->read_from = block->want_from;
     block->read_to = block->want_to;
     read_part(seal != NULL, block->length, &block->read_from, &block->read_to);

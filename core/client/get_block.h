@@ -35,7 +35,7 @@ struct client_get_block {
     struct client_get *get;
     enum client_get_block_phase phase;
     uint32_t index;
-    uint64_t offset; /* in the file */
+    uint64_t offset; /* of want_from in the file */
     uint32_t length;
     struct dfs_seal *seal; /* NULL: the block is not sealed */
     uint32_t crc_wanted;
@@ -72,9 +72,10 @@ struct client_get_block {
     uint32_t plans;        /* asked for */
     enum dfs_status worst; /* the last reason for leaving a server, and the answer if no other server is left */
     char worst_words[CLIENT_WORDS_BYTES];
-    bool hopeful; /* a server that was left may be able to send the block later */
-    bool stale;   /* a server was restarted since the plan: there is a newer one */
-    bool lost;    /* metadata says that no copy is left, and that no server is away */
+    bool hopeful;      /* a server that was left may be able to send the block later */
+    bool was_hopeless; /* at the end of the previous plan */
+    bool stale;        /* a server was restarted since the plan: there is a newer one */
+    bool lost;         /* metadata says that no copy is left, and that no server is away */
 
     /* The sink */
     uint32_t delivered_bytes; /* counted in base.done_bytes */
@@ -83,12 +84,13 @@ struct client_get_block {
 };
 
 /* Memory that a block reserves. */
-size_t dfs_client_get_block_cost(const struct client_get *get, uint64_t offset, uint32_t length, bool is_sealed);
+size_t dfs_client_get_block_cost(const struct client_get *get, struct dfs_w_slice wanted, uint32_t length,
+                                 bool is_sealed);
 
 /* Starts a block for which the caller has reserved `reserved` bytes. `seal` NULL: it is not sealed. */
 void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_block *planned,
-                                const struct dfs_w_seal *seal, uint32_t index, uint64_t offset, size_t reserved,
-                                bool through);
+                                const struct dfs_w_seal *seal, uint32_t index, struct dfs_w_slice wanted,
+                                size_t reserved, bool through);
 
 /* Stops and frees the block, and gives back its memory. */
 void dfs_client_get_block_drop(struct client_get_block *block);

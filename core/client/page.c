@@ -102,6 +102,9 @@ struct client_page *dfs_client_page_of_plan(const struct dfs_m_get_plan *m)
         page->plan[i].lost = plan[i].lost;
         copy_grant(&plan[i].grant, &page->plan[i].grant, &at);
     }
+    page->slices = dfs_alloc(count * sizeof *page->slices);
+    for (uint64_t i = 0, offset = m->first_offset; i < count; offset += plan[i++].length_bytes)
+        page->slices[i] = m->is_sliced != 0 ? m->slices[i] : (struct dfs_w_slice){offset, 0, plan[i].length_bytes};
     if (m->seals_count > 0) {
         page->seals = dfs_alloc(count * sizeof *page->seals);
         memcpy(page->seals, m->seals, count * sizeof *page->seals);
@@ -126,6 +129,7 @@ void dfs_client_page_free(struct client_page *page)
     if (page->tag_keys != NULL)
         dfs_wipe(page->tag_keys, (size_t)page->count * DFS_REPLICAS_MAX * sizeof *page->tag_keys);
     dfs_free(page->seals);
+    dfs_free(page->slices);
     dfs_free(page->tag_keys);
     dfs_free(page);
 }

@@ -15,6 +15,7 @@ struct client_page {
     uint32_t count;
     uint32_t taken;                 /* grants that blocks have copied; the owner frees the page when it is `count` */
     struct dfs_w_plan_block *plan;  /* grants with their replicas; length and checksum only in the plan of a GET */
+    struct dfs_w_slice *slices;     /* of a GET: where each block lies in the file */
     struct dfs_w_seal *seals;       /* as GET_PLAN_2 has them; NULL: no block is sealed */
     struct dfs_w_tag_key *tag_keys; /* of a PUT: DFS_REPLICAS_MAX for each block; NULL: no block has tags */
 };

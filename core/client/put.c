@@ -37,7 +37,7 @@ static const struct dfs_path paths[] = {
     {CLIENT_PUT_OPENING,
      "NOT_ENOUGH_NODES NO_SPACE DENIED TOO_LARGE BAD_REQUEST PRECONDITION_FAILED EXISTS "
      "TOKEN_MISSING TOKEN_INVALID TOKEN_EXPIRED TOKEN_NOT_YOURS TOKEN_WRONG_ISSUER UNREACHABLE "
-     "TIMEOUT UNAVAILABLE ABORTED",
+     "TIMEOUT UNAVAILABLE ABORTED REFUSED",
      TO(FAILED)},
     {CLIENT_PUT_WRITING,
      "NOT_ENOUGH_NODES NO_SPACE IO BLOCK_CORRUPT RECEIPT_INVALID LEASE_EXPIRED UPLOAD_LOST BAD_REQUEST "
@@ -79,6 +79,7 @@ static void put_free(struct client_put *put)
     dfs_client_parts_free(put->parts);
     dfs_free(put->path);
     dfs_free(put->lost);
+    dfs_free(put->patches);
     dfs_free(put->stored);
     dfs_free(put->receipts);
     dfs_wipe(&put->seal_key, sizeof put->seal_key);
@@ -528,7 +529,7 @@ static void on_keepalive(struct client_timer *timer)
 bool dfs_client_put_is_new(const struct client_put *put)
 {
     return put->client->session.version >= DFS_PROTOCOL_5 &&
-           (put->in_folder || put->entry != 0 || put->sets != 0 || put->parts != NULL);
+           (put->in_folder || put->entry != 0 || put->sets != 0 || put->parts != NULL || put->is_patch);
 }
 
 static void source_grew(struct client_put *put);
@@ -553,7 +554,8 @@ static void open_with(struct client_put *put, struct client_request *request, co
                                      .placed = put->placed,
                                      .secret = dfs_id_is_zero(file) ? 0 : put->secret,
                                      .session = put->session,
-                                     .at = put->entry};
+                                     .at = put->entry,
+                                     .is_patch = put->is_patch};
 
     dfs_client_request_send(request, DFS_MSG_PUT_OPEN, &m);
 }
@@ -872,6 +874,11 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->entry = wanted->entry;
     put->session = wanted->session;
     put->edit = wanted->edit;
+    put->is_patch = wanted->is_patch;
+    put->patches_count = wanted->patches_count;
+    if (wanted->patches_count > 0)
+        put->patches = memcpy(dfs_alloc(put->patches_count * sizeof *put->patches), wanted->patches,
+                              put->patches_count * sizeof *put->patches);
     if (wanted->parts_count > 0)
         put->parts = dfs_client_parts_new(wanted);
     put->losses_since = DFS_NEVER;
@@ -886,7 +893,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     dfs_client_put_commit_init(put);
     /* The version has to be known before a message is chosen. */
     put->open.least = wanted->in_folder || put->parts != NULL ? DFS_PROTOCOL_5 : wanted->sets != 0 ? DFS_PROTOCOL_1 : 0;
-    if (wanted->entry != 0)
+    if (wanted->entry != 0 || wanted->is_patch)
         put->open.least = DFS_PROTOCOL_6;
     put->commit.least = put->open.least;
     begin(put);

@@ -55,7 +55,10 @@ struct client_put {
     uint64_t session;
     struct dfs_w_edit edit;
     struct client_parts *parts; /* of a composed file; NULL: the blocks are the file */
-    bool cut_by_size;           /* the size is unknown: blocks of block_size, the last one may be shorter */
+    bool is_patch;
+    struct dfs_w_patch *patches;
+    uint32_t patches_count;
+    bool cut_by_size; /* the size is unknown: blocks of block_size, the last one may be shorter */
 
     /* What time may mend */
     dfs_time_ns begun_at;
@@ -104,7 +107,7 @@ struct client_put {
 
     /* The commit */
     struct client_request commit;
-    size_t committed;      /* receipts in pages that metadata has taken */
+    size_t committed;      /* pages that metadata has taken */
     uint32_t commits_sent; /* last pages, for the present receipts */
     bool was_unanswered;   /* a commit of an earlier try; only a live session keeps the proof that it was applied */
     bool is_refused;       /* metadata has answered that it has not committed the file, and will not */

@@ -1,4 +1,5 @@
 /* The end of a PUT: metadata gets the receipts, page by page. */
+#include "core/base/minmax.h"
 #include "core/client/put.h"
 
 #include "core/base/assert.h"
@@ -34,28 +35,38 @@ static struct dfs_w_run *add_parts(const struct client_put *put, struct dfs_m_pu
     return runs;
 }
 
+static bool is_last_page(const struct client_put *put)
+{
+    return (put->committed + 1) * DFS_RECEIPT_PAGE_MAX >= put->receipts_count &&
+           (put->committed + 1) * DFS_PATCHES_PAGE_MAX >= put->patches_count;
+}
+
 static void commit_send(struct client_request *request)
 {
     struct client_put *put = dfs_container_of(request, struct client_put, commit);
-    const size_t left = put->receipts_count - put->committed;
-    const uint32_t count = left < DFS_RECEIPT_PAGE_MAX ? (uint32_t)left : DFS_RECEIPT_PAGE_MAX;
+    const size_t first = dfs_min(put->committed * DFS_RECEIPT_PAGE_MAX, put->receipts_count);
+    const uint32_t count = (uint32_t)dfs_min(put->receipts_count - first, DFS_RECEIPT_PAGE_MAX);
+    const uint32_t first_patch = (uint32_t)dfs_min(put->committed * DFS_PATCHES_PAGE_MAX, put->patches_count);
+    const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, DFS_PATCHES_PAGE_MAX);
     const bool is_once = !put->rereadable && put->client->session.version >= DFS_PROTOCOL_5;
     struct dfs_m_put_commit m = {.is_extended = dfs_client_put_is_new(put) || is_once,
                                  .file = put->file,
                                  .epoch = put->epoch,
-                                 .last = count == left,
+                                 .last = is_last_page(put),
                                  .size_bytes = put->size_bytes,
                                  .blocks = put->blocks,
                                  .digest = put->digest,
-                                 .receipts = count > 0 ? put->receipts + put->committed : NULL, /* an empty file */
+                                 .receipts = count > 0 ? put->receipts + first : NULL, /* an empty file */
                                  .receipts_count = count,
                                  .sets = put->sets,
                                  .attributes = put->attributes,
                                  .once = is_once,
-                                 .edit = put->edit};
-    struct dfs_w_run *runs = put->parts != NULL && count == left ? add_parts(put, &m) : NULL;
+                                 .edit = put->edit,
+                                 .first_patch = first_patch,
+                                 .patches = patches > 0 ? put->patches + first_patch : NULL,
+                                 .patches_count = patches};
+    struct dfs_w_run *runs = put->parts != NULL && is_last_page(put) ? add_parts(put, &m) : NULL;
 
-    DFS_ASSERT(put->committed <= put->receipts_count);
     put->commits_sent += m.last;
     dfs_client_request_send(request, DFS_MSG_PUT_COMMIT, &m);
     dfs_free(runs);
@@ -147,15 +158,14 @@ static void commit_answered(struct client_request *request, const struct dfs_inc
 {
     struct client_put *put = dfs_container_of(request, struct client_put, commit);
     const struct dfs_m_put_done *m = in->body;
-    const size_t left = put->receipts_count - put->committed;
     struct client_status answer;
 
     dfs_client_put_lease_renewed(put);
     if (dfs_client_is_status(in, &answer)) {
-        if (answer.status == DFS_OK && left > DFS_RECEIPT_PAGE_MAX) {
+        if (answer.status == DFS_OK && !is_last_page(put)) {
             DFS_GATE_STAY(&put->client->env, &dfs_client_put_gate, put->phase, "status");
             dfs_client_command_progress(&put->base);
-            put->committed += DFS_RECEIPT_PAGE_MAX;
+            put->committed++;
             dfs_client_request_start(request);
             return;
         }

@@ -271,6 +271,10 @@ struct dfs_local_ops {
     X(COMMITTED, "committed") /* meta made a version visible: block.file, text = path, a = size, b = version number */ \
     X(REMOVED, "removed")     /* meta removed or replaced a version: block.file, text = path */ \
     X(MOVED, "moved")         /* block.file, text = old path, text2 = new path */ \
+    X(LINKED, "linked")       /* block.file, text = a path, text2 = its new one, b = new version number */ \
+    X(UNLINKED, \
+      "unlinked") /* a file lost the path `text` and keeps `text2`: block.file, b = its clone in the trash */ \
+    X(EXCHANGED, "exchanged") /* the paths `text` and `text2` */ \
     X(PUBLISHED, "published") /* data node made a copy visible: block, a = bytes, b = change number */ \
     X(DELETED, "deleted")     /* data node removed a copy: block, b = change number */ \
     X(FRAME_BAD, "frame_bad") /* a peer sent a frame that cannot be decoded: status, text */ \

@@ -19,6 +19,7 @@ struct post {
         struct dfs_client_put_grew grew;
     } argument;
     struct dfs_client_part *parts;
+    struct dfs_w_patch *patches;
     char *path;
     void *request; /* the argument of a request */
 };
@@ -37,6 +38,7 @@ static void post_free(struct post *post)
     dfs_free(post->path);
     dfs_free(post->request);
     dfs_free(post->parts);
+    dfs_free(post->patches);
     dfs_free(post);
 }
 
@@ -256,7 +258,10 @@ static void keep_parts(struct post *post)
 {
     struct dfs_client_put *put = &post->argument.put;
     const size_t bytes = put->parts_count * sizeof *put->parts;
+    const size_t patches_bytes = put->patches_count * sizeof *put->patches;
 
+    if (patches_bytes > 0)
+        put->patches = post->patches = memcpy(dfs_alloc(patches_bytes), put->patches, patches_bytes);
     if (bytes == 0)
         return;
     post->parts = dfs_alloc(bytes);

@@ -18,7 +18,10 @@
       "without waiting for the file to be closed.") \
     X(whole, 1048576, 0, \
       "If a modified file is no larger than this many bytes, the mount uploads the whole file. For larger files, " \
-      "it uploads only the changed ranges.") \
+      "it uploads only the changed ranges. With the feature `extents`, the limit is a 32nd of this.") \
+    X(patches, 8192, 4, \
+      "Maximum number of separate ranges in one commit. At half as many, a mount uploads them early.") \
+    X(compact, 4194304, 1000, "Maximum number of bytes that a mount rewrites at a time when it compacts a file.") \
     X(read_whole, 131072, 1, \
       "Files up to this size are downloaded whole when a mount reads any part of them. The default is the kernel's " \
       "read size.") \

@@ -35,6 +35,8 @@ const struct dfs_gate dfs_files_dirty_gate = {
 
 /* This share of the stage is reserved for old bytes that reads and commits have to fetch. */
 #define FILL_SHARE 4
+/* Below DFS_BLOCKS_PER_FILE_MAX by what an upload in flight and other hosts may add. */
+#define SLICES_MAX 1000000
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
@@ -70,6 +72,14 @@ static void on_split_timer(struct client_timer *timer)
     dfs_files_dirty_due(dirty);
 }
 
+static void forget_unsynced(struct files_dirty *dirty)
+{
+    dfs_files_call_drop(&dirty->files->adapter, &dirty->unsynced_call);
+    dfs_files_extents_close(&dirty->unsynced);
+    dirty->unsynced_to = 0;
+    dirty->resyncs = false;
+}
+
 void dfs_files_dirty_reset(struct files_dirty *dirty)
 {
     const struct files_node *node = dirty->node;
@@ -78,6 +88,7 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
     dfs_files_extents_cut(&dirty->extents, 0, UINT64_MAX);
     dfs_files_extents_close(&dirty->edits.written);
     edits_init(&dirty->edits, node->size_bytes);
+    forget_unsynced(dirty);
     dirty->base = node->file;
     dirty->base_size_bytes = node->size_bytes;
     dirty->base_bytes = node->size_bytes;
@@ -105,6 +116,8 @@ struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_nod
     dirty->stage = dfs_files_stage_new(&files->stages);
     dfs_files_extents_init(&dirty->extents);
     dfs_files_extents_init(&dirty->edits.written);
+    dfs_files_extents_init(&dirty->spill.written);
+    dfs_files_extents_init(&dirty->unsynced);
     dfs_client_timer_init(&dirty->commit_timer, &files->clock, on_commit_timer);
     dfs_client_timer_init(&dirty->split_timer, &files->clock, on_split_timer);
     dfs_list_init(&dirty->due);
@@ -128,8 +141,10 @@ void dfs_files_dirty_free(struct files_dirty *dirty)
     node->dirty = NULL;
     dfs_files_stage_free(dirty->stage);
     dfs_files_extents_close(&dirty->extents);
+    dfs_files_extents_close(&dirty->spill.written);
     dfs_files_extents_close(&dirty->edits.written);
     dfs_files_layout_drop(&dirty->layout);
+    forget_unsynced(dirty);
     dfs_client_timer_stop(&dirty->commit_timer);
     dfs_client_timer_stop(&dirty->split_timer);
     dfs_list_remove(&dirty->due);
@@ -208,12 +223,22 @@ void dfs_files_dirty_lose(struct files_dirty *dirty, uint64_t from, uint64_t to,
     dfs_files_dirty_due(dirty);
 }
 
+/* Frees the room of these bytes in the stage. */
+static void give(struct files_dirty *dirty, uint64_t from, uint64_t to)
+{
+    for (const struct files_extent *extent = dfs_files_extents_find(&dirty->extents, from);
+         extent != NULL && extent->from < to; extent = dfs_files_extents_next(extent)) {
+        const uint64_t first = most(extent->from, from);
+
+        if (!dfs_files_extent_is_zeros(extent))
+            dfs_files_stage_give(dirty->stage, extent->position + (first - extent->from),
+                                 least(extent->to, to) - first);
+    }
+}
+
 void dfs_files_dirty_give(struct files_dirty *dirty, uint64_t to)
 {
-    const struct files_extent *extent = dfs_files_extents_find(&dirty->extents, dirty->sent_to);
-
-    for (; extent != NULL && extent->from < to; extent = dfs_files_extents_next(extent))
-        dfs_files_stage_give(dirty->stage, extent->position, (extent->to < to ? extent->to : to) - extent->from);
+    give(dirty, dirty->sent_to, to);
     dfs_files_extents_cut(&dirty->extents, 0, to);
     dirty->sent_to = to;
 }
@@ -253,6 +278,17 @@ static bool leaves_room_for_fills(const struct dfs_files *files, uint64_t bytes)
            stages->bytes + bytes <= stages->bytes_max - stages->bytes_max / FILL_SHARE;
 }
 
+bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end)
+{
+    const struct dfs_files *files = dirty->files;
+    const uint64_t stored = dirty->base_bytes == 0 ? 0 : dirty->is_spilled ? dirty->spill_blocks : dirty->node->blocks;
+
+    if (files->lacks_extents)
+        return end / DFS_BLOCKS_PER_FILE_MAX <
+               (files->session.block_bytes != 0 ? files->session.block_bytes : DFS_BLOCK_BYTES_MAX);
+    return end <= INT64_MAX && stored + 2 * dirty->edits.written.all.count < SLICES_MAX;
+}
+
 enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct dfs_files_write *write,
                                       struct files_join *join)
 {
@@ -261,7 +297,8 @@ enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct df
     const struct files_extent *extent = dfs_files_extents_find(&dirty->extents, offset);
     uint64_t position;
 
-    if (dirty->phase != FILES_DIRTY_UPLOADING && extent != NULL && extent->from <= offset && extent->to >= end)
+    if (dirty->phase != FILES_DIRTY_UPLOADING && extent != NULL && extent->from <= offset && extent->to >= end &&
+        !dfs_files_extent_is_zeros(extent))
         position = extent->position + (offset - extent->from);
     else if (leaves_room_for_fills(dirty->files, write->bytes) &&
              dfs_files_stage_take(dirty->stage, write->bytes, &position))
@@ -297,6 +334,16 @@ void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes)
     content_changed(dirty);
 }
 
+void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to)
+{
+    DFS_ASSERT(from < to && to <= dirty->size_bytes);
+    dfs_files_extents_put(&dirty->extents, from, to, FILES_ZEROS + from);
+    dfs_files_extents_put(&dirty->edits.written, from, to, FILES_ZEROS + from);
+    found(dirty, from, to);
+    fix_offsets(dirty, to);
+    content_changed(dirty);
+}
+
 void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes)
 {
     DFS_ASSERT(size_bytes >= dirty->size_bytes);
@@ -324,8 +371,12 @@ void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret
 void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits *edits)
 {
     struct files_edits *later = &dirty->edits;
+    struct files_extents written;
 
-    dfs_files_extents_copy(&later->written, &edits->written, 0, later->cut_to, 0);
+    dfs_files_extents_init(&written);
+    dfs_files_extents_copy(&written, &edits->written, 0, later->cut_to, 0);
+    dfs_files_extents_copy(&written, &later->written, 0, UINT64_MAX, 0);
+    dfs_files_extents_move(&later->written, &written);
     if (later->cut_to == UINT64_MAX && later->least_bytes <= edits->append_from) {
         later->append_from = edits->append_from;
         later->least_bytes = most(later->least_bytes, edits->least_bytes);
@@ -339,6 +390,28 @@ void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits
     dfs_files_dirty_schedule_commit(dirty);
 }
 
+void dfs_files_edits_add(struct files_edits *edits, const struct files_edits *later)
+{
+    dfs_files_extents_cut(&edits->written, later->cut_to, UINT64_MAX);
+    dfs_files_extents_copy(&edits->written, &later->written, 0, later->append_from, 0);
+    edits->least_bytes = most(least(edits->least_bytes, later->cut_to), later->least_bytes);
+    edits->cut_to = least(edits->cut_to, later->cut_to);
+}
+
+void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_edits *edits, uint64_t size_bytes)
+{
+    if (!dirty->is_spilled) {
+        dfs_files_extents_close(&dirty->spill.written);
+        edits_init(&dirty->spill, UINT64_MAX);
+        dirty->is_spill_fixed = false;
+    }
+    dirty->is_spilled = true;
+    dfs_files_edits_add(&dirty->spill, edits);
+    dirty->is_spill_fixed |= size_bytes > edits->append_from || dirty->spill.written.all.count > DFS_PATCHES_MAX;
+    if (dirty->is_spill_fixed)
+        dfs_files_extents_close(&dirty->spill.written);
+}
+
 /* Keeps only the written bytes in the stage. `gives`: nothing is reading the others, so their room is free at once. */
 static void drop_clean(struct files_dirty *dirty, bool gives)
 {
@@ -346,13 +419,8 @@ static void drop_clean(struct files_dirty *dirty, bool gives)
     uint64_t to;
 
     while (dfs_files_extents_gap(&dirty->edits.written, from, dirty->size_bytes, &from, &to)) {
-        for (const struct files_extent *extent = dfs_files_extents_find(&dirty->extents, from);
-             gives && extent != NULL && extent->from < to; extent = dfs_files_extents_next(extent)) {
-            const uint64_t first = most(extent->from, from);
-
-            dfs_files_stage_give(dirty->stage, extent->position + (first - extent->from),
-                                 least(extent->to, to) - first);
-        }
+        if (gives)
+            give(dirty, from, to);
         dfs_files_extents_cut(&dirty->extents, from, to);
         from = to;
     }
@@ -389,6 +457,7 @@ void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base
     dirty->base_bytes = least(size_bytes, dirty->edits.cut_to);
     dirty->is_plain = false;
     dfs_files_layout_drop(&dirty->layout);
+    forget_unsynced(dirty);
     dfs_files_dirty_due(dirty);
     if (!is_foreign)
         return;
@@ -441,7 +510,10 @@ void dfs_files_dirty_copy(struct files_dirty *dirty, const struct files_extents 
         }
         DFS_ASSERT(extent != NULL);
         to = extent->to < end ? extent->to : end;
-        dfs_files_stage_read(dirty->stage, extent->position + (offset - from), buf, buf_offset, to - offset, join);
+        if (dfs_files_extent_is_zeros(extent))
+            memset(buf->bytes + buf_offset, 0, to - offset);
+        else
+            dfs_files_stage_read(dirty->stage, extent->position + (offset - from), buf, buf_offset, to - offset, join);
         buf_offset += to - offset;
         offset = to;
         extent = dfs_files_extents_next(extent);

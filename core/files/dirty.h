@@ -32,7 +32,7 @@ enum files_dirty_phase {
 
 /* What was done to the base version. It can be applied to a newer one. */
 struct files_edits {
-    struct files_extents written; /* a position is the offset itself */
+    struct files_extents written; /* a position is the offset itself, or that of zeros */
     uint64_t cut_to;              /* the shortest length to which it was truncated; UINT64_MAX: none */
     uint64_t least_bytes;         /* truncations and writes at an offset have made it at least this long */
     uint64_t append_from;         /* the bytes from here on were appended, and go after whatever others append */
@@ -58,6 +58,9 @@ struct files_dirty {
     uint64_t base_bytes;
     uint64_t size_bytes;
     bool is_spilled;
+    struct files_edits spill; /* what the spills have done to the node's version */
+    bool is_spill_fixed;      /* that is not known, or includes appends, so it cannot be applied to another version */
+    uint32_t spill_blocks;
     uint32_t sets; /* DFS_SETS_... that go with the next commit */
     uint32_t pins; /* reads and writes of the stage that are under way */
 
@@ -98,6 +101,10 @@ struct files_dirty {
     bool is_plain;              /* the next commit sends the whole file */
     bool is_compacting;         /* what is being fetched is needed only for that */
     bool skips_compaction;
+    bool resyncs;                  /* the next patch also rewrites what the base has in unsynced blocks */
+    struct files_extents unsynced; /* those ranges, as far as they are known: below `unsynced_to` */
+    uint64_t unsynced_to;
+    struct files_call unsynced_call;
 
     struct files_upload *upload;
     bool is_long;         /* there is no room for the whole file */
@@ -126,18 +133,27 @@ static inline bool dfs_files_dirty_is_lost(const struct files_dirty *dirty, uint
     return from < dirty->sent_to || (dirty->lost != DFS_OK && from < dirty->lost_to && to > dirty->lost_from);
 }
 
+/* Whether the cluster can store the file after another change that ends here. */
+bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end);
+
 /* Changes. `write->offset` is the real one. NO_SPACE: nothing has changed. The buffer is referenced until the join
  * ends. */
 enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct dfs_files_write *write,
                                       struct files_join *join) DFS_MUST_CHECK;
 void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes);
-void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes); /* a longer new base stays longer */
+void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes);      /* a longer new base stays longer */
+void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to); /* within the file */
 void dfs_files_dirty_set(struct files_dirty *dirty, uint32_t sets, const struct dfs_w_attributes *attributes);
 void dfs_files_dirty_lose(struct files_dirty *dirty, uint64_t from, uint64_t to, enum dfs_status status);
 
 /* Moves the edits so far to `ret_edits`, for an upload; and takes them back when that has failed. */
 void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret_edits);
 void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits *edits);
+
+/* A spill of `size_bytes` with these edits has succeeded. */
+void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_edits *edits, uint64_t size_bytes);
+/* `edits` become the sum of both, except for appends. */
+void dfs_files_edits_add(struct files_edits *edits, const struct files_edits *later);
 
 /* The edits apply to this version from now on. `is_foreign`: it may differ from what the stage has. No fill may run. */
 void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base, uint64_t size_bytes, bool is_foreign);
@@ -165,6 +181,12 @@ extern const struct dfs_gate dfs_files_dirty_gate;
 static inline uint64_t dfs_files_visible_size(const struct files_node *node)
 {
     return node->dirty != NULL ? node->dirty->size_bytes : node->size_bytes;
+}
+
+/* The version that has the bytes which the stage lacks. */
+static inline const struct dfs_id *dfs_files_base_of(const struct files_node *node)
+{
+    return node->dirty != NULL ? &node->dirty->base : &node->file;
 }
 
 #endif

@@ -24,9 +24,14 @@ void dfs_files_extents_init(struct files_extents *extents)
     extents->bytes = 0;
 }
 
+static uint64_t counted(const struct files_extent *extent, uint64_t bytes)
+{
+    return dfs_files_extent_is_zeros(extent) ? 0 : bytes;
+}
+
 static void drop(struct files_extents *extents, struct files_extent *extent)
 {
-    extents->bytes -= extent->to - extent->from;
+    extents->bytes -= counted(extent, extent->to - extent->from);
     dfs_avl_remove(&extents->all, &extent->at);
     dfs_free(extent);
 }
@@ -44,7 +49,7 @@ static struct files_extent *add(struct files_extents *extents, uint64_t from, ui
     extent->from = from;
     extent->to = to;
     extent->position = position;
-    extents->bytes += to - from;
+    extents->bytes += counted(extent, to - from);
     (void)dfs_avl_insert(&extents->all, &extent->at);
     return extent;
 }
@@ -86,7 +91,7 @@ void dfs_files_extents_cut(struct files_extents *extents, uint64_t from, uint64_
         const struct files_extent was = *extent;
 
         if (was.from < from) { /* its beginning stays, and keeps its place in the tree */
-            extents->bytes -= was.to - from;
+            extents->bytes -= counted(extent, was.to - from);
             extent->to = from;
         } else {
             drop(extents, extent);
@@ -110,7 +115,7 @@ void dfs_files_extents_put(struct files_extents *extents, uint64_t from, uint64_
     if (other != NULL && other->to == from && other->position + (other->to - other->from) == position) {
         drop(extents, extent);
         other->to = to;
-        extents->bytes += to - from;
+        extents->bytes += counted(other, to - from);
         extent = other;
     }
     other = extent_of(dfs_avl_next(&extent->at));
@@ -118,7 +123,7 @@ void dfs_files_extents_put(struct files_extents *extents, uint64_t from, uint64_
         extent->position + (extent->to - extent->from) == other->position) {
         const uint64_t end = other->to;
 
-        extents->bytes += end - extent->to;
+        extents->bytes += counted(extent, end - extent->to);
         drop(extents, other);
         extent->to = end;
     }

@@ -9,6 +9,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* This plus the offset is the position of zeros, which take no room in the stage. */
+#define FILES_ZEROS (UINT64_C(1) << 63)
+
 /* Bytes from..to of the file stand in the stage from `position` on. */
 struct files_extent {
     struct dfs_avl_node at;
@@ -19,8 +22,13 @@ struct files_extent {
 
 struct files_extents {
     struct dfs_avl all;
-    uint64_t bytes; /* of all of them */
+    uint64_t bytes; /* of all of them, without zeros */
 };
+
+static inline bool dfs_files_extent_is_zeros(const struct files_extent *extent)
+{
+    return extent->position >= FILES_ZEROS;
+}
 
 void dfs_files_extents_init(struct files_extents *extents);
 void dfs_files_extents_close(struct files_extents *extents);

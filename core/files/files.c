@@ -2,6 +2,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/files/backpressure.h"
+#include "core/files/compact.h"
 #include "core/files/dircache.h"
 #include "core/files/fence.h"
 #include "core/files/folder.h"
@@ -12,11 +13,13 @@
 #include "core/files/pages.h"
 #include "core/files/read.h"
 #include "core/files/refresh.h"
+#include "core/files/seek.h"
 #include "core/files/session.h"
 #include "core/files/setattr.h"
 #include "core/files/space.h"
 #include "core/files/write.h"
 #include "core/files/writeback.h"
+#include "core/files/xattrs.h"
 
 /* Answers that point to buffers of the client may be under way while it goes on: so much more than is read ahead. */
 #define KEPT_SLACK_BYTES (UINT64_C(128) << 20)
@@ -74,6 +77,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_list_init(&files->dirty_files);
     dfs_list_init(&files->due);
     dfs_list_init(&files->ahead);
+    dfs_list_init(&files->compaction.queue);
     dfs_files_lost_names_init(&files->lost_names);
     dfs_files_space_init(&files->space);
     dfs_files_session_init(files);
@@ -90,6 +94,7 @@ void dfs_files_free(struct dfs_files *files)
     files->is_over = true;
     files->is_stopping = true;
     dfs_files_stages_abort(&files->stages);
+    dfs_files_compaction_stop(files);
     dfs_files_locks_close(files);
     dfs_files_requests_drop(files);
     dfs_files_session_free(files);
@@ -126,6 +131,7 @@ static void on_stop(struct dfs_files *files, uint64_t id)
 {
     files->is_stopping = true;
     files->stop = id;
+    dfs_files_compaction_stop(files);
     dfs_files_pages_abandon(files);
     dfs_files_handles_release(files);
 }
@@ -218,6 +224,7 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         return;
     case DFS_FILES_MAKE_FOLDER:
     case DFS_FILES_MAKE_LINK:
+    case DFS_FILES_MAKE_SPECIAL:
         dfs_files_on_make(files, id, code, argument);
         return;
     case DFS_FILES_REMOVE:
@@ -252,6 +259,18 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
     case DFS_FILES_LOCK:
     case DFS_FILES_TEST_LOCK:
         dfs_files_on_lock(files, id, code, argument);
+        return;
+    case DFS_FILES_LINK:
+        dfs_files_on_link(files, id, argument);
+        return;
+    case DFS_FILES_SEEK:
+        dfs_files_on_seek(files, id, argument);
+        return;
+    case DFS_FILES_GET_XATTRS:
+        dfs_files_on_get_xattrs(files, id, argument);
+        return;
+    case DFS_FILES_SET_XATTR:
+        dfs_files_on_set_xattr(files, id, argument);
         return;
     case DFS_FILES_SPACE:
         dfs_files_on_space(files, id);

@@ -4,12 +4,14 @@
  * One machine serves the mount (apps/mount), the open files of libdfs (apps/lib) and the simulated kernel of dfs-sim.
  * Commands of client.h are passed to the client inside it. docs/mount.md states what programs can rely on.
  *
- * A node is a kernel inode: a directory, a link, or one generation of a file. Other hosts' edits change a node's
+ * A node is a kernel inode: a directory, a symbolic link, a FIFO, a socket, or one generation of a file. Other hosts' edits change a node's
  * content. When another host replaces a file that is open here, its node is frozen at the old content and the name
  * gets a new node with the same `entry`.
  *
  * A command arrives as EV_COMMAND and is answered once, by env.local.answer(command id, struct dfs_files_result *).
  * Commands without an answer have the id 0.
+ *
+ * A mount's names and link targets are arbitrary bytes, which it escapes (core/base/escape.h).
  *
  * The caller must treat names and pages as a kernel does:
  * - Each use of a path looks up every name, except for as long as `name_keep_ns` allows. OPEN does not check the name.
@@ -59,7 +61,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
 void dfs_files_free(struct dfs_files *files); /* staged data is lost */
 dfs_time_ns dfs_files_step(struct dfs_files *files, const struct dfs_event *event);
 
-/* EV_COMMAND codes; the argument's type beside each. Strings are copied. Each LOOKUP, CREATE, MAKE_FOLDER, MAKE_LINK and each entry of READ_FOLDER with `looks`
+/* EV_COMMAND codes; the argument's type beside each. Strings are copied. Each LOOKUP, CREATE, MAKE_..., LINK and each entry of READ_FOLDER with `looks`
  * holds the node once more; FORGET lets it go. */
 enum dfs_files_command {
     DFS_FILES_LOOKUP = 1000,  /* dfs_files_name -> attributes */
@@ -89,7 +91,12 @@ enum dfs_files_command {
     DFS_FILES_TEST_LOCK,   /* dfs_files_lock -> lock and pid: a conflicting lock, or one of type NONE */
     DFS_FILES_INVALIDATED, /* dfs_files_node; no answer */
     DFS_FILES_LEAVE,       /* closes the session without committing anything. New commands end with ABORTED */
-    DFS_FILES_STOP /* stores what was written, and closes everything; then answered. New commands end with ABORTED */
+    DFS_FILES_STOP, /* stores what was written, and closes everything; then answered. New commands end with ABORTED */
+    DFS_FILES_MAKE_SPECIAL, /* dfs_files_make with `kind` -> attributes */
+    DFS_FILES_LINK,         /* dfs_files_link -> attributes. Commits the file first */
+    DFS_FILES_SEEK,         /* dfs_files_seek -> count: the offset. DFS_SIZE_UNKNOWN: there is none (ENXIO) */
+    DFS_FILES_GET_XATTRS,   /* dfs_files_node -> xattrs */
+    DFS_FILES_SET_XATTR     /* dfs_files_xattr; fails as the functions of core/wire/xattrs.h do */
 };
 
 struct dfs_files_name {
@@ -122,6 +129,7 @@ struct dfs_files_make {
     uint32_t uid;
     uint32_t gid;
     const char *target; /* of a link */
+    enum dfs_kind kind; /* MAKE_SPECIAL: FIFO or SOCKET */
     /* CREATE fails with EXISTS if the name is taken. Without is_mount, so does the first commit. */
     bool exclusive;
     struct dfs_files_access access; /* CREATE */
@@ -133,7 +141,8 @@ struct dfs_files_set {
     uint32_t sets;
     struct dfs_w_attributes attributes;
     uint64_t size_bytes;
-    bool only_extends; /* as fallocate(2): a longer file keeps its length */
+    bool only_extends;       /* as fallocate(2): a longer file keeps its length */
+    struct dfs_w_span zeros; /* with only_extends: what the file then has of this range becomes a hole */
 };
 struct dfs_files_rename {
     uint64_t parent;
@@ -141,6 +150,28 @@ struct dfs_files_rename {
     uint64_t to_parent;
     const char *to_name;
     bool if_absent;
+    bool exchanges; /* RENAME_EXCHANGE; commits both files first */
+};
+
+struct dfs_files_link {
+    uint64_t node;
+    uint64_t to_parent;
+    const char *to_name;
+};
+
+/* Zeros may count as data, and the end of the file is a hole. */
+struct dfs_files_seek {
+    uint64_t handle;
+    uint64_t offset;
+    bool wants_hole; /* SEEK_HOLE; otherwise SEEK_DATA */
+};
+
+struct dfs_files_xattr {
+    uint64_t node;
+    enum dfs_xattr_action action;
+    const char *name;
+    const void *value;
+    size_t value_bytes;
 };
 struct dfs_files_open {
     uint64_t node;
@@ -185,8 +216,10 @@ struct dfs_files_attributes {
     uint32_t mode;
     uint32_t uid;
     uint32_t gid;
+    uint32_t links; /* 0 if is_removed; directories have 1 */
     uint64_t size_bytes;
-    uint64_t modified_ns;
+    uint64_t data_bytes;  /* without holes; may be too high while the file is being written */
+    uint64_t modified_ns; /* an int64_t */
     uint64_t changed_ns;
     dfs_duration_ns keep_ns;      /* how long these may be cached */
     dfs_duration_ns name_keep_ns; /* how long the name may be cached; 0 except for directories under a lease */
@@ -214,6 +247,7 @@ struct dfs_files_result {
     struct dfs_w_range lock;
     uint32_t pid; /* of the lock's holder; 0: it is on another host */
     const char *text;
+    struct dfs_text xattrs; /* core/wire/xattrs.h */
     uint64_t count;
     const struct dfs_files_piece *pieces;
     size_t pieces_count;

@@ -4,11 +4,11 @@
  * A module calls only those on the lines below its own:
  *
  *     files
- *     fence names open setattr
+ *     fence names open seek setattr xattrs
  *     locks write
  *     grants
  *     writeback
- *     folder lookup read
+ *     compact folder lookup patch read
  *     backpressure
  *     refresh session
  *     dircache fill pages upload
@@ -76,6 +76,12 @@ struct files_session {
     uint64_t round;
 };
 
+struct files_compaction {
+    struct dfs_list queue;         /* nodes, each in use while it is here */
+    struct files_rewrite *rewrite; /* NULL: none runs */
+    struct dfs_id file;            /* the version that it reads, which the session pins; or zeros */
+};
+
 struct dfs_files {
     struct dfs_env env;
     struct dfs_files_config config;
@@ -85,6 +91,7 @@ struct dfs_files {
     struct files_stages stages;
     struct files_nodes nodes;
     struct files_session session;
+    struct files_compaction compaction;
     struct dfs_list requests;
     struct dfs_map handles;
     struct dfs_list handles_all;
@@ -96,6 +103,7 @@ struct dfs_files {
     uint64_t change_last;    /* of all dirty files: each change has a number of its own */
     struct dfs_list blocked; /* requests that wait because the stage is full */
     uint64_t blocked_bytes;  /* in the stage when one of them was last tried */
+    bool lacks_extents;      /* the cluster has said that it does not accept patches */
     bool has_short_blocks;   /* the cluster has refused a long one */
     bool stores_async;       /* some commit was not on stable storage when it ended */
 

@@ -1,6 +1,7 @@
 #include "core/files/folder.h"
 
 #include "core/base/assert.h"
+#include "core/base/escape.h"
 #include "core/base/mem.h"
 #include "core/files/dircache.h"
 #include "core/files/lookup.h"
@@ -242,6 +243,19 @@ static bool is_shown(const struct reading *reading, const struct entry *entry)
     return !dfs_files_is_abandoned(reading->base.files, &entry->item, &entry->state);
 }
 
+/* The newline of a file beside a directory is no part of its name. */
+static void unescape(char *name)
+{
+    char *newline = strchr(name, '\n');
+
+    if (newline != NULL)
+        *newline = '\0';
+    const size_t bytes = strlen(dfs_path_unescape(name));
+
+    if (newline != NULL)
+        memcpy(name + bytes, "\n", sizeof "\n");
+}
+
 static void answer(struct reading *reading, uint32_t from)
 {
     struct files_listing *listing = reading->base.handle->listing;
@@ -260,7 +274,8 @@ static void answer(struct reading *reading, uint32_t from)
             continue;
         entries[count].name = names[count] = text_copy(name, "");
         entries[count].cookie = cookie = cookie_of(listing, cookie, entry);
-        entry_fill(reading, entry, &entries[count++]);
+        entry_fill(reading, entry, &entries[count]);
+        unescape(names[count++]);
     }
     end(reading, &(struct dfs_files_result){.status = DFS_OK, .entries = entries, .entries_count = count});
     for (uint32_t i = 0; i < count; i++)

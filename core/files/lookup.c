@@ -1,14 +1,12 @@
 #include "core/files/lookup.h"
 
+#include "core/base/minmax.h"
 #include "core/files/dircache.h"
 #include "core/files/dirty.h"
 #include "core/files/refresh.h"
 #include "core/files/session.h"
 
 #include <string.h>
-
-/* Of one name. The metadata server also accepts longer ones, as keys of an object store. */
-#define NAME_BYTES_MAX 255
 
 /* S_ISGID. */
 #define SET_GROUP 02000u
@@ -32,6 +30,19 @@ static dfs_duration_ns attributes_left(const struct dfs_files *files, const stru
     return node->seen_at != 0 && age_ns < keep_ns && !dfs_files_node_is_behind(node) ? keep_ns - age_ns : 0;
 }
 
+/* Never too low: tar stores a file without any as one hole. */
+static uint64_t data_bytes(const struct files_node *node)
+{
+    const struct files_dirty *dirty = node->dirty;
+    const uint64_t stored = node->size_bytes - node->state.hole_bytes;
+
+    if (dirty == NULL)
+        return stored;
+    if (dirty->upload != NULL || dirty->is_spilled)
+        return dirty->size_bytes;
+    return dfs_min(dfs_min(stored, dirty->base_bytes) + dirty->edits.written.bytes, dirty->size_bytes);
+}
+
 void dfs_files_attributes(const struct dfs_files *files, const struct files_node *node,
                           struct dfs_files_attributes *ret_attributes)
 {
@@ -47,6 +58,8 @@ void dfs_files_attributes(const struct dfs_files *files, const struct files_node
         .uid = node->attributes.uid == DFS_NOBODY ? files->config.uid : node->attributes.uid,
         .gid = node->attributes.gid == DFS_NOBODY ? files->config.gid : node->attributes.gid,
         .size_bytes = dfs_files_visible_size(node),
+        .data_bytes = data_bytes(node),
+        .links = node->state.is_removed != 0 ? 0 : node->state.other_names + 1u,
         .modified_ns = node->attributes.modified_ns,
         .changed_ns = node->changed_ns,
         .keep_ns = may_keep ? attributes_left(files, node) : 0,
@@ -156,8 +169,7 @@ bool dfs_files_is_abandoned(const struct dfs_files *files, const struct dfs_w_it
 
 static void end_absent(struct lookup *lookup)
 {
-    dfs_files_end_status(&lookup->base, strlen(lookup->name.text) > NAME_BYTES_MAX ? DFS_TOO_LARGE : DFS_NOT_FOUND,
-                         NULL);
+    dfs_files_end_status(&lookup->base, lookup->name.is_long ? DFS_TOO_LARGE : DFS_NOT_FOUND, NULL);
 }
 
 static void ask(struct lookup *lookup, enum dfs_kind kind,
@@ -219,7 +231,10 @@ static void looked_up(struct files_call *call, const struct dfs_client_result *r
     } else if (result->status == DFS_OK || result->status == DFS_NOT_FOUND) {
         if (known != NULL && known->turn <= lookup->base.turn)
             dfs_files_node_unname(&files->nodes, known);
-        end_absent(lookup);
+        if (lookup->name.is_beside && dfs_files_name_literal(files, &lookup->name))
+            ask(lookup, DFS_KIND_ANY, looked_up);
+        else
+            end_absent(lookup);
     } else {
         dfs_files_end_status(&lookup->base, result->status, result->words);
     }
@@ -252,7 +267,7 @@ void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_
     if (node != NULL && (dfs_files_dircache_left(files, node) > 0 || written_here(lookup) != NULL)) {
         node->looked_at = files->clock.now;
         dfs_files_end_node(&lookup->base, node, true);
-    } else if (dfs_files_dircache_lacks(files, &name)) {
+    } else if (!name.is_beside && dfs_files_dircache_lacks(files, &name)) {
         end_absent(lookup);
     } else {
         ask(lookup, DFS_KIND_ANY, name.is_beside ? folder_looked_up : looked_up);

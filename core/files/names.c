@@ -1,5 +1,7 @@
 #include "core/files/names.h"
 
+#include "core/base/escape.h"
+#include "core/base/mem.h"
 #include "core/files/dircache.h"
 #include "core/files/lookup.h"
 #include "core/files/refresh.h"
@@ -19,6 +21,9 @@ struct change {
     struct files_name to;
     struct dfs_w_attributes attributes;
     bool if_absent;
+    enum dfs_kind kind; /* of what is made */
+    uint64_t linked;    /* LINK: the node, which the kernel keeps meanwhile */
+    bool has_committed_target;
     bool is_unchecked; /* in a sticky directory, the kernel saw no target whose owner it could check */
     bool must_commit;  /* the server has refused to replace a file with a reserved one */
     bool has_committed;
@@ -41,7 +46,7 @@ static bool removes_lost_name(const struct change *change)
     const struct dfs_files *files = change->base.files;
     const uint32_t code = change->base.code;
 
-    if (code == DFS_FILES_MAKE_FOLDER || code == DFS_FILES_MAKE_LINK)
+    if (code != DFS_FILES_REMOVE && code != DFS_FILES_REMOVE_FOLDER && code != DFS_FILES_RENAME)
         return false;
     return dfs_files_lost_names_have(&files->lost_names, &change->name, files->clock.now) ||
            (code == DFS_FILES_RENAME && dfs_files_lost_names_have(&files->lost_names, &change->to, files->clock.now));
@@ -102,11 +107,29 @@ static struct files_node *named(struct change *change, const struct files_name *
     return node;
 }
 
-/* The name is gone for certain. If it was cached, so is the node that had it. */
-static void removed_at(struct dfs_files *files, const struct files_name *name)
+/* A file with hard links has lost a name, which need not be the one that its node has here. */
+static void unlinked(struct dfs_files *files, struct files_node *node, uint16_t names_left)
+{
+    node->turn = ++files->nodes.turn;
+    node->cache = 0;
+    node->seen_at = 0;
+    node->state.is_removed = names_left == 0;
+    node->state.other_names = names_left == 0 ? 0 : names_left - 1;
+}
+
+/* The name is gone for certain. If it was cached, so is the node that had it, unless that has other names. */
+static void removed_at(struct dfs_files *files, const struct files_name *name, const struct dfs_m_made *made)
 {
     struct files_node *node = dfs_files_node_at(&files->nodes, name);
+    struct files_node *file = made->unlinked != 0 ? dfs_files_node_primary(&files->nodes, made->unlinked) : node;
 
+    if (file != NULL && (file != node || file->state.other_names > 0 || made->names_left > 0)) {
+        unlinked(files, file, made->unlinked != 0 ? made->names_left : file->state.other_names);
+        if (file == node) {
+            dfs_files_node_vacate(&files->nodes, node);
+            return;
+        }
+    }
     if (node == NULL)
         return;
     const bool is_certain = dfs_files_dircache_left(files, node) > 0 || node->state.is_reserved != 0;
@@ -154,14 +177,24 @@ static void make_go(struct files_request *request, enum dfs_status status, const
     if (!may_send(change, status, words, &address))
         return;
     const struct dfs_m_make make = {.path = dfs_text_of(address.path),
-                                    .kind = request->code == DFS_FILES_MAKE_LINK ? DFS_KIND_LINK : DFS_KIND_FOLDER,
+                                    .kind = (uint8_t)change->kind,
                                     .attributes = change->attributes,
                                     .target = dfs_text_of(request->text),
                                     .in_folder = true,
                                     .session = dfs_files_request_stamp(request),
                                     .at = address.at};
 
-    send(change, DFS_CLIENT_MAKE, &make, on_made);
+    if (request->code != DFS_FILES_MAKE_SPECIAL)
+        send(change, DFS_CLIENT_MAKE, &make, on_made);
+    else
+        send(change, DFS_CLIENT_MAKE_SPECIAL,
+             &(struct dfs_m_make_special){.path = make.path,
+                                          .kind = make.kind,
+                                          .attributes = make.attributes,
+                                          .in_folder = true,
+                                          .session = make.session,
+                                          .at = make.at},
+             on_made);
 }
 
 void dfs_files_on_make(struct dfs_files *files, uint64_t id, uint32_t code, const struct dfs_files_make *wanted)
@@ -173,8 +206,14 @@ void dfs_files_on_make(struct dfs_files *files, uint64_t id, uint32_t code, cons
     struct change *change = change_new(files, id, code, &name, make_go);
 
     change->attributes = dfs_files_attributes_new(name.parent, wanted, code == DFS_FILES_MAKE_FOLDER);
-    change->base.text = dfs_client_copy_text(code == DFS_FILES_MAKE_LINK ? wanted->target : "");
-    make_go(&change->base, DFS_OK, NULL);
+    change->kind = code == DFS_FILES_MAKE_FOLDER ? DFS_KIND_FOLDER
+                   : code == DFS_FILES_MAKE_LINK ? DFS_KIND_LINK
+                                                 : wanted->kind;
+    change->base.text = dfs_alloc_zero(DFS_PATH_BYTES_MAX + 1);
+    if (code != DFS_FILES_MAKE_LINK || dfs_path_escape(wanted->target, change->base.text))
+        make_go(&change->base, DFS_OK, NULL);
+    else
+        dfs_files_end_status(&change->base, DFS_TOO_LARGE, "the target of a link must not exceed 1024 bytes");
 }
 
 /* REMOVE ------------------------------------------------------------------------------------------------------------------- */
@@ -185,7 +224,8 @@ static bool name_of_old(struct dfs_files *files, uint64_t id, uint64_t parent, c
 {
     if (!dfs_files_name_of(files, id, parent, text, ret_name))
         return false;
-    if (!ret_name->is_beside || dfs_files_node_at(&files->nodes, ret_name) != NULL)
+    if (!ret_name->is_beside || dfs_files_node_at(&files->nodes, ret_name) != NULL ||
+        dfs_files_name_literal(files, ret_name))
         return true;
     dfs_files_answer_status(files, id, DFS_PRECONDITION_FAILED,
                             "stale file name: the file is no longer known to this client; open it again by its path");
@@ -197,7 +237,7 @@ static void on_removed(struct files_call *call, const struct dfs_client_result *
     struct change *change = dfs_container_of(call, struct change, base.call);
 
     if (replied(change, result) != NULL)
-        removed_at(change->base.files, &change->name);
+        removed_at(change->base.files, &change->name, result->message);
     dfs_files_end_status(&change->base, result->status, result->words);
 }
 
@@ -253,7 +293,7 @@ static void on_renamed(struct files_call *call, const struct dfs_client_result *
             dfs_files_node_show(source, change->to.parent);
             dfs_files_node_vacate(&files->nodes, source);
         }
-        removed_at(files, &change->to);
+        removed_at(files, &change->to, made);
         dfs_files_node_leave(&files->nodes, named(change, &change->to, made));
     } else if (made != NULL && source != NULL && source != target) {
         dfs_files_node_vacate(&files->nodes, source);
@@ -271,26 +311,30 @@ static void on_committed(struct files_request *request, enum dfs_status status, 
 {
     struct change *change = dfs_container_of(request, struct commit, base)->change;
 
-    rename_go(&change->base, status, words);
+    change->base.go(&change->base, status, words);
     dfs_files_end_status(request, status, NULL);
+}
+
+/* true: the node has uncommitted changes, and the change goes on after their commit. That happens only once. */
+static bool commits_first(struct change *change, struct files_node *node, bool *has_committed)
+{
+    if (node == NULL || !dfs_files_has_changes(node) || *has_committed)
+        return false;
+    struct commit *commit = dfs_files_request_new(change->base.files, 0, DFS_FILES_FLUSH, sizeof *commit);
+
+    commit->change = change;
+    commit->base.node = dfs_files_node_use(node);
+    commit->base.go = on_committed;
+    *has_committed = true;
+    dfs_files_commit(node->dirty, &commit->base, node->dirty->change, false);
+    return true;
 }
 
 /* Programs write a temporary file and rename it over the real one, which must then never be seen incomplete. */
 static bool must_commit_first(struct change *change, struct files_node *source)
 {
-    struct dfs_files *files = change->base.files;
-
-    if (source == NULL || !dfs_files_has_changes(source) || change->has_committed ||
-        (!change->must_commit && dfs_files_node_at(&files->nodes, &change->to) == NULL))
-        return false;
-    struct commit *commit = dfs_files_request_new(files, 0, DFS_FILES_FLUSH, sizeof *commit);
-
-    commit->change = change;
-    commit->base.node = dfs_files_node_use(source);
-    commit->base.go = on_committed;
-    change->has_committed = true;
-    dfs_files_commit(source->dirty, &commit->base, source->dirty->change, false);
-    return true;
+    return (change->must_commit || dfs_files_node_at(&change->base.files->nodes, &change->to) != NULL) &&
+           commits_first(change, source, &change->has_committed);
 }
 
 static void rename_go(struct files_request *request, enum dfs_status status, const char *words)
@@ -317,6 +361,48 @@ static void rename_go(struct files_request *request, enum dfs_status status, con
     send(change, DFS_CLIENT_RENAME, &rename, on_renamed);
 }
 
+static void on_exchanged(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct change *change = dfs_container_of(call, struct change, base.call);
+    struct files_nodes *nodes = &change->base.files->nodes;
+    const struct files_name *const names[] = {&change->name, &change->to};
+    const bool is_done = replied(change, result) != NULL;
+
+    for (size_t i = 0; i < 2 && is_done; i++) {
+        struct files_node *node = dfs_files_node_at(nodes, names[i]);
+
+        if (node == NULL)
+            continue;
+        dfs_files_node_show(node, names[1 - i]->parent);
+        dfs_files_node_unname(nodes, node);
+        node->seen_at = 0;
+    }
+    dfs_files_end_status(&change->base, result->status, result->words);
+}
+
+static void exchange_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct change *change = dfs_container_of(request, struct change, base);
+    const struct files_nodes *nodes = &request->files->nodes;
+    struct files_address from;
+    struct files_address to;
+
+    if (status == DFS_OK)
+        status = change->name.is_beside ? DFS_BAD_REQUEST
+                                        : dfs_files_address(request->files, change->to.parent, change->to.text, &to);
+    if (!may_send(change, status, words, &from) ||
+        commits_first(change, dfs_files_node_at(nodes, &change->name), &change->has_committed) ||
+        commits_first(change, dfs_files_node_at(nodes, &change->to), &change->has_committed_target))
+        return;
+    const struct dfs_m_exchange exchange = {.path = dfs_text_of(from.path),
+                                            .to_path = dfs_text_of(to.path),
+                                            .session = dfs_files_request_stamp(request),
+                                            .at = from.at,
+                                            .to_at = to.at};
+
+    send(change, DFS_CLIENT_EXCHANGE, &exchange, on_exchanged);
+}
+
 void dfs_files_on_rename(struct dfs_files *files, uint64_t id, const struct dfs_files_rename *wanted)
 {
     struct files_name name;
@@ -325,11 +411,60 @@ void dfs_files_on_rename(struct dfs_files *files, uint64_t id, const struct dfs_
     if (!name_of_old(files, id, wanted->parent, wanted->name, &name) ||
         !dfs_files_name_of_new(files, id, wanted->to_parent, wanted->to_name, &to))
         return;
-    struct change *change = change_new(files, id, DFS_FILES_RENAME, &name, rename_go);
+    struct change *change = change_new(files, id, DFS_FILES_RENAME, &name, wanted->exchanges ? exchange_go : rename_go);
 
     change->base.other = dfs_files_node_use(to.parent);
     change->to = to;
     change->if_absent = wanted->if_absent;
     change->is_unchecked = (to.parent->attributes.mode & STICKY) != 0 && dfs_files_node_at(&files->nodes, &to) == NULL;
-    rename_go(&change->base, DFS_OK, NULL);
+    change->base.go(&change->base, DFS_OK, NULL);
+}
+
+/* LINK ------------------------------------------------------------------------------------------------------------- */
+
+static void on_linked(struct files_call *call, const struct dfs_client_result *result)
+{
+    const struct change *change = dfs_container_of(call, struct change, base.call);
+    struct files_node *node = dfs_files_node_find(&change->base.files->nodes, change->linked);
+
+    if (node != NULL) { /* its link count may have changed, whatever the reply says */
+        node->cache = 0;
+        node->seen_at = 0;
+    }
+    on_made(call, result);
+}
+
+/* Programs publish a complete file by linking it, as they do by renaming it. */
+static void link_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct change *change = dfs_container_of(request, struct change, base);
+    struct files_node *node = dfs_files_node_find(&request->files->nodes, change->linked);
+    struct files_address to;
+
+    if (node == NULL) {
+        dfs_files_end_status(request, DFS_NOT_FOUND, NULL);
+        return;
+    }
+    if (!may_send(change, status, words, &to) || commits_first(change, node, &change->has_committed))
+        return;
+    const struct dfs_m_link link = {.to_path = dfs_text_of(to.path),
+                                    .in_folder = true,
+                                    .session = dfs_files_request_stamp(request),
+                                    .at = node->entry,
+                                    .to_at = to.at};
+
+    send(change, DFS_CLIENT_LINK, &link, on_linked);
+}
+
+void dfs_files_on_link(struct dfs_files *files, uint64_t id, const struct dfs_files_link *wanted)
+{
+    struct files_name name;
+
+    if (dfs_files_node_of(files, id, wanted->node) == NULL ||
+        !dfs_files_name_of_new(files, id, wanted->to_parent, wanted->to_name, &name))
+        return;
+    struct change *change = change_new(files, id, DFS_FILES_LINK, &name, link_go);
+
+    change->linked = wanted->node;
+    link_go(&change->base, DFS_OK, NULL);
 }

@@ -10,4 +10,6 @@ void dfs_files_on_make(struct dfs_files *files, uint64_t id, uint32_t code, cons
 void dfs_files_on_remove(struct dfs_files *files, uint64_t id, uint32_t code, const struct dfs_files_name *wanted);
 void dfs_files_on_rename(struct dfs_files *files, uint64_t id, const struct dfs_files_rename *wanted);
 
+void dfs_files_on_link(struct dfs_files *files, uint64_t id, const struct dfs_files_link *wanted);
+
 #endif

@@ -1,12 +1,15 @@
 #include "core/files/nodes.h"
 
 #include "core/base/assert.h"
+#include "core/base/escape.h"
 #include "core/base/mem.h"
 #include "core/client/text.h"
 
 #include <stdio.h>
 #include <string.h>
 
+/* Of one name. The metadata server also accepts longer ones, as keys of an object store. */
+#define NAME_BYTES_MAX 255
 /* Node numbers stay below this bit: it takes nine years to use them up at a million a second. */
 #define ALIAS_SHIFT 48
 #define NUMBER_MASK ((UINT64_C(1) << ALIAS_SHIFT) - 1)
@@ -116,6 +119,7 @@ struct files_node *dfs_files_node_new(struct files_nodes *nodes, enum dfs_kind k
     node->content = 1;
     node->pages = 1;
     dfs_list_init(&node->due);
+    dfs_list_init(&node->compacts);
     dfs_list_init(&node->siblings);
     dfs_list_init(&node->awaiting_pages);
     dfs_map_insert(&nodes->by_number, node);
@@ -242,7 +246,8 @@ bool dfs_files_name_set(struct files_name *name, struct files_node *parent, cons
     size_t bytes = strlen(text);
 
     name->parent = parent;
-    name->is_beside = bytes > 1 && text[bytes - 1] == '\n';
+    name->is_long = bytes > NAME_BYTES_MAX;
+    name->is_beside = bytes > 1 && text[bytes - 1] == '\n' && strcmp(text, ".\n") != 0 && strcmp(text, "..\n") != 0;
     bytes -= name->is_beside;
     if (bytes == 0 || bytes > DFS_PATH_BYTES_MAX || memchr(text, '/', bytes) != NULL)
         return false;
@@ -372,5 +377,6 @@ void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item,
         node->target = dfs_alloc(item->target.count + 1);
         memcpy(node->target, item->target.at, item->target.count);
         node->target[item->target.count] = '\0';
+        (void)dfs_path_unescape(node->target);
     }
 }

@@ -4,8 +4,10 @@
  * An entry usually has one node. After another host has replaced an open file it has several siblings, of which the
  * primary one is what lookups return. In a mount, the names are only a cache (dircache.h); requests use entries.
  *
- * A file may have the same name as a directory. It is then shown with a newline after its name, which no name has. That
- * spelling finds the file only while the directory exists, and nothing can be created under it.
+ * A file may have the same name as a directory. It is then shown with a newline after its name. That spelling
+ * finds the file only while the directory exists; otherwise a mount takes it for an ordinary name.
+ *
+ * A node with hard links is cached under the name that was used last.
  */
 #ifndef DFS_CORE_FILES_NODES_H
 #define DFS_CORE_FILES_NODES_H
@@ -31,10 +33,11 @@ struct files_lease {
 
 struct files_node {
     uint64_t number;
-    struct dfs_list link; /* nodes->all */
-    struct dfs_list due;  /* files->due_nodes */
-    uint64_t looks;       /* that FORGET will take back */
-    uint32_t uses;        /* by handles, requests, and the nodes in it */
+    struct dfs_list link;     /* nodes->all */
+    struct dfs_list due;      /* files->due_nodes */
+    struct dfs_list compacts; /* files->compaction.queue */
+    uint64_t looks;           /* that FORGET will take back */
+    uint32_t uses;            /* by handles, requests, and the nodes in it */
 
     /* Handles. */
     uint32_t handles;
@@ -156,11 +159,12 @@ static inline bool dfs_files_node_is_behind(const struct files_node *node)
 /* Takes over all that the metadata server says, except the entry and the name. */
 void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item, const struct dfs_w_state *state);
 
-/* A name as programs say it. false: no file can have it. */
+/* A name as it is stored. false: no file can have it. */
 struct files_name {
     struct files_node *parent;
     char text[DFS_PATH_BYTES_MAX + 1];
     bool is_beside;
+    bool is_long; /* as the program has given it, it exceeds NAME_MAX */
 };
 bool dfs_files_name_set(struct files_name *name, struct files_node *parent, const char *text);
 

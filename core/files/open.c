@@ -69,6 +69,7 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     struct dfs_files_result result = {.status = DFS_OK, .handle = handle->number};
 
     handle->access = access;
+    handle->has_overwritten = is_new; /* all earlier versions are its own */
     count_handle(handle, true);
     node->may_be_mapped = node->may_be_mapped || (access.reads && access.writes);
     if (access.writes || access.truncates || is_new)
@@ -143,7 +144,8 @@ void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_fi
         return;
     if (node->kind != DFS_KIND_FILE) {
         dfs_files_answer_status(files, id, node->kind == DFS_KIND_FOLDER ? DFS_IS_A_FOLDER : DFS_BAD_REQUEST,
-                                node->kind == DFS_KIND_FOLDER ? NULL : "a symbolic link cannot be opened");
+                                node->kind == DFS_KIND_FOLDER ? NULL
+                                                              : "a symbolic link, FIFO or socket cannot be opened");
         return;
     }
     struct open *open = dfs_files_request_new(files, id, DFS_FILES_OPEN, sizeof *open);
@@ -192,7 +194,7 @@ static void created_current(struct files_request *request, enum dfs_status statu
 /* The directory has the time of the new file, so nobody needs to ask for it. */
 static void folder_touch(struct files_node *folder, uint64_t at_ns)
 {
-    if (folder->attributes.modified_ns < at_ns)
+    if ((int64_t)folder->attributes.modified_ns < (int64_t)at_ns)
         folder->attributes.modified_ns = at_ns;
     if (folder->changed_ns < at_ns)
         folder->changed_ns = at_ns;

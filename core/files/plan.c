@@ -208,5 +208,6 @@ void dfs_files_plan_close(struct files_plan *plan)
 {
     dfs_free(plan->ranges);
     dfs_free(plan->parts);
+    dfs_free(plan->patches);
     *plan = (struct files_plan){.ranges_count = 0};
 }

@@ -70,12 +70,6 @@ static void segment_free(struct segment *segment)
     dfs_free(segment);
 }
 
-/* The version that has the bytes which the stage lacks. */
-static const struct dfs_id *base_of(const struct files_node *node)
-{
-    return node->dirty != NULL ? &node->dirty->base : &node->file;
-}
-
 static void go(struct files_reader *reader);
 static void file_changed(struct files_reader *reader);
 
@@ -124,7 +118,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
     dfs_files_pipe_close(&segment->reader->files->adapter, &segment->pipe);
     if (result->status == DFS_OK)
         return;
-    if (!dfs_id_equal(&segment->reader->file, base_of(segment->reader->node)))
+    if (!dfs_id_equal(&segment->reader->file, dfs_files_base_of(segment->reader->node)))
         file_changed(segment->reader); /* the old version may have been freed */
     else if (result->status == DFS_NOT_FOUND && segment->reader->files->config.is_mount)
         segment_failed(
@@ -360,7 +354,7 @@ static void file_changed(struct files_reader *reader)
     const struct files_node *node = reader->node;
 
     segments_drop(reader);
-    reader->file = *base_of(node);
+    reader->file = *dfs_files_base_of(node);
     reader->size_bytes = node->dirty != NULL ? node->dirty->base_size_bytes : node->size_bytes;
     reader->next = 0;
     dfs_files_wake(&reader->waiting, DFS_OK, NULL);
@@ -379,7 +373,7 @@ static void stored_read(struct read *read)
         dfs_list_init(&reader->waiting);
         handle->reader = reader;
     }
-    if (!dfs_id_equal(&reader->file, base_of(handle->node)))
+    if (!dfs_id_equal(&reader->file, dfs_files_base_of(handle->node)))
         file_changed(reader);
     read_ahead(reader, read);
     if (reader->size_bytes <= reader->files->config.bounds.read_whole)
@@ -424,7 +418,7 @@ static bool dirty_peek(struct read *read, const struct files_dirty *dirty)
     struct dfs_files_result result = {.status = DFS_OK, .count = piece.bytes, .pieces = &piece, .pieces_count = 1};
     size_t bytes;
 
-    if (extent == NULL || extent->from > read->offset || extent->to < read->end)
+    if (extent == NULL || extent->from > read->offset || extent->to < read->end || dfs_files_extent_is_zeros(extent))
         return false;
     piece.buf =
         dfs_files_stage_peek(dirty->stage, extent->position + (read->offset - extent->from), &piece.offset, &bytes);

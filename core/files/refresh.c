@@ -28,11 +28,12 @@ static void take_attributes(struct dfs_files *files, struct files_node *node, co
     const struct dfs_w_attributes before = node->attributes;
     const struct dfs_w_attributes *after = &node->attributes;
     const bool was_removed = node->state.is_removed != 0;
+    const uint16_t other_names = node->state.other_names;
 
     take(node, seen);
-    if (node->handles > 0 &&
-        (was_removed != (node->state.is_removed != 0) || before.mode != after->mode || before.uid != after->uid ||
-         before.gid != after->gid || before.modified_ns != after->modified_ns))
+    if (node->handles > 0 && (was_removed != (node->state.is_removed != 0) || other_names != node->state.other_names ||
+                              before.mode != after->mode || before.uid != after->uid || before.gid != after->gid ||
+                              before.modified_ns != after->modified_ns))
         dfs_files_pages_stale(files, node);
 }
 
@@ -126,6 +127,13 @@ static struct files_node *freeze(struct dfs_files *files, struct files_node *nod
     return next;
 }
 
+/* What does not depend on the version. */
+static void take_entry_state(struct files_node *node, const struct dfs_w_state *state)
+{
+    node->state.other_names = state->other_names;
+    node->state.has_xattrs = state->has_xattrs;
+}
+
 /* Returns the node that shows the file from now on, with a use; NULL: there are too many. */
 static struct files_node *update(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
 {
@@ -141,8 +149,10 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
         take_attributes(files, node, seen);
     } else if (dirty != NULL && dirty->phase == FILES_DIRTY_UPLOADING) {
         node->newest_seen = item->version; /* it may be this very commit */
+        take_entry_state(node, seen->state);
     } else if (dirty != NULL && dfs_files_dirty_overrides(dirty)) {
         node->state.is_removed = seen->state->is_removed;
+        take_entry_state(node, seen->state);
     } else if (must_freeze(files, node, seen)) {
         struct files_node *next = freeze(files, node, seen);
 
@@ -180,6 +190,14 @@ struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct fi
 {
     struct files_node *node = dfs_files_observe(files, seen);
 
+    /* libdfs commits by path, so an open node must not take the name of another hard link. */
+    if (node != NULL && !files->config.is_mount && seen->state->other_names > 0 && node->name != NULL &&
+        node != dfs_files_node_at(&files->nodes, name)) {
+        struct files_node *other = node;
+
+        node = freeze(files, other, seen);
+        dfs_files_node_leave(&files->nodes, other);
+    }
     if (node == NULL)
         return NULL;
     node->looked_at = files->clock.now;
@@ -232,8 +250,9 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
         return;
     }
     /* The reply may be the first news of another host's unlink or chmod, which the next lock must reveal. */
-    if (node->handles > 0 && ((node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
-                              node->attributes.mode != seen->item->attributes.mode))
+    if (node->handles > 0 &&
+        ((node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
+         node->state.other_names != seen->state->other_names || node->attributes.mode != seen->item->attributes.mode))
         dfs_files_pages_stale(files, node);
     node->is_frozen = false;
     take(node, seen);
@@ -295,10 +314,10 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         request->go(request, result->status, result->words);
         return;
     }
-    const struct dfs_w_state state = {looked->state.generation, looked->state.is_reserved, looked->state.is_removed,
-                                      looked->is_async, looked->state.is_read_only};
+    struct dfs_w_state state = looked->state;
     const struct files_sighting seen = {&looked->item, &state, request->turn, request->asked_at};
 
+    state.is_async = looked->is_async; /* the only part that version 5 has */
     if (node == files->nodes.root && looked->item.kind != DFS_KIND_FOLDER) {
         request->go(request, DFS_NOT_A_FOLDER, NULL);
         return;

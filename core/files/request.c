@@ -1,6 +1,7 @@
 #include "core/files/request.h"
 
 #include "core/base/assert.h"
+#include "core/base/escape.h"
 #include "core/base/mem.h"
 
 #include <stdio.h>
@@ -197,6 +198,17 @@ struct files_node *dfs_files_node_of(struct dfs_files *files, uint64_t id, uint6
     return node;
 }
 
+bool dfs_files_name_literal(const struct dfs_files *files, struct files_name *name)
+{
+    if (!files->config.is_mount || name->is_long)
+        return false;
+    const size_t bytes = strlen(dfs_path_unescape(name->text));
+
+    memcpy(name->text + bytes, "\n", sizeof "\n");
+    name->is_beside = false;
+    return dfs_path_escape(name->text, name->text);
+}
+
 bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
                        struct files_name *ret_name)
 {
@@ -210,6 +222,8 @@ bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, co
         dfs_files_answer_status(files, id, DFS_TOO_LARGE, "a path must not exceed 1024 bytes");
     else if (!dfs_files_name_set(ret_name, folder, text))
         dfs_files_answer_status(files, id, DFS_BAD_REQUEST, "invalid file name");
+    else if (files->config.is_mount && !dfs_path_escape(ret_name->text, ret_name->text))
+        dfs_files_answer_status(files, id, DFS_TOO_LARGE, "a path must not exceed 1024 bytes");
     else
         return true;
     return false;
@@ -220,7 +234,7 @@ bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent
 {
     if (!dfs_files_name_of(files, id, parent, text, ret_name))
         return false;
-    if (ret_name->is_beside)
+    if (ret_name->is_beside && !dfs_files_name_literal(files, ret_name))
         dfs_files_answer_status(files, id, DFS_BAD_REQUEST, "a name cannot contain a newline");
     return !ret_name->is_beside;
 }

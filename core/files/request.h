@@ -99,6 +99,8 @@ struct files_handle *dfs_files_handle_of(struct dfs_files *files, uint64_t id, u
 struct files_node *dfs_files_node_of(struct dfs_files *files, uint64_t id, uint64_t number);
 bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
                        struct files_name *ret_name);
+/* A name with `is_beside` becomes the ordinary one that ends in a newline. false: there is no such name. */
+bool dfs_files_name_literal(const struct dfs_files *files, struct files_name *name) DFS_MUST_CHECK;
 /* The same for a name that is to be created. */
 bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
                            struct files_name *ret_name);

@@ -26,7 +26,7 @@ static struct dfs_files *files_of(struct files_session *session)
 
 static bool has_open_files(const struct dfs_files *files)
 {
-    return files->handles.count > 0 || !dfs_list_empty(&files->dirty_files);
+    return files->handles.count > 0 || !dfs_list_empty(&files->dirty_files) || files->compaction.rewrite != NULL;
 }
 
 static void schedule(struct dfs_files *files)
@@ -92,6 +92,7 @@ static void pins_collect(struct dfs_files *files)
 {
     files->session.pins_count = 0;
     files->session.round++;
+    pin(&files->session, &files->compaction.file, 0);
     dfs_list_each(at, &files->handles_all) pin_node(files, dfs_container_of(at, struct files_handle, link)->node);
     dfs_list_each(at, &files->dirty_files) pin_node(files, dfs_container_of(at, struct files_dirty, link)->node);
 }
@@ -160,6 +161,7 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
         wake_waiting(session, result);
         return;
     }
+    files->lacks_extents = (renewed->features & DFS_FEATURE_EXTENTS) == 0;
     note_changed(files, renewed);
     if (++session->page * DFS_PINS_PAGE_MAX < session->pins_count) {
         send_page(files);
@@ -185,6 +187,7 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
         session->id = opened->session;
         session->unlocked_at = 0;
         session->block_bytes = opened->block_bytes;
+        files->lacks_extents = (opened->features & DFS_FEATURE_EXTENTS) == 0;
         session->alive_at = session->sent_at;
         session->newest = session->echoed = (struct files_stamp){.at = files->clock.now};
         session->retry_at = 0;

@@ -1,5 +1,6 @@
 #include "core/files/setattr.h"
 
+#include "core/base/minmax.h"
 #include "core/files/dircache.h"
 #include "core/files/lookup.h"
 #include "core/files/pages.h"
@@ -45,6 +46,30 @@ static bool extends(const struct set *set)
            (set->wanted.size_bytes == size_bytes && size_bytes > 0 && !set->wanted.only_extends);
 }
 
+/* Returns whether bytes of the base version are dropped. */
+static bool change_content(const struct set *set, struct files_dirty *dirty)
+{
+    const struct dfs_files_set *wanted = &set->wanted;
+    const uint64_t base_bytes = dirty->base_bytes;
+
+    if (extends(set)) {
+        dfs_files_writeback_before_hole(dirty, wanted->size_bytes);
+        dfs_files_dirty_extend(dirty, wanted->size_bytes);
+    } else if (!wanted->only_extends) {
+        dfs_files_writeback_before_change(dirty, wanted->size_bytes);
+        dfs_files_dirty_truncate(dirty, wanted->size_bytes);
+        return wanted->size_bytes < base_bytes;
+    }
+    const uint64_t to = dfs_min(wanted->zeros.to, dirty->size_bytes);
+
+    if (wanted->zeros.from >= to)
+        return false;
+    dfs_files_writeback_before_change(dirty, wanted->zeros.from);
+    dfs_files_writeback_before_hole(dirty, UINT64_MAX);
+    dfs_files_dirty_zero(dirty, wanted->zeros.from, to);
+    return wanted->zeros.from < base_bytes;
+}
+
 static void truncate_node(struct set *set)
 {
     struct dfs_files *files = set->base.files;
@@ -59,14 +84,12 @@ static void truncate_node(struct set *set)
     struct files_dirty *dirty = dfs_files_dirty_of(files, node);
     const bool had_changes = dfs_files_has_changes(node);
 
-    if (extends(set)) {
-        dfs_files_dirty_extend(dirty, set->wanted.size_bytes);
-    } else if (!set->wanted.only_extends) {
-        dfs_files_writeback_before_change(dirty, set->wanted.size_bytes);
-        if (set->wanted.size_bytes < dirty->base_bytes && (!has_handle || !handle->has_overwritten))
-            dirty->edits.keeps_previous = true;
-        dfs_files_dirty_truncate(dirty, set->wanted.size_bytes);
+    if ((extends(set) || set->wanted.zeros.to > 0) && !dfs_files_dirty_fits(dirty, set->wanted.size_bytes)) {
+        set_end(&set->base, DFS_TOO_LARGE, "the file would be too large, or have too many extents");
+        return;
     }
+    if (change_content(set, dirty) && (!has_handle || !handle->has_overwritten))
+        dirty->edits.keeps_previous = true;
     if ((set->wanted.sets & DFS_SETS_ALL) != 0)
         dfs_files_dirty_set(dirty, set->wanted.sets, &set->wanted.attributes);
     if (has_handle && handle->target == node && !dfs_files_writes_through(files, node)) { /* its close commits it */

@@ -89,18 +89,20 @@ static void snapshot(struct files_upload *upload, const struct files_plan *plan,
     dirty->sets = 0;
 }
 
-static struct dfs_w_edit edit_of(const struct files_upload *upload, uint32_t appended)
+static struct dfs_w_edit edit_of(const struct files_upload *upload, const struct files_plan *plan)
 {
     const struct files_dirty *dirty = upload->dirty;
+    struct dfs_w_edit edit = plan != NULL ? plan->edit : (struct dfs_w_edit){.kind = DFS_EDIT_NONE};
 
+    edit.base = dirty->base;
     if (!dirty->files->config.is_mount)
-        return (struct dfs_w_edit){.kind = DFS_EDIT_NONE};
-    return (struct dfs_w_edit){.kind = (uint8_t)upload->kind,
-                               .base = dirty->base,
-                               .expected = dirty->node->file,
-                               .appended = appended,
-                               .keeps_previous = upload->edits.keeps_previous,
-                               .changed_ns = dirty->node->changed_ns};
+        return edit;
+    edit.kind = (uint8_t)upload->kind;
+    edit.expected = dirty->node->file;
+    edit.appended = plan != NULL ? plan->appended : 0;
+    edit.keeps_previous = upload->edits.keeps_previous;
+    edit.changed_ns = dirty->node->changed_ns;
+    return edit;
 }
 
 static void tell(struct files_upload *upload)
@@ -111,7 +113,7 @@ static void tell(struct files_upload *upload)
                                              .is_whole = is_kept(upload),
                                              .sets = upload->sets | DFS_SETS_MODIFIED,
                                              .attributes = dirty->node->attributes,
-                                             .edit = edit_of(upload, 0)};
+                                             .edit = edit_of(upload, NULL)};
 
     dfs_files_tell(&dirty->files->adapter, DFS_CLIENT_PUT_GREW, &grew);
 }
@@ -199,7 +201,10 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
         .attributes = dirty->node->attributes,
         .parts = plan != NULL ? plan->parts : NULL,
         .parts_count = plan != NULL ? plan->parts_count : 0,
-        .edit = edit_of(upload, plan != NULL ? plan->appended : 0)};
+        .edit = edit_of(upload, plan),
+        .is_patch = upload->is_patch,
+        .patches = plan != NULL ? plan->patches : NULL,
+        .patches_count = plan != NULL ? plan->patches_count : 0};
 
     if (files->config.is_mount) {
         put.entry = dirty->node->entry;
@@ -225,7 +230,8 @@ enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct f
 
     upload->dirty = dirty;
     upload->is_sync = is_sync || files->config.durability == DFS_DURABILITY_SYNC;
-    upload->reuses_blocks = kind == DFS_EDIT_APPEND || (plan != NULL && plan->parts_count > 0);
+    upload->is_patch = plan != NULL && plan->is_patch;
+    upload->reuses_blocks = upload->is_patch || kind == DFS_EDIT_APPEND || (plan != NULL && plan->parts_count > 0);
     upload->done = done;
     dfs_files_extents_init(&upload->extents);
     dfs_files_extents_init(&upload->edits.written);

@@ -189,7 +189,8 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     placed.offset = write->offset = write->wanted.appends ? dirty->size_bytes : write->wanted.offset;
     if (status == DFS_NO_SPACE && files->config.is_mount && dirty->edits.has_offsets)
         dirty->has_refused_write = true;
-    if (status == DFS_OK && placed.offset > SIZE_MAX_BYTES - placed.bytes)
+    if (status == DFS_OK &&
+        (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))
         status = DFS_TOO_LARGE;
     if (status != DFS_OK) { /* nothing has changed */
         answer(request, status, words);
@@ -200,6 +201,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     write->dirty = dirty;
     write->join = (struct files_join){.open = 1, .done = on_written};
     dfs_files_writeback_before_change(dirty, placed.offset);
+    dfs_files_writeback_before_hole(dirty, placed.offset);
     if (dfs_files_dirty_write(dirty, &placed, &write->join) != DFS_OK) {
         write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
         dfs_files_backpressure_wait(request);

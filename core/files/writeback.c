@@ -4,8 +4,10 @@
 #include "core/base/seal.h"
 #include "core/env/trace.h"
 #include "core/files/backpressure.h"
+#include "core/files/compact.h"
 #include "core/files/fill.h"
 #include "core/files/pages.h"
+#include "core/files/patch.h"
 #include "core/files/refresh.h"
 #include "core/files/session.h"
 #include "core/files/upload.h"
@@ -63,10 +65,15 @@ static bool is_heavy(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const uint64_t bytes = dirty->edits.written.bytes;
 
-    if (!files->config.is_mount || bytes == 0 || dirty->failed == dirty->change)
+    if (!files->config.is_mount || dirty->failed == dirty->change)
+        return false;
+    if (!files->lacks_extents && dirty->edits.written.all.count >= files->config.bounds.patches / 2)
+        return true;
+    if (bytes == 0)
         return false;
     /* A commit that reuses blocks can name only so many new ones. */
-    if (dirty->base_bytes > 0 && files->session.id != 0 && bytes / files->session.block_bytes >= DFS_RUNS_PAGE_MAX / 4)
+    if (files->lacks_extents && dirty->base_bytes > 0 && files->session.id != 0 &&
+        bytes / files->session.block_bytes >= DFS_RUNS_PAGE_MAX / 4)
         return true;
     return dfs_files_stage_is_short(files) &&
            (bytes >= files->stages.bytes_max / SPILL_SHARE || !dfs_list_empty(&files->blocked));
@@ -101,8 +108,9 @@ static bool wants_stream(const struct files_dirty *dirty)
     if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
         return false;
     return dirty->base_bytes == 0 && dirty->node->writers > 0 && dfs_files_has_changes(dirty->node) &&
-           dirty->lost == DFS_OK && first != NULL && first->from == 0 && first->to == dirty->size_bytes &&
-           first->to >= files->config.bounds.stream && first->to >= dirty->stream_from;
+           dirty->lost == DFS_OK && first != NULL && !dfs_files_extent_is_zeros(first) && first->from == 0 &&
+           first->to == dirty->size_bytes && first->to >= files->config.bounds.stream &&
+           first->to >= dirty->stream_from;
 }
 
 /* The kind of an upload that sends all changes. */
@@ -202,8 +210,9 @@ static void spilled(struct files_upload *upload, const struct dfs_m_put_done *do
     edits->replaces = edits->replaces || upload->edits.replaces;
     edits->keeps_previous = edits->keeps_previous || upload->edits.keeps_previous;
     upload->has_edits = false;
+    dfs_files_dirty_note_spill(dirty, &upload->edits, size_bytes);
     dfs_files_upload_free(upload);
-    dirty->is_spilled = true;
+    dirty->spill_blocks = done->blocks;
     dfs_files_dirty_rebase(dirty, &done->file, size_bytes, false);
     dirty->is_commit_due |= dirty->files->config.commits_all_by_time; /* the upload has stopped the commit timer */
 }
@@ -243,6 +252,8 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     dfs_files_observe_commit(files, node, &seen, has_foreign_part);
     if (dfs_id_equal(&dirty->node->file, &done->file))
         dirty->node->is_synced = is_durable;
+    if (done->may_compact != 0)
+        dfs_files_compact(files, dirty->node);
     dfs_files_node_leave(&files->nodes, node);
     answer_flushes_if(dirty, is_durable);
 }
@@ -262,6 +273,18 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         /* Edits that have left the stage, in a spill or a stream, cannot be applied to another version. */
         dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.is_mount);
         return dirty->is_behind;
+    }
+    if (upload->is_patch && status == DFS_REFUSED) {
+        files->lacks_extents = true;
+        return true;
+    }
+    /* Sending the whole file instead would fill its holes. */
+    if ((upload->is_patch || (upload->reuses_blocks && dirty->node->state.is_sliced != 0)) &&
+        status != DFS_SESSION_ENDED) {
+        const bool may_be_unsynced = status == DFS_NOT_FOUND && !dirty->resyncs;
+
+        dirty->resyncs = dirty->resyncs || may_be_unsynced;
+        return may_be_unsynced;
     }
     if (upload->reuses_blocks && status == DFS_TOO_LARGE && !files->config.is_mount && !files->has_short_blocks) {
         files->has_short_blocks = true;
@@ -419,12 +442,12 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
     const struct dfs_files *files = dirty->files;
     const struct files_plan_input input = plan_input(dirty);
     /* Old blocks can be reused only if they are as durable as somebody wants the file to be. */
-    const bool may_reuse =
-        !dirty->is_plain && (dirty->is_spilled || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
+    const bool may_reuse = !dirty->is_plain && !dirty->resyncs &&
+                           (dirty->is_spilled || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
 
     if (files->config.is_mount && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
         const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 && !dirty->skips_compaction &&
-                              !dfs_files_stage_is_short(files);
+                              dirty->node->state.is_sliced == 0 && !dfs_files_stage_is_short(files);
 
         if (compacts && !has_layout(dirty))
             return DFS_EDIT_NONE;
@@ -433,10 +456,17 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
         dfs_files_plan_range(ret_plan, dirty->edits.append_from, dirty->size_bytes);
         return DFS_EDIT_APPEND;
     }
+    if (dfs_files_patch_is_wanted(dirty)) {
+        if (!may_reuse && !dfs_files_patch_has_unsynced(dirty))
+            return DFS_EDIT_NONE;
+        dirty->resyncs = dirty->resyncs || dirty->unsynced.bytes > 0;
+        dfs_files_patch_plan(dirty, kind_of(dirty), ret_plan);
+        return kind_of(dirty);
+    }
     const bool is_small = dirty->base_bytes <= files->config.bounds.whole && !dirty->is_spilled &&
                           (!files->config.is_mount || dfs_files_stage_can_spare(files, dirty->base_bytes));
 
-    if (!may_reuse || is_small || dirty->base_bytes == 0)
+    if (!may_reuse || is_small || dirty->base_bytes == 0 || dirty->node->state.is_sliced != 0)
         dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
     else if (has_layout(dirty))
         dfs_files_plan_changes(ret_plan, &input);
@@ -509,7 +539,7 @@ static void advance_preparing(struct files_dirty *dirty)
     struct dfs_files *files = dirty->files;
 
     if (dirty->preparing != NULL || !dfs_list_empty(&dirty->fills) || dfs_files_call_runs(&dirty->layout.call) ||
-        preparation_has_failed(dirty))
+        dfs_files_call_runs(&dirty->unsynced_call) || preparation_has_failed(dirty))
         return;
     answer_flushes(dirty);
     if (!wants_commit(dirty) && !is_heavy(dirty)) {
@@ -570,6 +600,20 @@ void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from)
         stream_close(dirty);
     else
         stream_abort(dirty);
+}
+
+void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to)
+{
+    const struct dfs_files *files = dirty->files;
+    /* The writeback cache reorders writes, so its small holes are filled soon. */
+    const uint64_t ignored = files->config.has_writeback_cache ? files->config.bounds.stream : DFS_CHUNK_BYTES;
+
+    if (dirty->phase != FILES_DIRTY_STREAMING || files->lacks_extents || to <= dirty->size_bytes + ignored)
+        return;
+    if (dirty->sent_to == 0)
+        stream_abort(dirty);
+    else if (files->config.is_mount)
+        stream_close(dirty);
 }
 
 /* IDLE ------------------------------------------------------------------------------------------------------------- */

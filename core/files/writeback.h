@@ -34,4 +34,7 @@ static inline bool dfs_files_writes_through(const struct dfs_files *files, const
     return files->config.is_mount && !files->config.has_writeback_cache && dfs_files_node_has_twin(node);
 }
 
+/* Call this before a change that leaves a hole from the end of the file to `to`. A stream would send it as zeros. */
+void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to);
+
 #endif

@@ -31,6 +31,8 @@
       "prepares one part of the snapshot while it writes the previous part.") \
     X(checkpoint_extents, 2048, 1, \
       "Maximum number of a file's blocks listed in one record of a checkpoint (metadata snapshot).") \
+    X(page_items, 32, 8, "Maximum number of entries in one page of a file's extent tree.") \
+    X(fragments, 256, 2, "A file with no more extents than this is compacted only to free space.") \
     X(list_looks, 8192, 1, \
       "Maximum number of paths that the metadata server examines for one page of a listing, including paths that " \
       "the user may not see. With the default, a page takes about 1 ms.") \

@@ -7,6 +7,7 @@
 #include "core/meta/persist/recovery.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/standby.h"
+#include "core/meta/requests/features.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/resolve.h"
 #include "core/meta/server/handlers.h"
@@ -210,6 +211,8 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         meta_reply_status(meta, peer, in->request, DFS_TOKEN_MISSING, NULL);
         return;
     }
+    if (!is_hello)
+        meta_features_note_client(meta, peer);
     handle(meta, peer, in->request, in->number, in->body);
 }
 

@@ -85,6 +85,7 @@ struct dfs_meta_config {
     /* Secrets that an operator has declared lost: numbers without keys. Their files cannot be read. */
     struct dfs_data_secret lost_secrets[DFS_DATA_SECRETS_MAX];
     uint32_t lost_secrets_count;
+    uint32_t initial_features; /* DFS_FEATURE_... of a cluster that this start creates */
     bool seals; /* data_transport is "sealed": clients that can seal new files do so. There is a data secret then */
     uint32_t remove_page; /* blocks of a REMOVE_BLOCK */
     uint32_t conns_max;

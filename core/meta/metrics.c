@@ -11,6 +11,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/properties.h"
+#include "core/meta/state/trees.h"
 #include "core/meta/state/uploads.h"
 
 #include <stdio.h>
@@ -27,7 +28,8 @@ void dfs_meta_account(const struct dfs_meta *meta, struct dfs_meta_accounting *r
         .blocks_under = meta->repair->under,
         .blocks = meta->map->blocks.count,
         .bytes_of_memory = meta_blockmap_bytes(meta->map) + meta_layouts_bytes(meta->layouts) +
-                           meta_properties_bytes(meta->properties) + meta_namespace_bytes(meta->ns),
+                           meta_trees_bytes(meta->trees) + meta_properties_bytes(meta->properties) +
+                           meta_namespace_bytes(meta->ns),
     };
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         ret_accounting->removals_waiting += meta->nodes->by_index[i]->removals->forgot;

@@ -245,7 +245,25 @@
     REQUEST(186, LEASE_RETURN, lease_return, V6, "A mount confirms that it has stopped caching a directory, as RECALL requested.", \
             STATUS, ANY, DFS_QUIET, "return lease") \
     REQUEST(187, LAYOUT, layout, V6, "A mount requests the list of blocks of a file version.", \
-            STAT_DONE, HANDLER, DFS_QUIET, "list blocks")
+            STAT_DONE, HANDLER, DFS_QUIET, "list blocks") \
+    /* Version 6: extents, hard links and extended attributes */ \
+    REQUEST(188, EXTENTS, extents, V6, "A client asks which ranges of a file hold data, are unsynced or are fragmented.", \
+            EXTENTS_PAGE, HANDLER, DFS_QUIET, "list extents") \
+    REPLY(189, EXTENTS_PAGE, extents_page, V6, "A paginated list of byte ranges.") \
+    REQUEST(190, FEATURES, features, V6, "An operator lists or enables the cluster's features.", \
+            FEATURES_DONE, ADMIN, DFS_QUIET, "features") \
+    REPLY(191, FEATURES_DONE, features_done, V6, "The enabled features, and the clients that do not support them.") \
+    REQUEST(192, LINK, link, V6, "A client creates a hard link.", \
+            MADE, WRITE, DFS_ONCE | DFS_QUIET, "link") \
+    REQUEST(193, EXCHANGE, exchange, V6, "A client atomically exchanges two paths.", \
+            MADE, WRITE, DFS_ONCE, "exchange") \
+    REQUEST(194, XATTRS, xattrs, V6, "A client requests the extended attributes of a file or directory.", \
+            XATTRS_DONE, READ, DFS_QUIET, "get extended attributes of") \
+    REPLY(195, XATTRS_DONE, xattrs_done, V6, "The extended attributes of a file or directory.") \
+    REQUEST(196, SET_XATTR, set_xattr, V6, "A client sets or removes an extended attribute.", \
+            MADE, WRITE, DFS_ONCE | DFS_QUIET, "set extended attribute of") \
+    REQUEST(197, MAKE_SPECIAL, make_special, V6, "A client creates a FIFO or a socket.", \
+            MADE, WRITE, DFS_ONCE | DFS_QUIET, "create")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -693,23 +711,26 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_UNLINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FILE, DFS_KIND_FOLDER) \
     DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
-/* item: as it is now; zeros after a refusal and after UNLINK. is_new: CREATE has made the file. lease: on a new directory, or on the parent of that file. */
+/* item: as it is now; zeros after a refusal and after UNLINK. is_new: CREATE has made the file. lease: on a new directory, or on the parent of that file.
+ * unlinked: the entry of a file that has lost this name, and has `names_left` others; 0: none, or this is a retry. */
 #define DFS_FIELDS_M_MADE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) TEXT(S, words, DFS_WORDS_BYTES_MAX) PART(S, item, item) \
-    PART(S, state, state) DFS_BOOL(NUM, S, is_new) PART(S, lease, lease)
+    PART(S, state, state) DFS_BOOL(NUM, S, is_new) PART(S, lease, lease) \
+    DFS_U64(NUM, S, unlinked) DFS_U16(NUM, S, names_left)
 
 /* As PUT_OPEN. With in_folder the file is stored in the folder that is there now, even if that is moved during the upload. composed: the upload has
  * only the new blocks of a file, of any lengths up to block_size_bytes; size_bytes is unknown, and the commit says which blocks the file consists of. Answered
  * by PUT_PLAN. file: go on with this upload, which an earlier start of metadata began; `placed`: the first block that was not placed then. Zeros: a new
  * upload. secret: as PUT_PLAN_2 said it of that upload. at: the file that the upload edits or replaces, wherever it is at the
- * commit; `path` and the precondition are then not used. */
+ * commit; `path` and the precondition are then not used. is_patch: see the part EDIT; REFUSED without DFS_FEATURE_EXTENTS. */
 #define DFS_FIELDS_M_PUT_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) \
     DFS_U64(NUM, S, size_bytes) NUM(S, ack, uint8_t, 1, 0, DFS_ACK_LAST) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) NUM(S, precondition, uint8_t, 1, 0, DFS_IF_LAST) \
     DFS_U64(NUM, S, if_version) NUM(S, block_size_bytes, uint32_t, 4, 0, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_folder) DFS_BOOL(NUM, S, composed) \
     ID(S, file) NUM(S, placed, uint32_t, 4, 0, DFS_BLOCKS_PER_FILE_MAX) DFS_U32(NUM, S, secret) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
+    DFS_BOOL(NUM, S, is_patch)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret
  * from which metadata has derived it. tag_keys: as in PUT_PLACED_2. */
 #define DFS_FIELDS_M_PUT_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -722,30 +743,38 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* As PUT_COMMIT, with attributes of the new version. What is not set stays as it was at this path. Of a composed upload, the runs of
  * the last page are the file; `from` is the path of the versions that they name, empty: the path of the upload. size_bytes, blocks and digest are those of
  * the file. properties: of the new version; those of the one before it are not kept. once: the client cannot send lost blocks again. The final page is answered
- * by PUT_DONE_2. edit: of an upload with `at`. */
+ * by PUT_DONE_2. edit: of an upload with `at` or `is_patch`. patches: a page of them, from number first_patch on; size_bytes, blocks and
+ * digest are then those of the uploaded bytes. */
 #define DFS_FIELDS_M_PUT_COMMIT_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch) \
     DFS_BOOL(NUM, S, last) DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) DFS_U32(NUM, S, digest) \
     LIST(S, receipts, receipt, DFS_RECEIPT_PAGE_MAX) NUM(S, sets, uint32_t, 4, 0, DFS_SETS_ALL) PART(S, attributes, attributes) \
     TEXT(S, from, DFS_PATH_BYTES_MAX) LIST(S, runs, run, DFS_RUNS_PAGE_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
-    DFS_BOOL(NUM, S, once) PART(S, edit, edit)
+    DFS_BOOL(NUM, S, once) PART(S, edit, edit) \
+    DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX)
 /* As PUT_DONE. item: as it is now, if this version is still the current one, or the commit was an edit; otherwise zeros.
- * previous: the version to which an edit was applied; zeros in the reply to a repeated commit. */
+ * previous: the version to which an edit was applied; zeros in the reply to a repeated commit.
+ * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. */
 #define DFS_FIELDS_M_PUT_DONE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) ID(S, file) \
     DFS_U64(NUM, S, version) DFS_U32(NUM, S, blocks) DFS_U8(NUM, S, replicas_durable) LIST(S, lost, number, 1024) \
-    PART(S, item, item) PART(S, state, state) ID(S, previous)
+    PART(S, item, item) PART(S, state, state) ID(S, previous) \
+    DFS_BOOL(NUM, S, may_compact)
 /* As GET_OPEN. file: this one, wherever it is now, also in the trash; zeros: what is at the path. offset: the page begins with the block that has this byte,
- * and first_block is not used; 0: it is. */
+ * and first_block is not used; 0: it is. A sliced version is always paged by offset, and not beyond `end` unless that is 0. */
 #define DFS_FIELDS_M_GET_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version) ID(S, file) DFS_U32(NUM, S, first_block) DFS_U64(NUM, S, offset)
+    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version) ID(S, file) DFS_U32(NUM, S, first_block) DFS_U64(NUM, S, offset) \
+    DFS_U64(NUM, S, end)
 /* As GET_PLAN. The blocks may have ids of other files, and any lengths. Lengths are those of the file's bytes; a sealed block is longer on data servers, and its
- * checksum is that of the bytes there. seals: one for each block of `plan`; empty: none of them is sealed. */
+ * checksum is that of the bytes there. seals: one for each block of `plan`; empty: none of them is sealed.
+ * is_sliced: the page describes first_offset..end_offset, with one slice for each block of `plan` and holes between them. There is no digest.
+ * Compaction may change the slices of a version between two pages, but not its bytes. */
 #define DFS_FIELDS_M_GET_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) DFS_U32(NUM, S, digest) DFS_U32(NUM, S, first_block) \
     DFS_U64(NUM, S, first_offset) LIST(S, plan, plan_block, DFS_PLACEMENT_PAGE_MAX) PART(S, item, item) \
-    LIST(S, seals, seal, DFS_PLACEMENT_PAGE_MAX)
+    LIST(S, seals, seal, DFS_PLACEMENT_PAGE_MAX) \
+    DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, end_offset) LIST(S, slices, slice, DFS_PLACEMENT_PAGE_MAX)
 
 /* How much there is and can still be stored, with the copies that are wanted. For anybody.
  * seals: clients get keys to encrypt new files; 0: they do not, or the metadata server is too old to report it.
@@ -794,7 +823,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* block_bytes: the most bytes of a file that one block holds. */
 #define DFS_FIELDS_M_SESSION_OPENED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, session) DFS_U32(NUM, S, block_bytes)
+    DFS_U64(NUM, S, session) DFS_U32(NUM, S, block_bytes) \
+    DFS_U32(NUM, S, features)
 
 /* Lists all versions that the client needs, in pages 0, 1, ...; the list replaces the previous one when its last page
  * arrives. A pin keeps that version and the newest one of its entry. epoch and stamp repeat a RENEWED that the client
@@ -806,7 +836,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* changed: the indexes of this page's pins that are no longer the newest version of their entry. */
 #define DFS_FIELDS_M_RENEWED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) LIST(S, changed, number, DFS_PINS_PAGE_MAX)
+    DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) LIST(S, changed, number, DFS_PINS_PAGE_MAX) \
+    DFS_U32(NUM, S, features)
 
 /* Another account's session needs mode 'a' on the whole cluster. NOT_FOUND: it has already ended. */
 #define DFS_FIELDS_M_SESSION_CLOSE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -860,6 +891,43 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* As STAT, for a version in any place. */
 #define DFS_FIELDS_M_LAYOUT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U32(NUM, S, first_block)
+
+/* Version 6: extents, hard links and extended attributes ----------------------------------------------------------- */
+
+#define DFS_FIELDS_M_EXTENTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, file) NUM(S, which, uint8_t, 1, 0, DFS_SPANS_LAST) DFS_U64(NUM, S, offset)
+/* The ranges between `offset` and `next`, where the next page begins. UINT64_MAX: this is the last page. */
+#define DFS_FIELDS_M_EXTENTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, next) LIST(S, spans, span, DFS_SPANS_PAGE_MAX)
+/* enable: DFS_FEATURE_..., which cannot be disabled again; 0 changes nothing. REFUSED: a standby is too old. */
+#define DFS_FIELDS_M_FEATURES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, enable)
+/* since_ms: the wall time at which this server became the leader. more: it has forgotten the least recent clients. */
+#define DFS_FIELDS_M_FEATURES_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, features) DFS_U64(NUM, S, since_ms) DFS_BOOL(NUM, S, more) \
+    LIST(S, clients, old_client, DFS_OLD_CLIENTS_MAX)
+/* Gives the file at `path` the additional name `to_path`. Needs 'r' and 'w' on the first, and 'w' on the second. */
+#define DFS_FIELDS_M_LINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \
+    DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at)
+/* Both paths must exist, and may be of different kinds. The reply has no item. */
+#define DFS_FIELDS_M_EXCHANGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at)
+/* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute. */
+#define DFS_FIELDS_M_XATTRS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+#define DFS_FIELDS_M_XATTRS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
+#define DFS_FIELDS_M_SET_XATTR(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
+    NUM(S, action, uint8_t, 1, 0, DFS_XATTR_LAST) TEXT(S, xattr, DFS_XATTRS_TEXT_BYTES) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+/* As MAKE. */
+#define DFS_FIELDS_M_MAKE_SPECIAL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FIFO, DFS_KIND_SOCKET) \
+    PART(S, attributes, attributes) DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
 
 /* clang-format on */
 

@@ -63,8 +63,17 @@ const char *dfs_node_state_name(enum dfs_node_state state);
 
 #define DFS_SIZE_UNKNOWN UINT64_MAX
 
-/* What a name stands for. In a question, ANY means a folder, or else a file or link. */
-enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS_KIND_LAST = DFS_KIND_LINK };
+/* What a name stands for. In a question, ANY means a folder, or else anything else. Clients older than
+ * version 6 see FIFOs and sockets as empty files. */
+enum dfs_kind {
+    DFS_KIND_ANY,
+    DFS_KIND_FILE,
+    DFS_KIND_FOLDER,
+    DFS_KIND_LINK,
+    DFS_KIND_FIFO,
+    DFS_KIND_SOCKET,
+    DFS_KIND_LAST = DFS_KIND_SOCKET
+};
 
 /* Which attributes are given. */
 #define DFS_SETS_MODE 1u
@@ -83,8 +92,24 @@ enum dfs_edit {
     DFS_EDIT_CHANGE,  /* it is the new content if the file is still `expected`, or has only been appended to */
     DFS_EDIT_APPEND,  /* the upload goes after the end of the newest version */
     DFS_EDIT_SPILL,   /* it becomes a hidden version that the writer's next commit can reuse; the file is unchanged */
-    DFS_EDIT_LAST = DFS_EDIT_SPILL
+    DFS_EDIT_COMPACT, /* it has the same bytes as `base`, and replaces their extents; no version is created */
+    DFS_EDIT_LAST = DFS_EDIT_COMPACT
 };
+/* Where the bytes of a patch come from: the next ones of the upload, nowhere, or the same offsets of `base`. */
+enum dfs_patch_source { DFS_PATCH_UPLOAD, DFS_PATCH_HOLE, DFS_PATCH_BASE, DFS_PATCH_LAST = DFS_PATCH_BASE };
+/* Which ranges EXTENTS lists: all but holes, those that were stored without a sync, or those worth compacting. */
+enum dfs_spans { DFS_SPANS_DATA, DFS_SPANS_UNSYNCED, DFS_SPANS_FRAGMENTED, DFS_SPANS_LAST = DFS_SPANS_FRAGMENTED };
+/* CREATE and REPLACE are the flags of setxattr(2). */
+enum dfs_xattr_action {
+    DFS_XATTR_SET,
+    DFS_XATTR_CREATE,
+    DFS_XATTR_REPLACE,
+    DFS_XATTR_REMOVE,
+    DFS_XATTR_LAST = DFS_XATTR_REMOVE
+};
+/* Features produce files that older clients cannot read. EXTENTS: versions may consist of slices and holes. */
+#define DFS_FEATURE_EXTENTS 1u
+#define DFS_FEATURES_ALL DFS_FEATURE_EXTENTS
 
 /* Locks of different classes never conflict. */
 enum dfs_lock_class { DFS_LOCK_POSIX, DFS_LOCK_FLOCK, DFS_LOCK_CLASS_LAST = DFS_LOCK_FLOCK };
@@ -108,7 +133,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(CHECK, check) X(TRASHED, trashed) X(SHARE, share) \
     X(ATTRIBUTES, attributes) X(ITEM, item) X(RUN, run) X(PROPERTY, property) \
     X(METADATA_SERVER, metadata_server) X(SEAL, seal) X(TAG_KEY, tag_key) X(TAG, tag) \
-    X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold)
+    X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
+    X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -232,10 +258,10 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     DFS_BOOL(NUM, S, fenced) DFS_BOOL(NUM, S, draining) TEXT(S, gone, DFS_WORDS_BYTES_MAX) DFS_U64(NUM, S, gone_ms) \
     DFS_U64(NUM, S, certificate_ends_ms) DFS_U64(NUM, S, answer_us) DFS_BOOL(NUM, S, slow)
 
-/* What programs may set. mode: permission bits. modified_ns: since 1970. */
+/* What programs may set. mode: permission bits. modified_ns: since 1970; an int64_t in version 6. */
 #define DFS_FIELDS_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns)
-/* What programs see of a name. kind: FILE, FOLDER or LINK. entry: stays the same while the file or folder exists,
+/* What programs see of a name. kind: not ANY. entry: stays the same while the file or folder exists,
  * whatever is written to it and wherever it is moved; no other one has it. changed_ns: the last change of anything
  * here. target: of a link. The fields from size_bytes on are zeros for a folder. */
 #define DFS_FIELDS_ITEM(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -263,10 +289,13 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 
 /* Complements the item of a file. generation: changes when the content is replaced, not when it is edited.
  * is_reserved: it has not been committed yet. is_removed: it has no name any more. is_async: as in LOOKED.
- * is_read_only: the account may not write it; only lookups and listings say so. */
+ * is_read_only: the account may not write it; only lookups and listings say so.
+ * is_sliced: it consists of slices and holes, and the item's `blocks` counts the slices. other_names: its hard links,
+ * less one. Of a directory, only has_xattrs is set. */
 #define DFS_FIELDS_STATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_removed) DFS_BOOL(NUM, S, is_async) \
-    DFS_BOOL(NUM, S, is_read_only)
+    DFS_BOOL(NUM, S, is_read_only) \
+    DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, hole_bytes) DFS_U16(NUM, S, other_names) DFS_BOOL(NUM, S, has_xattrs)
 
 /* Nothing in the directory `entry` changes for DFS_LEASE_NS, except by this session or after a RECALL. The ID stays the
  * same as long as no other client has changed anything there, also beyond the lease's end. ID 0: there is no lease. */
@@ -275,10 +304,16 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 
 /* base: the version whose blocks the runs reuse. appended: the last so many blocks of a CHANGE go after whatever others
  * have appended. keeps_previous: the version before it stays in the trash. changed_ns: the ctime that the writer
- * shows. */
+ * shows.
+ *
+ * An upload with `is_patch` takes the first keep_bytes of `base`, extends them with a hole to least_bytes, applies the
+ * commit's patches, and appends the uploaded bytes that those have not used. merges: a CHANGE starts from the newest
+ * version instead, provided that it has this generation. */
 #define DFS_FIELDS_EDIT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, kind, uint8_t, 1, 0, DFS_EDIT_LAST) ID(S, base) ID(S, expected) DFS_U32(NUM, S, appended) \
-    DFS_BOOL(NUM, S, keeps_previous) DFS_U64(NUM, S, changed_ns)
+    DFS_BOOL(NUM, S, keeps_previous) DFS_U64(NUM, S, changed_ns) \
+    NUM(S, keep_bytes, uint64_t, 8, 0, INT64_MAX) NUM(S, least_bytes, uint64_t, 8, 0, INT64_MAX) \
+    DFS_BOOL(NUM, S, merges) DFS_U32(NUM, S, generation)
 
 #define DFS_FIELDS_PIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file)
@@ -298,6 +333,21 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_HOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, entry) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, reserves) DFS_U32(NUM, S, ranges) \
     PART(S, range, range)
+
+/* The bytes of a file at `offset` are those of a block from `skip` on. */
+#define DFS_FIELDS_SLICE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, offset, uint64_t, 8, 0, INT64_MAX) NUM(S, skip, uint32_t, 4, 0, DFS_BLOCK_BYTES_MAX) \
+    NUM(S, length, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX)
+/* The bytes from..to of a file, without `to`. */
+#define DFS_FIELDS_SPAN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, from, uint64_t, 8, 0, INT64_MAX) NUM(S, to, uint64_t, 8, 0, INT64_MAX)
+/* A range that a commit overwrites. The patches of a commit ascend, are not empty, and end within least_bytes. */
+#define DFS_FIELDS_PATCH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, from, uint64_t, 8, 0, INT64_MAX) NUM(S, to, uint64_t, 8, 0, INT64_MAX) \
+    NUM(S, source, uint8_t, 1, 0, DFS_PATCH_LAST)
+/* A client older than version 6. The port of `addr` is 0. seen_ms: the wall time of its last message. */
+#define DFS_FIELDS_OLD_CLIENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, user, DFS_USER_BYTES_MAX) ADDR(S, addr) DFS_U16(NUM, S, version) DFS_U64(NUM, S, seen_ms)
 
 /* clang-format on */
 

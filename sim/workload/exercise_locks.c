@@ -144,7 +144,7 @@ static void check_fenced(struct exercise_mount *mount, uint64_t guard, uint64_t 
     EXPECT(mount, DFS_SESSION_ENDED, SET_ATTRIBUTES, set, .node = node, .sets = DFS_SETS_MODE);
     EXPECT(mount, DFS_SESSION_ENDED, CREATE, make, .parent = mount->top, .name = "new");
     EXPECT(mount, DFS_SESSION_ENDED, MAKE_FOLDER, make, .parent = mount->top, .name = "new");
-    EXPECT(mount, DFS_SESSION_ENDED, RENAME, rename, mount->top, "data", mount->top, "new", false);
+    EXPECT(mount, DFS_SESSION_ENDED, RENAME, rename, mount->top, "data", mount->top, "new", false, false);
     EXPECT(mount, DFS_SESSION_ENDED, REMOVE, name, mount->top, "data");
 }
 
@@ -153,8 +153,8 @@ static void check_lost_name(struct exercise_mount *mount)
 {
     exercise_lookup(mount, mount->top, NAME);
     EXPECT(mount, DFS_SESSION_ENDED, REMOVE, name, mount->top, NAME);
-    EXPECT(mount, DFS_SESSION_ENDED, RENAME, rename, mount->top, NAME, mount->top, "new", false);
-    EXPECT(mount, DFS_SESSION_ENDED, RENAME, rename, mount->top, "data", mount->top, NAME, false);
+    EXPECT(mount, DFS_SESSION_ENDED, RENAME, rename, mount->top, NAME, mount->top, "new", false, false);
+    EXPECT(mount, DFS_SESSION_ENDED, RENAME, rename, mount->top, "data", mount->top, NAME, false, false);
     if (exercise_draw(mount, 3) == 0) {
         exercise_sleep(mount, 10 * DFS_SECONDS);
         return;

@@ -141,7 +141,7 @@ static void rename_item(struct exercise_mount *mount, struct item *item, struct 
 
     if (old != NULL)
         walk(mount, old);
-    EXPECT(mount, expected, RENAME, rename, from, names[item->name], walk(mount, to), names[name], if_absent);
+    EXPECT(mount, expected, RENAME, rename, from, names[item->name], walk(mount, to), names[name], if_absent, false);
     if (expected != DFS_OK)
         return;
     if (old != NULL)

@@ -3,6 +3,8 @@
 #include "core/base/assert.h"
 #include "core/wire/layout.h"
 
+enum { fixed_of_slice = 0 DFS_EXPAND(DFS_FIELDS_SLICE, 0, DFS_B_ALL) };
+
 #define X(NAME, name_) \
     DFS_LAYOUT_FIELDS(name_, struct dfs_w_##name_, META_FIELDS_##NAME) \
     static const struct dfs_layout dfs_layout_##name_ = DFS_LAYOUT_OF(#NAME, name_, struct dfs_w_##name_, false);

@@ -15,7 +15,7 @@
 /* clang-format off */
 
 /* Parts of records: struct dfs_w_NAME, as the schema's parts are. */
-#define META_PART_MAP(X) X(EXTENT, extent) X(LEFT, left) X(ORIGIN, origin)
+#define META_PART_MAP(X) X(EXTENT, extent) X(LEFT, left) X(ORIGIN, origin) X(PIECE, piece) X(CHILD, child)
 
 #define META_FIELDS_EXTENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, generation, uint32_t, 4, 1, UINT32_MAX) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) \
@@ -28,6 +28,12 @@
 #define META_FIELDS_ORIGIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U32(NUM, S, first) NUM(S, count, uint32_t, 4, 1, DFS_BLOCKS_PER_FILE_MAX)
 
+/* A slice of the block `index` that was uploaded for `file`. */
+#define META_FIELDS_PIECE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, slice, slice) ID(S, file) DFS_U32(NUM, S, index)
+#define META_FIELDS_CHILD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, page, uint64_t, 8, 1, UINT64_MAX)
+
 /* X(number, NAME, name): struct meta_r_name, fields META_FIELDS_R_NAME, number META_RECORD_NAME */
 #define META_RECORD_MAP(X) \
     X(1, START, start) X(2, BLOCKS, blocks) X(3, FILE, file) X(4, PLACE, place) X(5, EXPIRE, expire) \
@@ -36,13 +42,15 @@
     X(14, BACKUP, backup) X(20, TRASHED, trashed) X(21, SERVER, server) \
     X(22, REBALANCE, rebalance) X(23, FOLDER, folder) X(24, FILE_2, file_2) X(25, PLACE_2, place_2) \
     X(26, ATTRIBUTES, attributes) X(27, RUNS, runs) X(28, NAMELESS, nameless) X(29, PROPERTIES, properties) \
-    X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold)
+    X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
+    X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root)
 
-#define META_RECORD_NUMBER_MAX 34
+#define META_RECORD_NUMBER_MAX 37
 #define META_RECORD_OPEN_FIRST 11
 
 /* The format that this build writes and the newest that it reads. 1: journals without FORMAT. 2: without folders; FILE and PLACE name whole paths. 3: without
- * sealed files. 4: without sessions. A journal can go back to format 4 until its first session, and to format 3 if it
+ * sealed files. 4: without sessions, slices, hard links, special files and extended attributes. A journal can go back to format 4
+ * until it has one of those, and to format 3 if it
  * has never had a sealed file either. */
 #define META_FORMAT 5
 #define META_FORMAT_SEALED 4
@@ -136,18 +144,19 @@
  * A folder: the only record that is written when it is made, moved or changed, whatever lies in it. An empty folder that lay at its new place is gone. made 0:
  * it is there because of what lies in it, and goes with that. number 1, parent 0: the root, of which only the attributes mean something. touched_ns: when
  * a name came or went in the folder `parent`, and in `from` if that is not 0; 0: none did. newest: the highest number that any folder was
- * given. entry: its inode number; 0: the same as `number`.
- */
+ * given. entry: its inode number; 0: the same as `number`. xattrs: see core/wire/xattrs.h. */
 #define META_FIELDS_R_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, number) DFS_U64(NUM, S, parent) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, made) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
     DFS_U64(NUM, S, changed_ns) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, newest) DFS_U64(NUM, S, from) \
-    DFS_U64(NUM, S, entry)
+    DFS_U64(NUM, S, entry) \
+    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
 
 /* As FILE, with a name in a folder, and what programs see of the file. entry: its number for them. changed_s 0: nothing since it was made. touched_ns: as in
  * FOLDER. target: of a symbolic link; others have none. runs: of its layout, which RUNS before it have; `blocks` are those that were uploaded for it. 0: these
  * are the file. secret: the name of the data secret from which the keys of its blocks come (core/meta/persist/seal.h); 0: they are not sealed.
- * generation: counts the replacements of the entry. is_reserved, is_spilled: as in state/namespace.h. */
+ * generation: counts the replacements of the entry. is_reserved, is_spilled, is_alias: as in state/namespace.h.
+ * is_sliced: its content is the tree below the PAGE `root`; 0: one hole. special: FIFO, SOCKET or 0. */
 #define META_FIELDS_R_FILE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, folder) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, current) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, serial) DFS_U64(NUM, S, created_ms) DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, size_bytes) \
@@ -157,7 +166,9 @@
     DFS_U64(NUM, S, entry) NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) \
     DFS_U64(NUM, S, modified_ns) DFS_U32(NUM, S, changed_s) DFS_U64(NUM, S, touched_ns) TEXT(S, target, DFS_TARGET_BYTES_MAX) \
     NUM(S, runs, uint32_t, 4, 0, DFS_BLOCKS_PER_FILE_MAX) DFS_U32(NUM, S, secret) \
-    DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_spilled)
+    DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_spilled) \
+    DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, root) DFS_BOOL(NUM, S, is_alias) \
+    NUM(S, special, uint8_t, 1, 0, DFS_KIND_LAST) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
 
 /* As PLACE, with a name in a folder. touched_ns and from: as in FOLDER. entry, generation: as in FILE_2; 0: as before. */
 #define META_FIELDS_R_PLACE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -179,7 +190,8 @@
 /* What programs have set of a known file. */
 #define META_FIELDS_R_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
-    DFS_U32(NUM, S, changed_s)
+    DFS_U32(NUM, S, changed_s) \
+    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
 
 /* All that is noted of a known file. */
 #define META_FIELDS_R_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -193,6 +205,20 @@
 /* All that a known session holds on one file: a share in its reservation, and locks. */
 #define META_FIELDS_R_HOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_BOOL(NUM, S, reserves) LIST(S, locks, range, DFS_LOCK_RANGES_FILE_MAX)
+
+/* The enabled DFS_FEATURE_... */
+#define META_FIELDS_R_FEATURES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, features)
+/* An immutable page of a tree of slices (state/trees.h): `pieces` at level 0, otherwise `children`. It is dropped unless a
+ * version leads to it. */
+#define META_PAGE_ITEMS_MAX 32
+#define META_PAGE_LEVELS 12
+#define META_FIELDS_R_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, id, uint64_t, 8, 1, UINT64_MAX) NUM(S, level, uint8_t, 1, 0, META_PAGE_LEVELS - 1) \
+    LIST(S, pieces, piece, META_PAGE_ITEMS_MAX) LIST(S, children, child, META_PAGE_ITEMS_MAX)
+/* Compaction has given a known version another tree with the same bytes. A hidden version keeps the old one. */
+#define META_FIELDS_R_ROOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, file) DFS_U64(NUM, S, root)
 
 /*
  * Three records are in no batch, but stand beside the batches of a journal that several servers share (lead.h).

@@ -37,9 +37,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_se
     *ret_words = NULL;
     if (!meta_found_is_any(found))
         return meta_folder_around(meta, body->path, &around);
-    return body->exclusive != 0 || found->folder != NULL || (found->version->file.flags & META_FILE_LINK) != 0
-               ? DFS_EXISTS
-               : DFS_OK;
+    return body->exclusive != 0 || found->folder != NULL || !meta_version_is_regular(found->version) ? DFS_EXISTS
+                                                                                                     : DFS_OK;
 }
 
 static void reserve(struct dfs_meta *meta, const struct dfs_m_create *body, const struct dfs_id *file)
@@ -83,13 +82,14 @@ static void answer(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
     if (hold != NULL)
         hold->reserved_at = meta->now;
     /* The operation ID may be that of another request, whose outcome happens to name a link. */
-    if (version != NULL && (version->file.flags & META_FILE_LINK) == 0 && meta_claims_cover(meta, peer, 'w', version)) {
-        meta_item_of_version(meta, version, &made.item);
+    if (version != NULL && meta_version_is_regular(version) && meta_claims_cover(meta, peer, 'w', version)) {
+        meta_item_of_version(meta, peer, version, NULL, &made.item);
         made.state = meta_state_of(meta, version);
     }
     if (made.item.kind != DFS_KIND_ANY && version->trash == 0 && is_first)
-        made.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, session),
-                                      meta_folder_at(&meta->ns->folders, meta_version_path(meta->ns, version)->folder));
+        made.lease = meta_lease_grant(
+            meta, meta_sessions_find(meta->sessions, session),
+            meta_folder_at(&meta->ns->folders, meta_namespace_path(meta->ns, body->path.at, body->path.count)->folder));
     if (is_first && made.is_new != 0 && is_async(meta, body) && meta_numbers_may_tell(meta, meta->ns->sequence))
         meta_reply_written(meta, peer, request, DFS_MSG_MADE, &made);
     else

@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* An item on the wire without its texts. */
-#define ITEM_BYTES 97
+#define ITEM_BYTES 109
 
 void meta_on_look(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_look *body)
 {
@@ -28,19 +28,20 @@ void meta_on_look(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         meta_reply_absent(meta, peer, request);
         return;
     }
-    meta_item_of(meta, &found, &looked.item);
+    meta_item_of(meta, peer, &found, &looked.item);
+    looked.state = meta_state_of_found(meta, &found);
     if (found.version != NULL) {
-        looked.state = meta_state_of(meta, found.version);
-        looked.state.is_read_only = !dfs_scope_allows(peer->claims.scope, 'w', body->path.at, body->path.count);
+        looked.state.is_read_only = !meta_claims_cover(meta, peer, 'w', found.version);
         looked.is_async = looked.state.is_async;
         found.version->marks |= body->session == 0 ? META_VERSION_SEEN : 0;
     }
-    const meta_path_no name = found.folder != NULL ? found.folder->path : found.version->path;
+    const struct meta_path *name = found.folder != NULL && found.folder->path != 0
+                                       ? meta_path_at(&meta->ns->paths, found.folder->path)
+                                       : found.name;
 
-    if (name != 0 && looked.state.is_removed == 0)
-        looked.lease =
-            meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session),
-                             meta_folder_at(&meta->ns->folders, meta_path_at(&meta->ns->paths, name)->folder));
+    if (name != NULL && looked.state.is_removed == 0)
+        looked.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session),
+                                        meta_folder_at(&meta->ns->folders, name->folder));
     meta_reply(meta, peer, request, DFS_MSG_LOOKED, &looked);
 }
 
@@ -69,7 +70,7 @@ static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer,
         text[above++] = '/';
     }
     for (uint32_t looks = 0; path != NULL; path = meta_order_next(&meta->ns->paths, path)) {
-        struct meta_found found = {.folder = NULL};
+        struct meta_found found = {.name = path};
         struct dfs_w_item *item = &page->items[page->items_count];
 
         if (looks++ == meta->config.bounds.list_looks || page->items_count == most) {
@@ -86,11 +87,10 @@ static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer,
             looks -= page->items_count == 0; /* a page without names cannot be continued */
             continue;
         }
-        meta_item_of(meta, &found, item);
-        if (found.version != NULL) {
-            page->states[page->items_count] = meta_state_of(meta, found.version);
+        meta_item_of(meta, peer, &found, item);
+        page->states[page->items_count] = meta_state_of_found(meta, &found);
+        if (found.version != NULL)
             page->states[page->items_count].is_read_only = !meta_claims_cover(meta, peer, 'w', found.version);
-        }
         bytes += ITEM_BYTES + item->name.count + item->target.count;
         if (bytes > META_PAGE_BYTES_MAX) {
             page->more = 1;

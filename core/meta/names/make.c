@@ -1,10 +1,11 @@
 /*
- * MAKE and SET_ATTRIBUTES: folders, symbolic links, and what programs set of files and folders.
+ * MAKE, MAKE_SPECIAL and SET_ATTRIBUTES: folders, symbolic links, FIFOs, sockets, and what programs set of files and folders.
  */
 #include "core/meta/names/names.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/requests/change.h"
+#include "core/meta/requests/features.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/put.h"
 #include "core/meta/requests/recall.h"
@@ -64,12 +65,17 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
     meta_append(meta, META_RECORD_FOLDER, &record);
 }
 
-static void make_link(struct dfs_meta *meta, const struct dfs_m_make *body, const struct dfs_id *file)
+static void make_blockless(struct dfs_meta *meta, const struct dfs_m_make *body, const struct dfs_id *file)
 {
     struct meta_r_file_2 record = meta_blockless_record(meta, file, body->path, &body->attributes);
 
     record.size_bytes = body->target.count;
-    record.mode = 0777;
+    if (body->kind == DFS_KIND_LINK) {
+        record.mode = 0777;
+    } else {
+        meta_append_format(meta);
+        record.special = body->kind;
+    }
     record.target = body->target;
     meta_append(meta, META_RECORD_FILE_2, &record);
     meta_trace_committed(meta, file, body->path, body->target.count, record.version);
@@ -77,6 +83,10 @@ static void make_link(struct dfs_meta *meta, const struct dfs_m_make *body, cons
 
 void meta_on_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_make *body)
 {
+    static const char *const audited[] = {[DFS_KIND_FOLDER] = "folder made",
+                                          [DFS_KIND_LINK] = "link made",
+                                          [DFS_KIND_FIFO] = "FIFO created",
+                                          [DFS_KIND_SOCKET] = "socket created"};
     const char *words;
     enum dfs_status status;
     struct dfs_id file;
@@ -85,17 +95,17 @@ void meta_on_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         meta_touch_must_wait(meta, peer, request, (struct meta_touch){.session = body->session, .path = body->path}))
         return;
     status = refusal(meta, body, &words);
-    if (status == DFS_OK && body->kind == DFS_KIND_LINK && !meta_file_id_draw(meta, &file))
+    if (status == DFS_OK && body->kind != DFS_KIND_FOLDER && !meta_file_id_draw(meta, &file))
         status = DFS_INTERNAL;
     if (status != DFS_OK) {
         meta_made_refused(meta, peer, request, &body->operation, status, words);
         return;
     }
-    if (body->kind == DFS_KIND_LINK)
-        make_link(meta, body, &file);
+    if (body->kind != DFS_KIND_FOLDER)
+        make_blockless(meta, body, &file);
     else
         make_folder(meta, body);
-    meta_audit(meta, peer, body->kind == DFS_KIND_LINK ? "link made" : "folder made", body->path.at, body->path.count);
+    meta_audit(meta, peer, audited[body->kind], body->path.at, body->path.count);
     meta_change_outcome(meta, &body->operation, meta->ns->sequence);
     const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
     struct dfs_m_made made = {.words = dfs_text_of(dfs_status_words(DFS_OK))};
@@ -105,60 +115,46 @@ void meta_on_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         return;
     }
     /* With a lease on the empty directory, a mount that fills it need not look up each name first. */
-    meta_item_of(meta, &found, &made.item);
+    meta_item_of(meta, peer, &found, &made.item);
     made.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session), found.folder);
     meta_reply(meta, peer, request, DFS_MSG_MADE, &made);
 }
 
-static void set_folder(struct dfs_meta *meta, const struct meta_folder *folder, const struct dfs_m_set_attributes *body)
+void meta_on_make_special(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                          const struct dfs_m_make_special *body)
 {
-    const struct meta_attributes merged = meta_attributes_merge(folder->attributes, &body->attributes, body->sets);
-    struct meta_r_folder record;
+    const struct dfs_m_make make = {.operation = body->operation,
+                                    .path = body->path,
+                                    .kind = body->kind,
+                                    .attributes = body->attributes,
+                                    .in_folder = body->in_folder,
+                                    .session = body->session};
 
-    meta_folder_record(meta->ns, folder, &record);
-    record.made = 1; /* a folder of which a client has set something stays */
-    record.mode = merged.mode;
-    record.uid = merged.uid;
-    record.gid = merged.gid;
-    record.modified_ns = merged.modified_ns;
-    record.changed_ns = meta->wall;
-    meta_append(meta, META_RECORD_FOLDER, &record);
-}
-
-static void set_version(struct dfs_meta *meta, const struct meta_version *version,
-                        const struct dfs_m_set_attributes *body)
-{
-    const struct meta_attributes merged =
-        meta_attributes_merge(meta_version_attributes(meta->ns, version), &body->attributes, body->sets);
-    const struct meta_r_attributes record = {.file = version->file.id,
-                                             .mode = merged.mode,
-                                             .uid = merged.uid,
-                                             .gid = merged.gid,
-                                             .modified_ns = merged.modified_ns,
-                                             .changed_s = (uint32_t)(meta->wall / DFS_SECONDS)};
-
-    meta_append(meta, META_RECORD_ATTRIBUTES, &record);
+    if (meta_format_admits(meta, peer, request))
+        meta_on_make(meta, peer, request, &make);
 }
 
 void meta_on_set_attributes(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                             const struct dfs_m_set_attributes *body)
 {
+    struct dfs_w_item item = {.entry = 0};
     struct meta_found found;
 
     if (meta_made_before(meta, peer, request, &body->operation, body->path, (enum dfs_kind)body->kind) ||
         meta_touch_must_wait(meta, peer, request, (struct meta_touch){.session = body->session, .path = body->path}))
         return;
     found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
-    if (!meta_found_is_any(&found) ||
-        (body->entry != 0 && body->entry != (found.folder != NULL ? found.folder->entry : found.version->entry))) {
+    if (meta_found_is_any(&found))
+        meta_item_of(meta, peer, &found, &item);
+    if (item.entry == 0 || (body->entry != 0 && body->entry != item.entry)) {
         meta_made_refused(meta, peer, request, &body->operation, DFS_NOT_FOUND, NULL);
         return;
     }
     meta_append_group(meta);
-    if (found.folder != NULL)
-        set_folder(meta, found.folder, body);
-    else
-        set_version(meta, found.version, body);
+    const struct meta_attributes merged =
+        meta_attributes_merge(meta_found_attributes(meta, &found), &body->attributes, body->sets);
+
+    meta_attributes_append(meta, &found, &merged);
     meta_change_outcome(meta, &body->operation, meta->ns->sequence);
     meta_made_send(meta, peer, request, DFS_OK, &found, NULL);
 }

@@ -3,6 +3,7 @@
  */
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/hello.h"
+#include "core/meta/requests/links.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 

@@ -13,19 +13,39 @@
 /* Longer names lose their end when they are set aside. */
 #define ASIDE_NAME_BYTES 200
 
-void meta_made_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
-                    const struct meta_found *found, const char *words)
+static struct dfs_m_made made_of(const struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_status status,
+                                 const struct meta_found *found, const char *words)
 {
     struct dfs_m_made made = {.status = (uint8_t)status,
                               .words = dfs_text_of(words != NULL ? words : dfs_status_words(status))};
 
-    if (found != NULL && meta_found_is_any(found))
-        meta_item_of(meta, found, &made.item);
-    if (found != NULL && found->version != NULL)
-        made.state = meta_state_of(meta, found->version);
+    if (found != NULL && meta_found_is_any(found)) {
+        meta_item_of(meta, peer, found, &made.item);
+        made.state = meta_state_of_found(meta, found);
+    }
     /* The target is the content of a link, and a change needs only write access. */
     if (found != NULL && made.item.target.count > 0 && !meta_claims_cover(meta, peer, 'r', found->version))
         made.item.target = dfs_text_of("");
+    return made;
+}
+
+void meta_made_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
+                    const struct meta_found *found, const char *words)
+{
+    const struct dfs_m_made made = made_of(meta, peer, status, found, words);
+
+    meta_reply(meta, peer, request, DFS_MSG_MADE, &made);
+}
+
+void meta_made_send_unlinked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                             const struct meta_found *found, uint64_t unlinked)
+{
+    const struct meta_version *left = meta_namespace_entry(meta->ns, unlinked);
+    struct dfs_m_made made = made_of(meta, peer, DFS_OK, found, NULL);
+
+    made.unlinked = unlinked;
+    if (left != NULL && left->trash == 0)
+        made.names_left = (uint16_t)(meta_version_aliases(meta->ns, left) + 1);
     meta_reply(meta, peer, request, DFS_MSG_MADE, &made);
 }
 
@@ -121,13 +141,30 @@ void meta_folder_set_aside(struct dfs_meta *meta, const struct meta_folder *fold
     unmake(meta, folder, &name);
 }
 
-void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder)
+void meta_attributes_append(struct dfs_meta *meta, const struct meta_found *found,
+                            const struct meta_attributes *attributes)
 {
+    const struct dfs_text xattrs = {attributes->xattrs, attributes->xattrs_bytes};
     struct meta_r_folder record;
 
-    if (folder->made)
+    if (found->folder == NULL) {
+        meta_append(meta, META_RECORD_ATTRIBUTES,
+                    &(struct meta_r_attributes){.file = found->version->file.id,
+                                                .mode = attributes->mode,
+                                                .uid = attributes->uid,
+                                                .gid = attributes->gid,
+                                                .modified_ns = attributes->modified_ns,
+                                                .changed_s = (uint32_t)(meta->wall / DFS_SECONDS),
+                                                .xattrs = xattrs});
         return;
-    meta_folder_record(meta->ns, folder, &record);
-    record.made = 1;
+    }
+    meta_folder_record(meta->ns, found->folder, &record);
+    record.made = 1; /* a folder of which a client has set something stays */
+    record.mode = attributes->mode;
+    record.uid = attributes->uid;
+    record.gid = attributes->gid;
+    record.modified_ns = attributes->modified_ns;
+    record.changed_ns = meta->wall;
+    record.xattrs = xattrs;
     meta_append(meta, META_RECORD_FOLDER, &record);
 }

@@ -10,6 +10,10 @@
 void meta_made_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                     const struct meta_found *found, const char *words);
 
+/* The same after a success that has taken a name from the file `unlinked` (0: from none), which may have others. */
+void meta_made_send_unlinked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                             const struct meta_found *found, uint64_t unlinked);
+
 /* Was this change made, or refused, before? Then it is answered with what is at the path now. Otherwise answers when nothing can be changed at present.
  * false: neither. */
 bool meta_made_before(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_id *operation,
@@ -34,7 +38,8 @@ void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder)
 void meta_folder_set_aside(struct dfs_meta *meta, const struct meta_folder *folder);
 #define META_ASIDE_BYTES 31
 
-/* Appends: the folder stays when the last name in it goes. */
-void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder);
+/* Appends: a folder or file gets these attributes, and a new ctime. */
+void meta_attributes_append(struct dfs_meta *meta, const struct meta_found *found,
+                            const struct meta_attributes *attributes);
 
 #endif

@@ -17,7 +17,7 @@
 static void add_sealing(const struct dfs_meta *meta, const struct meta_version *version,
                         struct dfs_m_properties_done *done)
 {
-    const bool is_composed = (version->file.flags & META_FILE_COMPOSED) != 0;
+    const bool is_composed = (version->file.flags & (META_FILE_COMPOSED | META_FILE_SLICED)) != 0;
     const uint32_t blocks = meta_version_blocks(meta, version);
     uint32_t blocks_under[DFS_DATA_SECRET_MAX + 1] = {0};
 

@@ -4,6 +4,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/hello.h"
+#include "core/meta/requests/links.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 
@@ -27,7 +28,7 @@ void meta_on_remove(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     number = current->version;
     meta_append_group(meta);
     meta_audit(meta, peer, "file removed", body->path.at, body->path.count);
-    meta_version_discard(meta, current, META_ENDS_REMOVED);
+    meta_name_remove(meta, current, body->path, META_ENDS_REMOVED);
     meta_change_outcome(meta, &body->operation, number);
     meta_changed_send(meta, peer, request, DFS_OK, number, NULL);
 }

@@ -2,6 +2,7 @@
  * RESTORE: a version comes back out of the trash of its path, under a new number; what was current goes there
  * instead.
  */
+#include "core/meta/requests/links.h"
 #include "core/meta/requests/read.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
@@ -57,16 +58,23 @@ void meta_on_restore(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
         return;
     }
     current = meta_namespace_current(meta->ns, body->path.at, body->path.count);
-    /* The file that had this version first may be elsewhere now, with its number. */
-    const uint64_t entry = current != NULL ? current->entry : meta_entry_of(meta->ns->sequence + 1);
+    /* The file that had this version first may be elsewhere now, with its number. No inode changes its kind. */
+    const bool is_same = current != NULL && meta_version_is_regular(current) && meta_version_is_regular(version);
+
     /* Never 0, which would mean the one that it had. */
     const uint32_t generation = (current != NULL ? current->generation : 0) % META_GENERATION_MASK + 1;
+
+    if (is_same)
+        meta_name_prefer(meta, current, body->path);
     const struct meta_spot spot = meta_spot_make(meta, body->path);
 
     meta_audit(meta, peer, "file restored", body->path.at, body->path.count);
-    if (current != NULL)
+    if (is_same)
         meta_version_discard(meta, current, META_ENDS_REPLACED);
-    number = meta_version_show(meta, version, &spot, entry, generation);
+    else if (current != NULL)
+        meta_name_remove(meta, current, body->path, META_ENDS_REPLACED);
+    number = meta_version_show(meta, version, &spot, is_same ? current->entry : meta_entry_of(meta->ns->sequence + 1),
+                               generation);
     meta_change_outcome(meta, &body->operation, number);
     meta_trace_committed(meta, &version->file.id, body->path, version->size_bytes, number);
     meta_changed_send(

@@ -7,6 +7,7 @@
 #include "core/meta/requests/read.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/trees.h"
 
 #define BLOCKS_MAX 256 /* of a page: the message's own limit */
 #define BLOCK_BYTES 18 /* on the wire, without copies */
@@ -63,6 +64,9 @@ static void stat_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         if (bytes > META_PAGE_BYTES_MAX)
             break;
         block_stat(meta, number, i, &done.blocks[done.blocks_count++]);
+        if (meta_version_is_sliced(version))
+            done.blocks[done.blocks_count - 1].length_bytes =
+                meta_page_slice(meta_version_root(meta, version), i)->length;
     }
     meta_reply(meta, peer, request, DFS_MSG_STAT_DONE, &done);
 }

@@ -23,8 +23,9 @@ static bool changes_files(enum meta_record_number number)
 /* The records of a commit that replaces nothing. */
 static bool only_adds(enum meta_record_number number)
 {
-    return number == META_RECORD_BLOCKS || number == META_RECORD_RUNS || number == META_RECORD_FILE_2 ||
-           number == META_RECORD_OUTCOME || number == META_RECORD_HOLD || number == META_RECORD_SESSION;
+    return number == META_RECORD_BLOCKS || number == META_RECORD_RUNS || number == META_RECORD_PAGE ||
+           number == META_RECORD_FILE_2 || number == META_RECORD_OUTCOME || number == META_RECORD_HOLD ||
+           number == META_RECORD_SESSION;
 }
 
 void meta_append(struct dfs_meta *meta, enum meta_record_number number, const void *record)
@@ -55,4 +56,10 @@ void meta_append_node(struct dfs_meta *meta, const struct meta_node *node)
     meta_append_group(meta);
     meta_append(meta, META_RECORD_NODE, &record);
     meta_append(meta, META_RECORD_SERVER, &more);
+}
+
+void meta_append_format(struct dfs_meta *meta)
+{
+    if (!meta->records->has_sessions)
+        meta_append(meta, META_RECORD_FORMAT, &(struct meta_r_format){META_FORMAT, META_FORMAT});
 }

@@ -10,6 +10,7 @@
 #include "core/meta/persist/trash.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/state/properties.h"
+#include "core/meta/state/trees.h"
 
 #include <string.h>
 
@@ -36,6 +37,7 @@ static void state_begin(struct dfs_meta *meta)
     meta->ns->replaying = true; /* until boot ends */
     meta_blockmap_init(meta->map);
     meta_layouts_init(meta->layouts);
+    meta_trees_init(meta->trees, meta->ns, meta->map, meta->layouts);
     meta_properties_init(meta->properties);
     meta_outcomes_init(meta->outcomes);
     meta_epochs_init(meta->epochs);
@@ -47,6 +49,7 @@ static void state_end(struct dfs_meta *meta)
     struct meta_version *version;
     meta_version_no number = 1;
 
+    meta_trees_close(meta->trees);
     meta_layouts_close(meta->layouts);
     meta_properties_close(meta->properties);
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL)
@@ -66,6 +69,7 @@ void meta_state_init(struct dfs_meta *meta)
     meta->ns = dfs_alloc_zero(sizeof *meta->ns);
     meta->map = dfs_alloc_zero(sizeof *meta->map);
     meta->layouts = dfs_alloc_zero(sizeof *meta->layouts);
+    meta->trees = dfs_alloc_zero(sizeof *meta->trees);
     meta->properties = dfs_alloc_zero(sizeof *meta->properties);
     meta->outcomes = dfs_alloc_zero(sizeof *meta->outcomes);
     meta->epochs = dfs_alloc_zero(sizeof *meta->epochs);
@@ -93,6 +97,7 @@ void meta_state_close(struct dfs_meta *meta)
     dfs_free(meta->ns);
     dfs_free(meta->map);
     dfs_free(meta->layouts);
+    dfs_free(meta->trees);
     dfs_free(meta->properties);
     dfs_free(meta->outcomes);
     dfs_free(meta->epochs);
@@ -101,6 +106,7 @@ void meta_state_close(struct dfs_meta *meta)
     meta->ns = NULL;
     meta->map = NULL;
     meta->layouts = NULL;
+    meta->trees = NULL;
     meta->properties = NULL;
     meta->outcomes = NULL;
     meta->epochs = NULL;
@@ -163,9 +169,9 @@ static dfs_time_ns trash_due(const struct dfs_meta *meta)
 /* A name came or went in this folder. NULL: it is gone. */
 static void folder_touch(struct meta_folder *folder, uint64_t now_ns)
 {
-    if (folder == NULL)
+    if (folder == NULL || now_ns == 0)
         return;
-    if (folder->attributes.modified_ns < now_ns)
+    if ((int64_t)folder->attributes.modified_ns < (int64_t)now_ns)
         folder->attributes.modified_ns = now_ns;
     if (folder->changed_ns < now_ns)
         folder->changed_ns = now_ns;
@@ -205,14 +211,16 @@ static struct meta_version *version_make(struct dfs_meta *meta, const struct met
     version->created_ms = record->created_ms;
     version->entry = record->entry;
     version->generation = record->generation & META_GENERATION_MASK;
-    version->marks =
-        (record->is_reserved != 0 ? META_VERSION_RESERVED : 0) | (record->is_spilled != 0 ? META_VERSION_SPILLED : 0);
+    version->marks = (record->is_reserved != 0 ? META_VERSION_RESERVED : 0) |
+                     (record->is_spilled != 0 ? META_VERSION_SPILLED : 0) |
+                     (record->special == DFS_KIND_FIFO ? META_VERSION_FIFO : 0) |
+                     (record->special == DFS_KIND_SOCKET ? META_VERSION_SOCKET : 0);
     version->digest = record->digest;
     version->block_size_bytes = record->block_size_bytes & 0xffffff; /* a block has at most 10 MB: this loses nothing */
     version->file.copies_wanted = record->copies_wanted;
     version->file.ack = record->ack;
     version->file.durability = record->durability;
-    version->file.flags = record->even != 0 ? META_FILE_EVEN : 0;
+    version->file.flags = (record->even != 0 ? META_FILE_EVEN : 0) | (record->is_alias != 0 ? META_FILE_ALIAS : 0);
     meta_seal_note(meta, version, record->secret);
     meta_blockmap_add(meta->map, &version->file, staged->extents, record->blocks);
     return version;
@@ -230,6 +238,23 @@ static bool layout_make(struct dfs_meta *meta, struct meta_version *version, con
     version->file.flags |= META_FILE_COMPOSED;
     meta_layouts_add_runs(meta->layouts, version->number, staged->runs, staged->count);
     return meta->ns->replaying || meta_layout_resolve(meta, version);
+}
+
+static bool tree_assign(struct dfs_meta *meta, struct meta_version *version, uint64_t root)
+{
+    struct meta_tree *tree = meta_trees_assign(meta->trees, version->number, root);
+
+    version->file.flags |= META_FILE_SLICED;
+    return meta->ns->replaying || meta_trees_resolve(meta->trees, tree);
+}
+
+static enum dfs_status apply_root(struct dfs_meta *meta, const struct meta_r_root *record)
+{
+    struct meta_version *version = meta_namespace_file(meta->ns, &record->file);
+
+    if (version == NULL || !meta_version_is_sliced(version))
+        return DFS_OK; /* it expired before the checkpoint reached it */
+    return tree_assign(meta, version, record->root) ? DFS_OK : DFS_BAD_REQUEST;
 }
 
 /* Some blocks of a file that has expired. */
@@ -313,8 +338,12 @@ static bool link_is_possible(const struct meta_version *version, const struct me
 
 static enum dfs_status apply_file_2(struct dfs_meta *meta, const struct meta_r_file_2 *record)
 {
-    const struct meta_attributes attributes = {
-        .modified_ns = record->modified_ns, .mode = record->mode, .uid = record->uid, .gid = record->gid};
+    const struct meta_attributes attributes = {.modified_ns = record->modified_ns,
+                                               .mode = record->mode,
+                                               .uid = record->uid,
+                                               .gid = record->gid,
+                                               .xattrs = record->xattrs.at,
+                                               .xattrs_bytes = record->xattrs.count};
     struct meta_folder *folder = folder_named(meta, record->folder);
     struct meta_version *version;
 
@@ -324,6 +353,8 @@ static enum dfs_status apply_file_2(struct dfs_meta *meta, const struct meta_r_f
     if (version == NULL || !link_is_possible(version, record))
         return DFS_BAD_REQUEST;
     if (record->runs > 0 && !layout_make(meta, version, record))
+        return DFS_BAD_REQUEST;
+    if (record->is_sliced != 0 && (record->runs > 0 || !tree_assign(meta, version, record->root)))
         return DFS_BAD_REQUEST;
     if (record->target.count > 0)
         meta_version_link_set(version, record->target.at, record->target.count);
@@ -366,15 +397,19 @@ static void apply_trashed(struct dfs_meta *meta, const struct meta_r_trashed *re
         meta_trash_replay(meta, version, record->served_ms);
     if (version == NULL || version->trash == 0 || record->is_hidden == 0)
         return;
-    version->marks |= META_VERSION_HIDDEN; /* permanent: a hidden version cannot be restored */
+    meta_namespace_hide(meta->ns, version);
     if (meta->phase != META_BOOTING)
         meta_namespace_due_set(meta->ns, version, meta->now);
 }
 
 static enum dfs_status apply_attributes(struct dfs_meta *meta, const struct meta_r_attributes *record)
 {
-    const struct meta_attributes attributes = {
-        .modified_ns = record->modified_ns, .mode = record->mode, .uid = record->uid, .gid = record->gid};
+    const struct meta_attributes attributes = {.modified_ns = record->modified_ns,
+                                               .mode = record->mode,
+                                               .uid = record->uid,
+                                               .gid = record->gid,
+                                               .xattrs = record->xattrs.at,
+                                               .xattrs_bytes = record->xattrs.count};
     struct meta_version *version = meta_namespace_file(meta->ns, &record->file);
 
     if (version != NULL) {
@@ -428,8 +463,13 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
         folder_touch(parent, record->touched_ns);
         folder_touch(meta_folders_find(folders, record->from), record->touched_ns);
     }
-    folder->attributes = (struct meta_attributes){
-        .modified_ns = record->modified_ns, .mode = record->mode, .uid = record->uid, .gid = record->gid};
+    meta_folders_set_attributes(folders, folder,
+                                &(struct meta_attributes){.modified_ns = record->modified_ns,
+                                                          .mode = record->mode,
+                                                          .uid = record->uid,
+                                                          .gid = record->gid,
+                                                          .xattrs = record->xattrs.at,
+                                                          .xattrs_bytes = record->xattrs.count});
     folder->changed_ns = record->changed_ns;
     meta_folders_set_entry(folders, folder, record->entry != 0 ? record->entry : record->number);
     if (record->newest > folders->newest)
@@ -493,9 +533,10 @@ static enum dfs_status apply_epoch(struct dfs_meta *meta, const struct meta_r_ep
 /* Notes whether blocks or runs were read whose file has still to come. It never comes when another server has started behind them. */
 static void follow_halves(struct meta_records *records, enum meta_record_number number)
 {
-    if (number == META_RECORD_BLOCKS || number == META_RECORD_RUNS)
+    if (number == META_RECORD_BLOCKS || number == META_RECORD_RUNS || number == META_RECORD_PAGE)
         records->halfway = true;
-    else if (number == META_RECORD_FILE || number == META_RECORD_FILE_2 || number == META_RECORD_START)
+    else if (number == META_RECORD_FILE || number == META_RECORD_FILE_2 || number == META_RECORD_START ||
+             number == META_RECORD_ROOT)
         records->halfway = false;
 }
 
@@ -511,6 +552,8 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
             return DFS_WRONG_CLUSTER;
         if (record->start.epoch > meta->epoch)
             meta->epoch = record->start.epoch;
+        if (!meta->ns->replaying) /* the previous leader may have stopped within a commit */
+            meta_trees_drop_pending(meta->trees);
         return DFS_OK;
     case META_RECORD_BLOCKS:
         return apply_blocks(&meta->records->staged, &record->blocks);
@@ -522,6 +565,13 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         return apply_properties(meta, &record->properties);
     case META_RECORD_RUNS:
         return apply_runs(&meta->records->staged_runs, &record->runs);
+    case META_RECORD_PAGE:
+        return meta_trees_add_page(meta->trees, &record->page) ? DFS_OK : DFS_BAD_REQUEST;
+    case META_RECORD_ROOT:
+        return apply_root(meta, &record->root);
+    case META_RECORD_FEATURES:
+        meta->records->features = record->features.features;
+        return DFS_OK;
     case META_RECORD_NAMELESS:
         return apply_nameless(meta, &record->nameless);
     case META_RECORD_FOLDER:

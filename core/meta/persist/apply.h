@@ -32,12 +32,13 @@ struct meta_staged_runs {
 struct meta_records {
     struct meta_staged staged;
     struct meta_staged_runs staged_runs;
-    bool halfway; /* blocks or runs were read whose file has not come yet */
+    bool halfway; /* blocks, runs or pages were read whose file has not come yet */
     struct meta_r_rebalance rebalance;
     struct meta_r_backup backup; /* the newest that a client has finished */
     uint32_t format;             /* the newest that the journal names */
     bool seals;                  /* it has, or had, sealed files */
-    bool has_sessions;           /* it has had a session, so builds older than format 5 cannot read it */
+    bool has_sessions;           /* it may have sessions or other records that builds older than format 5 cannot read */
+    uint32_t features;           /* DFS_FEATURE_... */
     uint32_t secret_missing;     /* a data secret that it names and metadata was not given; 0: none */
 };
 

@@ -32,6 +32,7 @@ enum checkpoint_stage {
     STAGE_NODES,
     STAGE_KEY,
     STAGE_FOLDERS,
+    STAGE_PAGES,
     STAGE_VERSIONS,
     STAGE_SESSIONS,
     STAGE_OUTCOMES,
@@ -69,6 +70,8 @@ struct meta_checkpoint {
     size_t epoch_cursor;
     uint32_t node_cursor;
     meta_folder_no folder;        /* the last one that was written */
+    uint64_t page;                /* the same */
+    uint64_t page_last;           /* the newest when the checkpoint began */
     meta_version_no version;      /* the next one to write */
     meta_version_no version_last; /* numbers that were in use when the checkpoint began */
     uint64_t serial_last;         /* the newest version then */

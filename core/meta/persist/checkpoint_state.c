@@ -13,8 +13,10 @@
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/trash.h"
+#include "core/meta/persist/versions.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/outcomes.h"
+#include "core/meta/state/trees.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -122,6 +124,8 @@ static void write_head(struct dfs_meta *meta)
               &(struct meta_r_served){.served_ms = meta_served_ms(meta), .numbers_reserved = meta->numbers.reserved});
     piece_put(meta, META_RECORD_BACKUP, &meta->records->backup);
     piece_put(meta, META_RECORD_REBALANCE, &meta->records->rebalance);
+    if (meta->records->features != 0)
+        piece_put(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features});
     checkpoint->stage = STAGE_EPOCHS;
 }
 
@@ -179,11 +183,37 @@ static void write_folder(struct dfs_meta *meta)
     struct meta_r_folder record;
 
     if (folder == NULL) {
-        meta->checkpoint->stage = STAGE_VERSIONS;
+        meta->checkpoint->stage = STAGE_PAGES;
         return;
     }
     meta_folder_record(meta->ns, folder, &record);
     piece_put(meta, META_RECORD_FOLDER, &record);
+}
+
+/* Newer pages are in the journal. */
+static void write_page(struct dfs_meta *meta)
+{
+    struct meta_checkpoint *checkpoint = meta->checkpoint;
+    const struct meta_page *page = meta_trees_page_from(meta->trees, checkpoint->page + 1);
+    struct dfs_w_piece pieces[META_PAGE_ITEMS_MAX];
+    struct dfs_w_child children[META_PAGE_ITEMS_MAX];
+
+    if (page == NULL || page->id > checkpoint->page_last) {
+        checkpoint->stage = STAGE_VERSIONS;
+        return;
+    }
+    struct meta_r_page record = {.id = page->id, .level = (uint8_t)page->level, .pieces = pieces, .children = children};
+
+    checkpoint->page = page->id;
+    if (page->holders == 0)
+        return;
+    for (uint32_t i = 0; i < page->count; i++) {
+        if (page->level == 0)
+            pieces[record.pieces_count++] = meta_slice_piece(meta->map, &page->slices[i]);
+        else
+            children[record.children_count++].page = page->children[i]->id;
+    }
+    piece_put(meta, META_RECORD_PAGE, &record);
 }
 
 static void put_blocks(struct dfs_meta *meta, const struct meta_version *version)
@@ -246,45 +276,6 @@ static void put_left(struct dfs_meta *meta, const struct meta_version *version)
     piece_put(meta, META_RECORD_NAMELESS, &record);
 }
 
-static void version_record(const struct dfs_meta *meta, const struct meta_version *version,
-                           struct meta_r_file_2 *ret_record)
-{
-    const struct meta_path *path = meta_version_path(meta->ns, version);
-    const struct meta_attributes attributes = meta_version_attributes(meta->ns, version);
-
-    *ret_record = (struct meta_r_file_2){
-        .file = version->file.id,
-        .folder = meta_folder_at(&meta->ns->folders, path->folder)->number,
-        .name = {.at = path->text, .count = path->text_bytes},
-        .current = version->trash == 0,
-        .version = version->version,
-        .serial = version->serial,
-        .created_ms = version->created_ms,
-        .removed_ms = meta_version_removed_ms(meta->ns, version),
-        .size_bytes = version->size_bytes,
-        .digest = version->digest,
-        .block_size_bytes = version->block_size_bytes,
-        .even = (version->file.flags & META_FILE_EVEN) != 0,
-        .blocks = version->file.blocks_count,
-        .copies_wanted = version->file.copies_wanted,
-        .ack = version->file.ack,
-        .durability = version->file.durability,
-        .secret = meta_seal_name(meta, version->secret),
-        .entry = version->entry,
-        .mode = attributes.mode,
-        .uid = attributes.uid,
-        .gid = attributes.gid,
-        .modified_ns = attributes.modified_ns,
-        .changed_s = version->changed_s,
-        .generation = version->generation,
-        .is_reserved = (version->marks & META_VERSION_RESERVED) != 0,
-        .is_spilled = (version->marks & META_VERSION_SPILLED) != 0,
-    };
-    if ((version->file.flags & META_FILE_LINK) != 0)
-        ret_record->target =
-            (struct dfs_text){.at = version->file.blocks.target, .count = (uint32_t)version->size_bytes};
-}
-
 static void put_properties(struct dfs_meta *meta, const struct meta_version *version)
 {
     struct dfs_w_property all[DFS_PROPERTIES_MAX];
@@ -340,7 +331,7 @@ static void write_version(struct dfs_meta *meta)
             put_runs(meta, version, layout);
             return;
         }
-        version_record(meta, version, &record);
+        meta_version_record(meta, version, &record);
         record.runs = layout == NULL ? 0 : layout->runs_count;
         piece_put(meta, META_RECORD_FILE_2, &record);
         put_properties(meta, version);
@@ -426,6 +417,9 @@ void meta_checkpoint_write_piece(struct dfs_meta *meta)
         case STAGE_FOLDERS:
             write_folder(meta);
             break;
+        case STAGE_PAGES:
+            write_page(meta);
+            break;
         case STAGE_VERSIONS:
             write_version(meta);
             break;
@@ -458,6 +452,8 @@ void meta_checkpoint_state_begin(struct dfs_meta *meta)
     checkpoint->epoch_cursor = 0;
     checkpoint->node_cursor = 0;
     checkpoint->folder = 0;
+    checkpoint->page = 0;
+    checkpoint->page_last = meta->trees->newest;
     checkpoint->session = 0;
     checkpoint->version = 1;
     checkpoint->version_last = meta->ns->versions.used;

@@ -12,6 +12,7 @@ void meta_folder_record(const struct meta_namespace *ns, const struct meta_folde
                                          .mode = folder->attributes.mode,
                                          .uid = folder->attributes.uid,
                                          .gid = folder->attributes.gid,
+                                         .xattrs = {folder->attributes.xattrs, folder->attributes.xattrs_bytes},
                                          .modified_ns = folder->attributes.modified_ns,
                                          .changed_ns = folder->changed_ns,
                                          .newest = ns->folders.newest,
@@ -57,4 +58,15 @@ struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)
         spot.name = (struct dfs_text){.at = slash + 1, .count = spot.name.count - bytes - 1};
     }
     return spot;
+}
+
+void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    struct meta_r_folder record;
+
+    if (folder->made)
+        return;
+    meta_folder_record(meta->ns, folder, &record);
+    record.made = 1;
+    meta_append(meta, META_RECORD_FOLDER, &record);
 }

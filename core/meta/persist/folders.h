@@ -25,4 +25,7 @@ struct meta_spot meta_spot_of(const struct meta_namespace *ns, const struct meta
  * servers keep them. */
 struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path);
 
+/* Appends: the folder stays when the last name in it goes. */
+void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder);
+
 #endif

@@ -2,6 +2,7 @@
 
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/numbers.h"
@@ -92,6 +93,7 @@ static uint64_t mark_draw(struct dfs_meta *meta)
 void meta_epoch_begin(struct dfs_meta *meta)
 {
     const struct meta_epoch *last = meta_epochs_find(meta->epochs, meta->mark);
+    const bool is_new_cluster = last == NULL && meta->nodes->count == 0 && meta->ns->sequence == 0;
 
     meta->admits_newer = meta->restored || (last != NULL && last->restoring);
     meta_numbers_begin(meta);
@@ -117,6 +119,10 @@ void meta_epoch_begin(struct dfs_meta *meta)
                                        .batch_end = META_EPOCH_RUNS,
                                        .ended_ms = meta->served_ms,
                                        .restoring = meta->admits_newer});
+    if (is_new_cluster && meta->config.initial_features != 0) {
+        meta_append_format(meta);
+        meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->config.initial_features});
+    }
     if (meta->restored)
         meta_numbers_skip(meta);
 }

@@ -1,20 +1,33 @@
 #include "core/meta/persist/sharing.h"
 
 #include "core/base/mem.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/state/properties.h"
 #include "core/wire/grant.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+const struct meta_page *meta_version_root(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    return meta_trees_find(meta->trees, version->number)->root;
+}
+
 uint32_t meta_version_blocks(const struct dfs_meta *meta, const struct meta_version *version)
 {
+    if (meta_version_is_sliced(version)) {
+        const struct meta_page *root = meta_version_root(meta, version);
+
+        return root == NULL ? 0 : (uint32_t)root->sums.slices;
+    }
     return (version->file.flags & META_FILE_COMPOSED) == 0 ? version->file.blocks_count
                                                            : meta_layouts_find(meta->layouts, version->number)->count;
 }
 
 meta_block_no meta_version_block(const struct dfs_meta *meta, const struct meta_version *version, uint32_t index)
 {
+    if (meta_version_is_sliced(version))
+        return meta_page_slice(meta_version_root(meta, version), index)->block;
     return (version->file.flags & META_FILE_COMPOSED) == 0
                ? meta_file_at(&version->file, index)
                : meta_layout_block(meta_layouts_find(meta->layouts, version->number), index);
@@ -50,31 +63,41 @@ static int compare_numbers(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-uint32_t meta_version_release(struct dfs_meta *meta, struct meta_version *version, meta_block_no **ret_blocks)
+/* Drops the layout or the tree, and returns the blocks that have lost a holder, in ascending order. */
+static struct meta_released unshare(struct dfs_meta *meta, struct meta_version *version)
 {
     struct meta_layout *layout = meta_layouts_find(meta->layouts, version->number);
-    const uint32_t shared = layout == NULL ? 0 : layout->count;
-    meta_block_no *blocks = dfs_alloc_zero_array((size_t)shared + version->file.blocks_count, sizeof *blocks);
-    uint32_t count = 0;
+    struct meta_released held = {.at = NULL};
 
     if (layout != NULL) {
-        meta_block_no *held = dfs_alloc(shared * sizeof *held);
-
-        for (uint32_t i = 0; i < shared; i++)
-            held[i] = meta_layout_block(layout, i);
+        held.at = dfs_alloc(layout->count * sizeof *held.at);
+        for (; held.count < layout->count; held.count++)
+            held.at[held.count] = meta_layout_block(layout, held.count);
         meta_layouts_drop(meta->layouts, layout);
-        version->file.flags &= (uint8_t)~META_FILE_COMPOSED;
-        qsort(held, shared, sizeof *held, compare_numbers);
-        for (uint32_t i = 0; i < shared; i++) {
-            const struct meta_block *block = meta_blockmap_block(meta->map, held[i]);
-
-            if ((i == 0 || held[i] != held[i - 1]) && block->file != &version->file &&
-                (block->file->flags & META_FILE_NAMELESS) != 0 && is_free(meta, held[i]))
-                blocks[count++] = held[i];
-        }
-        dfs_free(held);
+    } else if (meta_version_is_sliced(version)) {
+        meta_trees_drop(meta->trees, meta_trees_find(meta->trees, version->number), &held);
     }
+    version->file.flags &= (uint8_t) ~(META_FILE_COMPOSED | META_FILE_SLICED);
+    if (held.count > 1)
+        qsort(held.at, held.count, sizeof *held.at, compare_numbers);
+    return held;
+}
+
+uint32_t meta_version_release(struct dfs_meta *meta, struct meta_version *version, meta_block_no **ret_blocks)
+{
     meta_namespace_unname(meta->ns, version);
+    const struct meta_released held = unshare(meta, version);
+    meta_block_no *blocks = dfs_alloc_zero_array((size_t)held.count + version->file.blocks_count, sizeof *blocks);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < held.count; i++) {
+        const struct meta_block *block = meta_blockmap_block(meta->map, held.at[i]);
+
+        if ((i == 0 || held.at[i] != held.at[i - 1]) && block->file != &version->file &&
+            (block->file->flags & META_FILE_NAMELESS) != 0 && is_free(meta, held.at[i]))
+            blocks[count++] = held.at[i];
+    }
+    dfs_free(held.at);
     meta_properties_set(meta->properties, version->number, NULL, 0);
     version->size_bytes = 0;
     for (uint32_t i = 0; i < version->file.blocks_count; i++) {
@@ -168,6 +191,9 @@ bool meta_sharing_replayed(struct dfs_meta *meta)
         struct meta_layout *layout =
             (version->file.flags & META_FILE_COMPOSED) == 0 ? NULL : meta_layouts_find(meta->layouts, version->number);
 
+        if (meta_version_is_sliced(version) && (version->file.flags & META_FILE_NAMELESS) == 0 &&
+            !meta_trees_resolve(meta->trees, meta_trees_find(meta->trees, version->number)))
+            return false;
         if (layout == NULL)
             continue;
         if ((version->file.flags & META_FILE_NAMELESS) == 0) {
@@ -178,6 +204,8 @@ bool meta_sharing_replayed(struct dfs_meta *meta)
             version->file.flags &= (uint8_t)~META_FILE_COMPOSED;
         }
     }
+    if (!meta->records->halfway) /* otherwise a standby has yet to read the rest of the commit */
+        meta_trees_drop_pending(meta->trees);
     number = 1;
     while (meta->ns->nameless > 0 && (version = meta_namespace_each(meta->ns, &number)) != NULL) {
         meta_block_no *blocks;

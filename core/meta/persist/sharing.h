@@ -6,11 +6,15 @@
 
 #include "core/meta/server/server.h"
 #include "core/meta/state/layouts.h"
+#include "core/meta/state/trees.h"
 
-/* Blocks of a version as its readers see them. */
+/* The root of a sliced version; NULL: it is one hole. */
+const struct meta_page *meta_version_root(const struct dfs_meta *meta, const struct meta_version *version);
+
+/* Blocks of a version as its readers see them. A sliced version has one for each slice. */
 uint32_t meta_version_blocks(const struct dfs_meta *meta, const struct meta_version *version);
 meta_block_no meta_version_block(const struct dfs_meta *meta, const struct meta_version *version, uint32_t index);
-/* Where block `index` begins in the file. */
+/* Where block `index` begins in a file that is not sliced. */
 uint64_t meta_version_offset(const struct dfs_meta *meta, const struct meta_version *version, uint32_t index);
 
 /*

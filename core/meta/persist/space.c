@@ -11,6 +11,7 @@
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/properties.h"
 #include "core/meta/state/blockmap.h"
+#include "core/meta/state/trees.h"
 
 /* Between two questions for the free room; and when metadata wrote nothing meanwhile, since others may fill its disk. */
 #define LOOK_EVERY_NS DFS_SECONDS
@@ -26,7 +27,8 @@
 static uint64_t room_needed(const struct dfs_meta *meta)
 {
     const uint64_t state_bytes = meta_blockmap_bytes(meta->map) + meta_layouts_bytes(meta->layouts) +
-                                 meta_properties_bytes(meta->properties) + meta_namespace_bytes(meta->ns);
+                                 meta_trees_bytes(meta->trees) + meta_properties_bytes(meta->properties) +
+                                 meta_namespace_bytes(meta->ns);
 
     return ROOM_LEAST_BYTES + state_bytes / 10 * 9;
 }

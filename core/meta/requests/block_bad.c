@@ -39,7 +39,7 @@ void meta_on_block_bad(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         if (!meta_claims_hold(meta, peer, request))
             return;
     } else {
-        path = meta_path_text(meta, meta_version_path(meta->ns, version));
+        path = meta_path_text_for(meta, peer, "r", version);
         if (!meta_claims_allow(meta, peer, request, 'r', path.at, path.count))
             return;
     }

@@ -56,9 +56,8 @@ static void change_synced(struct dfs_meta *meta, const struct meta_after *after)
     dfs_trace_put(&meta->env, &trace);
 }
 
-/* Traces a change when the journal has it on the disk. */
-static void trace_when_synced(struct dfs_meta *meta, enum dfs_trace_kind kind, const struct dfs_id *file,
-                              struct dfs_text path, struct dfs_text to_path, uint64_t size_bytes, uint64_t number)
+void meta_trace_change(struct dfs_meta *meta, enum dfs_trace_kind kind, const struct dfs_id *file, struct dfs_text path,
+                       struct dfs_text to_path, uint64_t size_bytes, uint64_t number)
 {
     const struct meta_after after = {.id = *file, .words = {size_bytes, number, kind}, .text = path, .text2 = to_path};
 
@@ -68,13 +67,13 @@ static void trace_when_synced(struct dfs_meta *meta, enum dfs_trace_kind kind, c
 void meta_trace_committed(struct dfs_meta *meta, const struct dfs_id *file, struct dfs_text path, uint64_t size_bytes,
                           uint64_t number)
 {
-    trace_when_synced(meta, DFS_TRACE_COMMITTED, file, path, (struct dfs_text){.count = 0}, size_bytes, number);
+    meta_trace_change(meta, DFS_TRACE_COMMITTED, file, path, (struct dfs_text){.count = 0}, size_bytes, number);
 }
 
 void meta_trace_moved(struct dfs_meta *meta, const struct dfs_id *file, struct dfs_text path, struct dfs_text to_path,
                       uint64_t size_bytes, uint64_t number)
 {
-    trace_when_synced(meta, DFS_TRACE_MOVED, file, path, to_path, size_bytes, number);
+    meta_trace_change(meta, DFS_TRACE_MOVED, file, path, to_path, size_bytes, number);
 }
 
 struct meta_version *meta_version_removed(const struct dfs_meta *meta, struct dfs_text path_text, uint64_t number)
@@ -139,7 +138,7 @@ void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, e
         reservation_end(meta, version->entry);
         return;
     }
-    trace_when_synced(meta, DFS_TRACE_REMOVED, &version->file.id, text, (struct dfs_text){.count = 0},
+    meta_trace_change(meta, DFS_TRACE_REMOVED, &version->file.id, text, (struct dfs_text){.count = 0},
                       version->size_bytes, version->version);
 }
 
@@ -160,20 +159,6 @@ uint64_t meta_version_show(struct dfs_meta *meta, const struct meta_version *ver
 
     meta_append(meta, META_RECORD_PLACE_2, &record);
     return record.version;
-}
-
-uint64_t meta_version_move(struct dfs_meta *meta, const struct meta_version *version, struct meta_version *replaced,
-                           struct dfs_text path, struct dfs_text to_path)
-{
-    const struct meta_spot spot = meta_spot_make(meta, to_path);
-    uint64_t number;
-
-    if (replaced != NULL)
-        meta_version_discard(meta, replaced, META_ENDS_REPLACED);
-    number = meta_version_show(meta, version, &spot, version->entry, version->generation);
-    if (!meta_version_is_reserved(version))
-        meta_trace_moved(meta, &version->file.id, path, to_path, version->size_bytes, number);
-    return number;
 }
 
 void meta_change_outcome(struct dfs_meta *meta, const struct dfs_id *operation, uint64_t version)

@@ -41,11 +41,6 @@ uint32_t meta_generation_after(const struct meta_version *version);
 uint64_t meta_version_show(struct dfs_meta *meta, const struct meta_version *version, const struct meta_spot *spot,
                            uint64_t entry, uint32_t generation);
 
-/* Begins a group of records, in which a file gets another path. `replaced`, the file that is there, goes to the trash; NULL: there is none. Returns the new
- * number of the version. MOVED is traced when that is synced. */
-uint64_t meta_version_move(struct dfs_meta *meta, const struct meta_version *version, struct meta_version *replaced,
-                           struct dfs_text path, struct dfs_text to_path);
-
 /*
  * Remembers that an operation (of a PUT: the file's id) has changed nothing: the same request, sent before over a connection that stalled, may still come, and
  * must not succeed after its sender got the refusal. In memory only: no connection outlives this process.
@@ -59,6 +54,10 @@ void meta_change_refused(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
 
 /* Appends the outcome of a request that changed something. */
 void meta_change_outcome(struct dfs_meta *meta, const struct dfs_id *operation, uint64_t version);
+
+/* Traces a change when the journal has it on the disk. */
+void meta_trace_change(struct dfs_meta *meta, enum dfs_trace_kind kind, const struct dfs_id *file, struct dfs_text path,
+                       struct dfs_text to_path, uint64_t size_bytes, uint64_t number);
 
 /* COMMITTED, when synced: a version is visible. */
 void meta_trace_committed(struct dfs_meta *meta, const struct dfs_id *file, struct dfs_text path, uint64_t size_bytes,

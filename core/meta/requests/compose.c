@@ -112,7 +112,7 @@ enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_upload *up
                 add_name(ret, &room, &upload->file, run->first + k);
             continue;
         }
-        if (version == NULL || run->first >= meta_version_blocks(meta, version) ||
+        if (version == NULL || meta_version_is_sliced(version) || run->first >= meta_version_blocks(meta, version) ||
             run->count > meta_version_blocks(meta, version) - run->first) {
             *ret_words = "cannot store only the changes to this file, because its previous version no longer exists; "
                          "upload the whole file";
@@ -180,4 +180,6 @@ void meta_composition_close(struct meta_composition *composition)
 {
     dfs_free(composition->runs);
     composition->runs = NULL;
+    meta_builder_free(composition->tree);
+    composition->tree = NULL;
 }

@@ -6,6 +6,7 @@
 
 #include "core/meta/server/conn.h"
 #include "core/meta/state/layouts.h"
+#include "core/meta/state/tree_builder.h"
 #include "core/meta/state/uploads.h"
 
 /* More blocks than this are not composed: the client stores the file anew. Metadata would stall while it adds up their checksums. */
@@ -20,6 +21,10 @@ struct meta_composition {
     bool has_async;        /* a block of an older version was stored without a sync */
     struct meta_run *runs; /* NULL: the blocks of the upload are the file */
     uint32_t runs_count;
+    /* Of a sliced version (patch.h); NULL: it consists of whole blocks. */
+    struct meta_tree_builder *tree;
+    uint64_t root;
+    struct meta_debt debt;
 };
 
 /* How many blocks of the upload the commit uses. UINT32_MAX: its runs do not have them once each, in order. */

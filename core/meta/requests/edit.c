@@ -2,9 +2,14 @@
 
 #include "core/base/mem.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/requests/hello.h"
+#include "core/meta/requests/patch.h"
 #include "core/meta/requests/put.h"
+#include "core/meta/requests/read.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+
+#include <string.h>
 
 /* A turn lasts this long, or while its upload runs, but no longer than the second limit. */
 #define TURN_NS (2 * DFS_SECONDS)
@@ -71,8 +76,10 @@ enum dfs_status meta_edit_target(struct dfs_meta *meta, const struct meta_peer *
         return status;
     if (*ret_newest == NULL)
         return DFS_NOT_FOUND;
-    upload->path = dfs_realloc_array(upload->path, DFS_PATH_BYTES_MAX, 1);
-    upload->path_bytes = (uint32_t)meta_path_write(meta->ns, meta_version_path(meta->ns, *ret_newest), upload->path);
+    const struct dfs_text path = meta_path_text_for(meta, peer, "w", *ret_newest);
+
+    upload->path = memcpy(dfs_realloc_array(upload->path, path.count, 1), path.at, path.count);
+    upload->path_bytes = path.count;
     return DFS_OK;
 }
 
@@ -91,7 +98,8 @@ static bool extends(const struct dfs_meta *meta, const struct meta_version *newe
 {
     const uint32_t blocks = meta_version_blocks(meta, older);
 
-    if (newer->generation != older->generation || meta_version_blocks(meta, newer) < blocks)
+    if (meta_version_is_sliced(newer) || meta_version_is_sliced(older) || newer->generation != older->generation ||
+        meta_version_blocks(meta, newer) < blocks)
         return false;
     for (uint32_t i = 0; i < blocks; i++) {
         if (meta_version_block(meta, newer, i) != meta_version_block(meta, older, i))
@@ -127,6 +135,9 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
         return DFS_OK;
     if (edit->kind == DFS_EDIT_APPEND) {
         turn_pass(meta, upload, false);
+        if (meta_version_is_sliced(newest))
+            return meta_patch(meta, upload, (struct meta_patching){.onto = newest, .keep_bytes = INT64_MAX},
+                              composition, ret_words);
         splice.before_own = composition->own;
         return meta_compose_splice(meta, upload, splice, composition, ret_words);
     }
@@ -146,4 +157,65 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
     splice.first = meta_version_blocks(meta, expected);
     splice.before_own = edit->appended;
     return meta_compose_splice(meta, upload, splice, composition, ret_words);
+}
+
+/* An edit reuses only its own file, for which the scope was checked. */
+static const struct meta_version *base_of(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                          const struct meta_upload *upload, const struct dfs_w_edit *edit)
+{
+    const struct meta_version *base = meta_namespace_file(meta->ns, &edit->base);
+
+    if (base == NULL || base->path == 0)
+        return NULL;
+    return (upload->entry != 0 ? base->entry == upload->entry : meta_claims_cover(meta, peer, 'r', base)) ? base : NULL;
+}
+
+static bool needs_base(const struct meta_upload *upload)
+{
+    for (uint32_t i = 0; i < upload->patches_count; i++) {
+        if (upload->patches[i].source == DFS_PATCH_BASE)
+            return true;
+    }
+    return false;
+}
+
+enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,
+                                const struct dfs_w_edit *edit, const struct meta_version *newest,
+                                struct meta_composition *composition, const char **ret_words)
+{
+    const struct meta_version *base = base_of(meta, peer, upload, edit);
+    const bool merges = edit->kind == DFS_EDIT_CHANGE && edit->merges != 0;
+    const struct meta_patching patching = {merges ? newest : base, base, edit->keep_bytes, edit->least_bytes};
+
+    *ret_words = "cannot store only the changes to this file, because its previous version no longer exists";
+    if (edit->kind == DFS_EDIT_COMPACT) {
+        /* What the trash keeps for people is never rewritten. */
+        if (base == NULL || !meta_version_is_sliced(newest) || (newest->trash != 0 && !meta_version_is_hidden(newest)))
+            return DFS_NOT_FOUND;
+        return meta_patch_compact(meta, upload, (struct meta_patching){newest, base, INT64_MAX, INT64_MAX}, composition,
+                                  ret_words);
+    }
+    if (edit->kind == DFS_EDIT_CHANGE && !is_as_expected(meta, edit, newest) &&
+        (!merges || upload->is_overtaken || edit->generation != newest->generation)) {
+        turn_pass(meta, upload, true);
+        *ret_words = "another host has changed the file";
+        return DFS_PRECONDITION_FAILED;
+    }
+    if (base == NULL && ((!merges && edit->keep_bytes > 0) || needs_base(upload)))
+        return DFS_NOT_FOUND;
+    const enum dfs_status status = meta_patch(meta, upload, patching, composition, ret_words);
+
+    if (status == DFS_OK && upload->entry != 0 && edit->kind != DFS_EDIT_SPILL)
+        turn_pass(meta, upload, false);
+    return status;
+}
+
+void meta_edit_note_commit(const struct dfs_meta *meta, const struct meta_upload *upload)
+{
+    for (struct dfs_list *at = upload->all.prev; at != &meta->uploads->all; at = at->prev) {
+        struct meta_upload *earlier = dfs_container_of(at, struct meta_upload, all);
+
+        if (earlier->entry == upload->entry && earlier->session == upload->session)
+            earlier->is_overtaken = true;
+    }
 }

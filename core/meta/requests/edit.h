@@ -18,6 +18,14 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
                                 const struct meta_version *newest, struct meta_composition *composition,
                                 const char **ret_words) DFS_MUST_CHECK;
 
+/* The same for an upload with patches, which may also name a path; `newest` is then what is there, or NULL. */
+enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,
+                                const struct dfs_w_edit *edit, const struct meta_version *newest,
+                                struct meta_composition *composition, const char **ret_words) DFS_MUST_CHECK;
+
+/* An edit was committed. The client may have given up earlier ones, which must not be merged over it if they arrive. */
+void meta_edit_note_commit(const struct dfs_meta *meta, const struct meta_upload *upload);
+
 /* An edit has been opened: if its session has the turn, it keeps it during the upload. */
 void meta_turn_note_upload(struct dfs_meta *meta, const struct meta_upload *upload);
 

@@ -2,9 +2,11 @@
  * GET_OPEN: where a file's blocks are, and the right to read them, a page at a time.
  */
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/slices.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/item.h"
 #include "core/meta/requests/put.h"
@@ -67,98 +69,101 @@ static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     return true;
 }
 
-static bool has_seals(const struct dfs_meta *meta, const struct dfs_m_get_plan *plan,
-                      const struct meta_version *version)
+static bool has_seals(const struct dfs_meta *meta, const meta_block_no *blocks, uint32_t count)
 {
-    for (uint32_t i = 0; i < plan->plan_count; i++) {
-        const meta_block_no number = meta_version_block(meta, version, plan->first_block + i);
+    for (uint32_t i = 0; i < count; i++) {
 
-        if ((meta_blockmap_block(meta->map, number)->file->flags & META_FILE_SEALED) != 0)
+        if ((meta_blockmap_block(meta->map, blocks[i])->file->flags & META_FILE_SEALED) != 0)
             return true;
     }
     return false;
 }
 
 /* The keys of the blocks of the plan, and of no others. */
-static void seals_make(struct dfs_meta *meta, const struct meta_version *version, struct dfs_m_get_plan *plan)
+static void seals_make(struct dfs_meta *meta, const meta_block_no *blocks, struct dfs_m_get_plan *plan)
 {
     struct meta_seal_keys keys = {.file = NULL};
 
     plan->seals = dfs_arena_take(&meta->scratch, plan->plan_count, sizeof *plan->seals);
     DFS_ASSERT(plan->seals != NULL);
     while (plan->seals_count < plan->plan_count) {
-        const meta_block_no number = meta_version_block(meta, version, plan->first_block + plan->seals_count);
+        const meta_block_no number = blocks[plan->seals_count];
 
         meta_seal_block_key(meta, &keys, meta_blockmap_block(meta->map, number), plan->seals[plan->seals_count++].key);
     }
     dfs_wipe(&keys, sizeof keys);
 }
 
-/* The plan of one page, with `first_block` in front; false: it was answered otherwise. */
-static bool plan_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                      const struct meta_version *version, uint32_t first_block, bool is_first,
-                      struct dfs_m_get_plan *ret_plan)
+/* Adds grants and keys for the blocks of a page; false: it was answered otherwise. */
+static bool grants_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const meta_block_no *blocks,
+                        bool is_first, struct dfs_m_get_plan *plan)
 {
-    const uint32_t blocks = meta_version_blocks(meta, version);
-    uint32_t page = meta_page_of(meta);
+    plan->plan = dfs_arena_take(&meta->scratch, plan->plan_count, sizeof *plan->plan);
+    DFS_ASSERT(plan->plan != NULL);
+    for (uint32_t i = 0; i < plan->plan_count; i++) {
+        uint32_t same = plan->is_sliced != 0 ? 0 : i;
 
-    if ((version->file.flags & META_FILE_LINK) != 0) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "this is a symbolic link; request its target instead");
+        while (blocks[same] != blocks[i])
+            same++;
+        if (same < i) /* the slices between small writes are mostly of one block */
+            plan->plan[i] = plan->plan[same];
+        else if (!block_plan(meta, peer, request, blocks[i], is_first, &plan->plan[i]))
+            return false;
+    }
+    if (!has_seals(meta, blocks, plan->plan_count))
+        return true;
+    if (peer->version < DFS_PROTOCOL_5) {
+        meta_reply_status(
+            meta, peer, request, DFS_BAD_REQUEST,
+            "the file is client-side encrypted, which this client does not support; upgrade dfs (protocol "
+            "version 5 or later)");
         return false;
     }
-    if (first_block > blocks) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "the requested block is beyond the end of the file");
-        return false;
-    }
-    if (page > blocks - first_block)
-        page = blocks - first_block;
-    *ret_plan = (struct dfs_m_get_plan){
-        .file = version->file.id,
-        .version = version->version,
-        .size_bytes = version->size_bytes,
-        .blocks = blocks,
-        .digest = version->digest,
-        .first_block = first_block,
-        .first_offset = meta_version_offset(meta, version, first_block),
-        .plan = dfs_arena_take(&meta->scratch, page, sizeof *ret_plan->plan),
-    };
-    DFS_ASSERT(ret_plan->plan != NULL);
-    while (ret_plan->plan_count < page) {
-        if (!block_plan(meta, peer, request, meta_version_block(meta, version, first_block + ret_plan->plan_count),
-                        is_first, &ret_plan->plan[ret_plan->plan_count]))
-            return false;
-        ret_plan->plan_count++;
-    }
-    if (has_seals(meta, ret_plan, version)) {
-        if (peer->version < DFS_PROTOCOL_5) {
-            meta_reply_status(
-                meta, peer, request, DFS_BAD_REQUEST,
-                "the file is client-side encrypted, which this client does not support; upgrade dfs (protocol "
-                "version 5 or later)");
-            return false;
-        }
-        seals_make(meta, version, ret_plan);
-    }
-    if (first_block == 0)
-        meta->counters.reads++;
+    seals_make(meta, blocks, plan);
     return true;
 }
 
-/* The block in which a byte lies; the last one for what is behind the end. */
-static uint32_t block_with(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset)
+static void page_of_blocks(const struct dfs_meta *meta, const struct meta_version *version,
+                           const struct dfs_m_get_open *body, struct dfs_m_get_plan *plan, meta_block_no *ret_blocks)
 {
-    uint32_t low = 0;
-    uint32_t high = meta_version_blocks(meta, version); /* the block is below */
+    plan->first_block = body->offset != 0 ? meta_version_block_with(meta, version, body->offset) : body->first_block;
+    plan->first_offset = meta_version_offset(meta, version, plan->first_block);
+    plan->plan_count = (uint32_t)dfs_min(meta_page_of(meta), plan->blocks - plan->first_block);
+    for (uint32_t i = 0; i < plan->plan_count; i++)
+        ret_blocks[i] = meta_version_block(meta, version, plan->first_block + i);
+}
 
-    while (high > low + 1) {
-        const uint32_t middle = low + (high - low) / 2;
+static void page_of_slices(const struct dfs_meta *meta, const struct meta_version *version,
+                           const struct dfs_m_get_open *body, struct dfs_m_get_plan *plan, meta_block_no *ret_blocks)
+{
+    struct meta_slices slices = meta_slices_of(meta, version, body->offset, body->end != 0 ? body->end : UINT64_MAX);
+    struct meta_slice slice;
 
-        if (meta_version_offset(meta, version, middle) <= offset)
-            low = middle;
-        else
-            high = middle;
+    plan->is_sliced = 1;
+    plan->first_offset = dfs_min(body->offset, slices.to);
+    while (plan->plan_count < meta_page_of(meta) && meta_slices_next(&slices, &slice)) {
+        plan->slices[plan->slices_count++] = (struct dfs_w_slice){slice.offset, slice.skip, slice.length};
+        ret_blocks[plan->plan_count++] = slice.block;
     }
-    return low;
+    plan->end_offset = plan->plan_count == meta_page_of(meta) ? slices.from : slices.to;
+}
+
+/* Why this client cannot read that, or NULL. */
+static const char *refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
+                           const struct meta_version *version, const struct dfs_m_get_open *body)
+{
+    if ((version->file.flags & META_FILE_LINK) != 0)
+        return "this is a symbolic link; request its target instead";
+    if (meta_version_is_sliced(version))
+        return peer->version >= DFS_PROTOCOL_6
+                   ? NULL
+                   : "the file is sparse or was modified in place (feature \"extents\"), which this client "
+                     "does not support; upgrade dfs";
+    if (body->offset == 0 && body->first_block > meta_version_blocks(meta, version))
+        return "the requested block is beyond the end of the file";
+    if (!body->is_extended && peer->version < DFS_PROTOCOL_5 && (version->file.flags & META_FILE_COMPOSED) != 0)
+        return "the file shares blocks with older versions, which this client does not support; upgrade dfs";
+    return NULL;
 }
 
 void meta_on_get_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
@@ -167,20 +172,30 @@ void meta_on_get_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     const bool has_id = !dfs_id_is_zero(&body->file);
     const struct meta_version *version = has_id ? meta_version_by_id(meta, peer, request, &body->file)
                                                 : meta_version_asked(meta, peer, request, body->path, body->version);
-    struct dfs_m_get_plan plan;
+    const char *words = version == NULL ? NULL : refusal(meta, peer, version, body);
+    struct dfs_w_slice slices[DFS_PLACEMENT_PAGE_MAX];
+    meta_block_no blocks[DFS_PLACEMENT_PAGE_MAX] = {0};
 
-    if (version == NULL || !plan_make(meta, peer, request, version,
-                                      body->offset != 0 ? block_with(meta, version, body->offset) : body->first_block,
-                                      body->version == 0 && !has_id, &plan))
+    if (words != NULL)
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, words);
+    if (version == NULL || words != NULL)
         return;
     /* A client sends the first encoding also before it knows the server's version. */
-    plan.is_extended = body->is_extended || peer->version >= DFS_PROTOCOL_5;
-    if (!plan.is_extended && (version->file.flags & META_FILE_COMPOSED) != 0) {
-        meta_reply_status(
-            meta, peer, request, DFS_BAD_REQUEST,
-            "the file shares blocks with older versions, which this client does not support; upgrade dfs");
+    struct dfs_m_get_plan plan = {.is_extended = body->is_extended || peer->version >= DFS_PROTOCOL_5,
+                                  .file = version->file.id,
+                                  .version = version->version,
+                                  .size_bytes = version->size_bytes,
+                                  .blocks = meta_version_blocks(meta, version),
+                                  .digest = version->digest,
+                                  .slices = slices};
+
+    if (meta_version_is_sliced(version))
+        page_of_slices(meta, version, body, &plan, blocks);
+    else
+        page_of_blocks(meta, version, body, &plan, blocks);
+    if (!grants_make(meta, peer, request, blocks, body->version == 0 && !has_id, &plan))
         return;
-    }
-    meta_item_of_version(meta, version, &plan.item);
+    meta->counters.reads += plan.first_offset == 0;
+    meta_item_of_version(meta, peer, version, NULL, &plan.item);
     meta_reply(meta, peer, request, DFS_MSG_GET_PLAN, &plan);
 }

@@ -452,13 +452,41 @@ bool meta_claims_allow(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     return true;
 }
 
+static bool covers(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
+                   const struct meta_version *named)
+{
+    char path[DFS_PATH_BYTES_MAX];
+    const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, named), path);
+
+    while (*modes != '\0' && dfs_scope_allows(peer->claims.scope, *modes, path, bytes))
+        modes++;
+    return *modes == '\0';
+}
+
+const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
+                                         const struct meta_version *version)
+{
+    const struct meta_namespace *ns = meta->ns;
+    const struct meta_version *alias = NULL;
+    const struct meta_version *named = NULL;
+    bool was_linked = false;
+
+    if (covers(meta, peer, modes, version))
+        return meta_version_path(ns, version);
+    while ((alias = meta_namespace_alias(ns, version->entry, alias)) != NULL) {
+        was_linked = was_linked || version->trash == 0 || alias->serial <= version->version;
+        if (named == NULL && covers(meta, peer, modes, alias))
+            named = alias;
+    }
+    if (was_linked && named == NULL && covers(meta, peer, modes, meta_namespace_entry(ns, version->entry)))
+        named = meta_namespace_entry(ns, version->entry);
+    return was_linked && named != NULL ? meta_version_path(ns, named) : NULL;
+}
+
 bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
                        const struct meta_version *version)
 {
-    char path[DFS_PATH_BYTES_MAX];
-    const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, version), path);
-
-    return dfs_scope_allows(peer->claims.scope, mode, path, bytes);
+    return meta_claims_name(meta, peer, (const char[]){mode, '\0'}, version) != NULL;
 }
 
 const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,

@@ -57,6 +57,11 @@ struct meta_version;
 bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
                        const struct meta_version *version);
 
+/* A name of the version on which the peer has all these modes, such as "rw"; NULL: there is none. Hard links also lead
+ * to the versions that were replaced since they exist, which their users may still have open. */
+const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
+                                         const struct meta_version *version);
+
 /* Why the peer may not move a file or directory between two paths that it may write, or NULL. The refusal is counted,
  * and the caller answers it with DENIED. */
 const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,

@@ -11,9 +11,10 @@
 struct meta_found {
     struct meta_folder *folder;
     struct meta_version *version;
+    const struct meta_path *name; /* under which the version was found; NULL: unknown */
 };
 
-/* What listings show at a path. ANY: the folder, if there is one; FILE means links too. "" is the root. */
+/* What listings show at a path. ANY: the folder, if there is one; FILE means all other kinds. "" is the root. */
 struct meta_found meta_find(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind);
 
 static inline bool meta_found_is_any(const struct meta_found *found)
@@ -29,9 +30,15 @@ bool meta_version_is_visible(const struct dfs_meta *meta, const struct meta_vers
 
 struct dfs_w_state meta_state_of(const struct dfs_meta *meta, const struct meta_version *version);
 
-/* Texts point into the namespace. */
-void meta_item_of_version(const struct dfs_meta *meta, const struct meta_version *version, struct dfs_w_item *ret_item);
-void meta_item_of(const struct dfs_meta *meta, const struct meta_found *found, struct dfs_w_item *ret_item);
+struct dfs_w_state meta_state_of_found(const struct dfs_meta *meta, const struct meta_found *found);
+
+/* As this client understands it. Texts point into the namespace. `name`: as in meta_found. */
+void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
+                          const struct meta_path *name, struct dfs_w_item *ret_item);
+void meta_item_of(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_found *found,
+                  struct dfs_w_item *ret_item);
+
+struct meta_attributes meta_found_attributes(const struct dfs_meta *meta, const struct meta_found *found);
 
 /* `sets` of `wanted`, and the rest as it was. */
 struct meta_attributes meta_attributes_merge(struct meta_attributes before, const struct dfs_w_attributes *wanted,

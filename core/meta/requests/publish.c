@@ -3,8 +3,10 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/slices.h"
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/item.h"
+#include "core/meta/requests/links.h"
 #include "core/meta/requests/note.h"
 #include "core/meta/requests/session.h"
 #include "core/meta/server/reply.h"
@@ -51,6 +53,12 @@ static void runs_append(struct dfs_meta *meta, const struct meta_upload *upload,
     }
 }
 
+static void pages_append(struct dfs_meta *meta, const struct meta_tree_builder *tree)
+{
+    for (uint32_t i = 0; tree != NULL && i < tree->pages_count; i++)
+        meta_append(meta, META_RECORD_PAGE, &tree->pages[i]);
+}
+
 /* Clients without entries send a condition with a directory only when they append, or store the same bytes again. */
 static bool replaces(const struct meta_upload *upload, const struct dfs_w_edit *edit)
 {
@@ -68,6 +76,12 @@ static bool drops_synced_blocks(const struct dfs_meta *meta, const struct meta_u
 
     if (upload->durability != DFS_DURABILITY_ASYNC || commit->body->edit.kind != DFS_EDIT_CHANGE)
         return false;
+    if (commit->composition->tree != NULL) {
+        const struct meta_sums before = meta_version_sums(meta, commit->previous);
+        const struct meta_sums *after = &commit->composition->tree->sums;
+
+        return before.data_bytes - before.async_bytes > after->data_bytes - after->async_bytes;
+    }
     for (uint32_t i = 0; i < blocks; i++) {
         const struct meta_block *block = meta_blockmap_block(meta->map, meta_version_block(meta, commit->previous, i));
 
@@ -109,7 +123,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
 {
     const struct meta_version *previous = commit->previous;
     const struct dfs_m_put_commit *body = commit->body;
-    const bool is_same = previous != NULL && (previous->file.flags & META_FILE_LINK) == 0; /* the same file */
+    const bool is_same = previous != NULL && meta_version_is_regular(previous); /* the same file */
     const uint64_t number = meta->ns->sequence + 1;
     struct meta_attributes attributes =
         is_same ? meta_version_attributes(meta->ns, previous)
@@ -136,7 +150,10 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
         .generation = !is_same                        ? 0
                       : replaces(upload, &body->edit) ? meta_generation_after(previous)
                                                       : previous->generation,
-        .is_spilled = body->edit.kind == DFS_EDIT_SPILL,
+        .is_spilled = meta_edit_is_hidden(&body->edit),
+        .is_sliced = commit->composition->tree != NULL,
+        .root = commit->composition->root,
+        .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
         .mode = attributes.mode,
         .uid = attributes.uid,
         .gid = attributes.gid,
@@ -157,6 +174,25 @@ static void append_hidden(struct dfs_meta *meta, const struct meta_commit *commi
     meta_version_hide(meta, meta_namespace_file(meta->ns, &file->file));
 }
 
+/* The upload's own version takes the old tree, whose blocks are then freed in the usual way when it expires. */
+static void append_compaction(struct dfs_meta *meta, const struct meta_commit *commit, struct meta_r_file_2 *file)
+{
+    file->root = meta_trees_find(meta->trees, commit->previous->number)->root_id;
+    append_hidden(meta, commit, file);
+    pages_append(meta, commit->composition->tree);
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_ROOT, &(struct meta_r_root){commit->previous->file.id, commit->composition->root});
+}
+
+/* A symbolic link, FIFO or socket stays what it is under its other names, and that uses up numbers. */
+static void replace_special(struct dfs_meta *meta, struct meta_version *previous, struct dfs_text path,
+                            struct meta_r_file_2 *file)
+{
+    meta_name_remove(meta, previous, path, META_ENDS_REPLACED);
+    file->version = file->serial = meta->ns->sequence + 1;
+    file->entry = meta_entry_of(file->serial);
+}
+
 static void append_current(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit,
                            struct meta_r_file_2 *file)
 {
@@ -170,8 +206,10 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
     file->current = 1;
     if (commit->previous == NULL)
         file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
-    else
+    else if (commit->previous->entry == file->entry)
         meta_version_discard(meta, commit->previous, how_it_ends(meta, upload, commit));
+    else
+        replace_special(meta, commit->previous, path, file);
     if (was_reserved) /* for other clients this only adds a file, so it needs no sync of its own */
         meta->answers->other_batch = other_batch;
     meta_append(meta, META_RECORD_FILE_2, file);
@@ -182,21 +220,29 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     const struct dfs_m_put_commit *body = commit->body;
     struct meta_r_file_2 file = record_of(meta, upload, commit);
     const bool is_hidden = file.is_spilled != 0 || (commit->previous != NULL && commit->previous->trash != 0);
-    const struct meta_r_outcome outcome = {.operation = upload->file,
-                                           .status = DFS_OK,
-                                           .version = file.version,
-                                           .blocks = commit->composition->blocks,
-                                           .replicas_durable = commit->durable};
+    const bool compacts = body->edit.kind == DFS_EDIT_COMPACT;
+    struct meta_r_outcome outcome = {.operation = upload->file,
+                                     .status = DFS_OK,
+                                     .blocks = commit->composition->blocks,
+                                     .replicas_durable = commit->durable};
 
+    if (!is_hidden && commit->previous != NULL)
+        meta_name_prefer(meta, commit->previous, (struct dfs_text){upload->path, upload->path_bytes});
     meta_append_group(meta);
     blocks_append(meta, upload, commit->composition->own);
     runs_append(meta, upload, commit->composition);
-    if (is_hidden)
+    pages_append(meta, compacts ? NULL : commit->composition->tree);
+    if (compacts)
+        append_compaction(meta, commit, &file);
+    else if (is_hidden)
         append_hidden(meta, commit, &file);
     else
         append_current(meta, upload, commit, &file);
     struct meta_version *version = meta_namespace_file(meta->ns, &upload->file);
 
+    outcome.version = file.version;
+    if (file.is_sliced != 0 && version != NULL)
+        meta_trees_find(meta->trees, (compacts ? commit->previous : version)->number)->debt = commit->composition->debt;
     if (body->properties_count > 0)
         (void)meta_note(meta, version, body->properties, body->properties_count);
     meta_append(meta, META_RECORD_OUTCOME, &outcome);

@@ -15,6 +15,12 @@ struct meta_commit {
     uint8_t durable;               /* replicas of each block */
 };
 
+/* It leaves the content of the file unchanged. */
+static inline bool meta_edit_is_hidden(const struct dfs_w_edit *edit)
+{
+    return edit->kind == DFS_EDIT_SPILL || edit->kind == DFS_EDIT_COMPACT;
+}
+
 /* Appends the records as one group, with the outcome, and returns the number of the version. */
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit);
 

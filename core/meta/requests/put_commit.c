@@ -18,9 +18,11 @@
 #include "core/meta/requests/compose.h"
 #include "core/meta/requests/edit.h"
 #include "core/meta/requests/expiry.h"
+#include "core/meta/requests/fragments.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/item.h"
 #include "core/meta/requests/note.h"
+#include "core/meta/requests/patch.h"
 #include "core/meta/requests/publish.h"
 #include "core/meta/requests/put.h"
 #include "core/meta/requests/recall.h"
@@ -57,8 +59,9 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
     done->is_extended = asker->is_extended;
     /* A repeated commit may name the id of any file or link. */
     if (version != NULL && version->path != 0 && (version->trash == 0 || asker->is_edit) &&
-        (version->file.flags & META_FILE_LINK) == 0 && meta_claims_cover(meta, asker->peer, 'w', version)) {
-        meta_item_of_version(meta, version, &done->item);
+        meta_version_is_regular(version) && meta_claims_cover(meta, asker->peer, 'w', version)) {
+        meta_item_of_version(meta, asker->peer, version, meta_claims_name(meta, asker->peer, "w", version),
+                             &done->item);
         done->state = meta_state_of(meta, version);
     }
     reply(meta, asker->peer, asker->request, DFS_MSG_PUT_DONE, done);
@@ -382,6 +385,8 @@ static uint64_t commit(struct dfs_meta *meta, const struct meta_upload *upload, 
     if (upload->resumed)
         meta_unfinished_committed(meta, upload, own);
     note_answers(meta, upload, own);
+    if (upload->entry != 0 && !meta_edit_is_hidden(&wanted->body->edit))
+        meta_edit_note_commit(meta, upload);
     meta->counters.commits++;
     return number;
 }
@@ -469,11 +474,20 @@ static bool must_wait(struct dfs_meta *meta, const struct asker *asker, const st
                               "waiting for another host that is creating the same file");
         return true;
     }
-    if (edited != NULL && body->edit.kind == DFS_EDIT_SPILL)
+    if (edited != NULL && meta_edit_is_hidden(&body->edit))
         return false;
     if (edited != NULL && meta_turn_must_wait(meta, asker->peer, asker->request, upload))
         return true;
     return (edited == NULL || edited->trash == 0) && meta_touch_must_wait(meta, asker->peer, asker->request, touch);
+}
+
+static bool may_compact(const struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *done)
+{
+    const uint8_t kind = done->body->edit.kind;
+
+    return kind != DFS_EDIT_SPILL &&
+           meta_fragments_are_due(meta, kind == DFS_EDIT_COMPACT ? done->previous
+                                                                 : meta_namespace_file(meta->ns, &upload->file));
 }
 
 /* Composes the new version on top of `wanted->previous`, commits it and answers. */
@@ -493,7 +507,9 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         status = meta_compose(meta, upload, body, &composition, &words);
     if (status == DFS_OK)
         fault = whole_fault(upload, body, &composition);
-    if (status == DFS_OK && fault == NULL && upload->entry != 0)
+    if (status == DFS_OK && fault == NULL && upload->is_patch)
+        status = meta_edit_patch(meta, asker->peer, upload, &body->edit, wanted->previous, &composition, &words);
+    else if (status == DFS_OK && fault == NULL && upload->entry != 0)
         status = meta_edit_apply(meta, upload, &body->edit, wanted->previous, &composition, &words);
     if (status != DFS_OK) {
         refuse(meta, asker, upload, status, words);
@@ -508,10 +524,18 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         wanted->composition = NULL;
         done.blocks = composition.blocks;
         done.replicas_durable = wanted->durable;
+        done.may_compact = may_compact(meta, upload, wanted);
         done_send(meta, asker, &done);
         meta_upload_end(meta, upload, true);
     }
     meta_composition_close(&composition);
+}
+
+static bool fits_upload(const struct meta_upload *upload, const struct dfs_w_edit *edit)
+{
+    if (upload->is_patch)
+        return !upload->composed && edit->kind != DFS_EDIT_APPEND;
+    return edit->kind != DFS_EDIT_COMPACT && !(upload->composed && edit->kind == DFS_EDIT_APPEND);
 }
 
 /* All pages are here, and each block has its copies. */
@@ -523,8 +547,8 @@ static void commit_whole(struct dfs_meta *meta, const struct asker *asker, struc
     enum dfs_status status =
         is_edit ? meta_edit_target(meta, asker->peer, upload, &wanted.previous) : path_follow(meta, upload);
 
-    if (status == DFS_OK && (is_edit != asker->is_edit || (upload->composed && body->edit.kind == DFS_EDIT_APPEND) ||
-                             (is_edit && (wanted.previous->file.flags & META_FILE_LINK) != 0)))
+    if (status == DFS_OK && (is_edit != asker->is_edit || !fits_upload(upload, &body->edit) ||
+                             (is_edit && !meta_version_is_regular(wanted.previous))))
         status = DFS_BAD_REQUEST;
     if (status != DFS_OK) {
         refuse(meta, asker, upload, status, NULL);
@@ -582,6 +606,8 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
         return;
     }
     status = receipts_take(meta, upload, body);
+    if (status == DFS_OK)
+        status = meta_patches_take(upload, body);
     if (status != DFS_OK) {
         meta_reply_status(meta, asker->peer, asker->request, status, NULL);
         return;

@@ -7,6 +7,7 @@
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/space.h"
@@ -226,6 +227,7 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     }
     upload->size_bytes = size_said(body);
     upload->composed = body->composed != 0;
+    upload->is_patch = body->is_patch != 0;
     upload->precondition = body->precondition;
     upload->if_version = body->if_version;
     upload->ack = body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
@@ -270,6 +272,10 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
         *ret_words = "invalid path: it must be UTF-8 without control characters, with no empty, \".\" or "
                      "\"..\" components";
         return DFS_BAD_REQUEST;
+    }
+    if (body->is_patch != 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
+        *ret_words = "sparse files are not enabled in this cluster; see dfs features";
+        return DFS_REFUSED;
     }
     if (meta_paths_are_full(&meta->ns->paths)) {
         *ret_words = META_PATHS_FULL;

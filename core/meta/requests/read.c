@@ -19,6 +19,15 @@ struct dfs_text meta_path_text(struct dfs_meta *meta, const struct meta_path *pa
     return (struct dfs_text){.at = copy, .count = (uint32_t)bytes};
 }
 
+struct dfs_text meta_path_text_for(struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
+                                   const struct meta_version *version)
+{
+    const bool has_choice = meta_namespace_alias(meta->ns, version->entry, NULL) != NULL;
+    const struct meta_path *name = has_choice ? meta_claims_name(meta, peer, modes, version) : NULL;
+
+    return meta_path_text(meta, name != NULL ? name : meta_version_path(meta->ns, version));
+}
+
 uint32_t meta_entries_max(const struct dfs_meta *meta, uint32_t limit)
 {
     const uint32_t most = meta->config.list_page;
@@ -60,7 +69,7 @@ const struct meta_version *meta_version_by_id(struct dfs_meta *meta, struct meta
         meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
         return NULL;
     }
-    path = meta_path_text(meta, meta_version_path(meta->ns, version));
+    path = meta_path_text_for(meta, peer, "r", version);
     return meta_claims_allow(meta, peer, request, 'r', path.at, path.count) ? version : NULL;
 }
 

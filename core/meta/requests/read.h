@@ -13,6 +13,10 @@
 /* The whole path of a name, in the scratch arena. */
 struct dfs_text meta_path_text(struct dfs_meta *meta, const struct meta_path *path);
 
+/* The same for the name of a version that gives the peer these modes, or for its own name if none does. */
+struct dfs_text meta_path_text_for(struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
+                                   const struct meta_version *version);
+
 /* Entries of a page: as many as were asked for, and no more than the setting list_page. */
 uint32_t meta_entries_max(const struct dfs_meta *meta, uint32_t limit);
 

@@ -156,6 +156,24 @@ static bool may_appear_or_go(const struct meta_namespace *ns, const struct meta_
     return !folder->made && (first == NULL || (first->left == 0 && first->right == 0));
 }
 
+static uint64_t folder_of(const struct meta_namespace *ns, const struct meta_version *named)
+{
+    return meta_folder_at(&ns->folders, meta_version_path(ns, named)->folder)->entry;
+}
+
+/* A mount may have cached a file with hard links under any of its names. */
+static dfs_time_ns recall_links(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
+{
+    const struct meta_namespace *ns = meta->ns;
+    const struct meta_version *file = ns->aliases.count == 0 ? NULL : meta_namespace_current(ns, path.at, path.count);
+    const struct meta_version *alias = file == NULL ? NULL : meta_namespace_alias(ns, file->entry, NULL);
+    dfs_time_ns until = alias == NULL ? 0 : recall_folder(meta, folder_of(ns, file), changer, NULL);
+
+    for (; alias != NULL; alias = meta_namespace_alias(ns, file->entry, alias))
+        until = dfs_time_max(until, recall_folder(meta, folder_of(ns, alias), changer, NULL));
+    return until;
+}
+
 static dfs_time_ns recall_path(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
 {
     const struct meta_namespace *ns = meta->ns;
@@ -173,7 +191,7 @@ static dfs_time_ns recall_path(struct dfs_meta *meta, struct dfs_text path, uint
         folder = meta_folder_at(&ns->folders, meta_path_at(&ns->paths, folder->path)->folder);
         until = dfs_time_max(until, recall_folder(meta, folder->entry, changer, child));
     }
-    return until;
+    return dfs_time_max(until, recall_links(meta, path, changer));
 }
 
 /* Returns whether the version was reserved, and is gone now. */

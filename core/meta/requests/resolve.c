@@ -17,7 +17,7 @@ struct fields {
     struct dfs_text *path;
     uint64_t *to_at; /* NULL: it has one path */
     struct dfs_text *to_path;
-    bool may_be_file; /* `at` itself, with an empty path */
+    const char *file_modes; /* that it needs if `at` itself is a file, with an empty path; NULL: it must not be */
 };
 
 #define FIELDS(member, ...) \
@@ -29,15 +29,15 @@ static struct fields fields_of(uint32_t number, const void *body, union meta_res
 {
     switch (number) {
     case DFS_MSG_LOOK:
-        return FIELDS(look, .may_be_file = true);
+        return FIELDS(look, .file_modes = "r");
     case DFS_MSG_READ_FOLDER:
         return FIELDS(read_folder, .operation = NULL);
     case DFS_MSG_PUT_OPEN:
-        return FIELDS(put_open, .may_be_file = true);
+        return FIELDS(put_open, .file_modes = "w");
     case DFS_MSG_MAKE:
         return FIELDS(make, .operation = &room->make.operation);
     case DFS_MSG_SET_ATTRIBUTES:
-        return FIELDS(set_attributes, .operation = &room->set_attributes.operation, .may_be_file = true);
+        return FIELDS(set_attributes, .operation = &room->set_attributes.operation, .file_modes = "w");
     case DFS_MSG_RENAME:
         return FIELDS(rename, .operation = &room->rename.operation, .to_at = &room->rename.to_at,
                       .to_path = &room->rename.to_path);
@@ -45,22 +45,35 @@ static struct fields fields_of(uint32_t number, const void *body, union meta_res
         return FIELDS(unlink, .operation = &room->unlink.operation);
     case DFS_MSG_CREATE:
         return FIELDS(create, .operation = &room->create.operation);
+    case DFS_MSG_LINK:
+        return FIELDS(link, .operation = &room->link.operation, .to_at = &room->link.to_at,
+                      .to_path = &room->link.to_path, .file_modes = "rw");
+    case DFS_MSG_EXCHANGE:
+        return FIELDS(exchange, .operation = &room->exchange.operation, .to_at = &room->exchange.to_at,
+                      .to_path = &room->exchange.to_path);
+    case DFS_MSG_XATTRS:
+        return FIELDS(xattrs, .file_modes = "r");
+    case DFS_MSG_SET_XATTR:
+        return FIELDS(set_xattr, .operation = &room->set_xattr.operation, .file_modes = "w");
+    case DFS_MSG_MAKE_SPECIAL:
+        return FIELDS(make_special, .operation = &room->make_special.operation);
     default:
         return (struct fields){.session = NULL};
     }
 }
 
-static enum dfs_status resolve(struct dfs_meta *meta, uint64_t *at, struct dfs_text *path, bool may_be_file)
+static enum dfs_status resolve(struct dfs_meta *meta, const struct meta_peer *peer, uint64_t *at, struct dfs_text *path,
+                               const char *file_modes)
 {
     if (*at == 0)
         return DFS_OK;
     const struct meta_folder *folder = meta_folders_find_entry(&meta->ns->folders, *at);
     const struct meta_version *version = folder != NULL ? NULL : meta_namespace_entry(meta->ns, *at);
 
-    if (version != NULL && (!may_be_file || path->count > 0))
+    if (version != NULL && (file_modes == NULL || path->count > 0))
         return DFS_NOT_A_FOLDER;
     if (version != NULL) {
-        *path = meta_path_text(meta, meta_version_path(meta->ns, version));
+        *path = meta_path_text_for(meta, peer, file_modes, version);
         return DFS_OK;
     }
     if (folder == NULL || !meta_folder_is_shown(folder))
@@ -103,7 +116,7 @@ const void *meta_resolve(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
                          const void *body, union meta_resolved *room)
 {
     const struct fields fields = fields_of(number, body, room);
-    const bool only_reads = number == DFS_MSG_LOOK || number == DFS_MSG_READ_FOLDER;
+    const bool only_reads = number == DFS_MSG_LOOK || number == DFS_MSG_READ_FOLDER || number == DFS_MSG_XATTRS;
     enum dfs_status status = DFS_OK;
     struct meta_session *session;
 
@@ -121,9 +134,9 @@ const void *meta_resolve(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     if (number == DFS_MSG_PUT_OPEN && *fields.at != 0)
         fields.path->count = 0;
     if (status == DFS_OK)
-        status = resolve(meta, fields.at, fields.path, fields.may_be_file);
+        status = resolve(meta, peer, fields.at, fields.path, fields.file_modes);
     if (status == DFS_OK && fields.to_at != NULL)
-        status = resolve(meta, fields.to_at, fields.to_path, false);
+        status = resolve(meta, peer, fields.to_at, fields.to_path, NULL);
     if (status == DFS_OK)
         return room;
     refuse(meta, peer, request, fields.operation, status);

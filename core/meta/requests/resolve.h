@@ -16,6 +16,11 @@ union meta_resolved {
     struct dfs_m_unlink unlink;
     struct dfs_m_create create;
     struct dfs_m_put_open put_open;
+    struct dfs_m_link link;
+    struct dfs_m_exchange exchange;
+    struct dfs_m_xattrs xattrs;
+    struct dfs_m_set_xattr set_xattr;
+    struct dfs_m_make_special make_special;
 };
 
 /* Returns the body for the handler: `body` itself, or a copy in `room` with texts in the scratch arena. In the copy,

@@ -6,9 +6,9 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/holds.h"
-#include "core/meta/persist/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/requests/change.h"
+#include "core/meta/requests/features.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
@@ -37,6 +37,7 @@ void meta_clients_init(struct dfs_meta *meta)
 void meta_clients_close(struct dfs_meta *meta)
 {
     meta_leases_close(&meta->clients->leases);
+    dfs_free(meta->clients->old);
     dfs_free(meta->clients);
     meta->clients = NULL;
 }
@@ -44,6 +45,7 @@ void meta_clients_close(struct dfs_meta *meta)
 void meta_clients_start(struct dfs_meta *meta)
 {
     meta->clients->begun_at = meta->fair;
+    meta->clients->begun_wall = meta->wall;
     meta->clients->serial_before = meta->ns->sequence;
     for (struct meta_session *session = meta_sessions_after(meta->sessions, 0); session != NULL;) {
         const uint64_t id = session->id;
@@ -239,18 +241,6 @@ void meta_on_session_close(struct dfs_meta *meta, struct meta_peer *peer, uint32
 
 /* The beginning ------------------------------------------------------------------------------------------ */
 
-/* A standby that cannot read sessions would stop at the first one. */
-static bool has_old_standby(const struct dfs_meta *meta)
-{
-    for (uint32_t i = 0; i < meta->servers->count && !meta->records->has_sessions; i++) {
-        const struct meta_server *server = &meta->servers->at[i];
-
-        if (server->told.format < META_FORMAT && !dfs_id_equal(&server->id, &meta->config.node))
-            return true;
-    }
-    return false;
-}
-
 /* Programs that use libdfs often exit without closing their sessions, so the stalest of these makes room. */
 static bool make_room(struct dfs_meta *meta, const struct meta_peer *peer)
 {
@@ -285,8 +275,7 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
 
     memcpy(record.bearer, peer->link.peer.fingerprint, sizeof record.bearer);
     meta_append_group(meta);
-    if (!meta->records->has_sessions)
-        meta_append(meta, META_RECORD_FORMAT, &(struct meta_r_format){META_FORMAT, META_FORMAT});
+    meta_append_format(meta);
     meta_append(meta, META_RECORD_SESSION, &record);
     meta_append(meta, META_RECORD_OUTCOME, &outcome); /* a delayed copy of the request must not revive it */
     struct meta_session *session = meta_sessions_find(meta->sessions, id);
@@ -305,19 +294,14 @@ void meta_on_session_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_
     /* 53 bits, so that JSON readers keep it exact. */
     const struct dfs_m_session_opened opened = {
         .session = dfs_hash64(0, &body->operation, sizeof body->operation) >> 11 | 1,
+        .features = meta->records->features,
         .block_bytes =
             meta->config.seals ? dfs_seal_plain_bytes(meta->config.block_max_bytes) : meta->config.block_max_bytes};
 
     if (meta_outcomes_find(meta->outcomes, &body->operation) == NULL &&
         meta_sessions_find(meta->sessions, opened.session) == NULL) {
-        if (meta_change_must_wait(meta, peer, request))
+        if (meta_change_must_wait(meta, peer, request) || !meta_format_admits(meta, peer, request))
             return;
-        if (has_old_standby(meta)) {
-            meta_reply_status(meta, peer, request, DFS_REFUSED,
-                              "a standby metadata server is too old for this client; upgrade that standby, "
-                              "or remove it with dfs node forget");
-            return;
-        }
         if (!make_room(meta, peer)) {
             meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
                               "too many sessions (4,096 in total, 1,024 per account); see dfs sessions");
@@ -392,7 +376,7 @@ static void pins_replace(struct dfs_meta *meta, struct meta_session *session, co
 void meta_on_renew(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_renew *body)
 {
     struct meta_session *session = meta_session_of(meta, peer, request, body->session);
-    struct dfs_m_renewed renewed = {.epoch = meta->epoch, .stamp = meta->now};
+    struct dfs_m_renewed renewed = {.epoch = meta->epoch, .stamp = meta->now, .features = meta->records->features};
 
     if (session == NULL)
         return;

@@ -26,6 +26,13 @@ struct meta_turn {
 };
 #define META_TURNS 256
 
+struct meta_old_client {
+    char user[DFS_USER_BYTES_MAX + 1];
+    struct dfs_addr addr;
+    uint16_t version;
+    dfs_wall_ns seen_at;
+};
+
 /* What only the leader knows about its clients. */
 struct meta_clients {
     struct meta_leases leases;
@@ -38,6 +45,10 @@ struct meta_clients {
     char old_mount_user[DFS_USER_BYTES_MAX + 1];
     dfs_time_ns locked_at;              /* mono: of the last LOCK; 0: never */
     struct meta_turn turns[META_TURNS]; /* by hash of the entry; a collision only costs a turn */
+    dfs_wall_ns begun_wall;
+    struct meta_old_client *old; /* features.h */
+    uint32_t old_count;
+    bool has_more_old;
 };
 
 void meta_clients_init(struct dfs_meta *meta);

@@ -98,6 +98,7 @@ struct dfs_meta {
     struct meta_namespace *ns;
     struct meta_blockmap *map;
     struct meta_layouts *layouts;
+    struct meta_trees *trees;
     struct meta_properties *properties;
     struct meta_uploads *uploads;
     struct meta_outcomes *outcomes;

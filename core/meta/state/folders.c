@@ -1,8 +1,11 @@
 #include "core/meta/state/folders.h"
 
 #include "core/base/assert.h"
+#include "core/base/mem.h"
 
-_Static_assert(sizeof(struct meta_folder) == 80,
+#include <string.h>
+
+_Static_assert(sizeof(struct meta_folder) == 96,
                "the size of struct meta_folder has changed; update the documented memory use");
 
 static uint64_t hash_of(const void *owner, uint32_t no)
@@ -92,9 +95,22 @@ void meta_folders_set_entry(struct meta_folders *folders, struct meta_folder *fo
         meta_index_add(&folders->by_entry, meta_index_hash(entry), folder->no);
 }
 
+void meta_folders_set_attributes(struct meta_folders *folders, struct meta_folder *folder,
+                                 const struct meta_attributes *attributes)
+{
+    const uint32_t bytes = attributes->xattrs_bytes;
+    char *xattrs = bytes == 0 ? NULL : memcpy(dfs_alloc(bytes), attributes->xattrs, bytes);
+
+    folders->xattrs_bytes = folders->xattrs_bytes - folder->attributes.xattrs_bytes + bytes;
+    dfs_free(folder->xattrs);
+    folder->attributes = *attributes;
+    folder->attributes.xattrs = folder->xattrs = xattrs;
+}
+
 void meta_folders_remove(struct meta_folders *folders, struct meta_folder *folder)
 {
     DFS_ASSERT(folder->names == 0 && folder->first == 0);
+    meta_folders_set_attributes(folders, folder, &(struct meta_attributes){.xattrs = NULL});
     meta_folders_set_entry(folders, folder, folder->number);
     meta_index_remove(&folders->index, meta_index_hash(folder->number), folder->no);
     meta_pool_give(&folders->pool, folder->no);
@@ -113,6 +129,6 @@ struct meta_folder *meta_folders_each(const struct meta_folders *folders, meta_f
 
 uint64_t meta_folders_bytes(const struct meta_folders *folders)
 {
-    return meta_pool_bytes(&folders->pool) +
+    return meta_pool_bytes(&folders->pool) + folders->xattrs_bytes +
            ((uint64_t)folders->index.room + folders->by_entry.room) * sizeof folders->index.heads[0];
 }

@@ -20,6 +20,7 @@ struct meta_folder {
     uint64_t entry;      /* its inode number: `number`, until it is removed while its trash keeps it */
     uint64_t changed_ns; /* wall, for programs */
     struct meta_attributes attributes;
+    char *xattrs;         /* the memory of attributes.xattrs */
     meta_folder_no no;    /* its own */
     meta_folder_no chain; /* the index of numbers */
     meta_folder_no entry_chain;
@@ -34,7 +35,8 @@ struct meta_folders {
     struct meta_pool pool;
     struct meta_index index;
     struct meta_index by_entry; /* only those whose entry is not their number */
-    uint64_t newest;            /* number that was given; the next one is higher */
+    uint64_t xattrs_bytes;
+    uint64_t newest; /* number that was given; the next one is higher */
 };
 
 void meta_folders_init(struct meta_folders *folders); /* with the root */
@@ -49,6 +51,8 @@ struct meta_folder *meta_folders_find(const struct meta_folders *folders, uint64
 struct meta_folder *meta_folders_add(struct meta_folders *folders, uint64_t number);        /* nowhere, and not made */
 struct meta_folder *meta_folders_find_entry(const struct meta_folders *folders, uint64_t entry); /* or NULL */
 void meta_folders_set_entry(struct meta_folders *folders, struct meta_folder *folder, uint64_t entry);
+void meta_folders_set_attributes(struct meta_folders *folders, struct meta_folder *folder,
+                                 const struct meta_attributes *attributes); /* copied */
 void meta_folders_remove(struct meta_folders *folders, struct meta_folder *folder);
 
 static inline bool meta_folder_is_shown(const struct meta_folder *folder)

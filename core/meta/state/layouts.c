@@ -115,7 +115,7 @@ uint32_t meta_layouts_holders(const struct meta_layouts *layouts, meta_block_no 
     return shared == NULL ? 0 : shared->holders;
 }
 
-static void hold(struct meta_layouts *layouts, meta_block_no block)
+void meta_layouts_hold(struct meta_layouts *layouts, meta_block_no block)
 {
     uint32_t number = shared_number(layouts, block);
     struct meta_shared *shared;
@@ -131,7 +131,7 @@ static void hold(struct meta_layouts *layouts, meta_block_no block)
     shared->holders++;
 }
 
-static void let_go(struct meta_layouts *layouts, meta_block_no block)
+void meta_layouts_release(struct meta_layouts *layouts, meta_block_no block)
 {
     const uint32_t number = shared_number(layouts, block);
     struct meta_shared *shared = meta_pool_at(&layouts->shared, number);
@@ -205,7 +205,7 @@ void meta_layouts_add(struct meta_layouts *layouts, const struct meta_blockmap *
         if (i % STEP == 0)
             layout->offsets[i / STEP] = offset;
         offset += meta_block_bytes(meta_blockmap_block(map, blocks[i]));
-        hold(layouts, blocks[i]);
+        meta_layouts_hold(layouts, blocks[i]);
     }
     layouts->list_bytes += bytes_of(layout);
 }
@@ -228,7 +228,7 @@ void meta_layouts_drop(struct meta_layouts *layouts, struct meta_layout *layout)
 
     layouts->list_bytes -= bytes_of(layout);
     for (uint32_t i = 0; i < layout->count; i++)
-        let_go(layouts, meta_layout_block(layout, i));
+        meta_layouts_release(layouts, meta_layout_block(layout, i));
     dfs_free(layout->parts);
     dfs_free(layout->offsets);
     dfs_free(layout->runs);

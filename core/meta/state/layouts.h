@@ -68,6 +68,10 @@ void meta_layouts_add_runs(struct meta_layouts *layouts, meta_version_no version
 /* The version has no layout any more. Its blocks are held once less. */
 void meta_layouts_drop(struct meta_layouts *layouts, struct meta_layout *layout);
 
+/* For pages of trees, which hold blocks in the same way. */
+void meta_layouts_hold(struct meta_layouts *layouts, meta_block_no block);
+void meta_layouts_release(struct meta_layouts *layouts, meta_block_no block);
+
 /* In how many places of layouts a block is. */
 uint32_t meta_layouts_holders(const struct meta_layouts *layouts, meta_block_no block);
 

@@ -1,6 +1,7 @@
 #include "core/meta/state/namespace.h"
 
 #include "core/base/assert.h"
+#include "core/base/escape.h"
 #include "core/base/hash.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"
@@ -10,41 +11,6 @@
 #include <string.h>
 
 /* Paths -------------------------------------------------------------------------------------------------- */
-
-/* Length of the UTF-8 sequence at `at` (1..4), 0 when it is broken, overlong, a surrogate, past U+10FFFF,
- * or a control character. */
-static size_t utf8_length(const uint8_t *at, size_t left)
-{
-    const uint8_t lead = at[0];
-    size_t length;
-    uint32_t code;
-
-    if (lead < 0x80)
-        return lead < 0x20 || lead == 0x7f ? 0 : 1;
-    if (lead >= 0xc2 && lead <= 0xdf) {
-        length = 2;
-        code = lead & 0x1fu;
-    } else if (lead >= 0xe0 && lead <= 0xef) {
-        length = 3;
-        code = lead & 0x0fu;
-    } else if (lead >= 0xf0 && lead <= 0xf4) {
-        length = 4;
-        code = lead & 0x07u;
-    } else {
-        return 0;
-    }
-    if (left < length)
-        return 0;
-    for (size_t i = 1; i < length; i++) {
-        if ((at[i] & 0xc0) != 0x80)
-            return 0;
-        code = code << 6 | (at[i] & 0x3fu);
-    }
-    if ((length == 3 && code < 0x800) || (length == 4 && (code < 0x10000 || code > 0x10ffff)) ||
-        (code >= 0xd800 && code <= 0xdfff))
-        return 0;
-    return length;
-}
 
 static bool component_is_valid(const char *at, size_t count)
 {
@@ -58,7 +24,7 @@ bool meta_path_is_valid(const char *path, size_t path_bytes)
     if (path_bytes == 0 || path_bytes > DFS_PATH_BYTES_MAX)
         return false;
     for (size_t i = 0; i < path_bytes;) {
-        const size_t length = utf8_length((const uint8_t *)path + i, path_bytes - i);
+        const size_t length = dfs_path_character((const uint8_t *)path + i, path_bytes - i);
 
         if (length == 0)
             return false;
@@ -113,11 +79,12 @@ void meta_namespace_init(struct meta_namespace *ns, uint64_t seed)
     *ns = (struct meta_namespace){.sequence = 0};
     meta_paths_init(&ns->paths, seed);
     meta_folders_init(&ns->folders);
-    meta_owners_init(&ns->owners);
+    meta_owners_init(&ns->owners, seed);
     meta_pool_init(&ns->versions, sizeof(struct meta_version));
     meta_pool_init(&ns->trash, sizeof(struct meta_trash));
     meta_index_init(&ns->files, ns, hash_of_version, chain_of_version);
     meta_index_init(&ns->entries, ns, hash_of_entry, chain_of_entry);
+    meta_index_init(&ns->aliases, ns, hash_of_entry, chain_of_entry);
     dfs_heap_init(&ns->due);
 }
 
@@ -125,7 +92,7 @@ uint64_t meta_namespace_bytes(const struct meta_namespace *ns)
 {
     return meta_paths_bytes(&ns->paths) + meta_folders_bytes(&ns->folders) + meta_owners_bytes(&ns->owners) +
            meta_pool_bytes(&ns->versions) + meta_pool_bytes(&ns->trash) +
-           ((uint64_t)ns->files.room + ns->entries.room) * sizeof ns->files.heads[0] +
+           ((uint64_t)ns->files.room + ns->entries.room + ns->aliases.room) * sizeof ns->files.heads[0] +
            ns->due.capacity * sizeof ns->due.entries[0];
 }
 
@@ -213,13 +180,34 @@ struct meta_version *meta_namespace_file(const struct meta_namespace *ns, const 
     return NULL;
 }
 
-struct meta_version *meta_namespace_entry(const struct meta_namespace *ns, uint64_t entry)
+static struct meta_version *find_in_chain(const struct meta_namespace *ns, meta_version_no number, uint64_t entry)
 {
-    meta_version_no number = meta_index_first(&ns->entries, meta_index_hash(entry));
 
     while (number != 0 && meta_version_at(ns, number)->entry != entry)
         number = meta_version_at(ns, number)->entry_chain;
     return number == 0 ? NULL : meta_version_at(ns, number);
+}
+
+struct meta_version *meta_namespace_entry(const struct meta_namespace *ns, uint64_t entry)
+{
+    return find_in_chain(ns, meta_index_first(&ns->entries, meta_index_hash(entry)), entry);
+}
+
+struct meta_version *meta_namespace_alias(const struct meta_namespace *ns, uint64_t entry,
+                                          const struct meta_version *after)
+{
+    return find_in_chain(
+        ns, after != NULL ? after->entry_chain : meta_index_first(&ns->aliases, meta_index_hash(entry)), entry);
+}
+
+uint32_t meta_version_aliases(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    const struct meta_version *alias = NULL;
+    uint32_t count = 0;
+
+    while (version->trash == 0 && (alias = meta_namespace_alias(ns, version->entry, alias)) != NULL)
+        count++;
+    return count;
 }
 
 struct meta_version *meta_namespace_each(const struct meta_namespace *ns, meta_version_no *number)
@@ -320,6 +308,8 @@ struct meta_attributes meta_version_attributes(const struct meta_namespace *ns, 
         attributes.mode = owner->mode;
         attributes.uid = owner->uid;
         attributes.gid = owner->gid;
+        attributes.xattrs = owner->xattrs;
+        attributes.xattrs_bytes = owner->xattrs_bytes;
     }
     return attributes;
 }
@@ -434,10 +424,12 @@ static void trash_push(struct meta_namespace *ns, struct meta_path *path, meta_t
     path->trash = number;
 }
 
-/* The target of a link takes no space on data servers. */
+/* The target of a link takes no space on data servers. A hidden sliced version shares nearly all of its own. */
 static uint64_t content_bytes(const struct meta_version *version)
 {
-    return (version->file.flags & META_FILE_LINK) != 0 ? 0 : version->size_bytes;
+    const bool is_shared = meta_version_is_sliced(version) && meta_version_is_hidden(version);
+
+    return (version->file.flags & META_FILE_LINK) != 0 || is_shared ? 0 : version->size_bytes;
 }
 
 static void trash_enter(struct meta_namespace *ns, struct meta_version *version, meta_path_no to, uint64_t removed_ms,
@@ -476,25 +468,31 @@ static void trash_leave(struct meta_namespace *ns, struct meta_version *version)
     version->trash = 0;
 }
 
+static bool is_alias(const struct meta_version *version)
+{
+    return (version->file.flags & META_FILE_ALIAS) != 0;
+}
+
 static void entry_leave(struct meta_namespace *ns, struct meta_version *version)
 {
     if ((version->marks & META_VERSION_NEWEST) != 0)
-        meta_index_remove(&ns->entries, meta_index_hash(version->entry), version->number);
+        meta_index_remove(is_alias(version) ? &ns->aliases : &ns->entries, meta_index_hash(version->entry),
+                          version->number);
     version->marks &= ~META_VERSION_NEWEST & 0xffu;
 }
 
 /* The version has got a place. It stands for its entry if it is current, or newer than the others in the trash. */
 static void entry_enter(struct meta_namespace *ns, struct meta_version *version)
 {
-    struct meta_version *other = meta_namespace_entry(ns, version->entry);
+    struct meta_version *other = is_alias(version) ? NULL : meta_namespace_entry(ns, version->entry);
 
-    if (ns->replaying || (version->marks & META_VERSION_SPILLED) != 0 || other == version ||
+    if (ns->replaying || (version->marks & (META_VERSION_SPILLED | META_VERSION_NEWEST)) != 0 ||
         (other != NULL && version->trash != 0 && (other->trash == 0 || other->version > version->version)))
         return;
     if (other != NULL)
         entry_leave(ns, other);
     version->marks |= META_VERSION_NEWEST;
-    meta_index_add(&ns->entries, meta_index_hash(version->entry), version->number);
+    meta_index_add(is_alias(version) ? &ns->aliases : &ns->entries, meta_index_hash(version->entry), version->number);
 }
 
 /* Takes the version from where it is; its name, and implied folders around it, may be gone after. */
@@ -550,7 +548,7 @@ void meta_version_attributes_set(struct meta_namespace *ns, struct meta_version 
 {
     const uint32_t before = version->owner;
 
-    version->owner = meta_owners_take(&ns->owners, attributes->mode, attributes->uid, attributes->gid);
+    version->owner = meta_owners_take(&ns->owners, attributes);
     version->modified_ns = attributes->modified_ns;
     if (before != 0)
         meta_owners_give(&ns->owners, before);
@@ -689,6 +687,13 @@ void meta_namespace_expiring(struct meta_namespace *ns, struct meta_version *ver
     version->file.flags |= META_FILE_EXPIRING;
     entry_leave(ns, version);
     leave(ns, version);
+}
+
+void meta_namespace_hide(struct meta_namespace *ns, struct meta_version *version)
+{
+    ns->trash_bytes -= content_bytes(version);
+    version->marks |= META_VERSION_HIDDEN;
+    ns->trash_bytes += content_bytes(version);
 }
 
 void meta_namespace_due_set(struct meta_namespace *ns, const struct meta_version *version, dfs_time_ns due)
@@ -868,6 +873,7 @@ void meta_namespace_close(struct meta_namespace *ns)
     dfs_heap_close(&ns->due);
     meta_index_close(&ns->files);
     meta_index_close(&ns->entries);
+    meta_index_close(&ns->aliases);
     meta_pool_close(&ns->versions);
     meta_pool_close(&ns->trash);
     meta_paths_close(&ns->paths);
@@ -885,6 +891,10 @@ static bool version_is_sound(const struct meta_namespace *ns, const struct meta_
     if ((version->file.flags & (META_FILE_NAMELESS | META_FILE_EXPIRING)) != 0)
         return path == NULL && version->trash == 0;
     if (version->version > ns->sequence || version->serial > ns->sequence || path == NULL)
+        return false;
+    const struct meta_version *file = is_alias(version) ? meta_namespace_entry(ns, version->entry) : NULL;
+
+    if (is_alias(version) && (version->trash != 0 || file == NULL || file->trash != 0))
         return false;
     if (version->trash == 0)
         return path->current == version->number && path->height != 0;
@@ -948,7 +958,7 @@ bool meta_namespace_is_sound(const struct meta_namespace *ns)
     const struct meta_version *version;
 
     if (!meta_paths_is_sound(&ns->paths) || !meta_index_is_sound(&ns->files) || !meta_index_is_sound(&ns->entries) ||
-        !folders_are_sound(ns))
+        !meta_index_is_sound(&ns->aliases) || !folders_are_sound(ns))
         return false;
     while ((version = meta_namespace_each(ns, &number)) != NULL) {
         const struct meta_path *path = meta_version_path(ns, version);

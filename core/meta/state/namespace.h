@@ -51,6 +51,9 @@ struct meta_file {
 /* It has expired, but layouts have some of its blocks. size_bytes counts those that are left, and the numbers of the others are 0. */
 #define META_FILE_NAMELESS 16u
 #define META_FILE_SEALED 32u /* the blocks that were uploaded for it are sealed (core/base/seal.h) */
+#define META_FILE_SLICED 64u /* it has a tree of slices (trees.h); its `blocks` are those that were uploaded for it */
+/* A further name of the current version that has the same entry. It has no content, and is never in the trash. */
+#define META_FILE_ALIAS 128u
 
 /* The number of a block in the block map; `index` is below blocks_count. */
 static inline uint32_t meta_file_at(const struct meta_file *file, uint32_t index)
@@ -89,8 +92,22 @@ struct meta_version {
 #define META_VERSION_RESERVED 1u /* CREATE made it; while it is current, only the holders of its reservation see it */
 #define META_VERSION_HIDDEN 2u   /* in the trash only for sessions that pin it: not listed, and not restorable */
 #define META_VERSION_SPILLED 4u  /* a writer's uncommitted data: hidden, and never the content of its entry */
-#define META_VERSION_NEWEST 8u   /* the index of entries leads to it */
+#define META_VERSION_NEWEST 8u   /* the index of entries, or of aliases, leads to it */
 #define META_VERSION_SEEN 16u    /* a client that cannot pin it has looked it up; not journaled */
+#define META_VERSION_FIFO 32u
+#define META_VERSION_SOCKET 64u
+
+/* Not a symbolic link, FIFO or socket. */
+static inline bool meta_version_is_regular(const struct meta_version *version)
+{
+    return (version->file.flags & META_FILE_LINK) == 0 &&
+           (version->marks & (META_VERSION_FIFO | META_VERSION_SOCKET)) == 0;
+}
+
+static inline bool meta_version_is_sliced(const struct meta_version *version)
+{
+    return (version->file.flags & META_FILE_SLICED) != 0;
+}
 
 static inline bool meta_version_is_reserved(const struct meta_version *version)
 {
@@ -132,6 +149,7 @@ struct meta_namespace {
     struct meta_pool trash;
     struct meta_index files;   /* file id -> version */
     struct meta_index entries; /* entry -> its newest version; empty during a replay */
+    struct meta_index aliases; /* entry -> all its aliases; the same */
     struct dfs_heap due;       /* meta_trash.by_due */
     uint64_t sequence;         /* the newest version number given */
     uint64_t trash_bytes;      /* the sum of the sizes of the versions in the trash */
@@ -171,6 +189,11 @@ struct meta_version *meta_namespace_file(const struct meta_namespace *ns, const 
 
 /* The newest version of a file: the current one, or the last one in the trash. NULL: there is none. */
 struct meta_version *meta_namespace_entry(const struct meta_namespace *ns, uint64_t entry);
+/* The next alias of an entry; begin with NULL. The order differs between servers. NULL: there are no more. */
+struct meta_version *meta_namespace_alias(const struct meta_namespace *ns, uint64_t entry,
+                                          const struct meta_version *after);
+/* The number of aliases that lead to this version. */
+uint32_t meta_version_aliases(const struct meta_namespace *ns, const struct meta_version *version);
 
 static inline struct meta_version *meta_version_at(const struct meta_namespace *ns, meta_version_no number)
 {
@@ -182,10 +205,13 @@ static inline struct meta_trash *meta_trash_at(const struct meta_namespace *ns, 
     return meta_pool_at(&ns->trash, number);
 }
 
-/* NULL: only trash. */
+/* The file that the name leads to, through an alias too. NULL: only trash. Not during a replay. */
 static inline struct meta_version *meta_path_current(const struct meta_namespace *ns, const struct meta_path *path)
 {
-    return path->current == 0 ? NULL : meta_version_at(ns, path->current);
+    struct meta_version *version = path->current == 0 ? NULL : meta_version_at(ns, path->current);
+
+    return version != NULL && (version->file.flags & META_FILE_ALIAS) != 0 ? meta_namespace_entry(ns, version->entry)
+                                                                           : version;
 }
 
 /* NULL: nowhere yet. */
@@ -252,6 +278,9 @@ void meta_namespace_folder_place(struct meta_namespace *ns, struct meta_folder *
 
 /* The place that a path names. Folders that are missing are added, with numbers that follow from their paths: for records that name whole paths. */
 struct meta_place meta_namespace_make(struct meta_namespace *ns, const char *path, size_t path_bytes);
+
+/* A version in the trash is hidden, and can never be restored. */
+void meta_namespace_hide(struct meta_namespace *ns, struct meta_version *version);
 
 /* Another time at which a version in the trash may expire. */
 void meta_namespace_due_set(struct meta_namespace *ns, const struct meta_version *version, dfs_time_ns due);

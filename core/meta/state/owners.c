@@ -2,19 +2,22 @@
 
 #include "core/base/assert.h"
 #include "core/base/hash.h"
+#include "core/base/mem.h"
 
-static uint64_t hash_of_three(uint32_t mode, uint32_t uid, uint32_t gid)
+#include <string.h>
+
+static uint64_t hash_of_fields(const struct meta_owners *owners, const struct meta_owner *at, const char *xattrs)
 {
-    const uint32_t three[3] = {mode, uid, gid};
+    const uint32_t three[3] = {at->mode, at->uid, at->gid};
 
-    return dfs_hash64(0, three, sizeof three);
+    return dfs_hash64(dfs_hash64(owners->seed, three, sizeof three), xattrs, at->xattrs_bytes);
 }
 
 static uint64_t hash_of(const void *owner, uint32_t number)
 {
     const struct meta_owner *at = meta_owner_at(owner, number);
 
-    return hash_of_three(at->mode, at->uid, at->gid);
+    return hash_of_fields(owner, at, at->xattrs);
 }
 
 static uint32_t *chain_of(const void *owner, uint32_t number)
@@ -25,8 +28,9 @@ static uint32_t *chain_of(const void *owner, uint32_t number)
     return &at->chain;
 }
 
-void meta_owners_init(struct meta_owners *owners)
+void meta_owners_init(struct meta_owners *owners, uint64_t seed)
 {
+    *owners = (struct meta_owners){.seed = seed};
     meta_pool_init(&owners->pool, sizeof(struct meta_owner));
     meta_index_init(&owners->index, owners, hash_of, chain_of);
 }
@@ -38,15 +42,20 @@ void meta_owners_close(struct meta_owners *owners)
     meta_pool_close(&owners->pool);
 }
 
-uint32_t meta_owners_take(struct meta_owners *owners, uint32_t mode, uint32_t uid, uint32_t gid)
+uint32_t meta_owners_take(struct meta_owners *owners, const struct meta_attributes *attributes)
 {
-    const uint64_t hash = hash_of_three(mode, uid, gid);
+    const uint32_t bytes = attributes->xattrs_bytes;
+    const struct meta_owner wanted = {
+        .xattrs_bytes = bytes, .mode = attributes->mode, .uid = attributes->uid, .gid = attributes->gid, .holders = 1};
+    const uint64_t hash = hash_of_fields(owners, &wanted, attributes->xattrs);
     uint32_t number = meta_index_first(&owners->index, hash);
     struct meta_owner *at;
 
+    owners->xattrs_bytes += bytes;
     while (number != 0) {
         at = meta_pool_at(&owners->pool, number);
-        if (at->mode == mode && at->uid == uid && at->gid == gid) {
+        if (at->mode == wanted.mode && at->uid == wanted.uid && at->gid == wanted.gid && at->xattrs_bytes == bytes &&
+            (bytes == 0 || memcmp(at->xattrs, attributes->xattrs, bytes) == 0)) {
             at->holders++;
             return number;
         }
@@ -54,7 +63,9 @@ uint32_t meta_owners_take(struct meta_owners *owners, uint32_t mode, uint32_t ui
     }
     number = meta_pool_take(&owners->pool);
     at = meta_pool_at(&owners->pool, number);
-    *at = (struct meta_owner){.mode = mode, .uid = uid, .gid = gid, .holders = 1};
+    *at = wanted;
+    if (bytes > 0)
+        at->xattrs = memcpy(dfs_alloc(bytes), attributes->xattrs, bytes);
     meta_index_add(&owners->index, hash, number);
     return number;
 }
@@ -64,13 +75,16 @@ void meta_owners_give(struct meta_owners *owners, uint32_t number)
     struct meta_owner *at = meta_pool_at(&owners->pool, number);
 
     DFS_ASSERT(at->holders > 0);
+    owners->xattrs_bytes -= at->xattrs_bytes;
     if (--at->holders > 0)
         return;
     meta_index_remove(&owners->index, hash_of(owners, number), number);
+    dfs_free(at->xattrs);
     meta_pool_give(&owners->pool, number);
 }
 
 uint64_t meta_owners_bytes(const struct meta_owners *owners)
 {
-    return meta_pool_bytes(&owners->pool) + (uint64_t)owners->index.room * sizeof owners->index.heads[0];
+    return meta_pool_bytes(&owners->pool) + owners->xattrs_bytes +
+           (uint64_t)owners->index.room * sizeof owners->index.heads[0];
 }

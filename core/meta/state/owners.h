@@ -1,5 +1,5 @@
 /*
- * owners.h - mode and owner of files. Many files have the same, so each version has the number of an entry here.
+ * owners.h - mode, owner and extended attributes of files. Many files have the same, so each version has the number of an entry here.
  */
 #ifndef DFS_CORE_META_STATE_OWNERS_H
 #define DFS_CORE_META_STATE_OWNERS_H
@@ -16,13 +16,17 @@
 
 /* What programs may set of a file or a folder. */
 struct meta_attributes {
-    uint64_t modified_ns; /* wall, since 1970 */
-    uint32_t mode;        /* permission bits, up to 07777 */
+    uint64_t modified_ns; /* wall, since 1970; an int64_t */
+    const char *xattrs;   /* core/wire/xattrs.h; not terminated */
+    uint32_t xattrs_bytes;
+    uint32_t mode; /* permission bits, up to 07777 */
     uint32_t uid;
     uint32_t gid;
 };
 
 struct meta_owner {
+    char *xattrs;
+    uint32_t xattrs_bytes;
     uint32_t mode;
     uint32_t uid;
     uint32_t gid;
@@ -33,13 +37,15 @@ struct meta_owner {
 struct meta_owners {
     struct meta_pool pool;
     struct meta_index index;
+    uint64_t seed;
+    uint64_t xattrs_bytes; /* once for each holder, as a checkpoint has them */
 };
 
-void meta_owners_init(struct meta_owners *owners);
-void meta_owners_close(struct meta_owners *owners); /* all were given back */
+void meta_owners_init(struct meta_owners *owners, uint64_t seed); /* a secret from clients */
+void meta_owners_close(struct meta_owners *owners);               /* all were given back */
 
-/* The number of these three, held once more. Give it back. */
-uint32_t meta_owners_take(struct meta_owners *owners, uint32_t mode, uint32_t uid, uint32_t gid);
+/* The number of a copy of all but the time, held once more. Give it back. */
+uint32_t meta_owners_take(struct meta_owners *owners, const struct meta_attributes *attributes);
 void meta_owners_give(struct meta_owners *owners, uint32_t number);
 
 static inline const struct meta_owner *meta_owner_at(const struct meta_owners *owners, uint32_t number)

@@ -57,6 +57,8 @@ struct meta_vain_copy {
     uint16_t node;
 };
 
+struct dfs_w_patch;
+
 struct meta_upload {
     struct dfs_id file;
     struct dfs_id operation;
@@ -80,6 +82,10 @@ struct meta_upload {
     uint8_t durability;
     uint8_t copies_wanted;
     bool composed; /* it has new blocks of a file, of any lengths; the commit says which blocks the file consists of */
+    bool is_patch; /* the commit says where in the file its bytes go (requests/patch.h) */
+    bool is_overtaken; /* its session has committed a later upload to the same entry */
+    struct dfs_w_patch *patches;
+    uint32_t patches_count;
     bool
         answers_early; /* its client is told of a majority of copies while others are on their way (DFS_GRANT_WRITE_QUORUM) */
     uint32_t secret;     /* the client seals its blocks with a key that comes from this data secret; 0: it does not */

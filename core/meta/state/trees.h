@@ -1,0 +1,111 @@
+/*
+ * trees.h - the content of sliced versions: B-trees of slices by offset. What no slice covers is a hole.
+ *
+ * Pages are immutable and shared between versions, so a small change to a large file costs a few of them, in memory
+ * and in the journal. A page is *pending* until a tree leads to it: it has only the names of its blocks or children,
+ * which a replay may not have met yet.
+ */
+#ifndef DFS_CORE_META_STATE_TREES_H
+#define DFS_CORE_META_STATE_TREES_H
+
+#include "core/base/avl.h"
+#include "core/base/list.h"
+#include "core/meta/journal/record.h"
+#include "core/meta/state/layouts.h"
+
+struct meta_slice {
+    uint64_t offset; /* in the file */
+    uint32_t skip;   /* in the block's plain bytes */
+    uint32_t length;
+    meta_block_no block;
+};
+
+struct meta_sums {
+    uint64_t slices;
+    uint64_t data_bytes;
+    uint64_t async_bytes; /* of these, in blocks that were stored without a sync */
+};
+
+struct meta_page {
+    struct dfs_avl_node by_id;
+    struct dfs_list pending;
+    uint64_t id;
+    uint32_t level; /* 0: a leaf */
+    uint32_t count;
+    uint32_t holders; /* pages and trees; 0: it is pending */
+    uint64_t from;    /* the first slice below it begins here, and the last ends at `to` */
+    uint64_t to;
+    struct meta_sums sums;
+    struct meta_slice *slices; /* of a leaf */
+    struct meta_page **children;
+    void *names; /* while pending: the record's pieces or children */
+};
+
+/* What has changed since compaction was last suggested. Only the leader knows it. */
+struct meta_debt {
+    uint64_t slices;
+    uint64_t dead_bytes;
+};
+
+struct meta_tree {
+    struct dfs_avl_node by_version;
+    meta_version_no version;
+    uint64_t root_id;       /* 0: the version is one hole */
+    struct meta_page *root; /* NULL also until it is resolved */
+    struct meta_debt debt;
+};
+
+struct meta_trees {
+    const struct meta_namespace *ns;
+    const struct meta_blockmap *map;
+    struct meta_layouts *layouts; /* counts the holders of blocks */
+    struct dfs_avl trees;
+    struct dfs_avl pages;
+    struct dfs_list pending;
+    uint64_t items;  /* of all pages */
+    uint64_t newest; /* the highest page ID so far */
+};
+
+/* Blocks that have lost a holder, possibly several times. The caller frees `at`. */
+struct meta_released {
+    meta_block_no *at;
+    uint32_t count;
+};
+
+void meta_trees_init(struct meta_trees *trees, const struct meta_namespace *ns, const struct meta_blockmap *map,
+                     struct meta_layouts *layouts);
+void meta_trees_close(struct meta_trees *trees);           /* before the layouts */
+uint64_t meta_trees_bytes(const struct meta_trees *trees); /* at least what they take in memory or in a checkpoint */
+
+/* These return NULL if there is none. */
+struct meta_tree *meta_trees_find(const struct meta_trees *trees, meta_version_no version);
+const struct meta_page *meta_trees_page_from(const struct meta_trees *trees, uint64_t id); /* this ID or the next */
+
+/* Adds a pending page, unless it is known. false: the record is malformed. */
+bool meta_trees_add_page(struct meta_trees *trees, const struct meta_r_page *record) DFS_MUST_CHECK;
+void meta_trees_drop_pending(struct meta_trees *trees);
+
+/* Gives the version a tree, or another root, which takes effect with meta_trees_resolve. */
+struct meta_tree *meta_trees_assign(struct meta_trees *trees, meta_version_no version, uint64_t root_id);
+/* false: a page or block is missing, slices are out of order, or no other tree holds the previous root. */
+bool meta_trees_resolve(struct meta_trees *trees, struct meta_tree *tree) DFS_MUST_CHECK;
+void meta_trees_drop(struct meta_trees *trees, struct meta_tree *tree, struct meta_released *released);
+
+/* The leaf with the first slice that ends after `offset`, and that slice's place in it. NULL: there is none. */
+const struct meta_page *meta_page_seek(const struct meta_page *root, uint64_t offset, uint32_t *ret_place);
+const struct meta_slice *meta_page_slice(const struct meta_page *root, uint64_t index); /* below sums.slices */
+
+/* The slice as records have it. */
+struct dfs_w_piece meta_slice_piece(const struct meta_blockmap *map, const struct meta_slice *slice);
+struct meta_sums meta_slice_sums(const struct meta_blockmap *map, const struct meta_slice *slice);
+void meta_sums_add(struct meta_sums *sums, struct meta_sums more);
+
+static inline uint64_t meta_slice_end(const struct meta_slice *slice)
+{
+    return slice->offset + slice->length;
+}
+
+/* The part within from..to, which must overlap it. */
+struct meta_slice meta_slice_clip(struct meta_slice slice, uint64_t from, uint64_t to);
+
+#endif
