@@ -14,9 +14,18 @@ static uint64_t mix(uint64_t *state)
     return z ^ z >> 31;
 }
 
+/* New statuses and kinds must not change the samples, or the goldens of released messages would prove nothing. */
+static uint64_t sample_max(const struct dfs_field *field)
+{
+    if (field->max == DFS_STATUS_COUNT - 1)
+        return DFS_LOCKED;
+    return field->max == DFS_KIND_LAST && field->min == 0 && strcmp(field->name, "kind") == 0 ? DFS_KIND_LINK
+                                                                                              : field->max;
+}
+
 static void fill_number(const struct dfs_field *field, uint8_t *at, uint64_t draw)
 {
-    const uint64_t span = field->max - field->min;
+    const uint64_t span = sample_max(field) - field->min;
     const uint64_t value = field->min + (span == UINT64_MAX ? draw : draw % (span + 1));
     const uint8_t one = (uint8_t)value;
     const uint16_t two = (uint16_t)value;

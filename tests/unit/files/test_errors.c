@@ -82,7 +82,7 @@ static void a_rename_without_replace_respects_a_file_that_is_not_stored_yet(void
     assert_ok(host_put(ann, "old", "old"));
     assert_ok(host_open(ann, "new", RIG_WRITES | RIG_CREATES, &file));
     assert_ok(host_write(&file, 0, "new", 3));
-    assert_status(run(DFS_FILES_RENAME, dfs_files_rename, DFS_NODE_ROOT, "old", DFS_NODE_ROOT, "new", true),
+    assert_status(run(DFS_FILES_RENAME, dfs_files_rename, DFS_NODE_ROOT, "old", DFS_NODE_ROOT, "new", true, false),
                   DFS_EXISTS);
     assert_ok(host_close(&file));
     assert_string_equal(host_get(bob, "old"), "old");

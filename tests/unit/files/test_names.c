@@ -376,13 +376,13 @@ static void a_newline_does_not_lead_to_the_name_without_it(void **state)
     assert_ok(host_put(ann, "a", "precious"));
     assert_ok(host_put(ann, "b", "other"));
     assert_string_equal(host_get(ann, "a\n"), "[NOT_FOUND]");
-    assert_status(host_put(ann, "a\n", "new"), DFS_BAD_REQUEST);
-    assert_status(host_put(ann, "c\n", "new"), DFS_BAD_REQUEST);
-    assert_status(host_make_folder(ann, "c\n"), DFS_BAD_REQUEST);
-    assert_status(host_rename(ann, "b", "a\n"), DFS_BAD_REQUEST);
-    assert_status(host_rename(ann, "a\n", "c"), DFS_PRECONDITION_FAILED);
-    assert_status(host_remove(ann, "a\n"), DFS_PRECONDITION_FAILED);
-    assert_string_equal(list(bob, ""), "a b ");
+    assert_status(host_remove(ann, "a\n"), DFS_NOT_FOUND);
+    assert_ok(host_put(ann, "a\n", "new"));
+    assert_ok(host_make_folder(ann, "c\n"));
+    assert_string_equal(list(bob, ""), "a a\n b c\n ");
+    assert_ok(host_rename(ann, "b", "a\n"));
+    assert_string_equal(host_get(bob, "a\n"), "other");
+    assert_ok(host_remove(bob, "a\n"));
     assert_string_equal(host_get(bob, "a"), "precious");
 }
 

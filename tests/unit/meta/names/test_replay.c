@@ -56,6 +56,8 @@ static size_t say_attributes(char *text, size_t at, const struct meta_attributes
 {
     SAY(text, at, " %o %x %x %llu", attributes->mode, attributes->uid, attributes->gid,
         (unsigned long long)attributes->modified_ns);
+    if (attributes->xattrs_bytes > 0)
+        SAY(text, at, " %.*s", (int)attributes->xattrs_bytes, attributes->xattrs);
     return at;
 }
 
@@ -70,6 +72,8 @@ static size_t say_version(char *text, size_t at, const struct meta_version *vers
     at = say_path(text, at, meta_version_path(r.n.meta->ns, version));
     at = say_attributes(text, at, &attributes);
     SAY(text, at, " %u %llu", version->changed_s, (unsigned long long)meta_version_removed_ms(r.n.meta->ns, version));
+    SAY(text, at, " flags %x regular %d aliases %u", version->file.flags, meta_version_is_regular(version),
+        meta_version_aliases(r.n.meta->ns, version));
     if ((version->file.flags & META_FILE_LINK) != 0)
         SAY(text, at, " to %.*s", (int)version->size_bytes, version->file.blocks.target);
     for (uint32_t i = 0; i < meta_version_blocks(r.n.meta, version); i++) {
@@ -214,6 +218,56 @@ static void compose(struct dfs_text path, struct dfs_text from)
     crig_send(&r, ann, DFS_MSG_PUT_COMMIT, &commit);
 }
 
+/* The content of another file, with holes. */
+static void punch(struct dfs_text path, struct dfs_text from)
+{
+    const struct meta_version *version = meta_namespace_current(r.n.meta->ns, from.at, from.count);
+    struct dfs_w_patch holes[20];
+    struct dfs_m_put_commit commit = {.is_extended = true, .last = 1, .patches = holes, .patches_count = draw(20)};
+
+    if (version == NULL)
+        return;
+    commit.edit = (struct dfs_w_edit){.base = version->file.id, .keep_bytes = SMALL_BYTES, .least_bytes = SMALL_BYTES};
+    for (uint32_t i = 0, at = 0; i < commit.patches_count; i++, at += 1 + draw(4000))
+        holes[i] = (struct dfs_w_patch){at, at + 1, DFS_PATCH_HOLE};
+    crig_send(
+        &r, ann, DFS_MSG_PUT_OPEN,
+        &(struct dfs_m_put_open){.is_extended = true, .operation = crig_operation(&r), .path = path, .is_patch = 1});
+    const struct fake_message in = answer();
+
+    if (in.number != DFS_MSG_PUT_PLAN)
+        return;
+    commit.file = in.body->put_plan.file;
+    commit.epoch = in.body->put_plan.epoch;
+    crig_send(&r, ann, DFS_MSG_PUT_COMMIT, &commit);
+}
+
+static void change_of_version_6(void)
+{
+    char texts[2][8];
+    const struct dfs_text path = text_draw(texts[0]);
+    const struct dfs_text other = text_draw(texts[1]);
+    const struct dfs_id operation = crig_operation(&r);
+    const uint32_t choice = draw(10);
+
+    if (choice < 4)
+        crig_send(&r, ann, DFS_MSG_LINK, &(struct dfs_m_link){.operation = operation, .path = path, .to_path = other});
+    else if (choice < 6)
+        crig_send(&r, ann, DFS_MSG_EXCHANGE,
+                  &(struct dfs_m_exchange){.operation = operation, .path = path, .to_path = other});
+    else if (choice == 6)
+        crig_send(&r, ann, DFS_MSG_MAKE_SPECIAL,
+                  &(struct dfs_m_make_special){.operation = operation, .path = path, .kind = DFS_KIND_FIFO});
+    else if (choice == 7)
+        crig_send(&r, ann, DFS_MSG_SET_XATTR,
+                  &(struct dfs_m_set_xattr){.operation = operation,
+                                            .path = path,
+                                            .action = (uint8_t)draw(4),
+                                            .xattr = dfs_text_of("757365722e61=00;")});
+    else
+        punch(path, other);
+}
+
 static void change(void)
 {
     char texts[2][8];
@@ -302,6 +356,7 @@ static void changes_run(unsigned rounds)
             meta_checkpoint_ask(r.n.meta);
         for (unsigned i = draw(60); i > 0; i--) {
             change();
+            change_of_version_6();
             for (unsigned k = draw(4); k > 0; k--)
                 (void)fake_disk_one(&r.n.f);
             while (crig_answer(&r, ann).number != 0)
@@ -316,6 +371,8 @@ static void begin(uint32_t seed)
     crig_init(&r);
     r.n.config.bounds.checkpoint_piece = 65;
     r.n.config.bounds.checkpoint_extents = 1;
+    r.n.config.bounds.page_items = 8;
+    r.n.config.initial_features = DFS_FEATURES_ALL;
     crig_start(&r, 4);
     ann = crig_client(&r, 1, "rw:/");
     random_state = seed;

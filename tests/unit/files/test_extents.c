@@ -1,0 +1,163 @@
+/*
+ * Random writes, holes and truncations of one sliced file, compared with a model, while it is compacted and the
+ * metadata server restarts from checkpoints. DFS_FILES_SEEDS chooses the seeds.
+ */
+#include "tests/support/files_test.h"
+
+#include "core/base/minmax.h"
+#include "core/meta/persist/slices.h"
+
+#define SEEDS 8
+#define OPERATIONS 400
+#define FILE_BYTES 600000
+#define PAGE_ITEMS 8
+
+static uint8_t model[FILE_BYTES];
+static uint64_t model_bytes;
+static uint64_t seed;
+static uint64_t drawn;
+
+static uint64_t draw(uint64_t below)
+{
+    return sim_below(sim_prf(seed, 1, ++drawn), below);
+}
+
+static const struct dfs_meta *server(void)
+{
+    return sim_host_machine(r.cluster->meta.host);
+}
+
+static void assert_balanced(const struct meta_page *page, bool is_last)
+{
+    assert_in_range(page->count, is_last ? 1 : PAGE_ITEMS / 2, PAGE_ITEMS);
+    for (uint32_t i = 0; page->level > 0 && i < page->count; i++)
+        assert_balanced(page->children[i], is_last && i + 1 == page->count);
+}
+
+static uint64_t seek(const struct host_file *file, uint64_t offset, bool wants_hole)
+{
+    const struct dfs_files_seek wanted = {file->handle, offset, wants_hole};
+    struct host_ask *ask = host_begin(file->host, DFS_FILES_SEEK, &wanted, sizeof wanted);
+
+    host_wait(ask);
+    const uint64_t found = ask->count;
+
+    assert_ok(host_end(ask));
+    return dfs_min(found, model_bytes);
+}
+
+static void assert_next_hole_is_zeros(const struct host_file *file, uint64_t offset)
+{
+    static const uint8_t zeros[FILE_BYTES];
+    const uint64_t from = seek(file, offset, true);
+
+    assert_memory_equal(model + from, zeros, seek(file, from, false) - from);
+}
+
+static void change(const struct host_file *file)
+{
+    const uint64_t offset = draw(FILE_BYTES);
+    const uint64_t bytes = dfs_min(1 + draw(draw(8) == 0 ? 40000 : 2000), FILE_BYTES - offset);
+    const struct dfs_files_set punch = {.node = file->node,
+                                        .handle = file->handle,
+                                        .sets = DFS_FILES_SETS_SIZE,
+                                        .only_extends = true,
+                                        .zeros = {offset, offset + bytes}};
+    const uint64_t choice = draw(100);
+
+    if (choice == 0) {
+        assert_ok(host_cut(file, offset));
+        memset(model + offset, 0, FILE_BYTES - offset);
+        model_bytes = offset;
+    } else if (choice < 15) {
+        assert_ok(host_end(host_begin(file->host, DFS_FILES_SET_ATTRIBUTES, &punch, sizeof punch)));
+        memset(model + offset, 0, bytes);
+    } else {
+        bytes_make(model + offset, bytes, (uint32_t)drawn);
+        assert_ok(host_write(file, offset, model + offset, bytes));
+        model_bytes = dfs_max(model_bytes, offset + bytes);
+    }
+}
+
+static void start(void)
+{
+    const struct dfs_m_features enable = {DFS_FEATURES_ALL};
+
+    files_rig_init(&r, seed);
+    r.config.is_mount = seed % 4 != 0;
+    r.config.durability = draw(3) == 0 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
+    r.config.bounds.patches = draw(2) == 0 ? 4 : DFS_PATCHES_MAX;
+    r.config.bounds.compact = draw(2) == 0 ? 10000 : FILE_BYTES;
+    r.options.settings.data_transport =
+        draw(2) == 0 ? DFS_SETTING_DATA_TRANSPORT_SEALED : DFS_SETTING_DATA_TRANSPORT_TLS;
+    r.options.settings.checkpoint_every_bytes = 20000;
+    r.options.settings.trash_keep_ns = DFS_SECONDS;
+    r.options.bounds.meta_page_items = PAGE_ITEMS;
+    r.options.bounds.meta_fragments = 16;
+    r.options.bounds.meta_checkpoint_piece = 500;
+    files_rig_start(&r);
+    assert_ok(host_end(host_begin(ann, DFS_CLIENT_FEATURES, &enable, sizeof enable)));
+    memset(model, 0, sizeof model);
+    model_bytes = draw(FILE_BYTES);
+    bytes_make(model, model_bytes, 0);
+    put_bytes(ann, "f", model, model_bytes);
+}
+
+static void commit_and_compare(const struct host_file *file)
+{
+    assert_ok(draw(2) == 0 ? host_sync(file) : host_flush(file));
+    if (draw(8) != 0)
+        return;
+    assert_stored(bob, "f", model, model_bytes);
+    const struct meta_version *version = meta_namespace_current(server()->ns, "f", 1);
+
+    if (meta_version_is_sliced(version) && meta_version_root(server(), version) != NULL)
+        assert_balanced(meta_version_root(server(), version), true);
+}
+
+static void run(void)
+{
+    struct host_file file;
+
+    start();
+    assert_ok(host_open(ann, "f", RIG_WRITES, &file));
+    for (unsigned i = 0; i < OPERATIONS; i++) {
+        change(&file);
+        assert_next_hole_is_zeros(&file, draw(FILE_BYTES));
+        if (draw(3) == 0)
+            commit_and_compare(&file);
+        if (draw(50) == 0)
+            assert_has(&file, model, model_bytes);
+        if (draw(100) == 0) {
+            files_rig_server_blinks(&r.cluster->meta, 100 * DFS_MILLISECONDS);
+            files_rig_pass(&r, 5 * DFS_SECONDS);
+        }
+    }
+    assert_ok(host_close(&file));
+    files_rig_pass(&r, 20 * DFS_SECONDS);
+    assert_stored(bob, "f", model, model_bytes);
+    assert_ok(host_put(ann, "f", ""));
+    files_rig_pass(&r, 90 * DFS_SECONDS);
+    assert_int_equal(server()->trees->pages.count, 0);
+    assert_int_equal(server()->map->blocks.count, 0);
+    files_rig_close(&r);
+}
+
+static void a_sliced_file_matches_the_model_and_leaves_nothing_behind(void **state)
+{
+    uint64_t last;
+
+    (void)state;
+    for (seeds_read(SEEDS, &seed, &last); seed <= last; seed++) {
+        print_message("seed %llu\n", (unsigned long long)seed);
+        drawn = 0;
+        run();
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_sliced_file_matches_the_model_and_leaves_nothing_behind)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
