@@ -630,9 +630,19 @@ static bool has_true_size(int fd, off_t at, const struct stat *stat)
 
 uint64_t dfs_local_time_ns(const struct timespec *time)
 {
-    if (time->tv_sec >= (time_t)(INT64_MAX / DFS_SECONDS))
-        return INT64_MAX / DFS_SECONDS * DFS_SECONDS;
-    return time->tv_sec < 0 ? 0 : (uint64_t)time->tv_sec * DFS_SECONDS + (uint64_t)time->tv_nsec;
+    const int64_t limit = INT64_MAX / DFS_SECONDS;
+
+    if (time->tv_sec >= limit || time->tv_sec < -limit)
+        return (uint64_t)(time->tv_sec < 0 ? -limit : limit) * DFS_SECONDS;
+    return (uint64_t)time->tv_sec * DFS_SECONDS + (uint64_t)time->tv_nsec;
+}
+
+struct timespec dfs_local_timespec(uint64_t ns)
+{
+    const int64_t second = DFS_SECONDS;
+    const int64_t rest = (int64_t)ns % second;
+
+    return (struct timespec){.tv_sec = (int64_t)ns / second - (rest < 0), .tv_nsec = rest < 0 ? rest + second : rest};
 }
 
 static enum dfs_status source_open(struct dfs_local *local, int fd, bool own, uint64_t *ret_number,
@@ -861,8 +871,7 @@ void dfs_local_sink_attributes(struct dfs_local *local, uint64_t number, uint32_
         if (mode != DFS_LOCAL_MODE_USUAL)
             handle->new_mode = mode;
         handle->has_modified = true;
-        handle->new_modified = (struct timespec){.tv_sec = (time_t)(modified_ns / DFS_SECONDS),
-                                                 .tv_nsec = (long)(modified_ns % DFS_SECONDS)};
+        handle->new_modified = dfs_local_timespec(modified_ns);
     }
     pthread_mutex_unlock(&local->mutex);
 }

@@ -69,8 +69,9 @@ enum dfs_status dfs_local_source_file(struct dfs_local *local, const char *path,
 enum dfs_status dfs_local_sink_file(struct dfs_local *local, const char *path, bool durable, char *ret_words,
                                     uint64_t *ret_number) DFS_MUST_CHECK;
 
-/* The time of a file as the cluster keeps it: nanoseconds since 1970. Clamped to the years 1970 to 2262. */
+/* The time of a file as the cluster keeps it: an int64_t of nanoseconds since 1970, clamped to about 1678 to 2262. */
 uint64_t dfs_local_time_ns(const struct timespec *time);
+struct timespec dfs_local_timespec(uint64_t ns);
 
 /* The file of a sink gets this mode and time before it takes its name. DFS_LOCAL_MODE_USUAL: the mode of the file that it replaces, or of any new one. Call
  * it before finish; for sinks that are no files it does nothing. */

@@ -42,6 +42,8 @@ int dfs_errno(enum dfs_status status)
         {DFS_IS_A_FOLDER, EISDIR},
         {DFS_NOT_EMPTY, ENOTEMPTY},
         {DFS_LOCKED, EAGAIN},
+        {DFS_TOO_MANY_LINKS, EMLINK},
+        {DFS_NO_XATTR, ENODATA},
     };
 
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)

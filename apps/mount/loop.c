@@ -201,8 +201,9 @@ static int open_session(struct mount *mount)
     char *list = session_options(mount->options);
     char *argv[] = {"mount.dfs", "-o", list, NULL};
     struct fuse_args arguments = FUSE_ARGS_INIT(3, argv);
+    const struct fuse_lowlevel_ops requests = mount_requests(mount->options);
 
-    mount->session = fuse_session_new(&arguments, &mount_requests, sizeof mount_requests, mount);
+    mount->session = fuse_session_new(&arguments, &requests, sizeof requests, mount);
     fuse_opt_free_args(&arguments);
     free(list);
     return mount->session != NULL ? 0

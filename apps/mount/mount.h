@@ -84,10 +84,10 @@ struct mount {
     uint64_t complaints; /* that were not logged since then */
 };
 
-/* Requests (requests.c) ---------------------------------------------------------------------------------------------- */
+/* Requests (requests.c, calls.c) ------------------------------------------------------------------------------------- */
 
 /* What libfuse calls for a request, on the loop. The context is the mount. */
-extern const struct fuse_lowlevel_ops mount_requests;
+struct fuse_lowlevel_ops mount_requests(const struct mount_options *options);
 
 /* A command on its way, and who waits for it. */
 struct mount_call {
@@ -97,7 +97,7 @@ struct mount_call {
     fuse_req_t request; /* NULL: mount.dfs itself has asked */
     void (*reply)(struct mount_call *call, const struct dfs_files_result *result);
     struct fuse_file_info file; /* OPEN, CREATE, OPEN_FOLDER */
-    size_t room;                /* READ_FOLDER: of the answer */
+    size_t room;                /* READ, READ_FOLDER, GET_XATTRS: of the answer */
     uint64_t offset;            /* READ, READ_FOLDER */
     bool has_attributes;        /* READ_FOLDER: the kernel wants them */
     void *ctx;                  /* for `reply` */
@@ -105,6 +105,8 @@ struct mount_call {
     struct dfs_list interrupted;
     pid_t thread;      /* that has received a signal */
     bool is_lock_wait; /* any signal ends it */
+
+    char xattr[DFS_XATTR_NAME_BYTES_MAX + 1]; /* GET_XATTRS: the wanted name */
 };
 
 /* Makes a call, and gives it to the machine. `reply` is called during this or a later step; then the call is freed. */

@@ -30,6 +30,7 @@ enum {
     CACHE_SIZE,
     WRITEBACK,
     TIMED_COMMIT,
+    XATTRS,
     FOREGROUND,
     KERNEL,
     ENV_FILE,
@@ -62,6 +63,7 @@ static const struct dfs_option list[] = {
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
                       "which writes become visible to other hosts within 5 s\n"
                       "even if the file stays open; default: appends"},
+    [XATTRS] = {"xattrs", 0, NULL, "support user.* extended attributes; slows down small writes"},
     [FOREGROUND] = {"foreground", 0, NULL, "stay in the foreground and log to standard error"},
     [KERNEL] = {"options", 'o', "LIST", "mount(8) options, such as ro,uid=1000,allow_other"},
     [ENV_FILE] = {"env-file", 0, "FILE",
@@ -206,6 +208,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
         return -1;
     case TIMED_COMMIT:
         return take_timed_commit(options, value);
+    case XATTRS:
+        options->has_xattrs = true;
+        return -1;
     case FOREGROUND:
         options->foreground = true;
         return -1;

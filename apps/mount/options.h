@@ -30,6 +30,7 @@ struct mount_options {
     bool foreground;
     bool writeback;
     bool commits_all_by_time;
+    bool has_xattrs;
     bool no_atime;
     bool only_checks;            /* mount(8) --fake */
     struct dfs_conf_text kernel; /* options for the kernel and libfuse, with commas between */

@@ -641,11 +641,14 @@ static void a_source_is_not_found_as_a_sink_nor_the_reverse(void **state)
     assert_int_equal(finish(12345, true), DFS_NOT_FOUND);
 }
 
-static void times_of_files_before_1970_become_0(void **state)
+static void times_of_files_are_signed_and_clamped(void **state)
 {
     (void)state;
     assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = 2, .tv_nsec = 5}), 2000000005);
-    assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = -2, .tv_nsec = 5}), 0);
+    assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = -2, .tv_nsec = 5}), -1999999995);
+    assert_int_equal(dfs_local_timespec((uint64_t)-1999999995).tv_sec, -2);
+    assert_int_equal(dfs_local_timespec((uint64_t)-1999999995).tv_nsec, 5);
+    assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = -20000000000}), -9223372036000000000);
     assert_int_equal(dfs_local_time_ns(&(struct timespec){.tv_sec = 20000000000}), 9223372036 * DFS_SECONDS);
 }
 
@@ -674,7 +677,7 @@ int main(void)
         TEST(a_full_pipe_does_not_delay_the_end),
         TEST(the_program_may_read_and_write_by_functions),
         TEST(a_source_is_not_found_as_a_sink_nor_the_reverse),
-        TEST(times_of_files_before_1970_become_0),
+        TEST(times_of_files_are_signed_and_clamped),
     };
 
     return cmocka_run_group_tests_name("net_real/local", tests, set_up_group, tear_down_group);

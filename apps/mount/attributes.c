@@ -1,0 +1,121 @@
+/* stat, chmod, chown, truncate, utimensat and statfs. */
+#include "apps/mount/requests.h"
+
+#include <limits.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+/* Both f_frsize and f_bsize of statfs: many programs multiply the counts by the latter. */
+#define SPACE_UNIT_BYTES 4096
+
+static mode_t type_of(enum dfs_kind kind)
+{
+    static const mode_t types[] = {[DFS_KIND_FILE] = S_IFREG,
+                                   [DFS_KIND_FOLDER] = S_IFDIR,
+                                   [DFS_KIND_LINK] = S_IFLNK,
+                                   [DFS_KIND_FIFO] = S_IFIFO,
+                                   [DFS_KIND_SOCKET] = S_IFSOCK};
+
+    return (size_t)kind < sizeof types / sizeof types[0] && types[kind] != 0 ? types[kind] : S_IFREG;
+}
+
+static struct stat stat_of(const struct dfs_files_attributes *from)
+{
+    return (struct stat){.st_ino = from->entry,
+                         .st_mode = type_of(from->kind) | (from->mode & 07777),
+                         .st_nlink = from->links,
+                         .st_uid = from->uid,
+                         .st_gid = from->gid,
+                         .st_size = (off_t)from->size_bytes,
+                         .st_blksize = MOUNT_TRANSFER_BYTES,
+                         .st_blocks = (blkcnt_t)((from->data_bytes + 511) / 512),
+                         .st_atim = dfs_local_timespec(from->modified_ns),
+                         .st_mtim = dfs_local_timespec(from->modified_ns),
+                         .st_ctim = dfs_local_timespec(from->changed_ns)};
+}
+
+static double seconds(dfs_duration_ns ns)
+{
+    return (double)ns / (double)DFS_SECONDS;
+}
+
+struct fuse_entry_param mount_entry_of(const struct dfs_files_attributes *from)
+{
+    return (struct fuse_entry_param){.ino = from->node,
+                                     .attr = stat_of(from),
+                                     .attr_timeout = seconds(from->keep_ns),
+                                     .entry_timeout = seconds(from->name_keep_ns)};
+}
+
+static void reply_attributes(struct mount_call *call, const struct dfs_files_result *result)
+{
+    const struct stat attributes = stat_of(&result->attributes);
+
+    if (result->status != DFS_OK)
+        mount_reply_status(call, result);
+    else
+        (void)fuse_reply_attr(call->request, &attributes, seconds(result->attributes.keep_ns));
+}
+
+static void on_getattr(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file)
+{
+    const struct dfs_files_node argument = {.node = node};
+
+    (void)file;
+    mount_call_start(mount_call_of(request, reply_attributes), DFS_FILES_GET_ATTRIBUTES, &argument);
+}
+
+static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted, int sets, struct fuse_file_info *file)
+{
+    struct dfs_files_set argument = {.node = node,
+                                     .handle = file != NULL ? file->fh : 0,
+                                     .size_bytes = (uint64_t)wanted->st_size,
+                                     .attributes = {.mode = wanted->st_mode & 07777,
+                                                    .uid = wanted->st_uid,
+                                                    .gid = wanted->st_gid,
+                                                    .modified_ns = dfs_local_time_ns(&wanted->st_mtim)}};
+
+    argument.sets |= (sets & FUSE_SET_ATTR_MODE) != 0 ? DFS_SETS_MODE : 0;
+    argument.sets |= (sets & FUSE_SET_ATTR_UID) != 0 ? DFS_SETS_UID : 0;
+    argument.sets |= (sets & FUSE_SET_ATTR_GID) != 0 ? DFS_SETS_GID : 0;
+    argument.sets |= (sets & FUSE_SET_ATTR_SIZE) != 0 ? DFS_FILES_SETS_SIZE : 0;
+    argument.sets |= (sets & (FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_MTIME_NOW)) != 0 ? DFS_SETS_MODIFIED : 0;
+    if ((sets & FUSE_SET_ATTR_MTIME_NOW) != 0)
+        argument.attributes.modified_ns = dfs_real_wall();
+    if (argument.sets == 0) /* only the time of the last read, which nobody keeps */
+        on_getattr(request, node, file);
+    else
+        mount_call_start(mount_call_of(request, reply_attributes), DFS_FILES_SET_ATTRIBUTES, &argument);
+}
+
+static void reply_space(struct mount_call *call, const struct dfs_files_result *result)
+{
+    const fsblkcnt_t free = result->usable_bytes / SPACE_UNIT_BYTES;
+    const struct statvfs space = {.f_bsize = SPACE_UNIT_BYTES,
+                                  .f_frsize = SPACE_UNIT_BYTES,
+                                  .f_blocks = result->capacity_bytes / SPACE_UNIT_BYTES,
+                                  .f_bfree = free,
+                                  .f_bavail = free,
+                                  .f_files = result->files + free,
+                                  .f_ffree = free,
+                                  .f_favail = free,
+                                  .f_namemax = NAME_MAX};
+
+    if (result->status != DFS_OK)
+        mount_reply_status(call, result);
+    else
+        (void)fuse_reply_statfs(call->request, &space);
+}
+
+static void on_statfs(fuse_req_t request, fuse_ino_t node)
+{
+    (void)node;
+    mount_call_start(mount_call_of(request, reply_space), DFS_FILES_SPACE, NULL);
+}
+
+void mount_attributes_register(struct fuse_lowlevel_ops *ops)
+{
+    ops->getattr = on_getattr;
+    ops->setattr = on_setattr;
+    ops->statfs = on_statfs;
+}

@@ -1,0 +1,180 @@
+/* Commands that core/files has not answered yet, and the errno of each answer. */
+#include "apps/mount/requests.h"
+
+#include "apps/common/log.h"
+#include "core/base/mem.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* Failures of one kind are logged once in this time at the most, because each request may have one. */
+#define COMPLAIN_NS (5 * DFS_SECONDS)
+
+/* The program learns an errno only, so the log says why, unless the status is part of every day. */
+static void complain(struct mount *mount, const struct dfs_files_result *result)
+{
+    const dfs_time_ns now = dfs_real_mono();
+
+    if (mount->complained != 0 && result->status == mount->complaint &&
+        now < dfs_time_add(mount->complained, COMPLAIN_NS)) {
+        mount->complaints++;
+        return;
+    }
+    if (mount->complaints > 0)
+        dfs_log(DFS_LOG_WARNING, "failed", "%s (%llu earlier errors were not logged)", result->words,
+                (unsigned long long)mount->complaints);
+    else
+        dfs_log(DFS_LOG_WARNING, "failed", "%s", result->words);
+    mount->complained = now;
+    mount->complaint = result->status;
+    mount->complaints = 0;
+}
+
+int mount_errno(struct mount *mount, const struct dfs_files_result *result)
+{
+    const int error = dfs_errno(result->status);
+
+    if (mount->is_ending && result->status == DFS_ABORTED)
+        return ENOTCONN; /* nobody is to try again */
+    if (error == EIO || error == ENOSPC || error == EDQUOT || error == EACCES)
+        complain(mount, result);
+    return error;
+}
+
+/* Of a request with a name in it, which is what is too long or no name then. */
+static int errno_of_name(struct mount *mount, const struct dfs_files_result *result)
+{
+    if (result->status == DFS_TOO_LARGE)
+        return ENAMETOOLONG;
+    return result->status == DFS_BAD_REQUEST ? EILSEQ : mount_errno(mount, result);
+}
+
+void mount_reply_status(struct mount_call *call, const struct dfs_files_result *result)
+{
+    (void)fuse_reply_err(call->request, mount_errno(call->mount, result));
+}
+
+void mount_reply_name_status(struct mount_call *call, const struct dfs_files_result *result)
+{
+    (void)fuse_reply_err(call->request, errno_of_name(call->mount, result));
+}
+
+struct mount_call *mount_call_new(struct mount *mount, fuse_req_t request,
+                                  void (*reply)(struct mount_call *call, const struct dfs_files_result *result))
+{
+    struct mount_call *call = dfs_alloc_zero(sizeof *call);
+
+    dfs_list_init(&call->link);
+    dfs_list_init(&call->interrupted);
+    call->id = atomic_fetch_add(&mount->numbers, 1) + 1;
+    call->mount = mount;
+    call->request = request;
+    call->reply = reply;
+    return call;
+}
+
+struct mount_call *mount_call_of(fuse_req_t request,
+                                 void (*reply)(struct mount_call *call, const struct dfs_files_result *result))
+{
+    return mount_call_new(fuse_req_userdata(request), request, reply);
+}
+
+void mount_call_start(struct mount_call *call, enum dfs_files_command code, const void *argument)
+{
+    dfs_map_insert(&call->mount->calls, call);
+    dfs_list_push(&call->mount->running, &call->link);
+    if (call->request != NULL)
+        fuse_req_interrupt_func(call->request, mount_on_interrupt, call);
+    dfs_real_command(call->mount->real, call->id, (uint32_t)code, argument);
+}
+
+static bool follows_a_read(const struct mount_call *call)
+{
+    dfs_list_each(at, &call->mount->running)
+    {
+        const struct mount_call *other = dfs_container_of(at, struct mount_call, link);
+
+        if (other->node == call->node && other->offset < call->offset)
+            return true;
+    }
+    return false;
+}
+
+/* After another host has shrunk a file, the kernel takes the new size from the first short read, and fills the others
+ * with zeros. So a read beyond the end must not overtake the one that contains it. */
+static void answer_empty_reads(struct mount *mount)
+{
+    dfs_list_each(at, &mount->empty_reads)
+    {
+        struct mount_call *call = dfs_container_of(at, struct mount_call, link);
+
+        if (!follows_a_read(call)) {
+            dfs_list_remove(at);
+            (void)fuse_reply_buf(call->request, NULL, 0);
+            dfs_free(call);
+        }
+    }
+}
+
+void mount_on_answer(void *ctx, uint64_t id, const void *answer)
+{
+    const struct dfs_files_result *result = answer;
+    struct mount *mount = ctx;
+    struct mount_call *call;
+
+    if (lib_keeper_on_answer(&mount->login.keeper, id, answer))
+        return;
+    if (id == DFS_FILES_INVALIDATE) {
+        mount_invalidate(mount, result->attributes.node, result->attributes.size_bytes);
+        return;
+    }
+    call = dfs_map_remove(&mount->calls, &id);
+    if (call == NULL)
+        return;
+    dfs_list_remove(&call->link);
+    dfs_list_remove(&call->interrupted);
+    mount_login_judge(&mount->login, result->status);
+    if (call->node != 0 && result->status == DFS_OK && result->pieces_count == 0) {
+        fuse_req_interrupt_func(call->request, NULL, NULL);
+        dfs_list_push(&mount->empty_reads, &call->link);
+    } else {
+        call->reply(call, result);
+        dfs_free(call);
+    }
+    answer_empty_reads(mount);
+}
+
+void mount_calls_abort(struct mount *mount)
+{
+    struct dfs_list *link;
+
+    while ((link = dfs_list_pop(&mount->running)) != NULL) {
+        struct mount_call *call = dfs_container_of(link, struct mount_call, link);
+
+        (void)dfs_map_remove(&mount->calls, &call->id);
+        dfs_list_remove(&call->interrupted);
+        if (call->request != NULL)
+            (void)fuse_reply_err(call->request, EIO);
+        dfs_free(call);
+    }
+    answer_empty_reads(mount);
+}
+
+void mount_send_later(struct mount *mount, enum dfs_files_command code, const void *argument, size_t bytes)
+{
+    dfs_real_post(mount->real, 0, (uint32_t)code, memcpy(dfs_alloc(bytes), argument, bytes), dfs_free);
+}
+
+void mount_forget(struct mount *mount, uint64_t node, uint64_t times)
+{
+    const struct dfs_files_forget argument = {.node = node, .times = times};
+
+    mount_send_later(mount, DFS_FILES_FORGET, &argument, sizeof argument);
+}
+
+void mount_release(struct mount *mount, uint64_t handle)
+{
+    const struct dfs_files_handle argument = {.handle = handle};
+
+    mount_send_later(mount, DFS_FILES_RELEASE, &argument, sizeof argument);
+}

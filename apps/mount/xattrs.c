@@ -1,0 +1,113 @@
+/* Extended attributes. */
+#include "apps/mount/requests.h"
+
+#include "core/wire/xattrs.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/xattr.h>
+
+/* The kernel asks for "security.capability" before writes, so other namespaces must not cost a round trip. */
+static bool accept_name(fuse_req_t request, const char *name)
+{
+    const size_t prefix_bytes = strlen(DFS_XATTR_PREFIX);
+    const int error = strncmp(name, DFS_XATTR_PREFIX, prefix_bytes) != 0 ? EOPNOTSUPP
+                      : name[prefix_bytes] == '\0'                       ? EINVAL
+                                                                         : 0;
+
+    if (error != 0)
+        (void)fuse_reply_err(request, error);
+    return error == 0;
+}
+
+static void reply_bytes(const struct mount_call *call, const void *bytes, size_t count)
+{
+    if (call->room == 0)
+        (void)fuse_reply_xattr(call->request, count);
+    else if (count > call->room)
+        (void)fuse_reply_err(call->request, ERANGE);
+    else
+        (void)fuse_reply_buf(call->request, bytes, count);
+}
+
+static void reply_value(struct mount_call *call, const struct dfs_files_result *result)
+{
+    struct dfs_xattr xattr;
+
+    if (result->status != DFS_OK)
+        mount_reply_status(call, result);
+    else if (dfs_xattrs_find(result->xattrs, call->xattr, &xattr))
+        reply_bytes(call, xattr.value, xattr.value_bytes);
+    else
+        (void)fuse_reply_err(call->request, ENODATA);
+}
+
+static void reply_names(struct mount_call *call, const struct dfs_files_result *result)
+{
+    char names[DFS_XATTRS_MAX * (DFS_XATTR_NAME_BYTES_MAX + 1)] = "";
+    struct dfs_text rest = result->xattrs;
+    struct dfs_xattr xattr;
+    char *end = names;
+
+    if (result->status != DFS_OK) {
+        mount_reply_status(call, result);
+        return;
+    }
+    for (size_t i = 0; i < DFS_XATTRS_MAX && dfs_xattrs_next(&rest, &xattr); i++)
+        end = mempcpy(end, xattr.name, strlen(xattr.name) + 1);
+    reply_bytes(call, names, (size_t)(end - names));
+}
+
+static void on_getxattr(fuse_req_t request, fuse_ino_t node, const char *name, size_t room)
+{
+    if (!accept_name(request, name))
+        return;
+    struct mount_call *call = mount_call_of(request, reply_value);
+
+    call->room = room;
+    (void)snprintf(call->xattr, sizeof call->xattr, "%s", name);
+    mount_call_start(call, DFS_FILES_GET_XATTRS, &(struct dfs_files_node){node});
+}
+
+static void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t room)
+{
+    struct mount_call *call = mount_call_of(request, reply_names);
+
+    call->room = room;
+    mount_call_start(call, DFS_FILES_GET_XATTRS, &(struct dfs_files_node){node});
+}
+
+/* The kernel has already refused a name over 255 bytes (ERANGE) and a value over 64 KiB (E2BIG). */
+static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, const char *value, size_t bytes,
+                        int flags)
+{
+    const struct dfs_files_xattr argument = {.node = node,
+                                             .action = flags == XATTR_CREATE    ? DFS_XATTR_CREATE
+                                                       : flags == XATTR_REPLACE ? DFS_XATTR_REPLACE
+                                                                                : DFS_XATTR_SET,
+                                             .name = name,
+                                             .value = value,
+                                             .value_bytes = bytes};
+
+    if (flags == (XATTR_CREATE | XATTR_REPLACE))
+        (void)fuse_reply_err(request, EINVAL);
+    else if (accept_name(request, name))
+        mount_call_start(mount_call_of(request, mount_reply_status), DFS_FILES_SET_XATTR, &argument);
+}
+
+static void on_removexattr(fuse_req_t request, fuse_ino_t node, const char *name)
+{
+    const struct dfs_files_xattr argument = {.node = node, .action = DFS_XATTR_REMOVE, .name = name};
+
+    if (accept_name(request, name))
+        mount_call_start(mount_call_of(request, mount_reply_status), DFS_FILES_SET_XATTR, &argument);
+}
+
+void mount_xattrs_register(struct fuse_lowlevel_ops *ops)
+{
+    ops->getxattr = on_getxattr;
+    ops->listxattr = on_listxattr;
+    ops->setxattr = on_setxattr;
+    ops->removexattr = on_removexattr;
+}
