@@ -26,15 +26,32 @@ static void poll_status(void *arg, struct sim_world *world)
                    arg);
 }
 
+static void enable_features(void *arg, struct sim_world *world)
+{
+    static const struct dfs_m_features all = {.enable = DFS_FEATURES_ALL};
+    struct sim_console *console = arg;
+
+    if (console->run->over)
+        return;
+    if (console->is_busy)
+        sim_world_call(world, sim_world_now(world) + 10 * DFS_MILLISECONDS, enable_features, arg);
+    else
+        sim_console_send(console, DFS_CLIENT_FEATURES, &all, sizeof all);
+}
+
 static void on_begun(struct sim_run *run, void *state)
 {
+    const struct sim_operator_words *words = &run->scenario->admin;
     struct sim_console *console = state;
 
     sim_console_open(console, run, "console", 0);
-    if (run->scenario->admin.status_ns == 0)
+    if (words->status_ns == 0 && words->features_ns == 0)
         return;
     sim_console_send(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
-    poll_status(console, run->world);
+    if (words->status_ns > 0)
+        poll_status(console, run->world);
+    if (words->features_ns > 0)
+        sim_world_call(run->world, sim_run_world_time(run, (dfs_time_ns)words->features_ns), enable_features, console);
 }
 
 struct sim_operator *sim_operator_new(struct sim_run *run)
@@ -43,7 +60,8 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     const struct sim_operator_words *words = &run->scenario->admin;
     struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
 
-    if (words->status_ns > 0 || words->accounts_ns > 0 || words->commands > 0 || words->shutdown)
+    if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
+        words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->accounts_ns > 0)
         admin->accounts = sim_accounts_new(run);

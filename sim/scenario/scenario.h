@@ -168,6 +168,8 @@ struct sim_holds_words {
 struct sim_mount_words {
     int64_t stage_bytes;
     int64_t large_bytes;
+    int64_t patches;
+    int64_t compact_bytes;
     int64_t memory_bytes;
     int64_t names_kept_ns;
     int64_t exercise;
@@ -201,6 +203,7 @@ struct sim_cluster_words {
     uint16_t *zone_of; /* by sim_host_place; NULL: no entry of "hosts" gives a zone */
     int64_t scale;
     struct sim_holds_words holds;
+    bool features;
     bool replication_seen;
 };
 
@@ -257,6 +260,7 @@ struct sim_without {
 struct sim_operator_words {
     int64_t status_ns;
     int64_t accounts_ns;
+    int64_t features_ns;
     int64_t commands;
     bool shutdown;
 };

@@ -182,6 +182,9 @@ static void attach_data(struct sim_script *script, struct script_call *call, voi
             (struct dfs_client_put){.source = call->id, .size_bytes = call->data.count};
     } else if (call->code == DFS_CLIENT_GET) {
         *(struct dfs_client_get *)argument = (struct dfs_client_get){.sink = call->id};
+    } else if (call->code == DFS_FILES_SET_XATTR) {
+        *(struct dfs_files_xattr *)argument =
+            (struct dfs_files_xattr){.value = call->data.at, .value_bytes = call->data.count};
     } else if (call->code == DFS_FILES_WRITE && call->data.count > DFS_FRAME_BULK_BYTES_MAX) {
         script_fail(script, "too much data for one write");
     } else if (call->code == DFS_FILES_WRITE) {

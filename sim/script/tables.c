@@ -12,6 +12,11 @@
 #define ADDR(member) FIELD(member, DFS_FIELD_ADDR)
 #define STRING(member) FIELD(member, SCRIPT_FIELD_STRING)
 #define CHARS(member) FIELD(member, SCRIPT_FIELD_CHARS)
+#define TEXT(member) FIELD(member, DFS_FIELD_TEXT)
+#define NAMED(member, layout) \
+    { \
+        .name = #member, .kind = DFS_FIELD_PART, .offset = offsetof(TYPE, member), .part = &(layout) \
+    }
 #define PART(member, layout) \
     { \
         .name = "", .kind = DFS_FIELD_PART, .offset = offsetof(TYPE, member), .part = &(layout) \
@@ -48,16 +53,27 @@ static const struct dfs_layout files_access =
     LAYOUT(NUM(reads), NUM(writes), NUM(appends), NUM(truncates), NUM(is_unprivileged));
 #undef TYPE
 #define TYPE struct dfs_files_make
-static const struct dfs_layout files_make = LAYOUT(NUM(parent), STRING(name), NUM(mode), NUM(uid), NUM(gid),
-                                                   STRING(target), NUM(exclusive), PART(access, files_access));
+static const struct dfs_layout files_make =
+    LAYOUT(NUM(parent), STRING(name), NUM(mode), NUM(uid), NUM(gid), STRING(target), NUM(kind), NUM(exclusive),
+           PART(access, files_access));
 #undef TYPE
 #define TYPE struct dfs_files_set
-static const struct dfs_layout files_set = LAYOUT(NUM(node), NUM(handle), NUM(sets), NUM(size_bytes), NUM(only_extends),
-                                                  PART(attributes, dfs_layout_attributes));
+static const struct dfs_layout files_set =
+    LAYOUT(NUM(node), NUM(handle), NUM(sets), NUM(size_bytes), NUM(only_extends), NAMED(zeros, dfs_layout_span),
+           PART(attributes, dfs_layout_attributes));
 #undef TYPE
 #define TYPE struct dfs_files_rename
 static const struct dfs_layout files_rename =
-    LAYOUT(NUM(parent), STRING(name), NUM(to_parent), STRING(to_name), NUM(if_absent));
+    LAYOUT(NUM(parent), STRING(name), NUM(to_parent), STRING(to_name), NUM(if_absent), NUM(exchanges));
+#undef TYPE
+#define TYPE struct dfs_files_link
+static const struct dfs_layout files_link = LAYOUT(NUM(node), NUM(to_parent), STRING(to_name));
+#undef TYPE
+#define TYPE struct dfs_files_seek
+static const struct dfs_layout files_seek = LAYOUT(NUM(handle), NUM(offset), NUM(wants_hole));
+#undef TYPE
+#define TYPE struct dfs_files_xattr
+static const struct dfs_layout files_xattr = LAYOUT(NUM(node), NUM(action), STRING(name)); /* the value is `data` */
 #undef TYPE
 #define TYPE struct dfs_files_open
 static const struct dfs_layout files_open = LAYOUT(NUM(node), PART(access, files_access));
@@ -82,7 +98,7 @@ static const struct dfs_layout files_interrupt = LAYOUT(NUM(command));
 #define TYPE struct dfs_files_attributes
 static const struct dfs_layout files_attributes =
     LAYOUT(NUM(node), NUM(entry), NUM(kind), NUM(mode), NUM(uid), NUM(gid), NUM(size_bytes), NUM(modified_ns),
-           NUM(changed_ns), NUM(keep_ns), NUM(name_keep_ns), NUM(is_removed));
+           NUM(changed_ns), NUM(keep_ns), NUM(name_keep_ns), NUM(is_removed), NUM(links), NUM(data_bytes));
 #undef TYPE
 #define TYPE struct dfs_files_entry
 static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), PART(attributes, files_attributes));
@@ -91,7 +107,7 @@ static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), P
 const struct dfs_layout script_files_result =
     LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
            PART(lock, dfs_layout_range), NUM(pid), STRING(text), NUM(count), LIST(entries, files_entry),
-           NUM(capacity_bytes), NUM(usable_bytes), NUM(files));
+           NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
 #undef TYPE
 #define TYPE struct dfs_client_login
 static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(password));
@@ -107,14 +123,15 @@ static const struct dfs_layout client_part =
 #define TYPE struct dfs_client_put
 static const struct dfs_layout client_put =
     LAYOUT(STRING(path), NUM(size_bytes), NUM(ack), NUM(durability), NUM(precondition), NUM(if_version),
-           NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows));
+           NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows),
+           NUM(entry), NUM(session), NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch));
 #undef TYPE
 #define TYPE struct dfs_client_put_grew
 static const struct dfs_layout client_put_grew = LAYOUT(NUM(command), NUM(bytes), NUM(is_whole));
 #undef TYPE
 #define TYPE struct dfs_client_get
 static const struct dfs_layout client_get =
-    LAYOUT(STRING(path), NUM(version), NUM(first), NUM(last), NUM(ordered), ID(file));
+    LAYOUT(STRING(path), NUM(version), NUM(first), NUM(last), NUM(ordered), NUM(skips_holes), ID(file));
 #undef TYPE
 #define TYPE struct dfs_client_cancel
 static const struct dfs_layout client_cancel = LAYOUT(NUM(command));
@@ -136,7 +153,8 @@ static const struct dfs_layout client_config =
 static const struct dfs_layout files_config =
     LAYOUT(STRING(root), NUM(durability), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns), NUM(has_writeback_cache),
            NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream), NUM(bounds.whole),
-           NUM(bounds.fill), NUM(bounds.folder_page), PART(client, client_config));
+           NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole), NUM(bounds.folder_page),
+           PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(
@@ -148,7 +166,8 @@ static const struct dfs_layout meta_config =
     LAYOUT(ID(cluster), KEY(root), NUM(replication), NUM(trash_keep_ns), NUM(maintenance_ns), NUM(repair_grace_ns),
            NUM(journal_move), NUM(force), NUM(seals), NUM(has_clear_bulk), NUM(conns_max), NUM(data_secrets_count),
            NUM(data_secrets[0].number), KEY(data_secrets[0].key), NUM(data_secrets[1].number), KEY(data_secrets[1].key),
-           NUM(lost_secrets_count), NUM(lost_secrets[0].number));
+           NUM(lost_secrets_count), NUM(lost_secrets[0].number), NUM(initial_features), NUM(bounds.page_items),
+           NUM(bounds.fragments));
 #undef TYPE
 #define TYPE struct dfs_data_config
 static const struct dfs_layout data_config =
@@ -216,6 +235,11 @@ static const struct script_command commands[] = {
     FILES(INTERRUPT, files_interrupt, ""),
     FILES(LOCK, files_lock, "owner=1 type=2 last=-1"),
     FILES(TEST_LOCK, files_lock, "owner=1 type=2 last=-1"),
+    FILES(MAKE_SPECIAL, files_make, "parent=1 name= mode=0644 kind=4"),
+    FILES(LINK, files_link, "to_parent=1 to_name="),
+    FILES(SEEK, files_seek, ""),
+    FILES(GET_XATTRS, files_node, ""),
+    FILES(SET_XATTR, files_xattr, "name="),
     FILES(LEAVE, none, ""),
     FILES(STOP, none, ""),
 };

@@ -7,7 +7,7 @@
 #define NAMES 5
 #define SET_GROUP 02000u
 
-static const char *const names[NAMES] = {"a", "a.b", "a0", "b b", "\xc3\xa9"};
+static const char *const names[NAMES] = {"a", "a.b", "a0", "b b\n", "\xc3\xa9\xff"};
 
 struct item {
     struct item *parent; /* NULL: it is the top, or removed */
@@ -240,7 +240,7 @@ void exercise_names(struct exercise_mount *mount)
 
 static void refuse_names(struct exercise_mount *mount)
 {
-    static const char *const invalid[] = {"", "..", "a/b", "a\n", "a\tb", "\xff"};
+    static const char *const invalid[] = {"", "..", "a/b"};
     char name[DFS_PATH_BYTES_MAX + 2] = {0};
 
     for (size_t i = 0; i < sizeof invalid / sizeof invalid[0]; i++) {

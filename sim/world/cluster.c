@@ -321,8 +321,9 @@ static void node_add(struct sim_cluster *cluster, struct sim_node *node, enum df
 }
 
 /* Small files then take the paths of large ones. */
-static struct dfs_files_bounds mount_bounds(uint64_t large_bytes)
+static struct dfs_files_bounds mount_bounds(const struct sim_cluster_mount *mount)
 {
+    const uint64_t large_bytes = mount->large_bytes;
     struct dfs_files_bounds bounds = DFS_FILES_BOUNDS;
     uint32_t *const thresholds[] = {&bounds.stream, &bounds.whole, &bounds.read_whole, &bounds.fill};
 
@@ -330,6 +331,8 @@ static struct dfs_files_bounds mount_bounds(uint64_t large_bytes)
         if (large_bytes < *thresholds[i])
             *thresholds[i] = (uint32_t)large_bytes;
     }
+    bounds.patches = mount->patches > 0 ? mount->patches : bounds.patches;
+    bounds.compact = mount->compact_bytes > 0 ? mount->compact_bytes : bounds.compact;
     return bounds;
 }
 
@@ -338,7 +341,7 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
 {
     return (struct dfs_files_config){.client = *client,
                                      .root = "",
-                                     .bounds = mount_bounds(cluster->options.mount.large_bytes),
+                                     .bounds = mount_bounds(&cluster->options.mount),
                                      .ack = DFS_ACK_DEFAULT,
                                      .durability = DFS_DURABILITY_DEFAULT,
                                      .stage_bytes = cluster->options.mount.stage_bytes,
@@ -376,6 +379,7 @@ static void configure_metadata(struct sim_cluster *cluster, struct dfs_addr auth
                                            .data_secrets_count = 1};
         memcpy(config->issuer, cluster->issuer, sizeof cluster->issuer);
         dfs_setup_meta(&cluster->options.settings, config);
+        config->initial_features = cluster->options.features;
         sim_bounds_meta(&cluster->options.bounds, &config->bounds);
         if (cluster->log == NULL)
             continue;

@@ -52,6 +52,8 @@ struct sim_cluster_host {
 struct sim_cluster_mount {
     uint64_t stage_bytes;
     uint64_t large_bytes; /* 0: the mount's own thresholds */
+    uint32_t patches;     /* the same */
+    uint32_t compact_bytes;
     uint64_t memory_bytes;
     dfs_duration_ns keep_ns;
     bool commits_all_by_time;
@@ -62,6 +64,7 @@ struct sim_cluster_options {
     uint32_t data;
     uint32_t metadata; /* servers; 0 counts as 1 */
     bool has_auth2;
+    uint32_t features; /* DFS_FEATURE_... at its creation */
     uint32_t clients;
     uint32_t mounts; /* the first clients have a machine of core/files, and a disk for it */
     uint32_t zones;
