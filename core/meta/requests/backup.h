@@ -24,4 +24,8 @@ void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done
 /* Returns when it wants to be asked again (mono). */
 dfs_time_ns meta_backup_step(struct dfs_meta *meta);
 
+/* Whether a backup, also one from an earlier leader, may list this version as current. Its blocks must then stay for
+ * trash_keep after it is edited, or the file would be unreadable after a restore. */
+bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial);
+
 #endif

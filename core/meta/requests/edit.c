@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/requests/backup.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/patch.h"
 #include "core/meta/requests/put.h"
@@ -189,8 +190,8 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
 
     *ret_words = "cannot store only the changes to this file, because its previous version no longer exists";
     if (edit->kind == DFS_EDIT_COMPACT) {
-        /* What the trash keeps for people is never rewritten. */
-        if (base == NULL || !meta_version_is_sliced(newest) || (newest->trash != 0 && !meta_version_is_hidden(newest)))
+        /* What the trash or a backup keeps is never rewritten. */
+        if (base == NULL || !meta_version_is_sliced(newest) || (newest->trash != 0 && !meta_version_is_hidden(newest)) || meta_backup_may_have(meta, newest->serial))
             return DFS_NOT_FOUND;
         return meta_patch_compact(meta, upload, (struct meta_patching){newest, base, INT64_MAX, INT64_MAX}, composition,
                                   ret_words);

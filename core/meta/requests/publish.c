@@ -4,6 +4,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/slices.h"
+#include "core/meta/requests/backup.h"
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/item.h"
 #include "core/meta/requests/links.h"
@@ -90,13 +91,13 @@ static bool drops_synced_blocks(const struct dfs_meta *meta, const struct meta_u
     return synced > commit->composition->synced;
 }
 
-/* The version before an edit is of no use to people, unless it has the only synced copy of some bytes, or a program
- * that cannot pin it may be reading it. */
+/* The version before an edit is of no use to people, unless it has the only synced copy of some bytes, a backup
+ * lists it, or a program that cannot pin it may be reading it. */
 static enum meta_ends how_it_ends(const struct dfs_meta *meta, const struct meta_upload *upload,
                                   const struct meta_commit *commit)
 {
     const struct meta_version *previous = commit->previous;
-    const bool is_seen = (previous->marks & META_VERSION_SEEN) != 0 || previous->serial <= meta->clients->serial_before;
+    const bool is_seen = (previous->marks & META_VERSION_SEEN) != 0 || meta_backup_may_have(meta, previous->serial);
 
     if (upload->entry == 0 || commit->body->edit.kind == DFS_EDIT_REPLACE || drops_synced_blocks(meta, upload, commit))
         return META_ENDS_REPLACED;
