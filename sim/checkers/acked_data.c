@@ -68,6 +68,7 @@ struct upload {
     bool planned;
     bool is_unsized; /* a mount that streams a file may have dropped its beginning by the commit */
     bool acknowledged;
+    bool compacts;         /* the answer covers all of its own blocks, and no others */
     uint32_t own_blocks;   /* a composed file has the others from older versions */
     bool once;             /* the client cannot send its blocks again */
     struct stored *blocks; /* NULL: none */
@@ -194,6 +195,7 @@ static void note_receipt(struct sim_run *run, struct upload *upload, const struc
 static void note_commit(struct upload *upload, const struct dfs_m_put_commit *commit)
 {
     upload->own_blocks = commit->blocks;
+    upload->compacts = commit->edit.kind == DFS_EDIT_COMPACT;
     upload->once = commit->once != 0 || (upload->is_unsized && commit->runs_count == 0);
     for (uint32_t i = 0; i < commit->runs_count; i++)
         upload->own_blocks -= commit->runs[i].version != 0 ? commit->runs[i].count : 0;
@@ -371,7 +373,7 @@ static void check_rule(struct sim_run *run, const struct state *state, const str
     const uint32_t wanted = upload->ack == DFS_ACK_QUORUM ? upload->copies_wanted / 2u + 1 : upload->copies_wanted;
     const bool sync = upload->durability == DFS_DURABILITY_SYNC;
 
-    for (uint32_t i = 0; i < upload->own_blocks && i < done->blocks; i++) {
+    for (uint32_t i = 0; i < upload->own_blocks && (i < done->blocks || upload->compacts); i++) {
         const struct stored *stored = i < upload->blocks_room ? &upload->blocks[i] : NULL;
         uint32_t copies = 0;
         uint32_t made = 0; /* copies that were stored, be they there or not */
@@ -444,7 +446,8 @@ static void on_put_done(struct sim_run *run, void *arg, const struct sim_seen *s
                           "a commit was acknowledged before its journal record was on stable storage");
     if (upload->planned && !upload->acknowledged && !is_removed(run, &done->file))
         check_rule(run, state, upload, done);
-    if (done->blocks > upload->own_blocks && (done->replicas_durable > 0 || upload->durability == DFS_DURABILITY_SYNC))
+    if (!upload->compacts && done->blocks > upload->own_blocks &&
+        (done->replicas_durable > 0 || upload->durability == DFS_DURABILITY_SYNC))
         check_older_blocks(run, done);
     upload->acknowledged = true; /* a repeated answer describes the state at the first one */
     dfs_free(upload->blocks);    /* its receipts are not needed any more */

@@ -16,6 +16,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
+#include "sim/checkers/sharing.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
 
@@ -175,7 +176,7 @@ static void structures_check(struct sim_run *run)
     const char *broken = !meta_namespace_is_sound(meta->ns)    ? "namespace"
                          : !meta_blockmap_is_sound(meta->map)  ? "block map"
                          : !meta_repair_is_sound(meta->repair) ? "repair queues"
-                                                               : NULL;
+                                                               : sim_sharing_fault(meta);
 
     if (broken != NULL)
         sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),

@@ -13,6 +13,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/state/sessions.h"
+#include "core/meta/state/trees.h"
 #include "sim/checkers/checkers.h"
 
 /* Samples of the newest batches. */
@@ -59,8 +60,9 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
         struct meta_r_folder r;
 
         meta_folder_record(meta->ns, folder, &r);
-        const uint64_t fields[] = {r.number, r.parent, hash_text(r.name), r.made,       r.mode,
-                                   r.uid,    r.gid,    r.modified_ns,     r.changed_ns, r.newest};
+        const uint64_t fields[] = {
+            r.number,     r.parent, hash_text(r.name),  r.made, r.mode, r.uid, r.gid, r.modified_ns,
+            r.changed_ns, r.newest, hash_text(r.xattrs)};
 
         sum += dfs_hash64(0, fields, sizeof fields);
     }
@@ -70,6 +72,23 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
 /* A replay marks an older version in the trash as the newest one if that has been freed, and the leader does not. No
  * session has such a file open. */
 #define UNSHARED_MARKS (META_VERSION_SEEN | META_VERSION_NEWEST)
+
+static uint64_t page_digest(const struct dfs_meta *meta, const struct meta_page *page)
+{
+    uint64_t digest = page == NULL ? 0 : page->id + page->sums.async_bytes;
+
+    for (uint32_t i = 0; page != NULL && i < page->count; i++) {
+        if (page->level > 0) {
+            digest = digest * 31 + page_digest(meta, page->children[i]);
+            continue;
+        }
+        const struct dfs_w_piece piece = meta_slice_piece(meta->map, &page->slices[i]);
+        const uint64_t fields[] = {piece.slice.offset, piece.slice.skip, piece.slice.length, piece.index};
+
+        digest = dfs_hash64(dfs_hash64(digest, &piece.file, sizeof piece.file), fields, sizeof fields);
+    }
+    return digest;
+}
 
 static uint64_t file_digest(const struct dfs_meta *meta, const struct meta_version *version)
 {
@@ -90,7 +109,12 @@ static uint64_t file_digest(const struct dfs_meta *meta, const struct meta_versi
                                attributes.mode,
                                attributes.uid,
                                attributes.gid,
-                               attributes.modified_ns};
+                               attributes.modified_ns,
+                               dfs_hash64(0, attributes.xattrs, attributes.xattrs_bytes),
+                               version->file.flags & (META_FILE_SLICED | META_FILE_ALIAS),
+                               meta_version_aliases(meta->ns, version),
+                               meta_version_is_sliced(version) ? page_digest(meta, meta_version_root(meta, version))
+                                                               : 0};
     struct dfs_w_property properties[DFS_PROPERTIES_MAX];
     uint64_t digest = dfs_hash64(dfs_hash64(0, &version->file.id, sizeof version->file.id), fields, sizeof fields);
 
@@ -104,7 +128,7 @@ static uint64_t files_digest(const struct dfs_meta *meta)
 {
     const struct meta_version *version;
     meta_version_no number = 1;
-    uint64_t sum = 0;
+    uint64_t sum = meta->records->features;
 
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL)
         sum += version->path == 0 ? 0 : file_digest(meta, version);

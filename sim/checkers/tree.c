@@ -180,7 +180,7 @@ static void commit_asked(struct sim_run *run, struct state *state, const struct 
         asks.at = upload->entry;
         if (m->edit.kind == DFS_EDIT_CHANGE)
             asks.expected = m->edit.expected;
-        if (m->edit.kind != DFS_EDIT_SPILL) /* which changes no name; an append is composed by the server */
+        if (m->edit.kind != DFS_EDIT_SPILL && m->edit.kind != DFS_EDIT_COMPACT) /* these change no name */
             asked_add(run, state, seen, &asks, m->edit.kind != DFS_EDIT_REPLACE || upload->is_composed);
         return;
     }
@@ -201,6 +201,76 @@ static const struct sim_tree_request *request_now(struct state *state, struct as
     return &asked->asks;
 }
 
+/* Hard links, special files and extended attributes. */
+static bool posix_request_of(struct sim_watch *watch, uint32_t number, const void *body, struct sim_tree_request *ret)
+{
+    switch (number) {
+    case DFS_MSG_LINK: {
+        const struct dfs_m_link *m = body;
+
+        *ret = (struct sim_tree_request){.verb = SIM_TREE_LINK,
+                                         .holder = sim_watch_holder(watch, m->session, false),
+                                         .at = m->at,
+                                         .path = m->path,
+                                         .operation = m->operation,
+                                         .to_at = m->to_at,
+                                         .to_path = m->to_path,
+                                         .in_folder = m->in_folder != 0};
+        return true;
+    }
+    case DFS_MSG_EXCHANGE: {
+        const struct dfs_m_exchange *m = body;
+
+        *ret = (struct sim_tree_request){.verb = SIM_TREE_EXCHANGE,
+                                         .holder = sim_watch_holder(watch, m->session, false),
+                                         .at = m->at,
+                                         .path = m->path,
+                                         .operation = m->operation,
+                                         .to_at = m->to_at,
+                                         .to_path = m->to_path};
+        return true;
+    }
+    case DFS_MSG_MAKE_SPECIAL: {
+        const struct dfs_m_make_special *m = body;
+
+        *ret = (struct sim_tree_request){.verb = SIM_TREE_MAKE,
+                                         .holder = sim_watch_holder(watch, m->session, false),
+                                         .at = m->at,
+                                         .path = m->path,
+                                         .operation = m->operation,
+                                         .kind = (enum dfs_kind)m->kind,
+                                         .in_folder = m->in_folder != 0,
+                                         .attributes = m->attributes};
+        return true;
+    }
+    case DFS_MSG_SET_XATTR: {
+        const struct dfs_m_set_xattr *m = body;
+
+        *ret = (struct sim_tree_request){.verb = SIM_TREE_SET_XATTR,
+                                         .holder = sim_watch_holder(watch, m->session, false),
+                                         .at = m->at,
+                                         .path = m->path,
+                                         .operation = m->operation,
+                                         .kind = (enum dfs_kind)m->kind,
+                                         .action = (enum dfs_xattr_action)m->action,
+                                         .to_path = m->xattr};
+        return true;
+    }
+    case DFS_MSG_XATTRS: {
+        const struct dfs_m_xattrs *m = body;
+
+        *ret = (struct sim_tree_request){.verb = SIM_TREE_XATTRS,
+                                         .holder = sim_watch_holder(watch, m->session, false),
+                                         .at = m->at,
+                                         .path = m->path,
+                                         .kind = (enum dfs_kind)m->kind};
+        return true;
+    }
+    default:
+        return false;
+    }
+}
+
 /* What a message asks. false: nothing that is judged here. */
 static bool request_of(struct sim_watch *watch, uint32_t number, const void *body, struct sim_tree_request *ret,
                        bool *ret_composed)
@@ -218,7 +288,7 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .if_number = m->precondition == DFS_IF_VERSION ? m->if_version : 0};
         if (m->at != 0)
             *ret = (struct sim_tree_request){.verb = SIM_TREE_OPEN, .operation = m->operation, .at = m->at};
-        *ret_composed = m->composed != 0;
+        *ret_composed = m->composed != 0 || m->is_patch != 0;
         return true;
     }
     case DFS_MSG_CREATE: {
@@ -352,7 +422,7 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
         return m->version == 0 && m->first_block == 0;
     }
     default:
-        return false;
+        return posix_request_of(watch, number, body, ret);
     }
 }
 
@@ -455,15 +525,27 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
 
 static void state_take(const struct dfs_w_state *state, struct sim_tree_answer *answer)
 {
+    answer->state = state;
     answer->is_removed = state->is_removed != 0;
     answer->is_reserved = state->is_reserved != 0;
 }
 
-/* What an answer says of names. false: nothing. */
-static bool answer_of(uint32_t number, const void *body, struct sim_tree_answer *ret)
+static bool is_old(const struct sim_host *host)
 {
-    *ret = (struct sim_tree_answer){.status = DFS_OK};
-    switch (number) {
+    const struct sim_node *node = host == NULL ? NULL : sim_host_user(host);
+
+    return node != NULL && node->protocol != 0 && node->protocol < DFS_PROTOCOL_6;
+}
+
+/* What an answer says of names. false: nothing. */
+static bool answer_of(const struct sim_seen *seen, const void *body, struct sim_tree_answer *ret)
+{
+    *ret =
+        (struct sim_tree_answer){.status = DFS_OK, .is_old = is_old(seen->message->from) || is_old(seen->message->to)};
+    switch (seen->number) {
+    case DFS_MSG_XATTRS_DONE:
+        ret->xattrs = ((const struct dfs_m_xattrs_done *)body)->xattrs;
+        return true;
     case DFS_MSG_STATUS:
         ret->status = (enum dfs_status)((const struct dfs_m_status *)body)->status;
         return ret->status != DFS_OK;
@@ -526,11 +608,12 @@ static bool is_about_names(const struct asked *asked, enum dfs_status status)
     case DFS_NOT_A_FOLDER:
     case DFS_IS_A_FOLDER:
     case DFS_NOT_EMPTY:
+    case DFS_NO_XATTR:
         return true;
     case DFS_NOT_FOUND: /* of a composed file, also that a version is gone whose blocks it was to have */
         return !asked->is_composed;
     case DFS_BAD_REQUEST:
-        return asked->asks.verb == SIM_TREE_RENAME;
+        return asked->asks.verb == SIM_TREE_RENAME || asked->asks.verb == SIM_TREE_EXCHANGE;
     default:
         return false;
     }
@@ -629,14 +712,25 @@ static void upload_add(struct state *state, const struct asked *asked)
 }
 
 static const char *const verbs[] = {
-    [SIM_TREE_MAKE] = "create",        [SIM_TREE_SET] = "set attributes of",
-    [SIM_TREE_RENAME] = "rename",      [SIM_TREE_UNLINK] = "unlink",
-    [SIM_TREE_MOVE] = "move",          [SIM_TREE_REMOVE] = "remove",
-    [SIM_TREE_RESTORE] = "restore",    [SIM_TREE_COMMIT] = "store",
-    [SIM_TREE_OPEN] = "begin storing", [SIM_TREE_LOOK] = "look up",
-    [SIM_TREE_FIND] = "find",          [SIM_TREE_READ_FOLDER] = "read directory",
-    [SIM_TREE_LIST] = "list",          [SIM_TREE_CREATE] = "reserve",
+    [SIM_TREE_MAKE] = "create",
+    [SIM_TREE_SET] = "set attributes of",
+    [SIM_TREE_RENAME] = "rename",
+    [SIM_TREE_UNLINK] = "unlink",
+    [SIM_TREE_MOVE] = "move",
+    [SIM_TREE_REMOVE] = "remove",
+    [SIM_TREE_RESTORE] = "restore",
+    [SIM_TREE_COMMIT] = "store",
+    [SIM_TREE_OPEN] = "begin storing",
+    [SIM_TREE_LOOK] = "look up",
+    [SIM_TREE_FIND] = "find",
+    [SIM_TREE_READ_FOLDER] = "read directory",
+    [SIM_TREE_LIST] = "list",
+    [SIM_TREE_CREATE] = "reserve",
     [SIM_TREE_EDIT] = "edit",
+    [SIM_TREE_LINK] = "link",
+    [SIM_TREE_EXCHANGE] = "exchange",
+    [SIM_TREE_SET_XATTR] = "set xattr of",
+    [SIM_TREE_XATTRS] = "get xattrs of",
 };
 
 static void judge(struct sim_run *run, struct state *state, struct asked *asked, const struct sim_tree_answer *answer)
@@ -683,7 +777,7 @@ static void on_late_answer(struct sim_run *run, struct state *state, const struc
     struct sim_tree_answer answer;
     struct dfs_why why;
 
-    if (body != NULL && answer_of(seen->number, body, &answer))
+    if (body != NULL && answer_of(seen, body, &answer))
         (void)sim_trees_answered(&state->trees, &asked->asks, &answer, true, &why);
 }
 
@@ -702,7 +796,7 @@ static void on_answer(struct sim_run *run, void *arg, const struct sim_seen *see
     struct asked *asked = asked_find(&state->asked, seen);
     const void *body = asked == NULL ? NULL : sim_seen_body(run, seen);
 
-    if (body == NULL || !answer_of(seen->number, body, &answer))
+    if (body == NULL || !answer_of(seen, body, &answer))
         return;
     if (asked->asks.verb == SIM_TREE_OPEN && answer.status == DFS_OK) {
         asked->planned = answer.file;
@@ -859,6 +953,12 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_LIST, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_GET_OPEN, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_STAT, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_LINK, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_EXCHANGE, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_MAKE_SPECIAL, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_SET_XATTR, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_XATTRS, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_XATTRS_DONE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_STATUS, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_PUT_PLAN, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_PUT_DONE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},

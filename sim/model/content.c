@@ -1,5 +1,7 @@
 #include "sim/model/content.h"
 
+#include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "net_sim/prf.h"
 
 #include <endian.h>
@@ -51,7 +53,7 @@ static void line_part(uint64_t key, uint64_t line, size_t skip, uint8_t *bytes, 
     memcpy(bytes, whole + skip, count);
 }
 
-void sim_content_fill(uint64_t key, uint64_t offset, uint8_t *bytes, size_t count)
+static void fill_dense(uint64_t key, uint64_t offset, uint8_t *bytes, size_t count)
 {
     const size_t skip = (size_t)(offset % LINE_BYTES);
     uint64_t line = offset / LINE_BYTES;
@@ -65,6 +67,88 @@ void sim_content_fill(uint64_t key, uint64_t offset, uint8_t *bytes, size_t coun
         line_make(key, line++, bytes + at);
     if (at < count)
         line_part(key, line, 0, bytes + at, count - at);
+}
+
+/* A sparse key consists of this mark, 6 bits that scale the stripes, and 26 random bits. */
+#define SPARSE_MARK UINT64_C(0x686f6c65)
+#define SCALE_SHIFT 26
+
+/* Each period has `data` bytes from `first` on. The rest is a hole. */
+struct stripes {
+    uint64_t period;
+    uint64_t first;
+    uint64_t data;
+};
+
+static struct stripes stripes_of(uint64_t key)
+{
+    if (key >> 32 != SPARSE_MARK)
+        return (struct stripes){.period = INT64_MAX, .data = INT64_MAX};
+    const uint64_t most = (key % 128 == 0 ? UINT64_C(80) : 6000) << (key >> SCALE_SHIFT & 63);
+    const uint64_t data = 16 + sim_below(sim_prf(key, 0, 0), most);
+    const uint64_t hole = 1 + sim_below(sim_prf(key, 0, 1), most);
+
+    return (struct stripes){.period = data + hole, .first = key % 3 == 0 ? hole : 0, .data = data};
+}
+
+uint64_t sim_content_sparse(uint64_t key, uint64_t size_bytes)
+{
+    key = SPARSE_MARK << 32 | key >> (64 - SCALE_SHIFT);
+    while (size_bytes / stripes_of(key).period >= DFS_PATCHES_MAX)
+        key += UINT64_C(1) << SCALE_SHIFT;
+    return key;
+}
+
+struct dfs_w_patch *sim_content_patch(uint64_t key, struct dfs_client_put *put)
+{
+    const struct stripes stripes = stripes_of(key);
+    struct dfs_w_patch *patches = dfs_alloc_zero_array(put->size_bytes / stripes.period + 1, sizeof *patches);
+
+    put->is_patch = true;
+    put->patches = patches;
+    put->edit.least_bytes = put->size_bytes;
+    put->size_bytes = 0;
+    for (uint64_t from = stripes.first; from < put->edit.least_bytes; from += stripes.period) {
+        const uint64_t to = dfs_min(from + stripes.data, put->edit.least_bytes);
+
+        patches[put->patches_count++] = (struct dfs_w_patch){from, to, DFS_PATCH_UPLOAD};
+        put->size_bytes += to - from;
+    }
+    return patches;
+}
+
+size_t sim_content_source(uint64_t key, uint64_t size_bytes, uint64_t offset, uint8_t *bytes, size_t count)
+{
+    const struct stripes stripes = stripes_of(key);
+    size_t done = 0;
+
+    while (done < count) {
+        const uint64_t skip = (offset + done) % stripes.data;
+        const uint64_t at = (offset + done) / stripes.data * stripes.period + stripes.first + skip;
+
+        if (at >= size_bytes)
+            break;
+        const size_t part = dfs_min(count - done, dfs_min(stripes.data - skip, size_bytes - at));
+
+        fill_dense(key, at, bytes + done, part);
+        done += part;
+    }
+    return done;
+}
+
+void sim_content_fill(uint64_t key, uint64_t offset, uint8_t *bytes, size_t count)
+{
+    const struct stripes stripes = stripes_of(key);
+
+    for (size_t done = 0, part; done < count; done += part) {
+        const uint64_t phase = (offset + done + stripes.period - stripes.first) % stripes.period;
+
+        part = dfs_min(count - done, (phase < stripes.data ? stripes.data : stripes.period) - phase);
+        if (phase < stripes.data)
+            fill_dense(key, offset + done, bytes + done, part);
+        else
+            memset(bytes + done, 0, part);
+    }
 }
 
 bool sim_content_is(uint64_t key, uint64_t offset, const uint8_t *bytes, size_t count)

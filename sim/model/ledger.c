@@ -30,9 +30,11 @@ void sim_ledger_init(struct sim_ledger *ledger)
     dfs_map_init(&ledger->by_path, offsetof(struct sim_path, key), sizeof(struct sim_path_key), 0);
 }
 
-static void got_drop(struct sim_operation *operation)
+static void buffers_drop(struct sim_operation *operation)
 {
     dfs_free(operation->got);
+    dfs_free(operation->patches);
+    operation->patches = NULL;
     operation->got = NULL;
     operation->got_room = 0;
 }
@@ -43,7 +45,7 @@ void sim_ledger_close(struct sim_ledger *ledger)
         struct sim_operation *operation = sim_ledger_operation(ledger, number);
 
         if (operation != NULL) {
-            got_drop(operation);
+            buffers_drop(operation);
             dfs_free(operation->appending);
         }
         dfs_free(operation);
@@ -117,7 +119,8 @@ static struct sim_path *removed_path(const struct sim_operation *operation)
 bool sim_operation_changes(const struct sim_operation *operation)
 {
     return sim_operation_puts(operation) || operation->kind == SIM_OP_MOVE || operation->kind == SIM_OP_REMOVE ||
-           operation->kind == SIM_OP_RESTORE || operation->kind == SIM_OP_RENAME || operation->kind > SIM_OP_READ;
+           operation->kind == SIM_OP_RESTORE || operation->kind == SIM_OP_RENAME ||
+           operation->kind == SIM_OP_HARD_LINK || operation->kind == SIM_OP_EXCHANGE || operation->kind > SIM_OP_READ;
 }
 
 /* Returns a zeroed operation. */
@@ -537,10 +540,24 @@ static bool answer_version(const struct sim_operation *read, struct sim_ledger_v
     return true;
 }
 
+/* Zeros do not tell which PUT has made the file, because they fit the holes of many. */
+static bool is_any_hole(struct sim_ledger *ledger, const struct sim_operation *get)
+{
+    if (get->got_bytes == 0 || *maker_of(ledger, &get->file) != 0 || get->got[0] != 0 ||
+        memcmp(get->got, get->got + 1, get->got_bytes - 1) != 0)
+        return false;
+    const bool fits = put_of(ledger, get) != 0;
+
+    *maker_of(ledger, &get->file) = 0;
+    return fits;
+}
+
 static bool answer_get(struct sim_ledger *ledger, struct sim_operation *get, struct sim_ledger_violation *ret)
 {
     if (!get->got_all)
         return violated(ret, "acked_data", get, "returned OK with incomplete data (%" PRIu64 " bytes)", get->got_bytes);
+    if (is_any_hole(ledger, get))
+        return answer_version(get, ret);
     const uint32_t place = put_of(ledger, get);
     const struct sim_put *put = place == 0 ? NULL : put_at(ledger, place);
 
@@ -660,6 +677,9 @@ static void answer_change(struct sim_ledger *ledger, struct sim_operation *opera
     case SIM_OP_LINK:
     case SIM_OP_ATTRIBUTES:
     case SIM_OP_READ_FOLDER:
+    case SIM_OP_HARD_LINK:
+    case SIM_OP_EXCHANGE:
+    case SIM_OP_XATTR:
     case SIM_OP_READ: /* of programs, sim/model/closes.h is the judge */
     case SIM_OP_EDIT:
     case SIM_OP_LOG:
@@ -709,7 +729,7 @@ void sim_ledger_lose(struct sim_ledger *ledger, struct sim_operation *operation)
         ledger->failed[operation->kind]++;
         ledger->answers[operation->kind].unanswered++;
     }
-    got_drop(operation);
+    buffers_drop(operation);
 }
 
 static bool answer(struct sim_ledger *ledger, struct sim_operation *operation, dfs_time_ns now, enum dfs_status status,
@@ -770,6 +790,6 @@ bool sim_ledger_answer(struct sim_ledger *ledger, struct sim_operation *operatio
 
     if (!operation->audit && sim_operation_outcome(operation) == SIM_OUTCOME_REFUSED)
         ledger->answers[operation->kind].refused++;
-    got_drop(operation);
+    buffers_drop(operation);
     return kept;
 }

@@ -77,6 +77,7 @@ struct sim_operation {
     bool floor_present;
     bool is_async;                   /* a PUT that was acknowledged without a durable replica */
     struct sim_appending *appending; /* APPEND: while it runs (run/append.h); owned */
+    struct dfs_w_patch *patches;     /* of a sparse PUT, while it runs; owned */
     struct sim_path *path;
     struct sim_path *to_path;   /* MOVE, RENAME; of a LINK its target */
     uint64_t key;               /* its content and attributes follow from it */

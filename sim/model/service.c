@@ -18,12 +18,13 @@ static bool is_refused_by_names(const struct sim_operation *operation)
     case DFS_NOT_A_FOLDER:
     case DFS_IS_A_FOLDER:
     case DFS_NOT_EMPTY:
+    case DFS_NO_XATTR:
         return true;
     case DFS_EXISTS:
         return operation->if_absent || operation->kind == SIM_OP_RESTORE || operation->kind == SIM_OP_MKDIR ||
-               operation->kind == SIM_OP_LINK;
+               operation->kind == SIM_OP_LINK || operation->kind == SIM_OP_HARD_LINK || operation->kind == SIM_OP_XATTR;
     case DFS_BAD_REQUEST:
-        return operation->kind == SIM_OP_RENAME; /* a folder into itself */
+        return operation->kind == SIM_OP_RENAME || operation->kind == SIM_OP_EXCHANGE; /* a folder into itself */
     default:
         return false;
     }

@@ -65,6 +65,7 @@ static uint32_t node_add(struct sim_tree *tree, struct sim_tree_names *names, ui
     }
     tree->count = place == tree->count ? place + 1 : tree->count;
     tree->nodes[place] = (struct sim_tree_node){.birth = ++names->births, .folder = folder, .name = name, .kind = kind};
+    tree->nodes[place].xattrs = "";
     return place;
 }
 
@@ -99,6 +100,9 @@ static bool has_attributes_of(const struct sim_tree_node *node, const struct sim
     const struct dfs_w_attributes *a = &node->attributes;
     const struct dfs_w_attributes *b = &other->attributes;
 
+    if (node->xattrs == NULL || other->xattrs == NULL ? node->xattrs != other->xattrs
+                                                      : strcmp(node->xattrs, other->xattrs) != 0)
+        return false;
     return node->sets == other->sets && a->mode == b->mode && a->uid == b->uid && a->gid == b->gid &&
            a->modified_ns == b->modified_ns;
 }
@@ -144,6 +148,7 @@ static void settle(struct sim_tree *tree, uint32_t folder)
 
 void sim_tree_remove(struct sim_tree *tree, uint32_t place)
 {
+    sim_tree_detach(tree, &tree->nodes[place]);
     if (tree->nodes[place].kind == DFS_KIND_FOLDER)
         tree->nodes[place].is_gone = true;
     else
@@ -191,6 +196,7 @@ static struct spot spot_make(struct sim_tree *tree, struct sim_tree_names *names
 
         spot.folder =
             node_add(tree, names, spot.folder, sim_tree_names_keep(names, path.at + at, bytes), DFS_KIND_FOLDER);
+        tree->nodes[spot.folder].xattrs = NULL; /* the trash may have kept the directory */
         at += (uint32_t)bytes + 1;
     }
     spot.name = sim_tree_names_keep(names, path.at + at, path.count - at);
@@ -354,6 +360,11 @@ static enum dfs_status set(struct sim_tree *tree, struct sim_tree_names *names, 
         return DFS_NOT_FOUND;
     if (request->if_number != 0 && tree->nodes[place].entry != request->if_number)
         return tree->nodes[place].entry == 0 ? told : DFS_NOT_FOUND;
+    const enum dfs_status status =
+        request->verb == SIM_TREE_SET_XATTR ? sim_tree_set_xattr(&tree->nodes[place], names, request, told) : DFS_OK;
+
+    if (status != DFS_OK)
+        return status;
     tree->nodes[place].made = tree->nodes[place].kind == DFS_KIND_FOLDER;
     sim_tree_attributes_set(&tree->nodes[place], request->sets, &request->attributes);
     *ret_place = place;
@@ -373,6 +384,7 @@ static void place_at(struct sim_tree *tree, uint32_t place, const struct spot *s
     tree->nodes[place].name = spot->name;
     if (tree->nodes[place].kind != DFS_KIND_FOLDER)
         tree->nodes[place].version = 0; /* it gets a new one */
+    sim_tree_share(tree, &tree->nodes[place]);
     settle(tree, from);
 }
 
@@ -380,11 +392,16 @@ static void place_at(struct sim_tree *tree, uint32_t place, const struct spot *s
 static void rename_to(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
                       uint32_t place, uint32_t there)
 {
+    if (there != SIM_TREE_NONE && sim_tree_is_other_name(&tree->nodes[place], &tree->nodes[there]))
+        return;
     const struct spot spot = spot_make(tree, names, request->to_path);
 
     keep_around(tree, names, request);
-    if (there != SIM_TREE_NONE)
+    sim_tree_prefer(tree, &tree->nodes[place]);
+    if (there != SIM_TREE_NONE) {
+        sim_tree_detach(tree, &tree->nodes[there]);
         tree->nodes[there].birth = 0;
+    }
     place_at(tree, place, &spot);
 }
 
@@ -440,6 +457,71 @@ static enum dfs_status move_file(struct sim_tree *tree, struct sim_tree_names *n
     return DFS_OK;
 }
 
+static enum dfs_status link_file(struct sim_tree *tree, struct sim_tree_names *names,
+                                 const struct sim_tree_request *request, uint32_t *ret_place)
+{
+    const uint32_t place = sim_tree_find_for(tree, names, request, request->kind);
+    const enum dfs_status around = request->in_folder ? around_status(tree, names, request->to_path) : DFS_OK;
+
+    if (place == SIM_TREE_NONE)
+        return DFS_NOT_FOUND;
+    if (tree->nodes[place].kind == DFS_KIND_FOLDER)
+        return DFS_IS_A_FOLDER;
+    if (tree->nodes[place].holders != 0)
+        return DFS_PRECONDITION_FAILED;
+    if (sim_tree_find(tree, names, request->to_path, DFS_KIND_ANY) != SIM_TREE_NONE)
+        return DFS_EXISTS;
+    if (around != DFS_OK)
+        return around;
+    const struct spot spot = spot_make(tree, names, request->to_path);
+
+    *ret_place = node_add(tree, names, spot.folder, spot.name, tree->nodes[place].kind);
+    sim_tree_link(tree, &tree->nodes[place], &tree->nodes[*ret_place]);
+    return DFS_OK;
+}
+
+static enum dfs_status exchange(struct sim_tree *tree, struct sim_tree_names *names,
+                                const struct sim_tree_request *request)
+{
+    const struct dfs_text paths[] = {request->path, request->to_path};
+    struct spot spots[2];
+    uint32_t places[2];
+
+    for (size_t i = 0; i < 2; i++) {
+        places[i] = sim_tree_find(tree, names, paths[i], DFS_KIND_ANY);
+        if (places[i] == SIM_TREE_NONE || !sim_tree_is_shown(&tree->nodes[places[i]], request))
+            return DFS_NOT_FOUND;
+    }
+    for (size_t i = 0; i < 2; i++) {
+        const struct sim_tree_node *node = &tree->nodes[places[i]];
+
+        if (node->kind == DFS_KIND_FOLDER && (places[i] == SIM_TREE_ROOT || is_inside(paths[1 - i], paths[i]) ||
+                                              child(tree, node->folder, node->name, false) != SIM_TREE_NONE))
+            return DFS_BAD_REQUEST;
+        if (node->holders != 0)
+            return DFS_PRECONDITION_FAILED;
+        spots[i] = (struct spot){node->folder, node->name};
+    }
+    if (places[0] == places[1] || sim_tree_is_other_name(&tree->nodes[places[0]], &tree->nodes[places[1]]))
+        return DFS_OK;
+    for (size_t i = 0; i < 2; i++) {
+        sim_tree_prefer(tree, &tree->nodes[places[i]]);
+        tree->nodes[spots[i].folder].made = true;
+        place_at(tree, places[i], &spots[1 - i]);
+    }
+    return DFS_OK;
+}
+
+/* The name gets new content. A file that replaces anything but a file inherits nothing. */
+static void replace_content(struct sim_tree *tree, struct sim_tree_node *node)
+{
+    sim_tree_prefer(tree, node);
+    if (node->kind == DFS_KIND_FILE)
+        return;
+    sim_tree_detach(tree, node);
+    *node = (struct sim_tree_node){.birth = node->birth, .folder = node->folder, .name = node->name, .xattrs = ""};
+}
+
 /* Is the version another one than the request wants? Where it is not known, the answer decides. */
 static bool is_other_version(const struct sim_tree_node *node, const struct sim_tree_request *request,
                              enum dfs_status told)
@@ -481,7 +563,9 @@ static enum dfs_status restore(struct sim_tree *tree, struct sim_tree_names *nam
 
         place = node_add(tree, names, spot.folder, spot.name, DFS_KIND_FILE);
     }
+    replace_content(tree, &tree->nodes[place]);
     tree->nodes[place] = (struct sim_tree_node){.birth = tree->nodes[place].birth,
+                                                .inode = tree->nodes[place].inode,
                                                 .folder = tree->nodes[place].folder,
                                                 .name = tree->nodes[place].name,
                                                 .entry = tree->nodes[place].entry,
@@ -527,8 +611,6 @@ static enum dfs_status commit_spot(struct sim_tree *tree, struct sim_tree_names 
 
 void sim_tree_store(struct sim_tree_node *node, const struct sim_tree_request *request)
 {
-    if (node->kind == DFS_KIND_LINK) /* a file that replaces a link inherits nothing */
-        *node = (struct sim_tree_node){.birth = node->birth, .folder = node->folder, .name = node->name};
     node->kind = DFS_KIND_FILE;
     node->file = request->operation;
     node->version = 0;
@@ -557,13 +639,14 @@ static enum dfs_status commit(struct sim_tree *tree, struct sim_tree_names *name
             spot = spot_make(tree, names, request->path);
         place = node_add(tree, names, spot.folder, spot.name, DFS_KIND_FILE);
     }
+    replace_content(tree, &tree->nodes[place]);
     sim_tree_store(&tree->nodes[place], request);
     *ret_place = place;
     return DFS_OK;
 }
 
-enum dfs_status sim_tree_change(struct sim_tree *tree, struct sim_tree_names *names,
-                                const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place)
+static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *names,
+                              const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place)
 {
     struct sim_tree_resolved resolved;
 
@@ -581,7 +664,12 @@ enum dfs_status sim_tree_change(struct sim_tree *tree, struct sim_tree_names *na
         return DFS_OK;
     case SIM_TREE_MAKE:
         return make(tree, names, request, ret_place);
+    case SIM_TREE_LINK:
+        return link_file(tree, names, request, ret_place);
+    case SIM_TREE_EXCHANGE:
+        return exchange(tree, names, request);
     case SIM_TREE_SET:
+    case SIM_TREE_SET_XATTR:
         return set(tree, names, request, told, ret_place);
     case SIM_TREE_RENAME:
         return rename_any(tree, names, request, ret_place);
@@ -596,12 +684,23 @@ enum dfs_status sim_tree_change(struct sim_tree *tree, struct sim_tree_names *na
         return commit(tree, names, request, told, ret_place);
     case SIM_TREE_OPEN:
     case SIM_TREE_LOOK:
+    case SIM_TREE_XATTRS:
     case SIM_TREE_FIND:
     case SIM_TREE_READ_FOLDER:
     case SIM_TREE_LIST:
         break;
     }
     dfs_unreachable("unexpected directory tree operation");
+}
+
+enum dfs_status sim_tree_change(struct sim_tree *tree, struct sim_tree_names *names,
+                                const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place)
+{
+    const enum dfs_status status = change(tree, names, request, told, ret_place);
+
+    if (*ret_place != SIM_TREE_NONE)
+        sim_tree_share(tree, &tree->nodes[*ret_place]);
+    return status;
 }
 
 /* Likeness ------------------------------------------------------------------------------------------------------------ */
@@ -632,7 +731,8 @@ static bool is_within(const struct sim_tree *a, const struct sim_tree *b)
             other = &b->nodes[place_in_b[i]];
             is_like = node->kind == other->kind && node->made == other->made && node->entry == other->entry &&
                       node->holders == other->holders && node->version == other->version &&
-                      dfs_id_equal(&node->file, &other->file) && has_attributes_of(node, other);
+                      dfs_id_equal(&node->file, &other->file) && has_attributes_of(node, other) &&
+                      node->alias == other->alias && sim_tree_other_names(a, node) == sim_tree_other_names(b, other);
             moved = true;
             left--;
         }

@@ -35,8 +35,8 @@ struct sim_tree_node {
     uint64_t birth;  /* tells it from all others for its whole life; 0: this place is free */
     uint32_t folder; /* the place of the folder in which it lies */
     const char *name;
-    enum dfs_kind kind; /* FILE, LINK, FOLDER */
-    bool made;          /* a folder */
+    enum dfs_kind kind;
+    bool made; /* a folder */
     /* A folder that is not shown any more. If removed versions have kept it, it is the same folder when something lies in it
      * again. */
     bool is_gone;
@@ -46,6 +46,9 @@ struct sim_tree_node {
     uint64_t holders; /* a bit for each session that holds its reservation; 0: it is not reserved */
     uint32_t sets;    /* attributes that are known */
     struct dfs_w_attributes attributes;
+    const char *xattrs; /* as on the wire, in any order; NULL: not known */
+    uint64_t inode;     /* the same for all names of a file; 0: it never had another */
+    uint32_t alias;     /* 0: the file's main name. If that is removed, the highest alias takes over */
 };
 
 /* An operation whose answer was lost, and which was decided in this tree. */
@@ -69,16 +72,20 @@ enum sim_tree_verb {
     SIM_TREE_SET,
     SIM_TREE_RENAME,
     SIM_TREE_UNLINK,
-    SIM_TREE_MOVE,    /* of older clients: a file only */
-    SIM_TREE_REMOVE,  /* the same */
-    SIM_TREE_RESTORE, /* the same */
-    SIM_TREE_COMMIT,  /* an upload becomes a file */
-    SIM_TREE_CREATE,  /* a mount reserves a name, or opens what is there */
-    SIM_TREE_EDIT,    /* an upload becomes the newest version of the entry `at` */
-    SIM_TREE_LEAVE,   /* a holder leaves the reservation at `path`, or all of them if that is empty; never answered */
+    SIM_TREE_LINK,
+    SIM_TREE_EXCHANGE,
+    SIM_TREE_SET_XATTR, /* `to_path` is the attribute */
+    SIM_TREE_MOVE,      /* of older clients: a file only */
+    SIM_TREE_REMOVE,    /* the same */
+    SIM_TREE_RESTORE,   /* the same */
+    SIM_TREE_COMMIT,    /* an upload becomes a file */
+    SIM_TREE_CREATE,    /* a mount reserves a name, or opens what is there */
+    SIM_TREE_EDIT,      /* an upload becomes the newest version of the entry `at` */
+    SIM_TREE_LEAVE,     /* a holder leaves the reservation at `path`, or all of them if that is empty; never answered */
     /* questions */
     SIM_TREE_OPEN, /* an upload begins */
     SIM_TREE_LOOK,
+    SIM_TREE_XATTRS,
     SIM_TREE_FIND, /* a file, to read it */
     SIM_TREE_READ_FOLDER,
     SIM_TREE_LIST
@@ -95,6 +102,7 @@ struct sim_tree_request {
     struct dfs_text path;
     struct dfs_text to_path; /* RENAME, MOVE. READ_FOLDER, LIST: begin behind this name */
     enum dfs_kind kind;
+    enum dfs_xattr_action action;
     bool in_folder;
     bool if_absent;
     uint64_t if_number; /* SET: only this entry; UNLINK, REMOVE, COMMIT: only this version; 0: any */
@@ -119,6 +127,9 @@ struct sim_tree_answer {
     bool more;
     bool is_removed; /* the item has no name any more */
     bool is_reserved;
+    const struct dfs_w_state *state; /* of the item; NULL: none */
+    bool is_old;                     /* in a protocol without hard links and special files */
+    struct dfs_text xattrs;
 };
 
 /* An empty tree: the root. */

@@ -38,22 +38,50 @@ static bool text_is(struct dfs_text text, const char *name)
     return strlen(name) == text.count && memcmp(name, text.at, text.count) == 0;
 }
 
-/* What does not fit, for people; NULL: all does. */
-static const char *item_misfit(struct sim_tree_node *node, const struct dfs_w_item *item)
+/* An answer, and what it is compared with. */
+struct comparison {
+    struct sim_tree *tree;
+    const struct sim_tree_request *request;
+    const struct sim_tree_answer *answer;
+};
+
+/* A request about a file rather than a name may get any of its names, or none. */
+static bool name_fits(struct comparison with, const struct sim_tree_node *node, struct dfs_text name)
 {
-    if (item->kind != (uint8_t)node->kind || !text_is(item->name, node->name))
+    const struct sim_tree_request *request = with.request;
+    const bool is_any = request->verb == SIM_TREE_FIND || request->verb == SIM_TREE_COMMIT ||
+                        (request->at == node->entry && request->verb != SIM_TREE_LINK && request->at != 0);
+
+    for (uint32_t i = 0; is_any && node->inode != 0 && i < with.tree->count; i++) {
+        const struct sim_tree_node *other = &with.tree->nodes[i];
+
+        if (sim_tree_is_other_name(node, other) && (name.count == 0 || text_is(name, other->name)))
+            return true;
+    }
+    return text_is(name, node->name);
+}
+
+/* What does not fit, for people; NULL: all does. */
+static const char *item_misfit(struct comparison with, struct sim_tree_node *node, const struct dfs_w_item *item)
+{
+    const enum dfs_kind kind = with.answer->is_old && node->kind >= DFS_KIND_FIFO ? DFS_KIND_FILE : node->kind;
+    const bool has_derived_entry = with.answer->is_old && sim_tree_other_names(with.tree, node) > 0;
+
+    if (item->kind != (uint8_t)kind || !name_fits(with, node, item->name))
         return "name or type";
-    if (!number_fits(&node->entry, item->entry))
+    if (!has_derived_entry && !number_fits(&node->entry, item->entry))
         return "inode number";
     if (!attributes_fit(node, &item->attributes))
         return "attributes";
     return node->kind == DFS_KIND_FOLDER || file_fits(node, item->version, &item->file) ? NULL : "version";
 }
 
-static bool item_fits(struct sim_tree_node *node, const struct dfs_w_item *item, struct dfs_why *ret_why)
+static bool item_fits(struct comparison with, struct sim_tree_node *node, const struct dfs_w_item *item,
+                      struct dfs_why *ret_why)
 {
-    const char *misfit = item_misfit(node, item);
+    const char *misfit = item_misfit(with, node, item);
 
+    sim_tree_share(with.tree, node);
     if (misfit != NULL)
         dfs_why_set(ret_why, "expected the entry \"%s\", but the %s of the returned entry \"%.*s\" did not match",
                     node->name, misfit, (int)item->name.count, item->name.at);
@@ -143,11 +171,12 @@ static bool page_fits(struct sim_tree *tree, const struct sim_tree_request *requ
         const struct dfs_w_entry *entry = folder == SIM_TREE_NONE ? &answer->entries[i] : NULL;
 
         if (entry == NULL) {
-            fits = item_fits(node, &answer->items[i], ret_why);
+            fits = item_fits((struct comparison){tree, request, answer}, node, &answer->items[i], ret_why);
             continue;
         }
         fits = compare_texts(all[i].text, all[i].bytes, entry->path.at, entry->path.count) == 0 &&
                number_fits(&node->version, entry->version);
+        sim_tree_share(tree, node);
         if (!fits)
             dfs_why_set(ret_why, "expected \"%s\" at version %llu, found \"%.*s\" at version %llu", all[i].text,
                         (unsigned long long)node->version, (int)entry->path.count, entry->path.at,
@@ -161,8 +190,20 @@ static bool page_fits(struct sim_tree *tree, const struct sim_tree_request *requ
     return fits;
 }
 
-static bool state_fits(const struct sim_tree_node *node, const struct sim_tree_answer *answer, struct dfs_why *ret_why)
+static bool state_fits(const struct sim_tree *tree, const struct sim_tree_node *node,
+                       const struct sim_tree_answer *answer, struct dfs_why *ret_why)
 {
+    const struct dfs_w_state *state = answer->is_old ? NULL : answer->state;
+
+    if (state != NULL && state->other_names != sim_tree_other_names(tree, node)) {
+        dfs_why_set(ret_why, "\"%s\" has %u hard links, not %u", node->name, sim_tree_other_names(tree, node) + 1,
+                    state->other_names + 1u);
+        return false;
+    }
+    if (state != NULL && node->xattrs != NULL && (state->has_xattrs != 0) != (node->xattrs[0] != '\0')) {
+        dfs_why_set(ret_why, "\"%s\" has %sextended attributes", node->name, state->has_xattrs != 0 ? "no " : "");
+        return false;
+    }
     if (!answer->is_removed && answer->is_reserved == (node->holders != 0))
         return true;
     dfs_why_set(ret_why, "according to the checker's model, \"%s\" is %s", node->name,
@@ -176,17 +217,23 @@ static bool one_fits(struct sim_tree *tree, struct sim_tree_names *names, const 
                      const struct sim_tree_answer *answer, struct dfs_why *ret_why)
 {
     const uint32_t place =
-        sim_tree_find_for(tree, names, request, request->verb == SIM_TREE_LOOK ? request->kind : DFS_KIND_FILE);
+        sim_tree_find_for(tree, names, request, request->verb != SIM_TREE_FIND ? request->kind : DFS_KIND_FILE);
 
     dfs_why_set(ret_why, place == SIM_TREE_NONE
                              ? "the path does not exist"
                              : "the path exists, but the response does not report its current version");
     if (answer->status != DFS_OK || place == SIM_TREE_NONE)
         return answer->status != DFS_OK && place == SIM_TREE_NONE;
-    return answer->item != NULL && answer->item->kind != DFS_KIND_ANY
-               ? item_fits(&tree->nodes[place], answer->item, ret_why) &&
-                     state_fits(&tree->nodes[place], answer, ret_why)
-               : file_fits(&tree->nodes[place], answer->version, &answer->file);
+    struct sim_tree_node *node = &tree->nodes[place];
+
+    if (answer->item != NULL && answer->item->kind != DFS_KIND_ANY)
+        return item_fits((struct comparison){tree, request, answer}, node, answer->item, ret_why) &&
+               state_fits(tree, node, answer, ret_why);
+    const bool fits = request->verb == SIM_TREE_XATTRS ? sim_tree_xattrs_fit(node, names, answer->xattrs)
+                                                       : file_fits(node, answer->version, &answer->file);
+
+    sim_tree_share(tree, node);
+    return fits;
 }
 
 static bool change_fits(struct sim_tree *tree, const struct sim_tree_request *request, uint32_t place,
@@ -203,10 +250,14 @@ static bool change_fits(struct sim_tree *tree, const struct sim_tree_request *re
         return !sim_tree_may_be_removed(request) || answer->is_removed || answer->item == NULL ||
                answer->item->kind == DFS_KIND_ANY;
     if (answer->item != NULL && answer->item->kind != DFS_KIND_ANY &&
-        !(item_fits(node, answer->item, ret_why) && state_fits(node, answer, ret_why)))
+        !(item_fits((struct comparison){tree, request, answer}, node, answer->item, ret_why) &&
+          state_fits(tree, node, answer, ret_why)))
         return false;
     dfs_why_set(ret_why, "the current version is %llu", (unsigned long long)node->version);
-    return !has_version || number_fits(&node->version, answer->version);
+    const bool fits = !has_version || number_fits(&node->version, answer->version);
+
+    sim_tree_share(tree, node);
+    return fits;
 }
 
 static bool folder_fits(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
@@ -229,11 +280,13 @@ bool sim_tree_fits(struct sim_tree *tree, struct sim_tree_names *names, const st
         return change_fits(tree, request, place, answer, ret_why);
     if (!sim_tree_resolve(tree, request, answer->status, &resolved)) {
         dfs_why_set(ret_why, "the inode is no longer linked to any path");
-        return answer->status == DFS_NOT_FOUND || (sim_tree_may_be_removed(request) && answer->is_removed);
+        return answer->status == DFS_NOT_FOUND ||
+               (sim_tree_may_be_removed(request) && (answer->is_removed || request->verb == SIM_TREE_XATTRS));
     }
     request = &resolved.request;
     switch ((int)request->verb) {
     case SIM_TREE_LOOK:
+    case SIM_TREE_XATTRS:
     case SIM_TREE_FIND:
         return one_fits(tree, names, request, answer, ret_why);
     case SIM_TREE_READ_FOLDER:

@@ -71,7 +71,8 @@ bool sim_tree_resolve(const struct sim_tree *tree, const struct sim_tree_request
 
 bool sim_tree_may_be_removed(const struct sim_tree_request *request)
 {
-    return request->at != 0 && request->path.count == 0 && request->verb != SIM_TREE_READ_FOLDER;
+    return request->at != 0 && request->path.count == 0 && request->verb != SIM_TREE_READ_FOLDER &&
+           request->verb != SIM_TREE_LINK;
 }
 
 enum dfs_status sim_tree_edit(struct sim_tree *tree, struct sim_tree_names *names,
@@ -118,9 +119,14 @@ void sim_tree_learn(struct sim_tree *tree, struct sim_tree_names *names, const s
         by_entry(tree, item->entry, false) != SIM_TREE_NONE || !sim_tree_resolve(tree, request, DFS_OK, &resolved))
         return;
     const uint32_t place =
-        sim_tree_find(tree, names, request->verb == SIM_TREE_RENAME ? resolved.request.to_path : resolved.request.path,
+        sim_tree_find(tree, names,
+                      request->verb == SIM_TREE_RENAME || request->verb == SIM_TREE_LINK ? resolved.request.to_path
+                                                                                         : resolved.request.path,
                       (enum dfs_kind)item->kind);
 
-    if (place != SIM_TREE_NONE && tree->nodes[place].entry == 0 && request->verb != SIM_TREE_COMMIT)
-        tree->nodes[place].entry = item->entry;
+    if (place == SIM_TREE_NONE || tree->nodes[place].entry != 0 || request->verb == SIM_TREE_COMMIT ||
+        (answer->is_old && tree->nodes[place].inode != 0))
+        return;
+    tree->nodes[place].entry = item->entry;
+    sim_tree_share(tree, &tree->nodes[place]);
 }

@@ -20,6 +20,26 @@ void sim_tree_remove(struct sim_tree *tree, uint32_t place);
 /* The folder that is there again where this one was. */
 uint32_t sim_tree_come_back(const struct sim_tree *tree, uint32_t place);
 
+/* tree_links.c */
+
+static inline bool sim_tree_is_other_name(const struct sim_tree_node *node, const struct sim_tree_node *other)
+{
+    return other != node && other->birth != 0 && node->inode != 0 && other->inode == node->inode;
+}
+
+uint32_t sim_tree_other_names(const struct sim_tree *tree, const struct sim_tree_node *node);
+/* Copies what is known of a file to its other names. */
+void sim_tree_share(struct sim_tree *tree, const struct sim_tree_node *node);
+void sim_tree_link(struct sim_tree *tree, struct sim_tree_node *node, struct sim_tree_node *added);
+/* A change by path makes that the main name. The directory of the previous one then counts as made. */
+void sim_tree_prefer(struct sim_tree *tree, struct sim_tree_node *node);
+/* The name no longer leads to the same file as the others. */
+void sim_tree_detach(struct sim_tree *tree, struct sim_tree_node *node);
+
+enum dfs_status sim_tree_set_xattr(struct sim_tree_node *node, struct sim_tree_names *names,
+                                   const struct sim_tree_request *request, enum dfs_status told);
+bool sim_tree_xattrs_fit(struct sim_tree_node *node, struct sim_tree_names *names, struct dfs_text told);
+
 /* tree_entries.c */
 
 static inline bool sim_tree_is_shown(const struct sim_tree_node *node, const struct sim_tree_request *request)

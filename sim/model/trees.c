@@ -164,10 +164,11 @@ bool sim_trees_answered(struct sim_trees *trees, const struct sim_tree_request *
 }
 
 /* It changes nothing and is not journaled, so the metadata server may decide its retry anew. */
-static bool is_rename_to_itself(const struct sim_tree_request *request)
+static bool is_rename_to_itself(const struct sim_tree_request *request, const struct sim_tree *before,
+                                const struct sim_tree *after)
 {
-    return request->verb == SIM_TREE_RENAME && request->at == request->to_at &&
-           dfs_text_equal(request->path, request->to_path);
+    return (request->verb == SIM_TREE_RENAME || request->verb == SIM_TREE_EXCHANGE || request->verb == SIM_TREE_MOVE) &&
+           sim_tree_is_like(before, after);
 }
 
 /* Makes the change in a copy, as metadata would; a refusal is remembered too. false: it has surely happened before. */
@@ -185,9 +186,10 @@ static bool happened(struct sim_trees *trees, const struct sim_tree *tree, const
         ret_tree->done[before - tree->done] = ret_tree->done[--ret_tree->done_count];
     status = sim_tree_change(ret_tree, &trees->names, request, DFS_OK, &place);
     if (request->verb != SIM_TREE_LEAVE)
-        done_add(ret_tree, &(struct sim_tree_done){.operation = request->operation,
-                                                   .statuses = BIT(status),
-                                                   .maybe = is_rename_to_itself(request)});
+        done_add(ret_tree,
+                 &(struct sim_tree_done){.operation = request->operation,
+                                         .statuses = BIT(status),
+                                         .maybe = status == DFS_OK && is_rename_to_itself(request, tree, ret_tree)});
     return true;
 }
 

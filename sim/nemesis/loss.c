@@ -54,7 +54,7 @@ static bool was_at(const struct sim_version *version, const char *path, dfs_time
 
     while (stay != NULL && stay->until >= since && strcmp(stay->path, path) != 0)
         stay = stay->before;
-    return strcmp(version->path, path) == 0 || (stay != NULL && stay->until >= since);
+    return sim_version_has_name(version, path) || (stay != NULL && stay->until >= since);
 }
 
 enum sim_loss sim_loss_of_path(struct sim_run *run, const char *path, dfs_time_ns since, dfs_duration_ns lately)
@@ -91,7 +91,7 @@ bool sim_loss_of_version_is_by_faults(struct sim_run *run, const struct sim_vers
 bool sim_loss_is_by_faults(struct sim_run *run, const char *path)
 {
     for (const struct sim_version *version = NULL; (version = sim_copies_version_next(run->copies, version)) != NULL;) {
-        if (sim_version_is_live(version) && strcmp(version->path, path) == 0 &&
+        if (sim_version_is_live(version) && sim_version_has_name(version, path) &&
             !sim_loss_of_version_is_by_faults(run, version))
             return false;
     }

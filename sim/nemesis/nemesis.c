@@ -373,7 +373,10 @@ static bool needs_captures(enum sim_fault_kind kind)
 
 struct sim_nemesis *sim_nemesis_new(struct sim_run *run)
 {
-    enum { CHANGES = 1 << DFS_TRACE_COMMITTED | 1 << DFS_TRACE_REMOVED | 1 << DFS_TRACE_MOVED };
+    enum {
+        CHANGES = 1 << DFS_TRACE_COMMITTED | 1 << DFS_TRACE_REMOVED | 1 << DFS_TRACE_MOVED | 1 << DFS_TRACE_LINKED |
+                  1 << DFS_TRACE_UNLINKED | 1 << DFS_TRACE_EXCHANGED
+    };
     static const struct sim_hooks with_disk = {.disk_submitted = on_disk,
                                                .log_happened = on_log,
                                                .host_changed = on_host,

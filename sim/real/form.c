@@ -56,6 +56,8 @@ static bool work_is_real(const struct sim_work *work)
                                   1u << SIM_OP_MOVE | 1u << SIM_OP_REMOVE | 1u << SIM_OP_READ | 1u << SIM_OP_EDIT |
                                   1u << SIM_OP_LOG | 1u << SIM_OP_UNTAR | 1u << SIM_OP_RSYNC | 1u << SIM_OP_DATABASE;
 
+    if (work->sparse)
+        return false;
     if (!work->is_mix)
         return (kinds >> work->kind & 1u) != 0 && work->token == SIM_TOKEN_GOOD;
     for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++) {

@@ -8,10 +8,12 @@
 static void after_step(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_event *event,
                        dfs_time_ns deadline)
 {
+    struct sim_copies *copies = *(struct sim_copies **)state;
+
     (void)event, (void)deadline;
-    if (dfs_list_first(&(*(struct sim_copies **)state)->edits) != NULL && host == sim_cluster_meta_host(run->cluster) &&
+    if ((!dfs_list_empty(&copies->edits) || copies->has_stale_roots) && host == sim_cluster_meta_host(run->cluster) &&
         dfs_meta_is_ready(sim_host_machine(host)))
-        sim_edits_step(*(struct sim_copies **)state, sim_host_machine(host));
+        sim_edits_step(copies, sim_host_machine(host));
 }
 
 static void on_trace(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_trace *trace)
@@ -20,6 +22,7 @@ static void on_trace(struct sim_run *run, void *state, struct sim_host *host, co
 
     copies->changed_at = sim_run_time(run);
     sim_versions_on_trace(copies, trace);
+    sim_links_on_trace(copies, sim_host_machine(host), trace);
     sim_servers_on_trace(copies, host, trace);
 }
 
@@ -29,6 +32,7 @@ static void on_metadata(struct sim_run *run, void *state, struct sim_host *host,
     const dfs_time_ns now = sim_world_now(run->world);
 
     (void)host;
+    copies->has_stale_roots = copies->has_compacted;
     if (change == SIM_HOST_STARTED)
         copies->metadata_since = now;
     if (change != SIM_HOST_CRASHED && change != SIM_HOST_STOPPED)
@@ -53,7 +57,8 @@ static const struct sim_message_hook message_hooks[] = {
 
 static const struct sim_hooks hooks = {
     .traces = 1u << DFS_TRACE_COMMITTED | 1u << DFS_TRACE_REMOVED | 1u << DFS_TRACE_MOVED | 1u << DFS_TRACE_PUBLISHED |
-              1u << DFS_TRACE_JOINED | 1u << DFS_TRACE_EVICTED | 1u << DFS_TRACE_DELETED | 1u << DFS_TRACE_BLOCK_BAD,
+              1u << DFS_TRACE_JOINED | 1u << DFS_TRACE_EVICTED | 1u << DFS_TRACE_DELETED | 1u << DFS_TRACE_BLOCK_BAD |
+              1u << DFS_TRACE_LINKED | 1u << DFS_TRACE_UNLINKED | 1u << DFS_TRACE_EXCHANGED,
     .trace = on_trace,
     .messages = message_hooks,
     .messages_count = sizeof message_hooks / sizeof message_hooks[0],

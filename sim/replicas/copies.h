@@ -84,6 +84,11 @@ struct sim_version {
     /* Composed of blocks of older versions and of these, which were uploaded for it. NULL: `blocks` are these. */
     struct sim_block **own;
     uint32_t own_count;
+    const char **links; /* its names other than `path` */
+    uint32_t links_count;
+    uint64_t root;            /* of the extent tree from which `blocks` were taken, one for each slice */
+    bool is_sliced;           /* it keeps `own` too, even those that no slice uses */
+    bool compacts;            /* its commit changes the blocks of another version */
     bool is_edit;             /* a mount has committed it by entry */
     bool supersedes;          /* that edit need not leave the version before it in the trash */
     bool is_hidden;           /* it is removed, and only kept while a session pins it */
@@ -118,6 +123,8 @@ const struct sim_version *sim_copies_version_of(const struct sim_copies *copies,
 
 /* Whether the version certainly exists: committed, not removed and not uncertain. */
 bool sim_version_is_live(const struct sim_version *version);
+
+bool sim_version_has_name(const struct sim_version *version, const char *path);
 
 /* A version that has this block and for which `is_wanted`; the one that it was uploaded for comes first. NULL: none. */
 const struct sim_version *sim_copies_owner(const struct sim_run *run, const struct dfs_block_id *block,

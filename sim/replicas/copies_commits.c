@@ -32,7 +32,7 @@ static const struct sim_version *version_numbered(const struct sim_copies *copie
         if (version->number == number)
             return version;
     }
-    return NULL;
+    return sim_edits_numbered(copies, number);
 }
 
 /* The runs say of which blocks the file consists. */
@@ -55,6 +55,12 @@ static void composed(struct sim_copies *copies, struct sim_version *version, con
     }
 }
 
+/* A patch by path that has no base consists of just its uploaded blocks, like any other file. */
+static bool is_edit(const struct dfs_m_put_commit *m)
+{
+    return m->edit.kind != DFS_EDIT_NONE || m->edit.keep_bytes > 0;
+}
+
 /* Blocks that were uploaded for a composed file. */
 static void on_composed(struct sim_copies *copies, struct sim_version *version, const struct dfs_m_put_commit *m)
 {
@@ -70,7 +76,7 @@ static void on_composed(struct sim_copies *copies, struct sim_version *version, 
         }
         take_receipt(copies, &version->own[index], &m->receipts[i]);
     }
-    if (m->last && m->edit.kind != DFS_EDIT_NONE)
+    if (m->last && is_edit(m))
         sim_edits_asked(copies, version, &m->edit);
     else if (m->last)
         composed(copies, version, m);
@@ -86,14 +92,14 @@ void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_se
         return;
     struct sim_version *version = sim_version_of(copies, &m->file);
 
-    if (version->committed)
+    if (version->committed || (version->is_sliced && !version->is_edit))
         return;
-    version->size_bytes = m->size_bytes;
-    if (m->edit.kind != DFS_EDIT_NONE && !version->is_edit) {
+    version->size_bytes = m->size_bytes > m->edit.least_bytes ? m->size_bytes : m->edit.least_bytes;
+    if (is_edit(m) && !version->is_edit) {
         version->is_edit = true;
         sim_version_resize(version, 0); /* of earlier pages */
     }
-    if (m->is_extended && (m->runs_count > 0 || version->own != NULL || m->edit.kind != DFS_EDIT_NONE)) {
+    if (m->is_extended && (m->runs_count > 0 || version->own != NULL || is_edit(m))) {
         on_composed(copies, version, m);
         return;
     }

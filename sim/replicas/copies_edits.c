@@ -1,18 +1,20 @@
 /*
  * The versions that mounts commit by entry. The metadata server may put such an edit on top of appends that its writer
  * has not seen, and it hides some versions without a trace. So their blocks are read from its private state; the
- * checkers of programs judge whether they are the right ones.
+ * checkers of programs judge whether they are the right ones. The same holds for compactions and for clones in the trash.
  */
 #include "core/base/mem.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/state/trees.h"
 #include "core/meta/state/uploads.h"
 #include "sim/replicas/copies_internal.h"
 
 void sim_edits_asked(struct sim_copies *copies, struct sim_version *version, const struct dfs_w_edit *edit)
 {
     version->is_edit = true;
-    version->supersedes = edit->kind != DFS_EDIT_REPLACE && edit->keeps_previous == 0;
+    version->compacts = edit->kind == DFS_EDIT_COMPACT;
+    version->supersedes = edit->kind != DFS_EDIT_NONE && edit->kind != DFS_EDIT_REPLACE && edit->keeps_previous == 0;
     if (!dfs_list_linked(&version->of_edits))
         dfs_list_push(&copies->edits, &version->of_edits);
 }
@@ -33,6 +35,19 @@ static void unshare_all(struct sim_version *version)
     }
 }
 
+static void own_take(struct sim_copies *copies, struct sim_version *version, const struct dfs_meta *meta,
+                     const struct meta_version *stored)
+{
+    version->own_count = stored->file.blocks_count;
+    version->own = dfs_realloc_array(version->own, version->own_count + 1, sizeof(struct sim_block *));
+    for (uint32_t i = 0; i < version->own_count; i++) {
+        struct dfs_block_id id;
+
+        meta_block_id(meta, meta_file_at(&stored->file, i), &id);
+        version->own[i] = sim_block_of(copies, &id);
+    }
+}
+
 static void layout_take(struct sim_copies *copies, struct sim_version *version, const struct dfs_meta *meta,
                         const struct meta_version *stored)
 {
@@ -47,7 +62,59 @@ static void layout_take(struct sim_copies *copies, struct sim_version *version, 
             sim_block_share(version->blocks[i], version);
     }
     version->size_bytes = stored->size_bytes;
-    version->uncertain = true; /* until it is durable */
+    version->is_sliced = meta_version_is_sliced(stored);
+    if (!version->is_sliced)
+        return;
+    version->root = meta_trees_find(meta->trees, stored->number)->root_id;
+    own_take(copies, version, meta, stored);
+}
+
+static void roots_refresh(struct sim_copies *copies, const struct dfs_meta *meta)
+{
+    dfs_list_each(at, &copies->versions)
+    {
+        struct sim_version *version = dfs_container_of(at, struct sim_version, of_all);
+        const struct meta_version *stored = meta_namespace_file(meta->ns, &version->file);
+        const bool counts = version->committed && !version->removed;
+
+        if (stored == NULL || stored->path == 0 || !meta_version_is_sliced(stored) ||
+            meta_trees_find(meta->trees, stored->number)->root_id == version->root)
+            continue;
+        if (counts)
+            sim_version_count(copies, version, false);
+        layout_take(copies, version, meta, stored);
+        if (counts)
+            sim_version_count(copies, version, true);
+    }
+    copies->missing.count = 0;
+    copies->has_stale_roots = false;
+}
+
+void sim_edits_clone(struct sim_copies *copies, const struct dfs_meta *meta, const struct dfs_trace *unlinked)
+{
+    const struct meta_version *stored = meta_namespace_file(meta->ns, &unlinked->block.file);
+    struct sim_version *clone = sim_version_of(copies, &unlinked->block.file);
+
+    if (stored != NULL && stored->path != 0)
+        layout_take(copies, clone, meta, stored);
+    clone->path = sim_versions_keep_path(copies, unlinked->text);
+    clone->number = unlinked->b;
+    clone->is_edit = clone->committed = clone->removed = true;
+    clone->committed_at = sim_run_time(copies->run);
+    clone->removed_at = sim_world_now(copies->run->world);
+}
+
+const struct sim_version *sim_edits_numbered(const struct sim_copies *copies, uint64_t number)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(copies->run->cluster);
+    const struct meta_version *stored;
+    meta_version_no next = 1;
+
+    while (meta != NULL && dfs_meta_is_ready(meta) && (stored = meta_namespace_each(meta->ns, &next)) != NULL) {
+        if (stored->version == number && (stored->file.flags & META_FILE_ALIAS) == 0)
+            return sim_copies_version_of(copies, &stored->file.id);
+    }
+    return NULL;
 }
 
 void sim_edits_step(struct sim_copies *copies, const struct dfs_meta *meta)
@@ -57,9 +124,15 @@ void sim_edits_step(struct sim_copies *copies, const struct dfs_meta *meta)
         struct sim_version *version = dfs_container_of(at, struct sim_version, of_edits);
         const struct meta_version *stored = meta_namespace_file(meta->ns, &version->file);
 
-        if (stored != NULL && stored->path != 0 && !version->committed)
+        if (stored != NULL && stored->path != 0 && !version->committed) {
             layout_take(copies, version, meta, stored);
+            version->uncertain = true; /* until it is durable */
+        }
+        if (stored != NULL && version->compacts)
+            copies->has_compacted = copies->has_stale_roots = true;
         if (stored != NULL || meta_uploads_find(meta->uploads, &version->file) == NULL)
             dfs_list_remove(&version->of_edits);
     }
+    if (copies->has_stale_roots)
+        roots_refresh(copies, meta);
 }

@@ -55,6 +55,8 @@ struct sim_copies {
     struct dfs_list versions; /* of_all; in the records */
     struct dfs_list edits;    /* of_edits */
     struct sim_version *removed_last;
+    bool has_compacted;
+    bool has_stale_roots; /* after a compaction, or a restart that may have undone one */
     struct sim_risks *risks;
     dfs_time_ns changed_at;     /* sim_copies_changed_at */
     dfs_time_ns *active_since;  /* of each data server */
@@ -92,6 +94,16 @@ void sim_versions_on_asked(struct sim_run *run, void *state, const struct sim_op
 void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim_operation *operation,
                               const struct dfs_client_result *result);
 void sim_versions_mark_uncertain(struct sim_copies *copies, const struct sim_ledger *ledger);
+const char *sim_versions_keep_path(struct sim_copies *copies, const char *path); /* valid for the whole run */
+void sim_version_set_path(struct sim_copies *copies, struct sim_version *version, const char *path);
+void sim_version_leave(const struct sim_copies *copies, struct sim_version *version, const char *kept_path);
+void sim_version_count(const struct sim_copies *copies, const struct sim_version *version, bool live);
+
+/* In copies_links.c. A version inherits the other names of the one that it replaces. */
+void sim_links_on_trace(struct sim_copies *copies, const struct dfs_meta *meta, const struct dfs_trace *trace);
+void sim_links_rename(struct sim_copies *copies, struct sim_version *version, const char *from, const char *to);
+void sim_links_move_all(struct sim_copies *copies, const struct dfs_trace *trace);
+void sim_links_inherit(struct sim_copies *copies, struct sim_version *version, const struct sim_version *previous);
 
 /* In copies_servers.c. */
 void sim_servers_on_trace(struct sim_copies *copies, struct sim_host *host, const struct dfs_trace *trace);
@@ -105,6 +117,9 @@ void sim_servers_on_host(struct sim_run *run, void *state, struct sim_host *host
 /* In copies_edits.c: the last page of an edit's commit has arrived; the leader has made a step. */
 void sim_edits_asked(struct sim_copies *copies, struct sim_version *version, const struct dfs_w_edit *edit);
 void sim_edits_step(struct sim_copies *copies, const struct dfs_meta *meta);
+void sim_edits_clone(struct sim_copies *copies, const struct dfs_meta *meta, const struct dfs_trace *unlinked);
+/* The version that has this number on the leader, or NULL. Links and exchanges renumber versions. */
+const struct sim_version *sim_edits_numbered(const struct sim_copies *copies, uint64_t number);
 
 /* Whether the file has the block's bytes. In copies_count.c. */
 bool sim_block_is_file(struct sim_copies *copies, const struct sim_block *block, const struct sim_file *file);

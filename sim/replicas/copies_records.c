@@ -149,15 +149,16 @@ void sim_version_resize(struct sim_version *version, uint32_t count)
 /* Is this block one of those that were uploaded for the version? One that nobody has seen may be it. */
 static bool was_uploaded_for(const struct sim_version *version, const struct dfs_block_id *id)
 {
-    struct sim_block *const *blocks = version->own != NULL ? version->own : version->blocks;
-    const uint32_t count = version->own != NULL ? version->own_count : version->blocks_count;
+    const bool has_own = version->own != NULL || version->is_sliced;
+    struct sim_block *const *blocks = has_own ? version->own : version->blocks;
+    const uint32_t count = has_own ? version->own_count : version->blocks_count;
 
     for (uint32_t i = 0; version->is_edit && i < version->blocks_count; i++) {
         if (is_block(version->blocks[i], id))
             return true;
     }
 
-    return !version->is_edit && id->index < count &&
+    return (!version->is_edit || version->is_sliced) && id->index < count &&
            (blocks[id->index] == NULL || blocks[id->index]->id.generation == id->generation);
 }
 
@@ -202,6 +203,7 @@ static void version_close(struct sim_version *version)
     if (version->blocks != &version->block_own)
         dfs_free(version->blocks);
     dfs_free(version->own);
+    dfs_free(version->links);
     while (version->stays != NULL) {
         struct sim_stay *stay = version->stays;
 

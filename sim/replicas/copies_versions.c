@@ -61,24 +61,32 @@ static struct place *place_of(struct sim_copies *copies, const char *path)
     return place;
 }
 
-static void path_set(struct sim_copies *copies, struct sim_version *version, const char *path)
+const char *sim_versions_keep_path(struct sim_copies *copies, const char *path)
+{
+    return place_of(copies, path)->path;
+}
+
+void sim_version_leave(const struct sim_copies *copies, struct sim_version *version, const char *kept_path)
+{
+    struct sim_stay *stay = dfs_alloc(sizeof *stay);
+
+    *stay = (struct sim_stay){.path = kept_path, .until = sim_world_now(copies->run->world), .before = version->stays};
+    version->stays = stay;
+}
+
+void sim_version_set_path(struct sim_copies *copies, struct sim_version *version, const char *path)
 {
     struct place *place = place_of(copies, path);
 
-    if (version->path != place->path && version->path != NULL && version->path[0] != '\0') {
-        struct sim_stay *stay = dfs_alloc(sizeof *stay);
-
-        *stay = (struct sim_stay){
-            .path = version->path, .until = sim_world_now(copies->run->world), .before = version->stays};
-        version->stays = stay;
-    }
+    if (version->path != place->path && version->path != NULL && version->path[0] != '\0')
+        sim_version_leave(copies, version, version->path);
     version->path = place->path;
     dfs_list_remove(&version->of_path);
     dfs_list_push(&place->versions, &version->of_path);
 }
 
 /* From now on the blocks of this version are wanted, or no longer. */
-static void version_counts(const struct sim_copies *copies, const struct sim_version *version, bool live)
+void sim_version_count(const struct sim_copies *copies, const struct sim_version *version, bool live)
 {
     for (uint32_t i = 0; i < version->blocks_count; i++) {
         struct sim_block *block = version->blocks[i];
@@ -96,7 +104,7 @@ static void removed_set(struct sim_copies *copies, struct sim_version *version)
     if (!version->removed)
         version->removed_at = sim_world_now(copies->run->world);
     if (version->committed && !version->removed)
-        version_counts(copies, version, false);
+        sim_version_count(copies, version, false);
     version->removed = true;
     dfs_list_remove(&version->of_live);
     dfs_list_remove(&version->of_path);
@@ -105,8 +113,9 @@ static void removed_set(struct sim_copies *copies, struct sim_version *version)
 static void committed_set(struct sim_copies *copies, struct sim_version *version)
 {
     if (!version->committed || version->removed)
-        version_counts(copies, version, true);
-    for (uint32_t i = 0; i < version->blocks_count && !version->committed && version->own != NULL && !version->is_edit;
+        sim_version_count(copies, version, true);
+    for (uint32_t i = 0; i < version->blocks_count && !version->committed && version->own != NULL &&
+                         !version->is_edit && !version->is_sliced;
          i++) {
         if (version->blocks[i] != NULL && !dfs_id_equal(&version->blocks[i]->id.file, &version->file))
             sim_block_share(version->blocks[i], version);
@@ -148,7 +157,7 @@ static void folder_moved(struct sim_copies *copies, const char *from, const char
         (void)snprintf(path, sizeof path, "%s%s", to, place->path + from_bytes);
         for (struct dfs_list *at;
              (at = dfs_list_first(&place->versions)) != NULL && strlen(path) <= DFS_PATH_BYTES_MAX;)
-            path_set(copies, dfs_container_of(at, struct sim_version, of_path), path);
+            sim_version_set_path(copies, dfs_container_of(at, struct sim_version, of_path), path);
     }
 }
 
@@ -209,7 +218,8 @@ void sim_versions_on_trace(struct sim_copies *copies, const struct dfs_trace *tr
         version->number = trace->b;
         version->size_bytes = trace->a;
         version->committed_at = sim_run_time(copies->run);
-        path_set(copies, version, trace->text);
+        sim_version_set_path(copies, version, trace->text);
+        sim_links_inherit(copies, version, copies->removed_last);
         supersede(copies, version);
         return;
     case DFS_TRACE_REMOVED:
@@ -219,11 +229,12 @@ void sim_versions_on_trace(struct sim_copies *copies, const struct dfs_trace *tr
     case DFS_TRACE_MOVED:
         if (dfs_id_is_zero(&trace->block.file)) {
             folder_moved(copies, trace->text, trace->text2);
+            sim_links_move_all(copies, trace);
             return;
         }
         version = sim_version_of(copies, &trace->block.file);
         version->number = trace->b;
-        path_set(copies, version, trace->text2);
+        sim_links_rename(copies, version, trace->text, trace->text2);
         return;
     default:
         return;
@@ -244,7 +255,7 @@ static void moved(struct sim_copies *copies, const struct sim_operation *operati
         if (!sim_version_is_live(version) || version->number >= operation->version)
             continue;
         replace(copies, operation->to_path->name, operation->version, version);
-        path_set(copies, version, operation->to_path->name);
+        sim_version_set_path(copies, version, operation->to_path->name);
     }
 }
 
@@ -311,7 +322,7 @@ void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim
             committed_set(copies, version);
             version->number = operation->version;
             version->committed_at = operation->answered_at;
-            path_set(copies, version, operation->path->name);
+            sim_version_set_path(copies, version, operation->path->name);
         }
         /* With its folder, the file may have moved since. */
         if (!is_told || !run->ledger.has_folders)
@@ -345,6 +356,9 @@ void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim
     case SIM_OP_LINK:
     case SIM_OP_ATTRIBUTES:
     case SIM_OP_READ_FOLDER:
+    case SIM_OP_HARD_LINK:
+    case SIM_OP_EXCHANGE:
+    case SIM_OP_XATTR:
     case SIM_OP_READ:
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

@@ -53,6 +53,9 @@ static const char *function_of(const struct sim_operation *operation)
     case SIM_OP_LINK:
     case SIM_OP_ATTRIBUTES:
     case SIM_OP_READ_FOLDER:
+    case SIM_OP_HARD_LINK:
+    case SIM_OP_EXCHANGE:
+    case SIM_OP_XATTR:
     case SIM_OP_READ:
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

@@ -1,6 +1,8 @@
 #include "sim/run/audit.h"
 
 #include "core/base/mem.h"
+#include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
 #include "core/data/data.h"
 #include "sim/run/audit_folders.h"
 #include "sim/run/holds.h"
@@ -96,6 +98,20 @@ static void unread_add(struct sim_run *run, const char *path, enum dfs_status st
     run->unread[run->unread_count++] = (struct sim_unread){.path = path, .status = status};
 }
 
+/* Older releases cannot read sliced files. */
+static bool needs_upgrade(const struct sim_run *run, const struct sim_operation *get)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+
+    if (meta == NULL || !dfs_meta_is_ready(meta))
+        return false;
+    const struct sim_node *leader = sim_host_user(sim_cluster_meta_host(run->cluster));
+    const struct meta_version *version = meta_namespace_current(meta->ns, get->path->name, strlen(get->path->name));
+
+    return (leader->protocol != 0 || run->cluster->clients[get->client].protocol != 0) && version != NULL &&
+           meta_version_is_sliced(version);
+}
+
 /* Judges one read. Returns false if the file exists and only this client cannot reach it. */
 static bool audit_judge(struct sim_run *run, const struct readers *readers, const struct sim_operation *get)
 {
@@ -111,6 +127,8 @@ static bool audit_judge(struct sim_run *run, const struct readers *readers, cons
         unread_add(run, get->path->name, status);
         return true;
     }
+    if (status == DFS_BAD_REQUEST && needs_upgrade(run, get))
+        return true;
     if (answered && status == DFS_OK) {
         run->audited++;
         return true;

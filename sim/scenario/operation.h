@@ -12,6 +12,7 @@
     X(LOGIN, "login") X(ABORT_PUT, "abort_put") X(PURGE, "purge") X(APPEND, "append") \
     X(MKDIR, "mkdir") X(RMDIR, "rmdir") X(RENAME, "rename") X(LINK, "link") \
     X(ATTRIBUTES, "attributes") X(READ_FOLDER, "read_folder") \
+    X(HARD_LINK, "hard_link") X(EXCHANGE, "exchange") X(XATTR, "xattr") \
     X(READ, "read") X(EDIT, "edit") X(LOG, "log") X(UNTAR, "untar") X(RSYNC, "rsync") X(DATABASE, "database") \
     X(CALLS, "calls")
 /* clang-format on */
@@ -39,7 +40,8 @@ static inline bool sim_operation_has_size(enum sim_operation_kind kind)
 /* Does it have a second path (`to_path`)? */
 static inline bool sim_operation_has_target(enum sim_operation_kind kind)
 {
-    return kind == SIM_OP_MOVE || kind == SIM_OP_RENAME || kind == SIM_OP_LINK;
+    return kind == SIM_OP_MOVE || kind == SIM_OP_RENAME || kind == SIM_OP_LINK || kind == SIM_OP_HARD_LINK ||
+           kind == SIM_OP_EXCHANGE;
 }
 
 /* Does it put something into a folder, or take it away? Then a scenario can say that the folder must exist
@@ -47,7 +49,7 @@ static inline bool sim_operation_has_target(enum sim_operation_kind kind)
 static inline bool sim_operation_has_folder(enum sim_operation_kind kind)
 {
     return kind == SIM_OP_PUT || kind == SIM_OP_ABORT_PUT || kind == SIM_OP_APPEND || kind == SIM_OP_MKDIR ||
-           kind == SIM_OP_RMDIR || kind == SIM_OP_RENAME || kind == SIM_OP_LINK;
+           kind == SIM_OP_RMDIR || kind == SIM_OP_RENAME || kind == SIM_OP_LINK || kind == SIM_OP_HARD_LINK;
 }
 
 /* The kind of token that a step uses. */

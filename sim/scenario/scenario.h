@@ -67,6 +67,7 @@ struct sim_work {
     int durability;  /* 0: the cluster's setting, 1: sync, 2: async */
     bool if_absent;
     bool stream;
+    bool sparse;
     bool in_folder;
     struct sim_host_refs clients; /* for a mix; of a step the reader makes one for each client */
     /* for a mix */

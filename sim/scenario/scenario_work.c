@@ -92,6 +92,9 @@ static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs
 #define HELP_RENAME "Moves a file, or a directory and its contents, to `to_path`."
 #define HELP_LINK "Creates a symbolic link to `to_path`."
 #define HELP_ATTRIBUTES "Sets the mode, owner and time of a file or directory to random values."
+#define HELP_HARD_LINK "Gives a file the additional name `to_path`."
+#define HELP_EXCHANGE "Atomically exchanges a file or directory with the one at `to_path`."
+#define HELP_XATTR "Sets, removes or lists extended attributes of a file or directory, at random."
 #define HELP_READ_FOLDER "Lists a directory."
 #define HELP_READ "A program on a mount opens a file and reads all of it."
 #define HELP_EDIT "An editor on a mount saves a file: it writes a temporary file, syncs it and renames it to this path."
@@ -256,6 +259,12 @@ static const struct dfs_conf_key rows[] = {
      .default_text = "false",
      SIM_DRAWN(15, 1, 1),
      .help = "For a put: the uploaded data can be read only once, as from a pipe, so it cannot be reread for a retry."},
+    {.name = "sparse",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(sparse),
+     .default_text = "false",
+     .help = "For a put: the file has holes, which needs `features`. For a get: holes are skipped, or with `stream`, "
+             "delivered in order."},
     {.name = "in_folder",
      .type = DFS_KEY_FLAG,
      .offset = AT(in_folder),

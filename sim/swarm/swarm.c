@@ -4,6 +4,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scenario_write.h"
+#include "sim/swarm/swarm_features.h"
 #include "sim/swarm/swarm_mounts.h"
 #include "sim/swarm/swarm_operations.h"
 
@@ -328,8 +329,10 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     scenario->duration_ns = S(20);
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);
-    if (sim_swarm_mounts(&swarm))
+    if (sim_swarm_mounts(&swarm)) {
+        sim_swarm_features(&swarm);
         return;
+    }
     workload(&swarm);
     sim_swarm_async(&swarm);
     if (swarm.beyond)
@@ -339,6 +342,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     unlike_hosts(&swarm);
     sim_swarm_auth(&swarm);
     sim_swarm_releases(&swarm);
+    sim_swarm_features(&swarm);
 }
 
 /* A run does not have to explain why a drawn fault or step had no effect: only entries with a line must have one. */

@@ -46,7 +46,8 @@ enum draw {
     DRAW_RELEASES,
     DRAW_MOUNTS,
     DRAW_AIMED,
-    DRAW_STORM
+    DRAW_STORM,
+    DRAW_FEATURES
 };
 
 /* Faults beside the main crash. */

@@ -84,11 +84,13 @@ static size_t folder_of(const struct sim_mix *mix, bool is_second, char text[MIX
 static const char *path_in_folder(const struct sim_mix *mix, enum sim_operation_kind kind, bool is_second,
                                   char text[MIX_PATH_BYTES])
 {
-    const bool is_either = kind == SIM_OP_RENAME || kind == SIM_OP_ATTRIBUTES; /* of a folder or of a file */
+    /* Of a directory or of a file. */
+    const bool is_either =
+        kind == SIM_OP_RENAME || kind == SIM_OP_ATTRIBUTES || kind == SIM_OP_EXCHANGE || kind == SIM_OP_XATTR;
     const size_t bytes = folder_of(mix, is_second, text);
 
     if (kind == SIM_OP_MKDIR || kind == SIM_OP_RMDIR || kind == SIM_OP_READ_FOLDER ||
-        (is_either && folder_draw(mix, false, DRAW_CHOICE, 2) == 0))
+        (is_either && folder_draw(mix, is_second && kind == SIM_OP_EXCHANGE, DRAW_CHOICE, 2) == 0))
         return text;
     (void)snprintf(text + bytes, MIX_PATH_BYTES - bytes, "/%s%llu", kind == SIM_OP_LINK ? "link-" : "",
                    (unsigned long long)folder_draw(mix, is_second, DRAW_FILE, (uint64_t)mix->work->paths));
@@ -173,6 +175,7 @@ uint32_t sim_mix_next(struct sim_mix *mix, struct sim_wish *ret_wish)
                                   .work = mix->index,
                                   .if_absent = work->if_absent,
                                   .stream = work->stream,
+                                  .sparse = work->sparse,
                                   .in_folder = work->in_folder,
                                   .ack = (enum dfs_ack)work->ack,
                                   .durability = (enum dfs_durability)work->durability};

@@ -1,6 +1,7 @@
 #include "sim/workload/wish.h"
 
 #include "core/base/assert.h"
+#include "sim/model/content.h"
 #include "sim/workload/append.h"
 
 /* Of the full size, what is simulated. */
@@ -26,15 +27,19 @@ static uint64_t send(const struct sim_run *run, const struct sim_operation *oper
 
 static uint64_t put(struct sim_run *run, const struct sim_wish *wish, struct sim_operation *operation)
 {
-    const struct dfs_client_put put = {.path = operation->path->name,
-                                       .source = operation->number,
-                                       .size_bytes = wish->size_bytes,
-                                       .ack = wish->ack,
-                                       .durability = wish->durability,
-                                       .precondition = wish->if_absent ? DFS_IF_ABSENT : DFS_IF_ANY,
-                                       .rereadable = !wish->stream,
-                                       .in_folder = wish->in_folder};
+    struct dfs_client_put put = {.path = operation->path->name,
+                                 .source = operation->number,
+                                 .size_bytes = wish->size_bytes,
+                                 .ack = wish->ack,
+                                 .durability = wish->durability,
+                                 .precondition = wish->if_absent ? DFS_IF_ABSENT : DFS_IF_ANY,
+                                 .rereadable = !wish->stream,
+                                 .in_folder = wish->in_folder};
 
+    if (wish->sparse) {
+        operation->key = sim_content_sparse(operation->key, wish->size_bytes);
+        operation->patches = sim_content_patch(operation->key, &put);
+    }
     operation->if_absent = wish->if_absent;
     operation->abort_after_bytes = wish->after_bytes;
     sim_ledger_put(&run->ledger, operation, operation->key, wish->size_bytes);
@@ -54,7 +59,9 @@ static uint64_t get(const struct sim_run *run, const struct sim_wish *wish, stru
                                        .version = wish->version,
                                        .sink = operation->number,
                                        .first = whole ? 0 : wish->first,
-                                       .last = whole ? DFS_SIZE_UNKNOWN : wish->last};
+                                       .last = whole ? DFS_SIZE_UNKNOWN : wish->last,
+                                       .ordered = wish->sparse && wish->stream,
+                                       .skips_holes = wish->sparse && !wish->stream};
 
     operation->first = wish->first;
     operation->last = wish->last;
@@ -136,6 +143,38 @@ static uint64_t read_folder(const struct sim_run *run, const struct sim_operatio
     return send(run, operation, DFS_CLIENT_READ_FOLDER, &read, sizeof read);
 }
 
+static uint64_t hard_link(const struct sim_run *run, const struct sim_wish *wish, const struct sim_operation *operation)
+{
+    const struct dfs_m_link link = {.path = dfs_text_of(operation->path->name),
+                                    .to_path = dfs_text_of(operation->to_path->name),
+                                    .in_folder = wish->in_folder};
+
+    return send(run, operation, DFS_CLIENT_LINK, &link, sizeof link);
+}
+
+static uint64_t exchange(const struct sim_run *run, const struct sim_operation *operation)
+{
+    const struct dfs_m_exchange both = {.path = dfs_text_of(operation->path->name),
+                                        .to_path = dfs_text_of(operation->to_path->name)};
+
+    return send(run, operation, DFS_CLIENT_EXCHANGE, &both, sizeof both);
+}
+
+static uint64_t xattr(const struct sim_run *run, const struct sim_operation *operation)
+{
+    /* user.a and user.ab */
+    static const char *const encoded[] = {"757365722e61=;", "757365722e61=00ff;", "757365722e6162=3b;",
+                                          "757365722e6162=3d3d;"};
+    const struct dfs_m_xattrs list = {.path = dfs_text_of(operation->path->name)};
+    const struct dfs_m_set_xattr set = {.path = list.path,
+                                        .action = (uint8_t)(operation->key / 4 % (DFS_XATTR_LAST + 1)),
+                                        .xattr = dfs_text_of(encoded[operation->key % 4])};
+
+    if (operation->key % 3 == 0)
+        return send(run, operation, DFS_CLIENT_XATTRS, &list, sizeof list);
+    return send(run, operation, DFS_CLIENT_SET_XATTR, &set, sizeof set);
+}
+
 /* All -------------------------------------------------------------------------------------------------------------------- */
 
 uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct sim_operation *operation)
@@ -183,6 +222,12 @@ uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct 
         return set_attributes(run, operation);
     case SIM_OP_READ_FOLDER:
         return read_folder(run, operation);
+    case SIM_OP_HARD_LINK:
+        return hard_link(run, &small, operation);
+    case SIM_OP_EXCHANGE:
+        return exchange(run, operation);
+    case SIM_OP_XATTR:
+        return xattr(run, operation);
     case SIM_OP_READ:
     case SIM_OP_EDIT:
     case SIM_OP_LOG:

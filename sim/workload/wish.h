@@ -23,6 +23,7 @@ struct sim_wish {
     enum dfs_durability durability;
     bool if_absent;
     bool stream;
+    bool sparse;
     bool in_folder;
     uint32_t step; /* UINT32_MAX: no single step asks for it */
     uint32_t work;

@@ -108,12 +108,9 @@ static size_t on_fill(void *arg, uint32_t client, uint64_t source, uint64_t offs
     const struct sim_operation *operation = operation_by_number(workload, source);
     const struct sim_put *put = operation == NULL ? sim_ledger_put_of(&workload->run->ledger, source) : NULL;
     const uint64_t size_bytes = operation != NULL ? operation->size_bytes : put->size_bytes;
-    const uint64_t left = offset < size_bytes ? size_bytes - offset : 0;
-    const size_t part = count < left ? count : (size_t)left;
 
     (void)client;
-    sim_content_fill(operation != NULL ? operation->key : put->key, offset, bytes, part);
-    return part;
+    return sim_content_source(operation != NULL ? operation->key : put->key, size_bytes, offset, bytes, count);
 }
 
 static void cancel_due(void *arg, struct sim_world *world)
@@ -555,6 +552,7 @@ static void wish_of_step(const struct task *task, struct sim_wish *ret_wish)
         .durability = (enum dfs_durability)work->durability,
         .if_absent = work->if_absent,
         .stream = work->stream,
+        .sparse = work->sparse,
         .in_folder = work->in_folder,
         .step = task->index,
         .work = task->index,

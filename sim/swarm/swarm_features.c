@@ -1,0 +1,63 @@
+#include "sim/swarm/swarm_features.h"
+
+#include <string.h>
+
+#define NEW_CLUSTER_PERCENT 70
+#define ENABLED_LATER_PERCENT 60 /* of the others */
+#define SPARSE_PERCENT 35
+#define LINKS_PERCENT 70 /* of the seeds with directories */
+
+/* When the metadata server has the current release. */
+static int64_t upgraded_ns(const struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
+        const struct sim_own *own = &scenario->cluster.owns[i];
+        struct sim_host_set hosts = {{0}};
+
+        sim_host_refs_expand(&own->hosts, sim_scenario_hosts(scenario), &hosts);
+        if (own->protocol != 0 && sim_host_set_has(&hosts, 1))
+            return own->upgraded_ns;
+    }
+    return 0;
+}
+
+/* Sparse files share their paths with those of the first mix. */
+static void add_sparse_mix(struct swarm *swarm)
+{
+    struct sim_work *mix = sim_scenario_work(swarm->scenario);
+
+    *mix = swarm->scenario->works[0];
+    mix->sparse = true;
+    mix->stream = chance(swarm, DRAW_FEATURES, 20, 30);
+    mix->rate_millionths = 1000000 * between(swarm, DRAW_FEATURES, 21, 1, 3);
+    memset(mix->weights, 0, sizeof mix->weights);
+    mix->weights[SIM_OP_PUT] = 2;
+    mix->weights[SIM_OP_GET] = mix->weights[SIM_OP_RANGE_GET] = 1;
+}
+
+void sim_swarm_features(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+    struct sim_cluster_words *cluster = &scenario->cluster;
+    struct sim_work *mix = &scenario->works[0];
+
+    if (mix->folders > 0 && chance(swarm, DRAW_FEATURES, 10, LINKS_PERCENT)) {
+        mix->weights[SIM_OP_HARD_LINK] = between(swarm, DRAW_FEATURES, 11, 2, 10);
+        mix->weights[SIM_OP_EXCHANGE] = between(swarm, DRAW_FEATURES, 12, 0, 3);
+        mix->weights[SIM_OP_XATTR] = between(swarm, DRAW_FEATURES, 13, 0, 5);
+        mix->weights[SIM_OP_REMOVE] += 2;
+    }
+    cluster->features = upgraded_ns(scenario) == 0 && chance(swarm, DRAW_FEATURES, 0, NEW_CLUSTER_PERCENT);
+    if (!cluster->features && !chance(swarm, DRAW_FEATURES, 1, ENABLED_LATER_PERCENT))
+        return;
+    if (!cluster->features)
+        scenario->admin.features_ns = upgraded_ns(scenario) + MS(100) * between(swarm, DRAW_FEATURES, 2, 1, 80);
+
+    /* Small files then have deep trees, and are compacted. */
+    if (chance(swarm, DRAW_FEATURES, 3, 70))
+        cluster->bounds.meta_page_items = between(swarm, DRAW_FEATURES, 4, 8, 10);
+    if (chance(swarm, DRAW_FEATURES, 5, 70))
+        cluster->bounds.meta_fragments = between(swarm, DRAW_FEATURES, 6, 2, 8);
+    if (mix->weights[SIM_OP_PUT] > 0 && chance(swarm, DRAW_FEATURES, 7, SPARSE_PERCENT))
+        add_sparse_mix(swarm);
+}
