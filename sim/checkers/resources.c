@@ -301,7 +301,7 @@ static void check_extents(struct recount *recount, const struct files_extents *e
 
         recount->visited++;
         EQUAL(end <= extent->from && extent->from < extent->to, true);
-        bytes += extent->to - extent->from;
+        bytes += dfs_files_extent_is_zeros(extent) ? 0 : extent->to - extent->from;
         end = extent->to;
     }
     EQUAL(extents->bytes, bytes);

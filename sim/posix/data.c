@@ -1,5 +1,5 @@
 /*
- * Checks the bytes of each read, and the size of each stat, against the changes of that file.
+ * Checks the bytes of each read, the holes of each seek, and the size of each stat, against the changes of that file.
  *
  * Every byte must come from a write that the reader's host may have seen. And every change that the reader must see has
  * to be there, unless a change that is not certainly older explains its absence. A reader must see what was committed
@@ -19,12 +19,12 @@
 #define PAGE_BYTES 4096u
 #define INSTANT_NS 10000u /* less than any round trip */
 
-enum change_kind { NO_CHANGE, OVERWRITE, APPEND, TRUNCATION, PUT };
+enum change_kind { NO_CHANGE, OVERWRITE, APPEND, TRUNCATION, PUNCH, PUT };
 
 struct change {
     const struct sim_posix_call *call;
     enum change_kind kind;
-    uint32_t from;       /* OVERWRITE, PUT: the offset. TRUNCATION: the size */
+    uint32_t from;       /* OVERWRITE, PUNCH, PUT: the offset. TRUNCATION: the size */
     uint32_t to;         /* behind what it writes */
     uint64_t may_at;     /* from then on, other hosts may see it */
     uint64_t certain_at; /* by then it was committed */
@@ -125,6 +125,8 @@ static enum change_kind kind_of(const struct sim_posix_history *history, const s
         return (sim_posix_open_flags(history, call) & SIM_POSIX_APPENDS) != 0 ? APPEND : OVERWRITE;
     case SIM_POSIX_TRUNCATE:
         return TRUNCATION;
+    case SIM_POSIX_PUNCH:
+        return PUNCH;
     case SIM_POSIX_PUT:
         return PUT;
     default:
@@ -247,6 +249,8 @@ static bool may_be_hole(const struct check *check, const struct sim_posix_call *
         /* The kernel splits a write at a page boundary, and another host may truncate between the parts. */
         const bool is_split_here = change->kind == OVERWRITE && end % PAGE_BYTES == 0 && change->to > end;
 
+        if (change->kind == PUNCH && change->to >= end && may_be_seen(change, read))
+            return true;
         if ((change->kind == OVERWRITE || change->kind == TRUNCATION) && (change->from >= end || is_split_here) &&
             may_be_seen(change, read))
             return true;
@@ -265,7 +269,7 @@ static enum sim_posix_verdict check_source(const struct check *check, const stru
     if (run->source == 0 && run->source_offset == 0 &&
         (read->is_torn || may_be_hole(check, read, run->offset + run->bytes)))
         return SIM_POSIX_HOLDS;
-    if (source == NULL || source->kind == NO_CHANGE || source->kind == TRUNCATION ||
+    if (source == NULL || source->kind == NO_CHANGE || source->kind == TRUNCATION || source->kind == PUNCH ||
         (uint64_t)run->source_offset + run->bytes > source->call->request.count)
         return sim_posix_violated(history, read, check->ret, "read %u %s at offset %u that no process had written",
                                   run->bytes, run->source == 0 ? "zeros" : "bytes", run->offset);
@@ -362,12 +366,37 @@ static enum sim_posix_verdict missed(const struct check *check, const struct vie
                               sim_posix_describe(check->history, change->call).text, offset, found);
 }
 
+/* The first offset from `at` on that no punch may have zeroed after this change. */
+static uint32_t skip_punched(const struct check *check, const struct view *view, const struct change *change,
+                             uint32_t at)
+{
+    for (size_t i = 0; i < check->count; i++) {
+        const struct change *other = check->file[i];
+
+        if (other->kind == PUNCH && other->from <= at && at < other->to && may_be_seen(other, view->call) &&
+            !is_before(other, change))
+            return skip_punched(check, view, change, other->to);
+    }
+    return at;
+}
+
+/* The file is at least this long after the change. */
+static uint32_t size_after(const struct change *change)
+{
+    if (change->kind == PUNCH && (change->call->request.flags & SIM_POSIX_EXTENDS) == 0)
+        return 0;
+    return change->kind == TRUNCATION ? change->from : change->to;
+}
+
 static enum sim_posix_verdict check_positional(const struct check *check, const struct view *view,
                                                const struct change *change)
 {
     const struct sim_posix_call *read = view->call;
-    const uint32_t end = change->kind == OVERWRITE ? change->to : UINT32_MAX;
-    const uint32_t size = change->kind == TRUNCATION ? change->from : change->to;
+    const uint32_t end = change->kind == OVERWRITE || change->kind == PUNCH ? change->to : UINT32_MAX;
+    const uint32_t size = size_after(change);
+
+    if (size == 0 && change->kind == PUNCH && change->may_revive) /* it may lie beyond the end of the old content */
+        return SIM_POSIX_HOLDS;
 
     for (size_t i = 0; i < read->runs_count; i++) {
         const struct sim_posix_run *run = &read->runs[i];
@@ -378,8 +407,12 @@ static enum sim_posix_verdict check_positional(const struct check *check, const 
             continue;
         if (source != NULL && overwrites(check, change, source) && !may_be_undone(check, change, view, REVIVAL, 0))
             return missed(check, view, change, at, sim_posix_describe(check->history, source->call).text);
-        if (source == NULL && change->kind != TRUNCATION && at < size && !may_be_undone(check, change, view, CUT, at))
-            return missed(check, view, change, at, "zeros");
+        if (source != NULL || change->kind == TRUNCATION || change->kind == PUNCH)
+            continue;
+        const uint32_t lost = skip_punched(check, view, change, at);
+
+        if (lost < size && lost < run->offset + run->bytes && !may_be_undone(check, change, view, CUT, lost))
+            return missed(check, view, change, lost, read->request.kind == SIM_POSIX_SEEK ? "a hole" : "zeros");
     }
     /* An empty read shows only that the file ends at or before its offset. */
     if (view->ends_file && view->to < size && !may_be_undone(check, change, view, CUT, view->to))
@@ -543,6 +576,10 @@ static struct view view_of(const struct check *check, const struct sim_posix_cal
                         .is_atomic = !read->is_torn,
                         .revalidated_at = is_stat ? 0 : revalidated_at(check->history, read)};
 
+    if (read->request.kind == SIM_POSIX_SEEK) {
+        view.to = view.from;
+        view.ends_file = read->size == SIM_POSIX_NO_OFFSET && (read->request.flags & SIM_POSIX_HOLE) != 0;
+    }
     if (read->ended < check->history->delays_from && read->began > EDIT_APPEARS_NS &&
         !may_be_frozen(check, read, read->ended))
         view.revalidated_at = later(view.revalidated_at, read->began - EDIT_APPEARS_NS);
@@ -554,12 +591,15 @@ static struct view view_of(const struct check *check, const struct sim_posix_cal
 static enum sim_posix_verdict check_read(const struct check *check, const struct sim_posix_call *read)
 {
     const struct view view = view_of(check, read);
+    const bool is_seek = read->request.kind == SIM_POSIX_SEEK;
     enum sim_posix_verdict verdict = SIM_POSIX_HOLDS;
 
-    if (read->size % SIM_POSIX_CELL_BYTES != 0)
+    if (is_seek && read->size < view.from)
+        return sim_posix_violated(check->history, read, check->ret, "went backward, to offset %u", read->size);
+    if (!is_seek && read->size % SIM_POSIX_CELL_BYTES != 0)
         return sim_posix_violated(check->history, read, check->ret,
                                   "read %u bytes, a length that no write or truncation explains", read->size);
-    for (size_t i = 0; i < read->runs_count && verdict == SIM_POSIX_HOLDS; i++)
+    for (size_t i = 0; i < read->runs_count && !is_seek && verdict == SIM_POSIX_HOLDS; i++)
         verdict = check_source(check, read, &read->runs[i]);
     for (size_t i = 0; i < check->count && verdict == SIM_POSIX_HOLDS; i++) {
         const struct change *change = check->file[i];
@@ -576,9 +616,8 @@ static enum sim_posix_verdict check_read(const struct check *check, const struct
 
 static bool is_read(const struct sim_posix_call *call)
 {
-    return call->result == SIM_POSIX_OK &&
-           (call->request.kind == SIM_POSIX_READ ||
-            (call->request.kind == SIM_POSIX_STAT && call->request.path.name < SIM_POSIX_FILES));
+    return call->result == SIM_POSIX_OK && (call->request.kind == SIM_POSIX_READ ||
+                                            call->request.kind == SIM_POSIX_SEEK || sim_posix_is_file_stat(call));
 }
 
 static void select_file(struct check *check, uint64_t entry)

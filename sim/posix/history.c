@@ -95,6 +95,20 @@ void sim_posix_call_got(struct sim_posix_call *call, const uint8_t *bytes, size_
     }
 }
 
+void sim_posix_call_sought(struct sim_posix_call *call, uint32_t offset)
+{
+    const bool wants_hole = (call->request.flags & SIM_POSIX_HOLE) != 0;
+    const uint32_t cell = offset - offset % SIM_POSIX_CELL_BYTES;
+
+    call->size = offset;
+    if (wants_hole ? offset == SIM_POSIX_NO_OFFSET : cell <= call->request.offset)
+        return;
+    call->runs = sim_posix_alloc(1, sizeof *call->runs);
+    call->runs_count = 1;
+    call->runs->offset = wants_hole ? cell : call->request.offset;
+    call->runs->bytes = wants_hole ? SIM_POSIX_CELL_BYTES : cell - call->request.offset;
+}
+
 /* Commits ---------------------------------------------------------------------------------------------------------- */
 
 static bool is_open_at(const struct sim_posix_history *history, const struct sim_posix_call *open, uint64_t at)
@@ -109,7 +123,7 @@ static bool is_open_at(const struct sim_posix_history *history, const struct sim
 /* A mount commits each change at once while programs use the current content through two kernel inodes. */
 static bool may_write_through(const struct sim_posix_history *history, const struct sim_posix_call *change)
 {
-    if (change->request.kind != SIM_POSIX_WRITE && change->request.kind != SIM_POSIX_TRUNCATE)
+    if (!sim_posix_edits(change->request.kind))
         return false;
     for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
         if (call->request.kind == SIM_POSIX_OPEN && call->host == change->host && call->entry == change->entry &&
@@ -127,18 +141,19 @@ uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32
         return since;
     for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
         const enum sim_posix_kind kind = call->request.kind;
+        const bool renames = kind == SIM_POSIX_RENAME || kind == SIM_POSIX_EXCHANGE;
 
         /* A rename commits a new file, and need not find the entry that was looked up before it. */
-        if (call->host != host || (call->entry != entry && kind != SIM_POSIX_RENAME))
+        if (call->host != host || (call->entry != entry && !renames))
             continue;
         has_locked |= kind == SIM_POSIX_LOCK;
         const bool commits = kind == SIM_POSIX_CLOSE
                                  ? has_locked || (sim_posix_open_flags(history, call) & SIM_POSIX_WRITES) != 0
                                  : kind == SIM_POSIX_FSYNC || kind == SIM_POSIX_LOCK || kind == SIM_POSIX_UNLOCK ||
-                                       kind == SIM_POSIX_RENAME;
+                                       kind == SIM_POSIX_LINK || renames;
         /* If its inode is frozen, the close of an appending descriptor would commit only the appends. */
-        const bool truncates_at_once =
-            kind == SIM_POSIX_TRUNCATE && (sim_posix_open_flags(history, call) & SIM_POSIX_APPENDS) != 0;
+        const bool truncates_at_once = (kind == SIM_POSIX_TRUNCATE || kind == SIM_POSIX_PUNCH) &&
+                                       (sim_posix_open_flags(history, call) & SIM_POSIX_APPENDS) != 0;
         const uint64_t ended = call->ended + (kind == SIM_POSIX_CLOSE ? SIM_POSIX_RELEASE_NS : 0);
 
         if ((ended >= since || call->result == SIM_POSIX_FAILED) &&

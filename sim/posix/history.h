@@ -18,6 +18,11 @@
 
 #define SIM_POSIX_HOSTS_MAX 64
 
+/* The result of a SEEK that fails with ENXIO. */
+#define SIM_POSIX_NO_OFFSET UINT32_MAX
+
+enum sim_posix_type { SIM_POSIX_ORDINARY, SIM_POSIX_FIFO, SIM_POSIX_SOCKET };
+
 /* Consecutive cells that a read got from one call. */
 struct sim_posix_run {
     uint32_t offset;
@@ -33,9 +38,11 @@ struct sim_posix_call {
     uint64_t began;
     uint64_t ended;
     enum sim_posix_result result;
-    uint64_t entry;          /* st_ino; 0: not known */
+    uint64_t entry;          /* st_ino, for LINK that of the source; 0: not known */
     uint64_t node;           /* the kernel inode; with `host`, it identifies a cache */
-    uint32_t size;           /* READ: the bytes that it got. STAT: the size */
+    uint32_t size;           /* READ, GETXATTR: the bytes that it got. STAT: the size. SEEK: the offset */
+    uint32_t links;          /* STAT */
+    int64_t modified_ns;     /* STAT */
     bool is_torn;            /* READ: the file changed meanwhile */
     bool has_uploaded_early; /* its host has uploaded large changes before their commit */
     struct sim_posix_run *runs;
@@ -44,7 +51,7 @@ struct sim_posix_call {
 
 /* One lookup or change of a name. A call has one for each component of its paths, and one for its change. */
 struct sim_posix_step {
-    enum sim_posix_kind kind; /* STAT: a lookup. OPEN: a create. Or MKDIR, RMDIR, UNLINK, RENAME, PUT, MOVE, REMOVE */
+    enum sim_posix_kind kind; /* STAT: a lookup. OPEN: a create. Or any other kind that changes names */
     uint32_t call;
     uint64_t parent; /* an entry; 0: the top directory */
     uint64_t to_parent;
@@ -53,7 +60,9 @@ struct sim_posix_step {
     uint64_t began;
     uint64_t ended;
     enum sim_posix_result result;
-    uint64_t entry; /* found or made; 0: not known */
+    uint64_t entry;           /* found or made; 0: not known */
+    uint64_t source;          /* LINK: the entry that gets `to_name` */
+    enum sim_posix_type type; /* that a lookup found */
 };
 
 struct sim_posix_history {
@@ -80,8 +89,11 @@ struct sim_posix_step *sim_posix_step_add(struct sim_posix_history *history);
 /* Makes the bytes that call number `index` writes, from `offset` within them. */
 void sim_posix_fill(uint32_t index, uint64_t offset, uint8_t *bytes, size_t count);
 
-/* Records what a READ has returned. */
+/* Records what a READ or GETXATTR has returned. The value of an xattr is one cell. */
 void sim_posix_call_got(struct sim_posix_call *call, const uint8_t *bytes, size_t count);
+
+/* Records the result of a SEEK, and as a run the cells that it claims to be zeros or beyond the end. */
+void sim_posix_call_sought(struct sim_posix_call *call, uint32_t offset);
 
 /* Checks ----------------------------------------------------------------------------------------------------------- */
 
@@ -95,6 +107,8 @@ enum sim_posix_verdict { SIM_POSIX_HOLDS, SIM_POSIX_VIOLATED, SIM_POSIX_UNDECIDE
 /* Each needs a history in which all calls have ended, and reports only the first violation. */
 enum sim_posix_verdict sim_posix_check_names(const struct sim_posix_history *history, struct sim_posix_violation *ret);
 enum sim_posix_verdict sim_posix_check_data(const struct sim_posix_history *history, struct sim_posix_violation *ret);
+enum sim_posix_verdict sim_posix_check_attributes(const struct sim_posix_history *history,
+                                                  struct sim_posix_violation *ret);
 enum sim_posix_verdict sim_posix_check_locks(const struct sim_posix_history *history, struct sim_posix_violation *ret);
 
 /* For the checks. */
@@ -110,6 +124,12 @@ void *sim_posix_alloc(size_t count, size_t size); /* zeroed; for free() */
 static inline unsigned sim_posix_open_flags(const struct sim_posix_history *history, const struct sim_posix_call *call)
 {
     return history->calls[call->open].request.flags;
+}
+
+static inline bool sim_posix_is_file_stat(const struct sim_posix_call *call)
+{
+    return call->request.kind == SIM_POSIX_STAT && call->result == SIM_POSIX_OK &&
+           call->request.path.name < SIM_POSIX_FILES;
 }
 
 /* The earliest time from `since` on at which this host may have committed the entry, other than by the timer of

@@ -81,7 +81,9 @@ static const struct sim_posix_call *unfenced_change(const struct sim_posix_histo
         const struct sim_posix_call *commit =
             kind == SIM_POSIX_WRITE || kind == SIM_POSIX_TRUNCATE ? sim_posix_next_commit(history, call) : NULL;
 
-        if (kind == SIM_POSIX_MKDIR || kind == SIM_POSIX_RMDIR || kind == SIM_POSIX_UNLINK ||
+        if (kind == SIM_POSIX_MKDIR || kind == SIM_POSIX_RMDIR || kind == SIM_POSIX_UNLINK || kind == SIM_POSIX_LINK ||
+            kind == SIM_POSIX_MKFIFO || kind == SIM_POSIX_BIND || kind == SIM_POSIX_SETXATTR ||
+            kind == SIM_POSIX_REMOVEXATTR ||
             (commit != NULL && commit->began <= lock->held_until && commit->result == SIM_POSIX_OK))
             return call;
     }

@@ -13,6 +13,7 @@
 
 #define PUBLISH SIM_POSIX_FSYNC
 #define ABANDON SIM_POSIX_CLOSE
+#define COUNT_LINKS SIM_POSIX_READ
 
 /* The entry that a step with an unknown outcome has made, until a later step finds it. Its low bits are the step's
  * index. */
@@ -24,6 +25,7 @@
 struct slot {
     uint64_t entry;   /* 0: the name is free */
     uint64_t holders; /* bits of the hosts that share its reservation; 0: it is published */
+    uint64_t type;    /* enum sim_posix_type, without padding */
 };
 
 /* Row 0 is the top directory, and the others are its subdirectories. */
@@ -119,6 +121,31 @@ static bool has_children(struct tree *tree, uint8_t name)
     return false;
 }
 
+/* Returns the number of its names, and in *ret_slot one of them or NULL. */
+static uint32_t names_of(const struct tree *tree, uint64_t entry, const struct slot **ret_slot)
+{
+    uint32_t count = 0;
+
+    *ret_slot = NULL;
+    for (size_t row = 0; row <= SIM_POSIX_SUBDIRECTORIES; row++) {
+        for (const struct slot *slot = tree->rows[row]; slot < tree->rows[row] + SIM_POSIX_FILES; slot++) {
+            count += slot->entry == entry;
+            *ret_slot = slot->entry == entry ? slot : *ret_slot;
+        }
+    }
+    return count;
+}
+
+static const struct sim_posix_call *call_of(const struct search *search, const struct event *event)
+{
+    return &search->history->calls[event->step.call];
+}
+
+static enum sim_posix_type type_made_by(enum sim_posix_kind kind)
+{
+    return kind == SIM_POSIX_MKFIFO ? SIM_POSIX_FIFO : kind == SIM_POSIX_BIND ? SIM_POSIX_SOCKET : SIM_POSIX_ORDINARY;
+}
+
 static uint64_t new_entry(const struct search *search, const struct event *event)
 {
     return event->step.entry != 0 ? event->step.entry : UNSEEN | (uint64_t)(event - search->events);
@@ -145,11 +172,14 @@ static bool apply_make(const struct search *search, struct slot *slot, const str
 
     if (slot == NULL)
         return has_result(event, SIM_POSIX_NOT_FOUND);
-    if (slot->entry == 0) { /* entries are never reused */
-        *slot = (struct slot){.entry = new_entry(search, event), .holders = is_create ? event->host : 0};
+    /* Entries are never reused, and never change their type. */
+    if (slot->entry == 0 || (event->step.kind == SIM_POSIX_PUT && slot->type != SIM_POSIX_ORDINARY)) {
+        *slot = (struct slot){.entry = new_entry(search, event),
+                              .holders = is_create ? event->host : 0,
+                              .type = type_made_by(event->step.kind)};
         return has_result(event, SIM_POSIX_OK) && (event->step.entry == 0 || event->step.began < event->first_seen);
     }
-    if (event->is_exclusive)
+    if (event->is_exclusive || slot->type != SIM_POSIX_ORDINARY)
         return has_result(event, SIM_POSIX_EXISTS);
     if (slot->holders != 0)
         slot->holders = is_create ? slot->holders | event->host : 0;
@@ -167,6 +197,8 @@ static bool apply_rename(const struct search *search, struct tree *tree, struct 
         return false;
     if (to->entry != 0 && event->is_exclusive)
         return has_result(event, SIM_POSIX_EXISTS);
+    if (to->entry == from->entry) /* both names stay */
+        return has_result(event, SIM_POSIX_OK);
     if (has_children(tree, step->to_name))
         return has_result(event, SIM_POSIX_NOT_EMPTY);
     if (step->name >= SIM_POSIX_FILES) {
@@ -176,6 +208,59 @@ static bool apply_rename(const struct search *search, struct tree *tree, struct 
     *to = *from;
     *from = (struct slot){.entry = 0};
     return has_result(event, SIM_POSIX_OK);
+}
+
+static void swap(struct slot *a, struct slot *b)
+{
+    const struct slot kept = *a;
+
+    *a = *b;
+    *b = kept;
+}
+
+static bool is_published(const struct slot *slot)
+{
+    return slot != NULL && slot->entry != 0 && slot->holders == 0;
+}
+
+static bool apply_exchange(const struct search *search, struct tree *tree, struct slot *from, const struct event *event)
+{
+    const struct sim_posix_step *step = &event->step;
+    struct slot *to = slot_at(tree, step->to_parent, step->to_name);
+
+    if (has_result(event, SIM_POSIX_NOT_FOUND))
+        return may_be_invisible(search, from, event) || may_be_invisible(search, to, event);
+    if (!is_published(from) || !is_published(to))
+        return false;
+    for (size_t i = 0; step->name >= SIM_POSIX_FILES && i < SIM_POSIX_FILES; i++)
+        swap(&row_of(tree, step->name)[i], &row_of(tree, step->to_name)[i]);
+    swap(from, to);
+    return has_result(event, SIM_POSIX_OK);
+}
+
+/* The source is an inode, whatever names it has by now. */
+static bool apply_link(const struct search *search, struct tree *tree, const struct event *event)
+{
+    struct slot *to = slot_at(tree, event->step.to_parent, event->step.to_name);
+    const struct slot *from;
+
+    (void)names_of(tree, event->step.source, &from);
+    if (has_result(event, SIM_POSIX_NOT_FOUND))
+        return to == NULL || may_be_invisible(search, from, event);
+    if (to != NULL && to->entry != 0)
+        return has_result(event, SIM_POSIX_EXISTS);
+    if (to == NULL || !is_published(from))
+        return false;
+    *to = *from;
+    return has_result(event, SIM_POSIX_OK) && identify(search, to, event);
+}
+
+static bool has_link_count(const struct search *search, const struct tree *tree, const struct event *event)
+{
+    const uint32_t links = call_of(search, event)->links;
+    const struct slot *slot;
+
+    return names_of(tree, event->step.entry, &slot) == links || (links == 0 && may_be_invisible(search, slot, event));
 }
 
 static void apply_to_reservation(struct tree *tree, const struct sim_posix_step *step)
@@ -199,7 +284,15 @@ static bool apply(const struct search *search, struct tree *tree, const struct e
     case ABANDON:
         apply_to_reservation(tree, step);
         return true;
+    case COUNT_LINKS:
+        return has_link_count(search, tree, event);
+    case SIM_POSIX_LINK:
+        return apply_link(search, tree, event);
+    case SIM_POSIX_EXCHANGE:
+        return apply_exchange(search, tree, slot, event);
     case SIM_POSIX_OPEN:
+    case SIM_POSIX_MKFIFO:
+    case SIM_POSIX_BIND:
     case SIM_POSIX_MKDIR:
     case SIM_POSIX_PUT:
         return apply_make(search, slot, event);
@@ -214,7 +307,7 @@ static bool apply(const struct search *search, struct tree *tree, const struct e
     if (!is_visible(slot, event))
         return false;
     if (step->kind == SIM_POSIX_STAT)
-        return has_result(event, SIM_POSIX_OK) && identify(search, slot, event);
+        return has_result(event, SIM_POSIX_OK) && slot->type == step->type && identify(search, slot, event);
     if (has_children(tree, step->name))
         return has_result(event, SIM_POSIX_NOT_EMPTY);
     *slot = (struct slot){.entry = 0};
@@ -234,8 +327,9 @@ static void add_step(struct search *search, const struct sim_posix_step *step)
     const struct sim_posix_call *call = &history->calls[step->call];
     struct event event = {.step = *step,
                           .host = step->kind >= SIM_POSIX_PUT ? 0 : UINT64_C(1) << call->host,
-                          .is_exclusive =
-                              step->kind == SIM_POSIX_MKDIR || (call->request.flags & SIM_POSIX_EXCLUSIVE) != 0,
+                          .is_exclusive = step->kind == SIM_POSIX_MKDIR ||
+                                          type_made_by(step->kind) != SIM_POSIX_ORDINARY ||
+                                          (call->request.flags & SIM_POSIX_EXCLUSIVE) != 0,
                           .is_optional = step->result >= SIM_POSIX_FAILED,
                           .first_seen = SIM_POSIX_NEVER};
 
@@ -246,6 +340,25 @@ static void add_step(struct search *search, const struct sim_posix_step *step)
             event.first_seen = earlier(event.first_seen, history->steps[i].ended);
     }
     search->events[search->count++] = event;
+}
+
+/* A host learns from the reply which file its own change has unlinked. Until then it may show the earlier count. */
+static void add_link_count(struct search *search, const struct sim_posix_call *stat)
+{
+    const struct sim_posix_history *history = search->history;
+    struct sim_posix_step count = {.kind = COUNT_LINKS,
+                                   .call = (uint32_t)(stat - history->calls),
+                                   .began = stat->began,
+                                   .ended = stat->ended,
+                                   .entry = stat->entry};
+
+    for (const struct sim_posix_step *step = history->steps; step < history->steps + history->steps_count; step++) {
+        if ((step->kind == SIM_POSIX_UNLINK || step->kind == SIM_POSIX_RENAME || step->kind == SIM_POSIX_LINK) &&
+            history->calls[step->call].host == stat->host &&
+            (step->ended > stat->began || step->result == SIM_POSIX_FAILED))
+            count.began = earlier(count.began, step->began);
+    }
+    add_step(search, &count);
 }
 
 /* The first time at which the host of this create may have committed the file. */
@@ -375,7 +488,8 @@ static bool visit(struct search *search, const struct tree *tree, const struct e
 
     for (size_t row = 0; row <= SIM_POSIX_SUBDIRECTORIES; row++) {
         for (size_t name = 0; name < SIM_POSIX_NAMES; name++)
-            hash = mix(mix(hash + tree->rows[row][name].entry) + tree->rows[row][name].holders);
+            hash = mix(mix(hash + tree->rows[row][name].entry) + (tree->rows[row][name].type << 62) +
+                       tree->rows[row][name].holders);
     }
     if (2 * search->visited_count >= search->visited_room) {
         const size_t room = 4 * search->visited_room + 1024;
@@ -412,7 +526,8 @@ static struct event *most_urgent(const struct search *search)
 static bool only_observes(const struct event *event)
 {
     return !event->is_optional && event->step.kind != PUBLISH &&
-           (event->step.kind == SIM_POSIX_STAT || event->step.result != SIM_POSIX_OK);
+           (event->step.kind == SIM_POSIX_STAT || event->step.kind == COUNT_LINKS ||
+            event->step.result != SIM_POSIX_OK);
 }
 
 static void order(struct search *search, struct tree *tree, const struct tree *after, struct event *event,
@@ -473,11 +588,15 @@ static bool is_awaited(const struct search *search, struct tree *tree, uint64_t 
 {
     for (const struct event *event = search->head.next; event != &search->head && event->step.began < deadline;
          event = event->next) {
-        if (event->step.kind == PUBLISH || event->step.kind == ABANDON || has_result(event, SIM_POSIX_NOT_FOUND))
+        if (event->step.kind == PUBLISH || event->step.kind == ABANDON || event->step.kind == COUNT_LINKS ||
+            has_result(event, SIM_POSIX_NOT_FOUND))
             continue;
         const struct slot *slot = slot_at(tree, event->step.parent, event->step.name);
+        const struct slot *to = slot_at(tree, event->step.to_parent, event->step.to_name);
+        const bool exchanges = event->step.kind == SIM_POSIX_EXCHANGE;
 
-        if (slot != NULL && slot->entry == entry && !is_visible(slot, event))
+        if ((slot != NULL && slot->entry == entry && (exchanges || !is_visible(slot, event))) ||
+            (exchanges && to != NULL && to->entry == entry) || event->step.source == entry)
             return true;
     }
     return false;
@@ -526,9 +645,18 @@ static void explain(const struct search *search, struct sim_posix_violation *ret
 {
     static const char *const results[] = {"success", "ENOENT", "EEXIST", "ENOTEMPTY", "EAGAIN"};
     const struct sim_posix_step *step = &search->obstacle->step;
+    const struct sim_posix_call *call = call_of(search, search->obstacle);
+
+    if (step->kind == COUNT_LINKS) {
+        (void)sim_posix_violated(
+            search->history, call, ret,
+            "found that inode %llu has %u links; no order of the concurrent calls explains this result",
+            (unsigned long long)step->entry, call->links);
+        return;
+    }
 
     (void)sim_posix_violated(
-        search->history, &search->history->calls[step->call], ret,
+        search->history, call, ret,
         "returned %s (inode %llu) when it %s the file \"%c\"; no order of the concurrent calls explains this result",
         results[step->result], (unsigned long long)step->entry,
         step->kind == SIM_POSIX_STAT ? "looked up" : "tried to change", 'a' + step->name);
@@ -536,7 +664,7 @@ static void explain(const struct search *search, struct sim_posix_violation *ret
 
 enum sim_posix_verdict sim_posix_check_names(const struct sim_posix_history *history, struct sim_posix_violation *ret)
 {
-    const size_t room = 3 * history->steps_count; /* a create adds up to two events */
+    const size_t room = 3 * history->steps_count; /* a create adds up to two events, and a stat one */
     struct search search = {.history = history,
                             .events = sim_posix_alloc(room, sizeof *search.events),
                             .choices = sim_posix_alloc(room, sizeof *search.choices)};
@@ -548,6 +676,10 @@ enum sim_posix_verdict sim_posix_check_names(const struct sim_posix_history *his
 
         if (event->step.kind == SIM_POSIX_OPEN && has_result(event, SIM_POSIX_OK))
             add_reservation(&search, event);
+    }
+    for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
+        if (sim_posix_is_file_stat(call))
+            add_link_count(&search, call);
     }
     link_events(&search);
     const enum sim_posix_verdict verdict = run_search(&search);

@@ -6,6 +6,9 @@
 #define CALLS_MIN 6
 #define CALLS_MAX 30
 
+#define SPARSE_PAGES 16
+#define XATTRS 2
+
 /* An append of up to this size lands whole. */
 #define APPEND_BYTES_MAX 65536u
 
@@ -16,6 +19,8 @@ struct style {
     uint8_t truncates;
     uint8_t exclusive;
     bool writes_need_lock;
+    bool is_sparse;
+    bool fragments; /* many small writes, each of them synced */
 };
 
 #define W(kind) [SIM_POSIX_##kind]
@@ -48,6 +53,48 @@ static const struct style styles[] = {
      .exclusive = 10},
 };
 
+#define HOLE_CALLS W(PUNCH) = 5, W(SEEK) = 6
+#define LINK_CALLS W(LINK) = 6, W(UNLINK) = 3, W(RENAME) = 2, W(EXCHANGE) = 2, W(MKDIR) = 1
+#define ATTRIBUTE_CALLS W(UTIME) = 3, W(GETXATTR) = 6, W(SETXATTR) = 4, W(REMOVEXATTR) = 2
+#define BRIEF_OPENS W(OPEN) = 5, W(READ) = 2, W(WRITE) = 3, W(CLOSE) = 16, W(STAT) = 9
+
+/* With has_all_calls. Recorded scenarios depend on the table above. */
+static const struct style further_styles[] = {
+    /* names */
+    {{BRIEF_OPENS, LINK_CALLS, W(READDIR) = 4, W(RMDIR) = 1, W(PUT) = 1, W(MOVE) = 1, W(REMOVE) = 1, W(PURGE) = 1},
+     .exclusive = 30},
+    {{BRIEF_OPENS, LINK_CALLS, W(READDIR) = 3, W(MKFIFO) = 2, W(BIND) = 2, W(UTIME) = 1, W(PUT) = 1, W(MOVE) = 1,
+      W(REMOVE) = 2},
+     .exclusive = 30},
+    /* attributes */
+    {{BRIEF_OPENS, ATTRIBUTE_CALLS, W(PUT) = 1, W(PURGE) = 3}, .appends = 30, .truncates = 30},
+    {{BRIEF_OPENS, ATTRIBUTE_CALLS, LINK_CALLS, W(PUT) = 1, W(MOVE) = 1}, .truncates = 20},
+    /* logs, databases and replaced files with several names */
+    {{FILE_CALLS, LINK_CALLS, W(MOVE) = 1, W(PURGE) = 1}, .appends = 100},
+    {{FILE_CALLS, LINK_CALLS, W(LOCK) = 12, W(UNLOCK) = 6, W(PURGE) = 1}, .writes_need_lock = true},
+    {{FILE_CALLS, LINK_CALLS, W(PUT) = 3, W(REMOVE) = 1, W(PURGE) = 4}, .truncates = 60},
+    /* sparse files */
+    {{FILE_CALLS, HOLE_CALLS}, .is_sparse = true},
+    {{FILE_CALLS, HOLE_CALLS, W(TRUNCATE) = 2}, .appends = 30, .is_sparse = true},
+    {{FILE_CALLS, HOLE_CALLS, W(TRUNCATE) = 2, W(LOCK) = 12, W(UNLOCK) = 6},
+     .writes_need_lock = true,
+     .is_sparse = true},
+    /* compaction */
+    {{W(OPEN) = 4, W(READ) = 4, W(WRITE) = 30, W(CLOSE) = 1, W(PUNCH) = 1, W(SEEK) = 1, W(PURGE) = 1},
+     .fragments = true},
+    {{W(OPEN) = 8, W(READ) = 8, W(WRITE) = 60, W(CLOSE) = 2, W(TRUNCATE) = 1, W(LINK) = 2, W(UNLINK) = 1, W(PUT) = 1,
+      W(PURGE) = 8},
+     .appends = 15,
+     .fragments = true},
+    /* everything */
+    {{FILE_CALLS, HOLE_CALLS, LINK_CALLS, ATTRIBUTE_CALLS, W(TRUNCATE) = 1, W(LOCK) = 4, W(UNLOCK) = 3, W(READDIR) = 1,
+      W(RMDIR) = 1, W(MKFIFO) = 1, W(PUT) = 2, W(MOVE) = 1, W(REMOVE) = 1, W(PURGE) = 2},
+     .appends = 30,
+     .truncates = 15,
+     .exclusive = 10,
+     .is_sparse = true},
+};
+
 /* The finalizer of SplitMix64, scaled to 0 .. count - 1. */
 static uint32_t hash_below(uint64_t seed, uint64_t number, uint32_t count)
 {
@@ -70,6 +117,8 @@ static bool chance(struct sim_posix_process *process, uint32_t percent)
 
 static const struct style *style_of(const struct sim_posix_process *process)
 {
+    if (process->has_all_calls)
+        return &further_styles[hash_below(process->style_seed, 0, sizeof further_styles / sizeof further_styles[0])];
     return &styles[hash_below(process->style_seed, 0, sizeof styles / sizeof styles[0])];
 }
 
@@ -82,7 +131,8 @@ static struct sim_posix_path draw_subdirectory(struct sim_posix_process *process
 
 static struct sim_posix_path draw_file(struct sim_posix_process *process, bool may_nest)
 {
-    const uint32_t files = 1 + hash_below(process->style_seed, 1, SIM_POSIX_FILES);
+    const uint32_t least = style_of(process)->weights[SIM_POSIX_LINK] > 0 ? 2 : 1;
+    const uint32_t files = least + hash_below(process->style_seed, 1, SIM_POSIX_FILES + 1 - least);
     struct sim_posix_path path = {.name = (uint8_t)below(process, files)};
 
     if (may_nest && style_of(process)->weights[SIM_POSIX_MKDIR] > 0 && chance(process, 30))
@@ -92,9 +142,10 @@ static struct sim_posix_path draw_file(struct sim_posix_process *process, bool m
 
 static void draw_rename(struct sim_posix_process *process, struct sim_posix_request *request)
 {
-    const bool may_nest = request->kind == SIM_POSIX_RENAME;
+    const bool may_nest = request->kind != SIM_POSIX_MOVE;
 
-    if (may_nest && style_of(process)->weights[SIM_POSIX_MKDIR] > 0 && chance(process, 25)) {
+    if (may_nest && request->kind != SIM_POSIX_LINK && style_of(process)->weights[SIM_POSIX_MKDIR] > 0 &&
+        chance(process, 25)) {
         request->path = draw_subdirectory(process);
         request->to_path.name = (uint8_t)(2 * SIM_POSIX_FILES + 1 - request->path.name);
     } else {
@@ -103,13 +154,15 @@ static void draw_rename(struct sim_posix_process *process, struct sim_posix_requ
         if (request->path.name == request->to_path.name && request->path.directory == request->to_path.directory)
             request->to_path.name = (uint8_t)((request->path.name + 1) % SIM_POSIX_FILES);
     }
-    request->flags = may_nest && chance(process, 20) ? SIM_POSIX_EXCLUSIVE : 0;
+    request->flags = request->kind == SIM_POSIX_RENAME && chance(process, 20) ? SIM_POSIX_EXCLUSIVE : 0;
 }
 
 /* An offset or size: most are at the edge of a page or block, or one cell beside it. */
 static uint32_t draw_position(struct sim_posix_process *process)
 {
-    if (chance(process, 25))
+    if (style_of(process)->is_sparse && chance(process, 15))
+        return PAGE_BYTES * below(process, SPARSE_PAGES);
+    if (chance(process, style_of(process)->fragments ? 90 : 25))
         return CELL * below(process, 3 * PAGE_BYTES / CELL);
     const uint32_t block_bytes = process->block_bytes < 8 * PAGE_BYTES ? process->block_bytes : 8 * PAGE_BYTES;
     const uint32_t unit = chance(process, 60) ? PAGE_BYTES : block_bytes / CELL * CELL;
@@ -121,7 +174,8 @@ static uint32_t draw_position(struct sim_posix_process *process)
 
 static uint32_t draw_size(struct sim_posix_process *process)
 {
-    const uint32_t bytes = chance(process, 60) ? CELL * below(process, 40) : draw_position(process);
+    const uint32_t bytes =
+        chance(process, style_of(process)->fragments ? 95 : 60) ? CELL * below(process, 40) : draw_position(process);
 
     return bytes == 0 ? CELL : bytes < APPEND_BYTES_MAX ? bytes : APPEND_BYTES_MAX;
 }
@@ -180,6 +234,26 @@ static void draw_arguments(struct sim_posix_process *process, struct sim_posix_r
     case SIM_POSIX_TRUNCATE:
         request->count = chance(process, 30) ? 0 : draw_position(process);
         return;
+    case SIM_POSIX_PUNCH:
+        request->offset = draw_position(process);
+        request->count = draw_size(process);
+        request->flags = chance(process, 30) ? SIM_POSIX_EXTENDS : 0;
+        return;
+    case SIM_POSIX_SEEK:
+        request->offset = draw_position(process);
+        request->flags = chance(process, 50) ? SIM_POSIX_HOLE : 0;
+        return;
+    case SIM_POSIX_UTIME:
+        request->path = draw_file(process, true);
+        request->count = chance(process, 30) ? 0 : below(process, SIM_POSIX_BYTES_MAX);
+        return;
+    case SIM_POSIX_GETXATTR:
+    case SIM_POSIX_SETXATTR:
+    case SIM_POSIX_REMOVEXATTR:
+        request->path = draw_file(process, true);
+        request->count = below(process, XATTRS);
+        request->flags = request->kind == SIM_POSIX_SETXATTR && chance(process, 30) ? SIM_POSIX_EXCLUSIVE : 0;
+        return;
     case SIM_POSIX_LOCK:
         draw_lock(process, request);
         return;
@@ -192,6 +266,8 @@ static void draw_arguments(struct sim_posix_process *process, struct sim_posix_r
         request->path = draw_subdirectory(process);
         return;
     case SIM_POSIX_RENAME:
+    case SIM_POSIX_EXCHANGE:
+    case SIM_POSIX_LINK:
     case SIM_POSIX_MOVE:
         draw_rename(process, request);
         return;
@@ -201,6 +277,8 @@ static void draw_arguments(struct sim_posix_process *process, struct sim_posix_r
         return;
     case SIM_POSIX_STAT:
     case SIM_POSIX_UNLINK:
+    case SIM_POSIX_MKFIFO:
+    case SIM_POSIX_BIND:
     case SIM_POSIX_REMOVE:
     case SIM_POSIX_PURGE:
         request->path = draw_file(process, request->kind < SIM_POSIX_PUT);
@@ -224,9 +302,11 @@ static bool is_possible(const struct sim_posix_process *process, const struct si
     case SIM_POSIX_OPEN:
         return process->has_mount && opened == 0;
     case SIM_POSIX_READ:
+    case SIM_POSIX_SEEK:
         return (opened & SIM_POSIX_READS) != 0;
     case SIM_POSIX_WRITE:
     case SIM_POSIX_TRUNCATE:
+    case SIM_POSIX_PUNCH:
     case SIM_POSIX_FSYNC:
         return (opened & SIM_POSIX_WRITES) != 0;
     case SIM_POSIX_LOCK:
@@ -249,7 +329,7 @@ static bool fits_style(struct sim_posix_process *process, const struct sim_posix
         return !process->has_mount;
     if (request->kind == SIM_POSIX_LOCK && process->is_locked)
         return chance(process, 15);
-    if (request->kind != SIM_POSIX_WRITE && request->kind != SIM_POSIX_TRUNCATE)
+    if (!sim_posix_edits(request->kind))
         return true;
     return !style_of(process)->writes_need_lock ||
            (process->is_locked && process->lock.descriptor == request->descriptor &&
@@ -290,6 +370,10 @@ static bool next_random(struct sim_posix_process *process, struct sim_posix_requ
 {
     const uint32_t calls = CALLS_MIN + hash_below(process->seed, 0, CALLS_MAX - CALLS_MIN + 1);
 
+    if (style_of(process)->fragments && process->last.kind == SIM_POSIX_WRITE) {
+        *request = (struct sim_posix_request){.kind = SIM_POSIX_FSYNC, .descriptor = process->last.descriptor};
+        return true;
+    }
     if (process->calls >= (process->has_mount ? calls : calls / 4))
         return false;
     process->has_slept = !process->has_slept && chance(process, 70);
@@ -329,6 +413,7 @@ void sim_posix_process_done(struct sim_posix_process *process, const struct sim_
 {
     const bool is_ok = result == SIM_POSIX_OK;
 
+    process->last = *request;
     /* Linux releases an flock before it converts it. */
     if (result == SIM_POSIX_WOULD_BLOCK && (request->flags & SIM_POSIX_FLOCK) != 0)
         process->is_locked = false;

@@ -16,11 +16,13 @@ struct sim_posix_process {
     uint64_t seed;
     uint32_t block_bytes; /* offsets favor the edges of blocks and pages */
     bool has_mount;       /* otherwise it runs only `dfs` commands */
+    bool has_all_calls;   /* also links, special files, attributes and holes */
     const char *script;   /* what is left of it; NULL: random calls */
 
     uint32_t calls;
     uint32_t draws;
     bool has_slept;
+    struct sim_posix_request last;
     unsigned opened[SIM_POSIX_DESCRIPTORS]; /* the flags; 0: closed */
     bool is_locked;
     struct sim_posix_request lock;

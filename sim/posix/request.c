@@ -5,25 +5,44 @@
 #include <string.h>
 
 /* In the order of the flags. */
-static const char flag_letters[] = "rwactxfbsu";
+static const char flag_letters[] = "rwactxfbsueh";
 
 /* Arguments: f a file, d a subdirectory, n either, l a directory or ".", t a file in the top directory, o offset, c
- * count, m milliseconds. Flags may follow. */
+ * count, m any number. Flags may follow. */
 static const struct form {
     const char *word;
     const char *arguments;
     const char *flags;
 } forms[SIM_POSIX_KINDS] = {
-    [SIM_POSIX_SLEEP] = {"sleep", "m", "u"},      [SIM_POSIX_OPEN] = {"open", "f", "rwactx"},
-    [SIM_POSIX_READ] = {"read", "oc", ""},        [SIM_POSIX_WRITE] = {"write", "oc", "s"},
-    [SIM_POSIX_TRUNCATE] = {"truncate", "c", ""}, [SIM_POSIX_FSYNC] = {"fsync", "", ""},
-    [SIM_POSIX_LOCK] = {"lock", "oc", "xfb"},     [SIM_POSIX_UNLOCK] = {"unlock", "", ""},
-    [SIM_POSIX_CLOSE] = {"close", "", ""},        [SIM_POSIX_STAT] = {"stat", "n", ""},
-    [SIM_POSIX_READDIR] = {"readdir", "l", ""},   [SIM_POSIX_MKDIR] = {"mkdir", "d", ""},
-    [SIM_POSIX_RMDIR] = {"rmdir", "d", ""},       [SIM_POSIX_UNLINK] = {"unlink", "f", ""},
-    [SIM_POSIX_RENAME] = {"rename", "nn", "x"},   [SIM_POSIX_PUT] = {"put", "tc", ""},
-    [SIM_POSIX_MOVE] = {"move", "tt", ""},        [SIM_POSIX_REMOVE] = {"remove", "t", ""},
+    [SIM_POSIX_SLEEP] = {"sleep", "m", "u"},
+    [SIM_POSIX_OPEN] = {"open", "f", "rwactx"},
+    [SIM_POSIX_READ] = {"read", "oc", ""},
+    [SIM_POSIX_WRITE] = {"write", "oc", "s"},
+    [SIM_POSIX_TRUNCATE] = {"truncate", "c", ""},
+    [SIM_POSIX_FSYNC] = {"fsync", "", ""},
+    [SIM_POSIX_LOCK] = {"lock", "oc", "xfb"},
+    [SIM_POSIX_UNLOCK] = {"unlock", "", ""},
+    [SIM_POSIX_CLOSE] = {"close", "", ""},
+    [SIM_POSIX_STAT] = {"stat", "n", ""},
+    [SIM_POSIX_READDIR] = {"readdir", "l", ""},
+    [SIM_POSIX_MKDIR] = {"mkdir", "d", ""},
+    [SIM_POSIX_RMDIR] = {"rmdir", "d", ""},
+    [SIM_POSIX_UNLINK] = {"unlink", "f", ""},
+    [SIM_POSIX_RENAME] = {"rename", "nn", "x"},
+    [SIM_POSIX_PUT] = {"put", "tc", ""},
+    [SIM_POSIX_MOVE] = {"move", "tt", ""},
+    [SIM_POSIX_REMOVE] = {"remove", "t", ""},
     [SIM_POSIX_PURGE] = {"purge", "t", ""},
+    [SIM_POSIX_PUNCH] = {"punch", "oc", "e"},
+    [SIM_POSIX_SEEK] = {"seek", "o", "h"},
+    [SIM_POSIX_EXCHANGE] = {"exchange", "nn", ""},
+    [SIM_POSIX_LINK] = {"link", "ff", ""},
+    [SIM_POSIX_MKFIFO] = {"mkfifo", "f", ""},
+    [SIM_POSIX_BIND] = {"bind", "f", ""},
+    [SIM_POSIX_UTIME] = {"utime", "fm", ""},
+    [SIM_POSIX_GETXATTR] = {"getxattr", "fm", ""},
+    [SIM_POSIX_SETXATTR] = {"setxattr", "fm", "x"},
+    [SIM_POSIX_REMOVEXATTR] = {"removexattr", "fm", ""},
 };
 
 void sim_posix_path_print(struct sim_posix_path path, char text[SIM_POSIX_TEXT_BYTES])
@@ -120,8 +139,10 @@ static bool is_consistent(const struct sim_posix_request *request)
         return (flags == SIM_POSIX_READS || (flags & SIM_POSIX_WRITES) != 0) &&
                ((flags & SIM_POSIX_EXCLUSIVE) == 0 || (flags & SIM_POSIX_CREATES) != 0);
     case SIM_POSIX_WRITE:
+    case SIM_POSIX_PUNCH:
         return request->count > 0;
     case SIM_POSIX_RENAME:
+    case SIM_POSIX_EXCHANGE:
     case SIM_POSIX_MOVE:
         return (request->path.name < SIM_POSIX_FILES) == (request->to_path.name < SIM_POSIX_FILES) &&
                memcmp(&request->path, &request->to_path, sizeof request->path) != 0;

@@ -33,6 +33,8 @@ enum sim_posix_kind {
     SIM_POSIX_READ, /* from here on: on a descriptor */
     SIM_POSIX_WRITE,
     SIM_POSIX_TRUNCATE,
+    SIM_POSIX_PUNCH,
+    SIM_POSIX_SEEK,
     SIM_POSIX_FSYNC,
     SIM_POSIX_LOCK,
     SIM_POSIX_UNLOCK,
@@ -43,6 +45,14 @@ enum sim_posix_kind {
     SIM_POSIX_RMDIR,
     SIM_POSIX_UNLINK,
     SIM_POSIX_RENAME,
+    SIM_POSIX_EXCHANGE,
+    SIM_POSIX_LINK,
+    SIM_POSIX_MKFIFO,
+    SIM_POSIX_BIND,
+    SIM_POSIX_UTIME,
+    SIM_POSIX_GETXATTR,
+    SIM_POSIX_SETXATTR,
+    SIM_POSIX_REMOVEXATTR,
     SIM_POSIX_PUT, /* from here on: commands of a client without a session, on files in the top directory */
     SIM_POSIX_MOVE,
     SIM_POSIX_REMOVE,
@@ -56,11 +66,13 @@ enum {
     SIM_POSIX_APPENDS = 4,
     SIM_POSIX_CREATES = 8,
     SIM_POSIX_TRUNCATES = 16,
-    SIM_POSIX_EXCLUSIVE = 32, /* OPEN: O_EXCL. RENAME: RENAME_NOREPLACE. LOCK: not shared */
+    SIM_POSIX_EXCLUSIVE = 32, /* OPEN: O_EXCL. RENAME: RENAME_NOREPLACE. LOCK: not shared. SETXATTR: XATTR_CREATE */
     SIM_POSIX_FLOCK = 64,     /* LOCK: of the whole file, otherwise an fcntl lock of the open file description */
     SIM_POSIX_BLOCKS = 128,   /* LOCK: it waits */
     SIM_POSIX_STALLS = 256,   /* WRITE: the process is preempted during the call */
-    SIM_POSIX_UNTIL = 512     /* SLEEP: until this time */
+    SIM_POSIX_UNTIL = 512,    /* SLEEP: until this time */
+    SIM_POSIX_EXTENDS = 1024, /* PUNCH: FALLOC_FL_ZERO_RANGE */
+    SIM_POSIX_HOLE = 2048     /* SEEK: SEEK_HOLE, otherwise SEEK_DATA */
 };
 
 struct sim_posix_path {
@@ -74,8 +86,8 @@ struct sim_posix_request {
     struct sim_posix_path path;
     struct sim_posix_path to_path;
     unsigned flags;
-    uint32_t offset; /* READ, WRITE, LOCK */
-    uint32_t count;  /* bytes; TRUNCATE: the size; SLEEP: milliseconds */
+    uint32_t offset; /* READ, WRITE, PUNCH, SEEK, LOCK */
+    uint32_t count;  /* bytes; TRUNCATE: the size; SLEEP, UTIME: milliseconds; xattrs: N of the name user.N */
 };
 
 enum sim_posix_result {
@@ -84,13 +96,31 @@ enum sim_posix_result {
     SIM_POSIX_EXISTS,
     SIM_POSIX_NOT_EMPTY,
     SIM_POSIX_WOULD_BLOCK,
-    SIM_POSIX_FAILED, /* with any other error; a change may still happen */
-    SIM_POSIX_CRASHED /* its host went down; the same holds */
+    SIM_POSIX_NO_XATTR,
+    SIM_POSIX_SPECIAL, /* the call needs a regular file, and found a FIFO or socket */
+    SIM_POSIX_FAILED,  /* with any other error; a change may still happen */
+    SIM_POSIX_CRASHED  /* its host went down; the same holds */
 };
 
 static inline bool sim_posix_uses_descriptor(enum sim_posix_kind kind)
 {
     return kind >= SIM_POSIX_READ && kind <= SIM_POSIX_CLOSE;
+}
+
+static inline bool sim_posix_edits(enum sim_posix_kind kind)
+{
+    return kind >= SIM_POSIX_WRITE && kind <= SIM_POSIX_PUNCH;
+}
+
+static inline bool sim_posix_uses_xattr(enum sim_posix_kind kind)
+{
+    return kind >= SIM_POSIX_GETXATTR && kind <= SIM_POSIX_REMOVEXATTR;
+}
+
+/* The modification time that a UTIME sets: in or before 1970. */
+static inline int64_t sim_posix_time_ns(const struct sim_posix_request *request)
+{
+    return (int64_t)request->count * -1000000;
 }
 
 /* Writes the path relative to the top directory. */

@@ -175,6 +175,7 @@ struct sim_mount_words {
     int64_t names_kept_ns;
     int64_t exercise;
     bool timed_commit;
+    bool all_calls;
     bool unmount;
 };
 

@@ -1,5 +1,6 @@
 #include "sim/workload/calls.h"
 
+#include "core/base/escape.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/nemesis/nemesis.h"
@@ -23,8 +24,16 @@
 #define AUDIT_DIRECTORY(prefix) AUDIT_FILE(prefix "a") AUDIT_FILE(prefix "b") AUDIT_FILE(prefix "c")
 #define AUDIT_SCRIPT "readdir .;" AUDIT_DIRECTORY("") AUDIT_DIRECTORY("d/") AUDIT_DIRECTORY("e/")
 
+#define AUDIT_ATTRIBUTES(path) "stat " path "; getxattr " path " 0; getxattr " path " 1;"
+#define FULL_AUDIT_SCRIPT AUDIT_SCRIPT AUDIT_ATTRIBUTES("a") AUDIT_ATTRIBUTES("b") AUDIT_ATTRIBUTES("c")
+
+/* The second row has invalid UTF-8, control characters, and the character that stands for the byte FF in the cluster. */
+static const char *const spellings[][SIM_POSIX_NAMES] = {{"a", "b", "c", "d", "e"},
+                                                         {"a\xff", "b\n", "a\xf4\x8f\xbf\xbf", "\t\x01", "e\xc3"}};
+
 struct directory {
-    const char *path; /* points into the ledger */
+    const char *path;         /* points into the ledger */
+    const char *const *names; /* a row of `spellings` */
     uint64_t entry;
     struct sim_posix_history history;
     struct life {
@@ -68,7 +77,7 @@ struct sim_calls {
     struct client {
         bool has_spilled;
         bool has_streamed;
-        dfs_time_ns repeated_at; /* when it last sent a MAKE, MOVE or REMOVE again */
+        dfs_time_ns repeated_at; /* when it last sent a MAKE, MAKE_SPECIAL, LINK, MOVE or REMOVE again */
     } clients[SIM_CLIENTS_MAX];
     struct dfs_id *operations; /* of all such requests */
     size_t operations_count;
@@ -205,7 +214,10 @@ static void on_step_ends(struct sim_call *call, const struct sim_name_step *ende
 {
     struct process *process = call->arg;
     const bool is_lookup = ended->code == DFS_FILES_LOOKUP || ended->code == DFS_FILES_READ_FOLDER;
-    const uint8_t name = (uint8_t)(ended->name[0] - 'a');
+    uint8_t name = 0;
+
+    while (name < SIM_POSIX_NAMES && strcmp(ended->name, process->directory->names[name]) != 0)
+        name++;
 
     if (ended->parent == 0) { /* in the root */
         process->directory->entry = ended->status == DFS_OK ? ended->entry : process->directory->entry;
@@ -213,20 +225,26 @@ static void on_step_ends(struct sim_call *call, const struct sim_name_step *ende
     }
     /* The kernel retries a create that has found a file. Other programs may add names of their own. */
     if ((ended->code == DFS_FILES_CREATE && ended->status == DFS_EXISTS && (call->how & SIM_OPEN_EXCLUSIVE) == 0) ||
-        name >= SIM_POSIX_NAMES || ended->name[1] != '\0')
+        name == SIM_POSIX_NAMES)
         return;
     /* A fenced mount refuses a change without sending it, so it cannot happen later. */
     if (ended->status == DFS_SESSION_ENDED && sim_run_time(process->calls->run) <= process->step_began)
         return;
     const enum sim_posix_kind kind = is_lookup ? SIM_POSIX_STAT : process->request.kind;
+    const bool makes =
+        ended->code == DFS_FILES_MAKE_FOLDER || ended->code == DFS_FILES_MAKE_SPECIAL || ended->code == DFS_FILES_LINK;
     /* The reply to a repeated MAKE names whatever is at the path by then. */
-    const bool has_entry = is_lookup || kind == SIM_POSIX_OPEN ||
-                           (kind == SIM_POSIX_MKDIR && client_of(process)->repeated_at < process->step_began);
+    const bool has_entry =
+        is_lookup || kind == SIM_POSIX_OPEN || (makes && client_of(process)->repeated_at < process->step_began);
     struct sim_posix_step *step = add_step(process, kind, result_of(ended->status), has_entry ? ended->entry : 0);
 
     step->parent = parent_of(process, ended->parent);
     step->to_parent = parent_of(process, ended->to_parent);
     step->name = name;
+    step->source = kind == SIM_POSIX_LINK ? call->found.entry : 0;
+    step->type = ended->kind == DFS_KIND_FIFO     ? SIM_POSIX_FIFO
+                 : ended->kind == DFS_KIND_SOCKET ? SIM_POSIX_SOCKET
+                                                  : SIM_POSIX_ORDINARY;
     process->step_status = ended->status;
     if (ended->code == DFS_FILES_READ_FOLDER)
         process->listed |= 1u << name;
@@ -292,6 +310,8 @@ static void end_call(struct process *process, enum sim_posix_result result, enum
 
     call->ended = stamp(process);
     call->result = result;
+    if (call->request.kind >= SIM_POSIX_LINK && call->request.kind < SIM_POSIX_PUT)
+        call->entry = process->call.found.entry;
     call->has_uploaded_early = client_of(process)->has_spilled || client_of(process)->has_streamed;
     sim_world_hash_add(run->world, words, sizeof words);
     tell(process, dfs_status_name(status));
@@ -348,13 +368,17 @@ static void on_slept(void *arg, struct sim_world *world)
 
 static void path_print(const struct process *process, struct sim_posix_path path, char text[SIM_CALL_PATH_BYTES])
 {
-    char relative[SIM_POSIX_TEXT_BYTES];
+    const char *const *names = process->directory->names;
 
-    sim_posix_path_print(path, relative);
     if (path.name == SIM_POSIX_SELF)
         (void)snprintf(text, SIM_CALL_PATH_BYTES, "%s", process->directory->path);
+    else if (path.directory == 0)
+        (void)snprintf(text, SIM_CALL_PATH_BYTES, "%s/%s", process->directory->path, names[path.name]);
     else
-        (void)snprintf(text, SIM_CALL_PATH_BYTES, "%s/%s", process->directory->path, relative);
+        (void)snprintf(text, SIM_CALL_PATH_BYTES, "%s/%s/%s", process->directory->path, names[path.directory],
+                       names[path.name]);
+    if (process->request.kind >= SIM_POSIX_PUT && !dfs_path_escape(text, text))
+        text[0] = '\0'; /* too long; the command fails either way */
 }
 
 /* System calls ----------------------------------------------------------------------------------------------------- */
@@ -363,7 +387,14 @@ static void path_print(const struct process *process, struct sim_posix_path path
 static enum sim_posix_result call_result(const struct process *process, enum dfs_status status)
 {
     const struct sim_posix_request *request = &process->request;
-    const bool is_exclusive = (request->flags & SIM_POSIX_EXCLUSIVE) != 0 || request->kind == SIM_POSIX_MKDIR;
+    const bool is_exclusive = (request->flags & SIM_POSIX_EXCLUSIVE) != 0 || request->kind == SIM_POSIX_MKDIR ||
+                              (request->kind >= SIM_POSIX_LINK && request->kind <= SIM_POSIX_BIND);
+
+    if (status == DFS_BAD_REQUEST && sim_call_found_special(&process->call) &&
+        (request->kind == SIM_POSIX_OPEN || sim_posix_uses_xattr(request->kind)))
+        return SIM_POSIX_SPECIAL;
+    if (status == DFS_NO_XATTR && (request->kind == SIM_POSIX_GETXATTR || request->kind == SIM_POSIX_REMOVEXATTR))
+        return SIM_POSIX_NO_XATTR;
 
     if (request->kind == SIM_POSIX_LOCK && status == DFS_LOCKED && (request->flags & SIM_POSIX_BLOCKS) == 0)
         return SIM_POSIX_WOULD_BLOCK;
@@ -388,6 +419,8 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         call->entry = made->file.entry;
         call->node = made->file.node;
         call->size = made->kind == SIM_CALL_STAT ? (uint32_t)made->offset : 0;
+        call->links = made->found.links;
+        call->modified_ns = (int64_t)made->found.modified_ns;
     }
     if (status == DFS_OK && made->kind == SIM_CALL_OPEN)
         process->files[call->request.descriptor] = made->file;
@@ -395,6 +428,10 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         call->is_torn = made->is_torn;
         sim_posix_call_got(call, made->bytes, made->count);
     }
+    if (status == DFS_OK && made->kind == SIM_CALL_GETXATTR)
+        sim_posix_call_got(call, made->bytes, made->count);
+    if (status == DFS_OK && call->request.kind == SIM_POSIX_SEEK)
+        sim_posix_call_sought(call, made->offset == DFS_SIZE_UNKNOWN ? SIM_POSIX_NO_OFFSET : (uint32_t)made->offset);
     if (status == DFS_OK && made->kind == SIM_CALL_READDIR)
         add_unlisted(process);
     end_call(process, call_result(process, status), status);
@@ -426,18 +463,25 @@ static struct dfs_w_range range_of(const struct sim_posix_request *lock, bool un
 static void system_call(struct process *process)
 {
     static const enum sim_call_kind kinds[] = {
-        [SIM_POSIX_OPEN] = SIM_CALL_OPEN,     [SIM_POSIX_READ] = SIM_CALL_READ,
-        [SIM_POSIX_WRITE] = SIM_CALL_WRITE,   [SIM_POSIX_TRUNCATE] = SIM_CALL_TRUNCATE,
-        [SIM_POSIX_FSYNC] = SIM_CALL_SYNC,    [SIM_POSIX_LOCK] = SIM_CALL_LOCK,
-        [SIM_POSIX_UNLOCK] = SIM_CALL_LOCK,   [SIM_POSIX_CLOSE] = SIM_CALL_CLOSE,
-        [SIM_POSIX_STAT] = SIM_CALL_STAT,     [SIM_POSIX_READDIR] = SIM_CALL_READDIR,
-        [SIM_POSIX_MKDIR] = SIM_CALL_MKDIR,   [SIM_POSIX_RMDIR] = SIM_CALL_RMDIR,
-        [SIM_POSIX_UNLINK] = SIM_CALL_UNLINK, [SIM_POSIX_RENAME] = SIM_CALL_RENAME};
+        [SIM_POSIX_OPEN] = SIM_CALL_OPEN,         [SIM_POSIX_READ] = SIM_CALL_READ,
+        [SIM_POSIX_WRITE] = SIM_CALL_WRITE,       [SIM_POSIX_TRUNCATE] = SIM_CALL_TRUNCATE,
+        [SIM_POSIX_FSYNC] = SIM_CALL_SYNC,        [SIM_POSIX_LOCK] = SIM_CALL_LOCK,
+        [SIM_POSIX_UNLOCK] = SIM_CALL_LOCK,       [SIM_POSIX_CLOSE] = SIM_CALL_CLOSE,
+        [SIM_POSIX_STAT] = SIM_CALL_STAT,         [SIM_POSIX_READDIR] = SIM_CALL_READDIR,
+        [SIM_POSIX_MKDIR] = SIM_CALL_MKDIR,       [SIM_POSIX_RMDIR] = SIM_CALL_RMDIR,
+        [SIM_POSIX_UNLINK] = SIM_CALL_UNLINK,     [SIM_POSIX_RENAME] = SIM_CALL_RENAME,
+        [SIM_POSIX_SEEK] = SIM_CALL_SEEK_DATA,    [SIM_POSIX_PUNCH] = SIM_CALL_PUNCH,
+        [SIM_POSIX_EXCHANGE] = SIM_CALL_EXCHANGE, [SIM_POSIX_LINK] = SIM_CALL_LINK,
+        [SIM_POSIX_MKFIFO] = SIM_CALL_MKFIFO,     [SIM_POSIX_BIND] = SIM_CALL_BIND,
+        [SIM_POSIX_UTIME] = SIM_CALL_UTIME,       [SIM_POSIX_GETXATTR] = SIM_CALL_GETXATTR,
+        [SIM_POSIX_SETXATTR] = SIM_CALL_SETXATTR, [SIM_POSIX_REMOVEXATTR] = SIM_CALL_REMOVEXATTR};
     const struct sim_posix_request *request = &process->request;
     const bool unlocks = request->kind == SIM_POSIX_UNLOCK;
     struct sim_call *call = &process->call;
 
-    call->kind = kinds[request->kind];
+    call->kind = (request->flags & SIM_POSIX_EXTENDS) != 0 ? SIM_CALL_ZERO
+                 : (request->flags & SIM_POSIX_HOLE) != 0  ? SIM_CALL_SEEK_HOLE
+                                                           : kinds[request->kind];
     call->how = open_flags(request->flags);
     call->file = process->files[request->descriptor];
     call->offset = request->kind == SIM_POSIX_TRUNCATE ? request->count : request->offset;
@@ -445,7 +489,12 @@ static void system_call(struct process *process)
     call->stall_ns = (request->flags & SIM_POSIX_STALLS) != 0 ? STALL_NS : 0;
     call->range = range_of(unlocks ? &process->chooser.lock : request, unlocks);
     call->waits = (request->flags & SIM_POSIX_BLOCKS) != 0;
-    if (request->kind == SIM_POSIX_WRITE) {
+    call->modified_ns = sim_posix_time_ns(request);
+    if (sim_posix_uses_xattr(request->kind)) {
+        (void)snprintf(call->to_path, sizeof call->to_path, "user.%u", request->count);
+        call->count = SIM_POSIX_CELL_BYTES;
+    }
+    if (request->kind == SIM_POSIX_WRITE || request->kind == SIM_POSIX_SETXATTR) {
         call->bytes = process->bytes = dfs_realloc_array(process->bytes, call->count, 1);
         sim_posix_fill(process->index, 0, process->bytes, call->count);
     }
@@ -590,13 +639,16 @@ static uint32_t host_number(struct directory *directory, struct life life)
 static struct sim_posix_process chooser_of(const struct sim_run *run, const struct sim_operation *operation)
 {
     const char *path = operation->path->name;
-    const char *script = operation->audit ? AUDIT_SCRIPT : run->scenario->works[operation->work].script;
+    const bool has_all_calls = run->scenario->cluster.mount.all_calls;
+    const char *audit = has_all_calls ? FULL_AUDIT_SCRIPT : AUDIT_SCRIPT;
+    const char *script = operation->audit ? audit : run->scenario->works[operation->work].script;
 
     return (struct sim_posix_process){
         .style_seed = sim_world_draw(run->world, "calls-style", dfs_hash64(0, path, strlen(path))),
         .seed = sim_world_draw(run->world, "calls", sim_run_time(run) * SIM_CLIENTS_MAX + operation->client),
         .block_bytes = (uint32_t)run->cluster->options.settings.block_max_bytes,
         .has_mount = operation->client < run->cluster->options.mounts,
+        .has_all_calls = has_all_calls,
         .script = script[0] != '\0' ? script : NULL};
 }
 
@@ -612,6 +664,7 @@ void sim_calls_begin(struct sim_calls *calls, struct sim_operation *operation)
     process->directory = calls->directories[process->directory_index];
     process->host = host_number(process->directory, (struct life){operation->client, sim_host_lives(host_of(process))});
     process->chooser = chooser_of(calls->run, operation);
+    process->directory->names = spellings[process->chooser.has_all_calls && process->chooser.style_seed % 3 == 0];
     process->request.kind = SIM_POSIX_MKDIR;
     process->call = (struct sim_call){.kind = SIM_CALL_MKDIR,
                                       .done = on_done,
@@ -670,8 +723,10 @@ static void check_directory(struct sim_run *run, struct directory *directory)
     static const struct {
         const char *name;
         enum sim_posix_verdict (*check)(const struct sim_posix_history *, struct sim_posix_violation *);
-    } checkers[] = {
-        {"posix_names", sim_posix_check_names}, {"posix_data", sim_posix_check_data}, {"locks", sim_posix_check_locks}};
+    } checkers[] = {{"posix_names", sim_posix_check_names},
+                    {"posix_data", sim_posix_check_data},
+                    {"posix_data", sim_posix_check_attributes},
+                    {"locks", sim_posix_check_locks}};
     struct sim_posix_history *history = &directory->history;
 
     history->has_timed_commits = run->scenario->cluster.mount.timed_commit;
@@ -745,6 +800,10 @@ static void on_sent(struct sim_run *run, void *state, const struct sim_seen *see
         client->has_streamed |= open->at != 0 && open->size_bytes == DFS_SIZE_UNKNOWN && open->composed == 0;
     } else if (seen->number == DFS_MSG_MAKE) {
         note_operation(calls, client, &((const struct dfs_m_make *)seen->body)->operation);
+    } else if (seen->number == DFS_MSG_MAKE_SPECIAL) {
+        note_operation(calls, client, &((const struct dfs_m_make_special *)seen->body)->operation);
+    } else if (seen->number == DFS_MSG_LINK) {
+        note_operation(calls, client, &((const struct dfs_m_link *)seen->body)->operation);
     } else if (seen->number == DFS_MSG_MOVE) {
         note_operation(calls, client, &((const struct dfs_m_move *)seen->body)->operation);
     } else {
@@ -756,11 +815,11 @@ struct sim_calls *sim_calls_new(struct sim_run *run, struct sim_kernel *const *k
                                 void (*ended)(void *arg, struct sim_operation *operation, enum dfs_status status),
                                 void *arg)
 {
-    static const struct sim_message_hook messages[] = {{DFS_MSG_PUT_OPEN, SIM_SENT, on_sent},
-                                                       {DFS_MSG_PUT_COMMIT, SIM_SENT, on_sent},
-                                                       {DFS_MSG_MAKE, SIM_SENT, on_sent},
-                                                       {DFS_MSG_MOVE, SIM_SENT, on_sent},
-                                                       {DFS_MSG_REMOVE, SIM_SENT, on_sent}};
+    static const struct sim_message_hook messages[] = {
+        {DFS_MSG_PUT_OPEN, SIM_SENT, on_sent}, {DFS_MSG_PUT_COMMIT, SIM_SENT, on_sent},
+        {DFS_MSG_MAKE, SIM_SENT, on_sent},     {DFS_MSG_MAKE_SPECIAL, SIM_SENT, on_sent},
+        {DFS_MSG_LINK, SIM_SENT, on_sent},     {DFS_MSG_MOVE, SIM_SENT, on_sent},
+        {DFS_MSG_REMOVE, SIM_SENT, on_sent}};
     static const struct sim_hooks hooks = {
         .messages = messages, .messages_count = sizeof messages / sizeof messages[0], .finish = check_all};
     struct sim_calls *calls = dfs_alloc_zero(sizeof *calls);

@@ -305,7 +305,7 @@ void sim_kernel_down(struct sim_kernel *kernel)
     dfs_list_each(at, &kernel->calls)
     {
         if (has_path(call_of(at)) && call_of(at)->state.command != 0)
-            sim_names_report(kernel, call_of(at), DFS_ABORTED, 0);
+            sim_names_report(kernel, call_of(at), DFS_ABORTED, NULL);
     }
     drop_calls(kernel);
     sim_caches_clear(kernel);

@@ -19,6 +19,10 @@ enum sim_call_kind {
     SIM_CALL_READ,
     SIM_CALL_WRITE,
     SIM_CALL_TRUNCATE,
+    SIM_CALL_PUNCH,
+    SIM_CALL_ZERO, /* FALLOC_FL_ZERO_RANGE */
+    SIM_CALL_SEEK_DATA,
+    SIM_CALL_SEEK_HOLE,
     SIM_CALL_SYNC,
     SIM_CALL_CLOSE,
     SIM_CALL_LOCK,
@@ -28,7 +32,15 @@ enum sim_call_kind {
     SIM_CALL_UNLINK,
     SIM_CALL_RENAME,
     SIM_CALL_READDIR,
-    SIM_CALL_CHMOD
+    SIM_CALL_CHMOD,
+    SIM_CALL_EXCHANGE,
+    SIM_CALL_LINK,
+    SIM_CALL_MKFIFO,
+    SIM_CALL_BIND,
+    SIM_CALL_UTIME,
+    SIM_CALL_GETXATTR,
+    SIM_CALL_SETXATTR,
+    SIM_CALL_REMOVEXATTR
 };
 
 /* How a program opens a file. */
@@ -37,7 +49,7 @@ enum {
     SIM_OPEN_CREATES = 2,
     SIM_OPEN_TRUNCATES = 4,
     SIM_OPEN_APPENDS = 8,
-    SIM_OPEN_EXCLUSIVE = 16, /* also for RENAME, as RENAME_NOREPLACE */
+    SIM_OPEN_EXCLUSIVE = 16, /* also RENAME_NOREPLACE and XATTR_CREATE */
     SIM_OPEN_READS = 32
 };
 
@@ -55,13 +67,14 @@ struct sim_open {
 
 /* One step of a call that looked up or changed a name, whether the machine or the name cache answered it. */
 struct sim_name_step {
-    uint32_t code;   /* DFS_FILES_LOOKUP, CREATE, MAKE_FOLDER, REMOVE, REMOVE_FOLDER, RENAME or READ_FOLDER */
+    uint32_t code;   /* DFS_FILES_LOOKUP, READ_FOLDER, or a command that changes names */
     uint64_t parent; /* the entry of the directory */
     const char *name;
-    uint64_t to_parent; /* RENAME */
+    uint64_t to_parent; /* RENAME, LINK */
     const char *to_name;
     enum dfs_status status; /* ABORTED if the host went down first */
     uint64_t entry;         /* what was found or made */
+    enum dfs_kind kind;
 };
 
 /* The progress of a call along one of its paths. */
@@ -73,11 +86,12 @@ struct sim_walk {
     bool is_looked_up;
 };
 
-/* A call of a program, which does one at a time. It stays where it is until `done`. */
+/* A call of a program, which does one at a time. It stays where it is until `done`. Xattr calls use `bytes` and `count`
+ * as READ and WRITE do. A seek replaces `offset` by its result, or by DFS_SIZE_UNKNOWN. */
 struct sim_call {
     enum sim_call_kind kind;
     char path[SIM_CALL_PATH_BYTES];
-    char to_path[SIM_CALL_PATH_BYTES]; /* RENAME */
+    char to_path[SIM_CALL_PATH_BYTES]; /* RENAME, EXCHANGE, LINK. Or the name of an xattr */
     unsigned how;                      /* OPEN, RENAME */
     struct sim_open file;              /* the result of OPEN; STAT sets its node and entry */
     uint64_t offset;                   /* READ, WRITE. TRUNCATE, STAT: the size. CHMOD: the new time, in microseconds */
@@ -87,6 +101,9 @@ struct sim_call {
     dfs_duration_ns pause_ns;          /* before the call begins; the kernel resets it */
     struct dfs_w_range range;          /* LOCK; each open file is its own lock owner */
     bool waits;
+    int64_t modified_ns; /* UTIME */
+    /* The machine's latest answer about the file at `path`. OPEN and xattr calls fail with BAD_REQUEST if it is a FIFO or socket. */
+    struct dfs_files_attributes found;
     bool is_torn; /* after READ: the cached file changed during the call, so the bytes may be of two versions */
     void (*done)(struct sim_call *call, enum dfs_status status);
     /* Both may be NULL. A READDIR has one step for each name that it lists. */
@@ -116,6 +133,11 @@ struct sim_call {
         struct dfs_buf *buf;
     } state;
 };
+
+static inline bool sim_call_found_special(const struct sim_call *call)
+{
+    return call->found.kind == DFS_KIND_FIFO || call->found.kind == DFS_KIND_SOCKET;
+}
 
 struct sim_kernel;
 

@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
 #include <string.h>
 
@@ -27,6 +28,19 @@ void sim_pages_drop(struct sim_kernel *kernel, struct inode *inode)
     for (size_t i = 0; i < inode->pages_count; i++) {
         inode->pages[i].is_valid = false;
         inode->pages[i].is_doomed = inode->pages[i].is_locked;
+    }
+}
+
+/* As truncate_pagecache_range: whole pages are dropped, and the others are zeroed in place. */
+void sim_pages_zero(struct inode *inode, uint64_t from, uint64_t to)
+{
+    for (uint64_t end; from < to && from / PAGE_BYTES < inode->pages_count; from = end) {
+        struct page *page = &inode->pages[from / PAGE_BYTES];
+
+        end = dfs_min(to, (from / PAGE_BYTES + 1) * PAGE_BYTES);
+        memset(inode->bytes + from, 0, end - from);
+        page->is_valid &= end - from < PAGE_BYTES;
+        page->is_doomed = page->is_locked;
     }
 }
 

@@ -22,7 +22,8 @@ static bool is_changing(struct sim_kernel *kernel, const struct inode *inode)
     {
         const struct sim_call *other = dfs_container_of(at, struct sim_call, state.link);
 
-        if (other->state.locked[0] == inode->node && other->kind != SIM_CALL_SYNC)
+        if (other->state.locked[0] == inode->node && other->kind != SIM_CALL_SYNC &&
+            other->state.code != DFS_FILES_SEEK)
             return true;
     }
     return inode->invalidations_due + inode->invalidations_waiting > 0;
@@ -224,6 +225,37 @@ static void truncated(struct sim_kernel *kernel, struct inode *inode, const stru
         sim_inode_refresh(kernel, &result->attributes, kernel->clock);
 }
 
+static void punch(struct sim_kernel *kernel, struct sim_call *call, struct inode *inode)
+{
+    const uint64_t end = call->offset + call->count;
+    const struct dfs_files_set set = {.node = inode->node,
+                                      .handle = call->file.handle,
+                                      .sets = DFS_FILES_SETS_SIZE,
+                                      .size_bytes = call->kind == SIM_CALL_ZERO ? end : 0,
+                                      .only_extends = true,
+                                      .zeros = {call->offset, end}};
+
+    inode->is_resizing = call->kind == SIM_CALL_ZERO;
+    sim_kernel_send(kernel, call, DFS_FILES_SET_ATTRIBUTES, &set, sizeof set);
+}
+
+/* The reply to FALLOCATE has no attributes. */
+static void punched(struct sim_kernel *kernel, const struct sim_call *call, struct inode *inode, bool is_ok)
+{
+    const uint64_t end = call->offset + call->count;
+
+    inode->is_resizing = false;
+    inode->changed_clock = ++kernel->clock;
+    if (!is_ok)
+        return;
+    if (call->kind == SIM_CALL_ZERO && end > inode->size_bytes) {
+        zero_gap(inode, end);
+        inode->size_bytes = end;
+    }
+    sim_pages_zero(inode, call->offset, end);
+    sim_inode_outdate(kernel, inode);
+}
+
 /* All -------------------------------------------------------------------------------------------------------------- */
 
 void sim_data_advance(struct sim_kernel *kernel, struct sim_call *call)
@@ -234,6 +266,7 @@ void sim_data_advance(struct sim_kernel *kernel, struct sim_call *call)
         .handle = handle.handle, .owner = handle.owner, .pid = 1, .range = call->range, .waits = call->waits};
     const struct dfs_files_set set = {
         .node = inode->node, .handle = handle.handle, .sets = DFS_FILES_SETS_SIZE, .size_bytes = call->offset};
+    const struct dfs_files_seek seek = {handle.handle, call->offset, call->kind == SIM_CALL_SEEK_HOLE};
 
     if (call->kind != SIM_CALL_READ && call->kind != SIM_CALL_LOCK && !sim_kernel_lock(kernel, call, inode->node, 0))
         return;
@@ -247,6 +280,14 @@ void sim_data_advance(struct sim_kernel *kernel, struct sim_call *call)
     case SIM_CALL_TRUNCATE:
         inode->is_resizing = true;
         sim_kernel_send(kernel, call, DFS_FILES_SET_ATTRIBUTES, &set, sizeof set);
+        return;
+    case SIM_CALL_PUNCH:
+    case SIM_CALL_ZERO:
+        punch(kernel, call, inode);
+        return;
+    case SIM_CALL_SEEK_DATA:
+    case SIM_CALL_SEEK_HOLE:
+        sim_kernel_send(kernel, call, DFS_FILES_SEEK, &seek, sizeof seek);
         return;
     case SIM_CALL_SYNC:
         sim_kernel_send(kernel, call, DFS_FILES_SYNC, &handle, sizeof handle);
@@ -282,7 +323,13 @@ void sim_data_answered(struct sim_kernel *kernel, struct sim_call *call, const s
         sim_pages_unlock(kernel, inode, call);
         break;
     case DFS_FILES_SET_ATTRIBUTES:
-        truncated(kernel, inode, result);
+        if (call->kind == SIM_CALL_TRUNCATE)
+            truncated(kernel, inode, result);
+        else
+            punched(kernel, call, inode, is_ok);
+        break;
+    case DFS_FILES_SEEK:
+        call->offset = result->count;
         break;
     case DFS_FILES_FLUSH:
         sim_kernel_release_later(kernel, &call->file);

@@ -82,6 +82,7 @@ void sim_inode_outdate(struct sim_kernel *kernel, struct inode *inode); /* its a
 void sim_inodes_collect(struct sim_kernel *kernel);                     /* forgets those without a user */
 void sim_pages_reserve(struct inode *inode, uint64_t bytes);
 void sim_pages_drop(struct sim_kernel *kernel, struct inode *inode);
+void sim_pages_zero(struct inode *inode, uint64_t from, uint64_t to);
 void sim_pages_unlock(struct sim_kernel *kernel, struct inode *inode, struct sim_call *call);
 void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to);
 struct dentry *sim_dentry_find(const struct sim_kernel *kernel, uint64_t parent, const char *name);
@@ -94,7 +95,8 @@ void sim_caches_clear(struct sim_kernel *kernel);
 void sim_names_begin(struct sim_call *call);
 void sim_names_advance(struct sim_kernel *kernel, struct sim_call *call);
 void sim_names_answered(struct sim_kernel *kernel, struct sim_call *call, const struct dfs_files_result *result);
-void sim_names_report(const struct sim_kernel *kernel, struct sim_call *call, enum dfs_status status, uint64_t entry);
+void sim_names_report(const struct sim_kernel *kernel, struct sim_call *call, enum dfs_status status,
+                      const struct dfs_files_attributes *found);
 void sim_data_advance(struct sim_kernel *kernel, struct sim_call *call);
 void sim_data_answered(struct sim_kernel *kernel, struct sim_call *call, const struct dfs_files_result *result);
 

@@ -2,6 +2,8 @@
 #include "sim/workload/kernel_internal.h"
 
 #include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/wire/xattrs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,17 +19,23 @@ static void step_begins(struct sim_call *call)
         call->step_begins(call);
 }
 
-void sim_names_report(const struct sim_kernel *kernel, struct sim_call *call, enum dfs_status status, uint64_t entry)
+void sim_names_report(const struct sim_kernel *kernel, struct sim_call *call, enum dfs_status status,
+                      const struct dfs_files_attributes *found)
 {
     const uint32_t code = call->state.code;
     const struct sim_walk *walk = code == DFS_FILES_LOOKUP ? call->state.walk : &call->state.walks[0];
-    struct sim_name_step step = {.code = code, .name = walk->name, .status = status, .entry = entry};
+    struct sim_name_step step = {.code = code, .name = walk->name, .status = status};
 
     if (call->step_ends == NULL ||
-        (code != DFS_FILES_LOOKUP && (code < DFS_FILES_MAKE_FOLDER || code > DFS_FILES_CREATE)))
+        (code != DFS_FILES_LOOKUP && code != DFS_FILES_LINK && code != DFS_FILES_MAKE_SPECIAL &&
+         (code < DFS_FILES_MAKE_FOLDER || code > DFS_FILES_CREATE)))
         return;
     step.parent = sim_inode_get(kernel, walk->parent)->entry;
-    if (code == DFS_FILES_RENAME) {
+    if (status == DFS_OK) {
+        step.entry = found->entry;
+        step.kind = found->kind;
+    }
+    if (code == DFS_FILES_RENAME || code == DFS_FILES_LINK) {
         step.to_parent = sim_inode_get(kernel, call->state.walks[1].parent)->entry;
         step.to_name = call->state.walks[1].name;
     }
@@ -56,6 +64,7 @@ static void walk_enter(struct sim_walk *walk, uint64_t parent, const char *path)
 
 void sim_names_begin(struct sim_call *call)
 {
+    call->found = (struct dfs_files_attributes){.node = 0};
     walk_enter(&call->state.walks[0], DFS_NODE_ROOT, call->path);
     walk_enter(&call->state.walks[1], DFS_NODE_ROOT, call->to_path);
 }
@@ -77,7 +86,9 @@ static bool look_up(struct sim_kernel *kernel, struct sim_call *call, struct sim
     walk->is_looked_up = true;
     call->state.code = DFS_FILES_LOOKUP;
     step_begins(call);
-    sim_names_report(kernel, call, DFS_OK, sim_inode_get(kernel, walk->node)->entry);
+    sim_names_report(
+        kernel, call, DFS_OK,
+        &(struct dfs_files_attributes){.entry = sim_inode_get(kernel, walk->node)->entry, .kind = DFS_KIND_FOLDER});
     return true;
 }
 
@@ -137,6 +148,8 @@ static void open_file(struct sim_kernel *kernel, struct sim_call *call)
         send_step(kernel, call, DFS_FILES_CREATE, &make, sizeof make);
     } else if (exclusive) {
         sim_kernel_finish(kernel, call, DFS_EXISTS);
+    } else if (sim_call_found_special(call)) {
+        sim_kernel_finish(kernel, call, DFS_BAD_REQUEST);
     } else {
         sim_kernel_unlock(kernel, call);
         if (!access.truncates || sim_kernel_lock(kernel, call, walk->node, 0))
@@ -144,18 +157,22 @@ static void open_file(struct sim_kernel *kernel, struct sim_call *call)
     }
 }
 
-static void make_directory(struct sim_kernel *kernel, struct sim_call *call)
+static void make_node(struct sim_kernel *kernel, struct sim_call *call)
 {
     const struct sim_walk *walk = &call->state.walks[0];
 
     if (!walk_and_lock(kernel, call))
         return;
-    const struct dfs_files_make make = {.parent = walk->parent, .name = walk->name, .mode = 0755};
+    const struct dfs_files_make make = {.parent = walk->parent,
+                                        .name = walk->name,
+                                        .mode = 0755,
+                                        .kind = call->kind == SIM_CALL_BIND ? DFS_KIND_SOCKET : DFS_KIND_FIFO};
 
     if (walk->node != 0)
         sim_kernel_finish(kernel, call, DFS_EXISTS);
     else
-        send_step(kernel, call, DFS_FILES_MAKE_FOLDER, &make, sizeof make);
+        send_step(kernel, call, call->kind == SIM_CALL_MKDIR ? DFS_FILES_MAKE_FOLDER : DFS_FILES_MAKE_SPECIAL, &make,
+                  sizeof make);
 }
 
 static void remove_name(struct sim_kernel *kernel, struct sim_call *call)
@@ -177,13 +194,14 @@ static void rename_name(struct sim_kernel *kernel, struct sim_call *call)
 
     if (!walk_to_parent(kernel, call, from) || !walk_to_parent(kernel, call, to) ||
         !sim_kernel_lock(kernel, call, from->parent, to->parent) || !find(kernel, call, from) ||
-        !look_up(kernel, call, to))
+        !(call->kind == SIM_CALL_EXCHANGE ? find : look_up)(kernel, call, to))
         return;
     const struct dfs_files_rename rename = {.parent = from->parent,
                                             .name = from->name,
                                             .to_parent = to->parent,
                                             .to_name = to->name,
-                                            .if_absent = (call->how & SIM_OPEN_EXCLUSIVE) != 0};
+                                            .if_absent = (call->how & SIM_OPEN_EXCLUSIVE) != 0,
+                                            .exchanges = call->kind == SIM_CALL_EXCHANGE};
 
     if (to->node != 0 && rename.if_absent)
         sim_kernel_finish(kernel, call, DFS_EXISTS);
@@ -191,6 +209,41 @@ static void rename_name(struct sim_kernel *kernel, struct sim_call *call)
         sim_kernel_finish(kernel, call, DFS_OK);
     else
         send_step(kernel, call, DFS_FILES_RENAME, &rename, sizeof rename);
+}
+
+static void link_name(struct sim_kernel *kernel, struct sim_call *call)
+{
+    struct sim_walk *to = &call->state.walks[1];
+
+    if (!walk_to_node(kernel, call) || !walk_to_parent(kernel, call, to) ||
+        !sim_kernel_lock(kernel, call, to->parent, 0) || !look_up(kernel, call, to))
+        return;
+    const struct dfs_files_link link = {call->state.walks[0].node, to->parent, to->name};
+
+    if (to->node != 0)
+        sim_kernel_finish(kernel, call, DFS_EXISTS);
+    else if (sim_kernel_lock(kernel, call, to->parent, link.node))
+        send_step(kernel, call, DFS_FILES_LINK, &link, sizeof link);
+}
+
+static void use_xattr(struct sim_kernel *kernel, struct sim_call *call)
+{
+    if (!walk_to_node(kernel, call))
+        return;
+    const struct dfs_files_node node = {.node = call->state.walks[0].node};
+    struct dfs_files_xattr xattr = {.node = node.node, .action = DFS_XATTR_REMOVE, .name = call->to_path};
+
+    if (call->kind == SIM_CALL_SETXATTR) {
+        xattr.action = (call->how & SIM_OPEN_EXCLUSIVE) != 0 ? DFS_XATTR_CREATE : DFS_XATTR_SET;
+        xattr.value = call->bytes;
+        xattr.value_bytes = call->count;
+    }
+    if (sim_call_found_special(call))
+        sim_kernel_finish(kernel, call, DFS_BAD_REQUEST);
+    else if (call->kind == SIM_CALL_GETXATTR)
+        sim_kernel_send(kernel, call, DFS_FILES_GET_XATTRS, &node, sizeof node);
+    else if (sim_kernel_lock(kernel, call, node.node, 0))
+        sim_kernel_send(kernel, call, DFS_FILES_SET_XATTR, &xattr, sizeof xattr);
 }
 
 static void stat_done(struct sim_kernel *kernel, struct sim_call *call, uint64_t size_bytes)
@@ -215,13 +268,15 @@ static void stat_path(struct sim_kernel *kernel, struct sim_call *call)
         sim_kernel_send(kernel, call, DFS_FILES_GET_ATTRIBUTES, &node, sizeof node);
 }
 
-static void change_mode(struct sim_kernel *kernel, struct sim_call *call)
+static void set_attributes(struct sim_kernel *kernel, struct sim_call *call)
 {
     if (!walk_to_node(kernel, call) || !sim_kernel_lock(kernel, call, call->state.walks[0].node, 0))
         return;
-    const struct dfs_files_set set = {.node = call->state.walks[0].node,
-                                      .sets = DFS_SETS_MODE | DFS_SETS_MODIFIED,
-                                      .attributes = {.mode = 0600, .modified_ns = 1000 * call->offset}};
+    const bool is_chmod = call->kind == SIM_CALL_CHMOD;
+    const struct dfs_files_set set = {
+        .node = call->state.walks[0].node,
+        .sets = (is_chmod ? DFS_SETS_MODE : 0) | DFS_SETS_MODIFIED,
+        .attributes = {.mode = 0600, .modified_ns = is_chmod ? 1000 * call->offset : (uint64_t)call->modified_ns}};
 
     sim_kernel_send(kernel, call, DFS_FILES_SET_ATTRIBUTES, &set, sizeof set);
 }
@@ -246,9 +301,12 @@ static void read_directory(struct sim_kernel *kernel, struct sim_call *call)
 void sim_names_advance(struct sim_kernel *kernel, struct sim_call *call)
 {
     static void (*const advances[])(struct sim_kernel *, struct sim_call *) = {
-        [SIM_CALL_OPEN] = open_file,         [SIM_CALL_STAT] = stat_path,     [SIM_CALL_MKDIR] = make_directory,
-        [SIM_CALL_RMDIR] = remove_name,      [SIM_CALL_UNLINK] = remove_name, [SIM_CALL_RENAME] = rename_name,
-        [SIM_CALL_READDIR] = read_directory, [SIM_CALL_CHMOD] = change_mode};
+        [SIM_CALL_OPEN] = open_file,         [SIM_CALL_STAT] = stat_path,       [SIM_CALL_MKDIR] = make_node,
+        [SIM_CALL_RMDIR] = remove_name,      [SIM_CALL_UNLINK] = remove_name,   [SIM_CALL_RENAME] = rename_name,
+        [SIM_CALL_READDIR] = read_directory, [SIM_CALL_CHMOD] = set_attributes, [SIM_CALL_EXCHANGE] = rename_name,
+        [SIM_CALL_LINK] = link_name,         [SIM_CALL_MKFIFO] = make_node,     [SIM_CALL_BIND] = make_node,
+        [SIM_CALL_UTIME] = set_attributes,   [SIM_CALL_GETXATTR] = use_xattr,   [SIM_CALL_SETXATTR] = use_xattr,
+        [SIM_CALL_REMOVEXATTR] = use_xattr};
 
     advances[call->kind](kernel, call);
 }
@@ -278,6 +336,8 @@ static void looked_up(struct sim_kernel *kernel, struct sim_call *call, const st
     if (result->status == DFS_OK) {
         remember(kernel, call, walk->parent, walk->name, &result->attributes);
         walk->node = result->attributes.node;
+        if (walk == call->state.walks && walk->rest[0] == '\0')
+            call->found = result->attributes;
     } else {
         sim_dentry_drop(kernel, walk->parent, walk->name);
     }
@@ -287,7 +347,7 @@ static void looked_up(struct sim_kernel *kernel, struct sim_call *call, const st
 
 static void made(struct sim_kernel *kernel, struct sim_call *call, const struct dfs_files_result *result)
 {
-    struct sim_walk *walk = &call->state.walks[0];
+    struct sim_walk *walk = &call->state.walks[call->kind == SIM_CALL_LINK];
 
     remember(kernel, call, walk->parent, walk->name, &result->attributes);
     directory_changed(kernel, walk->parent);
@@ -325,9 +385,14 @@ static void renamed(struct sim_kernel *kernel, const struct sim_call *call)
     const struct sim_walk *from = &call->state.walks[0];
     const struct sim_walk *to = &call->state.walks[1];
     const struct dentry *dentry = sim_dentry_find(kernel, from->parent, from->name);
+    const struct dentry *target = sim_dentry_find(kernel, to->parent, to->name);
+    const dfs_time_ns target_until = target != NULL ? target->valid_until : 0;
 
     sim_dentry_set(kernel, to->parent, to->name, from->node, dentry != NULL ? dentry->valid_until : 0);
-    sim_dentry_drop(kernel, from->parent, from->name);
+    if (call->kind == SIM_CALL_EXCHANGE)
+        sim_dentry_set(kernel, from->parent, from->name, to->node, target_until);
+    else
+        sim_dentry_drop(kernel, from->parent, from->name);
     directory_changed(kernel, from->parent);
     directory_changed(kernel, to->parent);
 }
@@ -340,7 +405,8 @@ static bool listed(struct sim_kernel *kernel, struct sim_call *call, const struc
         const struct sim_name_step step = {.code = DFS_FILES_READ_FOLDER,
                                            .parent = call->file.entry,
                                            .name = entry->name,
-                                           .entry = entry->attributes.entry};
+                                           .entry = entry->attributes.entry,
+                                           .kind = entry->attributes.kind};
 
         if (entry->attributes.node != 0)
             remember(kernel, call, call->file.node, entry->name, &entry->attributes);
@@ -350,6 +416,19 @@ static bool listed(struct sim_kernel *kernel, struct sim_call *call, const struc
     }
     sim_kernel_unlock(kernel, call);
     return result->entries_count > 0;
+}
+
+static void got_xattrs(struct sim_kernel *kernel, struct sim_call *call, struct dfs_text xattrs)
+{
+    struct dfs_xattr xattr;
+
+    if (!dfs_xattrs_find(xattrs, call->to_path, &xattr)) {
+        sim_kernel_finish(kernel, call, DFS_NO_XATTR);
+        return;
+    }
+    call->count = xattr.value_bytes;
+    call->bytes = call->state.content = memcpy(dfs_alloc(call->count + 1), xattr.value, call->count);
+    sim_kernel_finish(kernel, call, DFS_OK);
 }
 
 /* The mount answers ESTALE, and Linux follows the path once more without its cache. */
@@ -378,7 +457,7 @@ void sim_names_answered(struct sim_kernel *kernel, struct sim_call *call, const 
     const struct sim_walk *walk = &call->state.walks[0];
     const uint32_t code = call->state.code;
 
-    sim_names_report(kernel, call, result->status, result->status == DFS_OK ? result->attributes.entry : 0);
+    sim_names_report(kernel, call, result->status, &result->attributes);
     if (result->status != DFS_OK && (code != DFS_FILES_LOOKUP || result->status != DFS_NOT_FOUND)) {
         failed(kernel, call, result->status);
         return;
@@ -389,8 +468,15 @@ void sim_names_answered(struct sim_kernel *kernel, struct sim_call *call, const 
         return;
     case DFS_FILES_GET_ATTRIBUTES:
         sim_inode_refresh(kernel, &result->attributes, call->state.clock);
+        call->found = result->attributes;
         stat_done(kernel, call, result->attributes.size_bytes);
         return;
+    case DFS_FILES_GET_XATTRS:
+        got_xattrs(kernel, call, result->xattrs);
+        return;
+    case DFS_FILES_SET_XATTR:
+        sim_inode_outdate(kernel, sim_inode_get(kernel, walk->node));
+        break;
     case DFS_FILES_OPEN_FOLDER:
         take_handle(kernel, call, result);
         call->state.has_begun = call->state.is_runnable = true;
@@ -409,6 +495,8 @@ void sim_names_answered(struct sim_kernel *kernel, struct sim_call *call, const 
         opened(kernel, call, result);
         break;
     case DFS_FILES_MAKE_FOLDER:
+    case DFS_FILES_MAKE_SPECIAL:
+    case DFS_FILES_LINK:
         made(kernel, call, result);
         break;
     case DFS_FILES_REMOVE:

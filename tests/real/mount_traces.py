@@ -2,7 +2,7 @@
 """Linux as the oracle: generated system calls on three mounts must give the same results as in a local directory.
 
 A failing trace is shrunk and printed, one call on each line. Save these lines in a file to --replay them; the files in
-traces/ are such regression tests. Without options, they and a few seeds are run.
+traces/ are such regression tests. Without options, they and a few seeds are run, with and without extents.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from typing import Any
 import harness
 from harness import Cluster
 from mount_rig import Mount, skip_without_fuse
+from releases import SECOND, old_programs
 from trace_generator import BLOCK, generate
 from trace_host import Call, Host, content
 from trace_reference import COMMANDS, Reference, Step
@@ -59,7 +60,9 @@ class Inodes:
 
 
 def brief(result: Any) -> str:
-    return f"{len(result)} bytes" if isinstance(result, bytes) else "success" if result is None else str(result)[:300]
+    if isinstance(result, bytes):
+        return f"{len(result)} bytes"
+    return "success" if result is None else ascii(result)[:300]
 
 
 def difference(expected: Any, found: Any) -> str:
@@ -67,7 +70,7 @@ def difference(expected: Any, found: Any) -> str:
         if expected.keys() != found.keys():
             return f"{list(found)} instead of {list(expected)}"
         key = next(key for key in expected if expected[key] != found[key])
-        return f"{key}: {difference(expected[key], found[key])}"
+        return f"{key!a}: {difference(expected[key], found[key])}"
     words = f"{brief(found)} instead of {brief(expected)}"
     if isinstance(expected, bytes) and isinstance(found, bytes):
         wrong = [at for at, (left, right) in enumerate(zip(expected, found)) if left != right]
@@ -83,7 +86,8 @@ class Runner:
 
     def __init__(self, stack: contextlib.ExitStack, cluster: Cluster, name: str) -> None:
         self.cluster = cluster
-        self.mounts = mounts = [stack.enter_context(Mount(cluster, name=f"{name}-{host}")) for host in range(HOSTS)]
+        self.mounts = mounts = [stack.enter_context(Mount(cluster, "--xattrs", name=f"{name}-{host}"))
+                                for host in range(HOSTS)]
         self.local = [stack.enter_context(Host()) for _ in mounts]
         self.remote = [stack.enter_context(Host()) for _ in mounts]
         self.directories = (f"{name}/{number}" for number in itertools.count())
@@ -181,12 +185,17 @@ def run_trace(runners: queue.Queue[Runner], trace: int | str, options: argparse.
         runners.put(runner)
 
 
-def run_traces(traces: list[int | str], options: argparse.Namespace) -> int:
-    """Returns the number of failures."""
+def run_traces(traces: list[int | str], options: argparse.Namespace, creator: str) -> int:
+    """Returns the number of failures. `creator` has the programs that create the cluster."""
     with contextlib.ExitStack() as stack:
         pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
         stack.callback(pool.shutdown)
-        cluster = stack.enter_context(Cluster(data=3, config=[harness.NEVER_EVICTS, f"block_max={BLOCK // 1000}KB"]))
+        config = [harness.NEVER_EVICTS, f"block_max={BLOCK // 1000}KB"]
+        cluster = stack.enter_context(Cluster(data=3, config=config, folder=creator))
+        if creator != harness.BIN:
+            cluster.good("local", "down", "--dir", cluster.dir, folder=creator)
+            cluster.folder = harness.BIN
+            cluster.up()
         runners: queue.Queue[Runner] = queue.Queue()
         for job in range(options.jobs):
             runners.put(Runner(stack, cluster, f"job{job}"))
@@ -211,12 +220,18 @@ def main() -> int:
     parser.add_argument("--calls", type=int, default=200, help="calls in a generated trace (default 200)")
     parser.add_argument("--jobs", type=int, default=4, help="traces that run at a time (default 4)")
     parser.add_argument("--shrink", type=float, default=120, metavar="SECONDS", help="for each failure (default 120)")
+    parser.add_argument("--extents", choices=("on", "off"), help="off: in an upgraded cluster (default: both)")
     options = parser.parse_args()
     skip_without_fuse()
     harness.end_in_order()
     os.umask(0o022)
     traces = options.replay + options.seeds or [*seed_range("1..8"), *sorted(glob.glob(SAVED))]
-    return 1 if run_traces(traces, options) else 0
+    failures = 0
+    for extents in [options.extents] if options.extents else ["on", "off"]:
+        creator = harness.BIN if extents == "on" else old_programs(SECOND)
+        print(f"extents {extents}" if creator else "skipped without extents: this clone lacks the release", flush=True)
+        failures += run_traces(traces, options, creator) if creator else 0
+    return 1 if failures else 0
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 
-from trace_host import WHOLE_FILE, Call
+from trace_host import FALLOCATE_MODES, WHOLE_FILE, XATTR_FLAGS, Call
 from trace_reference import LOCKS, Reference
 
 # The cluster's block_max.
@@ -20,12 +20,20 @@ NAMES = ("a", "b", "d", "e")
 # The owner keeps all rights, so that root and other users get the same results.
 MODES = ("700", "744", "755", "777")
 
+# Some traces use these names instead. U+10FFFF is how the cluster stores the byte FF.
+SPELLINGS = ({}, {}, {"b": "b\n", "e": "\t\udcc3"}, {"b": "\udcff", "c": "\U0010ffff", "d": "\x01" * 60})
+
+XATTRS = ("user.a", "user.ab", "user.=;\udcff")
+TIMES_NS = (0, 0, 1, -1, -10 ** 9, -1_500_000_000, -2_000_000_000_123_456_789, 86_400 * 10 ** 9)
+
 HANDLES_PER_HOST = 5
 
 WEIGHTS = {"open": 14, "close": 4, "pread": 12, "pwrite": 12, "append": 8, "ftruncate": 3, "truncate": 2, "fsync": 1,
            "fstat": 4, "fchmod": 1, "cat": 6, "stat": 4, "lstat": 2, "chmod": 2, "rename": 6, "unlink": 3, "mkdir": 3,
            "rmdir": 2, "symlink": 1, "readlink": 1, "listdir": 3, "flock": 5, "setlk": 5, "ofd_setlk": 3, "getlk": 2,
-           "dfs put": 2, "dfs mv": 1, "dfs trash empty": 1}
+           "dfs put": 2, "dfs mv": 1, "dfs trash empty": 1, "link": 6, "exchange": 3, "mkfifo": 0.5, "bind": 0.5,
+           "utime": 3, "setxattr": 3, "getxattr": 2, "removexattr": 1, "xattrs": 2, "fallocate": 6, "sparse_read": 6,
+           "scatter": 1}
 
 
 class Generator:
@@ -37,6 +45,11 @@ class Generator:
         # Each trace stresses some calls and names, which reaches states that an even mix rarely does.
         self.weights = [weight * self.random.choice((0.2, 1, 1, 3)) for weight in WEIGHTS.values()]
         self.file_weights = [self.random.choice((1, 1, 8)) for _ in FILES]
+        self.spelling = str.maketrans(self.random.choice(SPELLINGS))
+
+    def spelled(self, call: Call) -> Call:
+        return {key: value.translate(self.spelling) if key in ("path", "to", "target") else value
+                for key, value in call.items()}
 
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
@@ -55,11 +68,15 @@ class Generator:
 
     def existing_file(self) -> str:
         paths = [self.file() for _ in range(3)]
-        return next((path for path in paths if self.reference.kind(path)), paths[0])
+        return next((path for path in paths if self.reference.kind(path.translate(self.spelling))), paths[0])
+
+    def missing_file(self) -> str:
+        paths = self.random.sample(FILES, 3)
+        return next((path for path in paths if not self.reference.kind(path.translate(self.spelling))), paths[0])
 
     def offset(self) -> int:
         if self.chance(0.3):
-            return self.random.randrange(self.random.choice((20, 3 * PAGE, 3 * BLOCK)))
+            return self.random.randrange(self.random.choice((20, 3 * PAGE, 3 * BLOCK, 12 * BLOCK)))
         return max(0, self.random.choice((0, 0, 0, PAGE, 2 * PAGE, BLOCK, 2 * BLOCK)) + self.random.randint(-1, 1))
 
     def size(self) -> int:
@@ -104,6 +121,14 @@ class Generator:
             return {"offset": self.offset(), "size": self.size()}
         if name == "pwrite":
             return {"offset": self.offset(), "size": self.size(), "tag": self.next_serial(), "commit": commit}
+        if name == "scatter":
+            return {"offset": self.offset(), "size": self.random.choice((BLOCK // 2, 2 * BLOCK)),
+                    "writes": self.random.choice((10, 40, 250)), "tag": self.next_serial(), "commit": commit}
+        if name == "fallocate":
+            return {"mode": self.random.choice(list(FALLOCATE_MODES)), "offset": self.offset(), "size": self.size(),
+                    "commit": commit}
+        if name == "sparse_read":
+            return {"offset": 0 if self.chance(0.6) else self.offset()}
         if name == "append":
             return {"size": self.size(), "tag": self.next_serial(), "commit": commit}
         if name == "ftruncate":
@@ -115,11 +140,11 @@ class Generator:
         return {}
 
     def suits(self, name: str, flags: list[str]) -> bool:
-        if name == "pread":
+        if name in ("pread", "sparse_read"):
             return "WRONLY" not in flags
-        if name in ("pwrite", "append"):
+        if name in ("pwrite", "scatter", "append"):
             return "RDONLY" not in flags and ("APPEND" in flags) == (name == "append")
-        return name != "ftruncate" or "RDONLY" not in flags
+        return name not in ("ftruncate", "fallocate") or "RDONLY" not in flags
 
     def on_handle(self, name: str) -> list[Call]:
         handles = self.reference.handles
@@ -143,6 +168,9 @@ class Generator:
             return {"path": self.directory(), "to": self.directory()}
         return {"path": self.existing_file(), "to": self.file()}
 
+    def xattr(self) -> Call:
+        return {"path": self.existing_file(), "name": self.random.choice(XATTRS)}
+
     def draw(self) -> list[Call]:
         name = self.random.choices(list(WEIGHTS), self.weights)[0]
         host = self.random.randrange(self.hosts)
@@ -153,6 +181,16 @@ class Generator:
             "lstat": lambda: self.place(self.random.choice(FILES + DIRECTORIES)),
             "chmod": lambda: {"path": self.random.choice(FILES + DIRECTORIES), "mode": self.random.choice(MODES)},
             "rename": self.two_paths,
+            "exchange": self.two_paths,
+            "link": lambda: {"path": self.existing_file(), "to": self.missing_file()},
+            "mkfifo": lambda: self.place(self.file()),
+            "bind": lambda: {"path": self.file()},
+            "utime": lambda: {"path": self.existing_file(), "ns": self.random.choice(TIMES_NS)},
+            "setxattr": lambda: {**self.xattr(), "size": self.random.choice((0, 1, 300)), "tag": self.next_serial(),
+                                 "if": self.random.choice(("any", *XATTR_FLAGS))},
+            "getxattr": self.xattr,
+            "removexattr": self.xattr,
+            "xattrs": lambda: {"path": self.existing_file()},
             "unlink": lambda: self.place(self.existing_file()),
             "mkdir": lambda: self.place(self.directory()),
             "rmdir": lambda: self.place(self.directory()),
@@ -176,7 +214,7 @@ def generate(seed: int, reference: Reference, count: int) -> None:
     """Runs at least `count` calls on the reference."""
     generator = Generator(seed, reference)
     for path in DIRECTORIES[:2]:
-        reference.run({"host": 0, "call": "mkdir", "path": path})
+        reference.run(generator.spelled({"host": 0, "call": "mkdir", "path": path}))
     while len(reference.steps) < count:
         for call in generator.draw():
-            reference.run(call)
+            reference.run(generator.spelled(call))

@@ -7,12 +7,14 @@ Its result is a value, or the name of an errno.
 
 from __future__ import annotations
 
+import ctypes
 import errno
 import fcntl
 import os
 import pickle
 import random
 import select
+import socket
 import stat
 import struct
 import subprocess
@@ -29,6 +31,29 @@ WHOLE_FILE = 1 << 22
 FLOCK_TYPES = {"shared": fcntl.LOCK_SH, "exclusive": fcntl.LOCK_EX, "unlock": fcntl.LOCK_UN}
 RANGE_TYPES = {"shared": fcntl.F_RDLCK, "exclusive": fcntl.F_WRLCK, "unlock": fcntl.F_UNLCK}
 STRUCT_FLOCK = struct.Struct("hhqqi4x")
+FALLOCATE_MODES = {"extend": 0, "punch": 0x03, "zero": 0x10, "zero within": 0x11}
+XATTR_FLAGS = {"any": 0, "create": os.XATTR_CREATE, "replace": os.XATTR_REPLACE}
+AT_FDCWD = -100
+RENAME_EXCHANGE = 2
+
+# Traces set only times before this one.
+RECENT_NS = 10 ** 18
+
+LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def checked(returned: int) -> None:
+    if returned != 0:
+        raise OSError(ctypes.get_errno(), "")
+
+
+def open_file(path: str, flags: int, at: int | None = None) -> int:
+    """A FIFO's data never leaves the kernel, so opening one fails here as for a socket."""
+    fd = os.open(path, flags | os.O_NONBLOCK, 0o644, dir_fd=at)
+    if stat.S_ISFIFO(os.fstat(fd).st_mode):
+        os.close(fd)
+        raise OSError(errno.ENXIO, "")
+    return fd
 
 
 def content(call: Call) -> bytes:
@@ -37,10 +62,11 @@ def content(call: Call) -> bytes:
 
 
 def attributes(status: os.stat_result) -> dict[str, Any]:
-    """What every file system must agree on. The size and link count of a directory are not."""
+    """What every file system must agree on. The size, link count and time of a directory are not."""
     found = {"ino": status.st_ino, "type": stat.filemode(status.st_mode)[0], "mode": oct(stat.S_IMODE(status.st_mode))}
     if not stat.S_ISDIR(status.st_mode):
-        found.update(size=status.st_size, links=status.st_nlink)
+        found.update(size=status.st_size, links=status.st_nlink,
+                     modified=status.st_mtime_ns if status.st_mtime_ns < RECENT_NS else "recently")
     return found
 
 
@@ -77,7 +103,7 @@ class Calls:
 
     def open(self, call: Call) -> dict[str, Any]:
         flags = sum(getattr(os, f"O_{name}") for name in call["flags"].split("|"))
-        fd = self.handles[call["handle"]] = os.open(call["path"], flags, 0o644, dir_fd=self.at(call))
+        fd = self.handles[call["handle"]] = open_file(call["path"], flags, self.at(call))
         if flags & (os.O_CREAT | os.O_TRUNC):
             self.commit(fd, {"commit": "fsync", **call})
         return attributes(os.fstat(fd))
@@ -97,6 +123,35 @@ class Calls:
         count = os.write(self.fd(call), content(call))
         self.commit(self.fd(call), call)
         return count
+
+    def scatter(self, call: Call) -> None:
+        """Small committed writes all over a range. A few hundred make the mount compact the file."""
+        draws = random.Random(call["tag"])
+        for _ in range(call["writes"]):
+            self.pwrite({**call, "offset": call["offset"] + draws.randrange(call["size"]),
+                         "size": draws.randint(1, 200), "tag": draws.random()})
+
+    def fallocate(self, call: Call) -> None:
+        checked(LIBC.fallocate64(self.fd(call), FALLOCATE_MODES[call["mode"]], ctypes.c_int64(call["offset"]),
+                                 ctypes.c_int64(call["size"])))
+        self.commit(self.fd(call), call)
+
+    def sparse_read(self, call: Call) -> bytes | str:
+        """Skips holes, as cp does. The result does not depend on which zeros count as data."""
+        fd, start = self.fd(call), call["offset"]
+        size = os.fstat(fd).st_size
+        found = os.pread(fd, os.lseek(fd, start, os.SEEK_HOLE) - start, start)
+        while True:
+            try:
+                data = os.lseek(fd, start + len(found), os.SEEK_DATA)
+            except OSError as error:
+                if error.errno != errno.ENXIO:
+                    raise
+                return found.ljust(size - start, b"\0")
+            hole = os.lseek(fd, data, os.SEEK_HOLE)
+            if not start + len(found) <= data < hole <= size:
+                return f"data from {data} to {hole}, after offset {start + len(found)} of {size}"
+            found = found.ljust(data - start, b"\0") + os.pread(fd, hole - data, data)
 
     def ftruncate(self, call: Call) -> None:
         os.ftruncate(self.fd(call), call["size"])
@@ -119,7 +174,7 @@ class Calls:
         os.fchmod(self.fd(call), int(call["mode"], 8))
 
     def cat(self, call: Call) -> bytes:
-        with open(call["path"], "rb") as file:
+        with open(call["path"], "rb", opener=open_file) as file:
             return file.read()
 
     def stat(self, call: Call) -> dict[str, Any]:
@@ -133,6 +188,35 @@ class Calls:
 
     def rename(self, call: Call) -> None:
         os.rename(call["path"], call["to"])
+
+    def exchange(self, call: Call) -> None:
+        checked(LIBC.renameat2(AT_FDCWD, os.fsencode(call["path"]), AT_FDCWD, os.fsencode(call["to"]), RENAME_EXCHANGE))
+
+    def link(self, call: Call) -> None:
+        os.link(call["path"], call["to"], follow_symlinks=False)
+
+    def mkfifo(self, call: Call) -> None:
+        os.mkfifo(call["path"], 0o644, dir_fd=self.at(call))
+
+    def bind(self, call: Call) -> None:
+        with socket.socket(socket.AF_UNIX) as bound:
+            bound.bind(os.fsencode(call["path"]))
+
+    def utime(self, call: Call) -> None:
+        os.utime(call["path"], ns=(call["ns"], call["ns"]))
+
+    def setxattr(self, call: Call) -> None:
+        os.setxattr(call["path"], call["name"], content(call), XATTR_FLAGS[call["if"]])
+
+    def getxattr(self, call: Call) -> bytes:
+        return os.getxattr(call["path"], call["name"])
+
+    def removexattr(self, call: Call) -> None:
+        os.removexattr(call["path"], call["name"])
+
+    def xattrs(self, call: Call) -> dict[str, bytes]:
+        names = os.listxattr(call["path"], follow_symlinks=False)
+        return {name: os.getxattr(call["path"], name) for name in sorted(names) if name.startswith("user.")}
 
     def unlink(self, call: Call) -> None:
         os.unlink(call["path"], dir_fd=self.at(call))
@@ -173,7 +257,8 @@ class Calls:
         for top, directories, files in os.walk("."):
             for path in (os.path.join(top, name) for name in directories + files):
                 item = found[path] = self.lstat({"path": path})
-                if item["type"] != "d":
+                item["xattrs"] = self.xattrs({"path": path})
+                if item["type"] in "-l":
                     item["content"] = (self.readlink if item["type"] == "l" else self.cat)({"path": path})
         return dict(sorted(found.items()))
 

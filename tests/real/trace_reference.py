@@ -12,9 +12,10 @@ import os
 import stat
 from typing import Any
 
-from trace_host import Call, Host, content
+from trace_host import RECENT_NS, Call, Host, content
 
 LOCKS = ("flock", "setlk", "ofd_setlk")
+OVERWRITES = ("pwrite", "scatter", "ftruncate", "fallocate")
 COMMANDS = ("dfs put", "dfs mv", "dfs trash empty")
 
 
@@ -42,6 +43,17 @@ class Step:
 
 def is_error(result: Any) -> bool:
     return isinstance(result, str) and result.isupper()
+
+
+def has_defined_time(call: Call, status: os.stat_result | None) -> bool:
+    """File systems disagree on whether a call that changes no byte sets the modification time."""
+    if status is None or status.st_mtime_ns >= RECENT_NS:
+        return True
+    if call["call"] != "fallocate":
+        return call["call"] != "truncate" or call["size"] != status.st_size
+    if call["mode"] == "extend":
+        return call["offset"] + call["size"] > status.st_size
+    return call["mode"] == "zero" or call["offset"] < status.st_size
 
 
 class Reference:
@@ -74,9 +86,9 @@ class Reference:
         return stat.filemode(status.st_mode)[0] if status else None
 
     def is_plain(self, path: str) -> bool:
-        """The command line follows no symbolic links, and creates missing directories."""
+        """The command line follows no symbolic links, creates missing directories, and takes names as stored."""
         parent = os.path.dirname(os.path.join(self.top, path))
-        return os.path.isdir(parent) and os.path.realpath(parent) == parent
+        return path.isprintable() and os.path.isdir(parent) and os.path.realpath(parent) == parent
 
     def admits_command(self, call: Call) -> bool:
         """Only where the command means the same as a system call."""
@@ -95,6 +107,8 @@ class Reference:
             return self.admits_command(call)
         if "at" in call and call["at"] not in self.handles:
             return False
+        if name == "truncate":
+            return has_defined_time(call, self.status(call["path"], follow=True))
         if name == "open" or "handle" not in call:
             return True
         handle = self.handles.get(call["handle"])
@@ -102,10 +116,10 @@ class Reference:
             return False
         if handle.is_directory:  # its locks never leave the kernel
             return name in ("close", "identify", "fsync")
-        if name in ("pread", "fstat"):
+        if name in ("pread", "sparse_read", "fstat"):
             return not handle.is_stale
-        if name in ("pwrite", "ftruncate"):
-            return not handle.is_frozen
+        if name in OVERWRITES:
+            return not handle.is_frozen and has_defined_time(call, os.fstat(self.pinned[handle.inode]))
         return name != "append" or "APPEND" in handle.flags
 
     def run_command(self, call: Call) -> None:
@@ -130,7 +144,7 @@ class Reference:
 
     def note_handle_call(self, call: Call, handle: Handle) -> None:
         name = call["call"]
-        if name in ("pwrite", "append", "fchmod", "ftruncate"):
+        if name in (*OVERWRITES, "append", "fchmod"):
             self.changed(handle.inode, call, name == "ftruncate" and call["size"] == 0)
         elif name in LOCKS and call["type"] != "unlock":
             handle.is_stale = handle.is_frozen = False
@@ -147,12 +161,12 @@ class Reference:
             self.handles[call["handle"]] = Handle(call["host"], result["ino"], flags, result["type"] == "d")
             if "TRUNC" in flags:
                 self.changed(result["ino"], call, True)
-        elif name in ("chmod", "truncate", "dfs put"):
+        elif name in ("chmod", "utime", "truncate", "dfs put"):
             inode = self.status(call["path"], follow=True).st_ino
             self.changed(inode, call, name == "dfs put" or call.get("size") == 0)
             if name == "truncate":
                 self.commit_writers(call["host"], inode)
-        if name in ("open", "mkdir", "symlink", "dfs put"):
+        if name in ("open", "mkdir", "symlink", "mkfifo", "bind", "dfs put"):
             self.pin_inodes()
 
     def commit_writers(self, host: int, inode: int) -> None:
@@ -161,8 +175,8 @@ class Reference:
             if (handle.host, handle.inode) == (host, inode) and handle.can_write():
                 self.run({"host": host, "call": "fsync", "handle": number, "implied": True})
 
-    def linked(self) -> set[int]:
-        return {handle.inode for handle in self.handles.values() if os.fstat(self.pinned[handle.inode]).st_nlink}
+    def links(self, inode: int) -> int:
+        return os.fstat(self.pinned[inode]).st_nlink
 
     def run(self, call: Call) -> None:
         """Appends the call and its result to `steps`, unless it is skipped."""
@@ -170,8 +184,10 @@ class Reference:
             return
         name = call["call"]
         handle = self.handles.get(call.get("handle"))
-        linked = self.linked()
+        links = {each.inode: self.links(each.inode) for each in self.handles.values()}
         result = self.run_command(call) if name in COMMANDS else self.hosts[call["host"]].run(call)
+        if result == "ENOTSUP":  # tmpfs cannot zero a range, and had no xattrs before Linux 6.6
+            return
         self.steps.append(Step(call, result, name in (*LOCKS, "getlk") and handle.inode in self.released))
         if is_error(result):
             return
@@ -179,8 +195,9 @@ class Reference:
             self.note_handle_call(call, handle)
         else:
             self.note_path_call(call, result)
-        for inode in linked - self.linked():
-            self.changed(inode, call)
+        for inode, before in links.items():
+            if self.links(inode) != before:
+                self.changed(inode, call)
 
     def finish(self) -> list[Step]:
         """Each host closes its handles, and then reads the whole tree."""
