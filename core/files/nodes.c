@@ -379,4 +379,6 @@ void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item,
         node->target[item->target.count] = '\0';
         (void)dfs_path_unescape(node->target);
     }
+    if (node->target != NULL)
+        node->size_bytes = strlen(node->target);
 }
