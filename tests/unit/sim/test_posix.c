@@ -22,7 +22,24 @@
 #define PROCESSES 4
 #define SECOND_NS 1000000000L
 
-enum defect { NONE, NO_EXCL, NO_UNLINK, NO_APPEND, NO_TRUNCATE, SHORT_WRITE, NO_LOCK, NO_UNLOCK, NO_EXCHANGE, ONE_LINK, WRONG_TYPE, NO_PUNCH, WIDE_PUNCH, ALL_HOLES, NO_UTIME, NO_REMOVEXATTR };
+enum defect {
+    NONE,
+    NO_EXCL,
+    NO_UNLINK,
+    NO_APPEND,
+    NO_TRUNCATE,
+    SHORT_WRITE,
+    NO_LOCK,
+    NO_UNLOCK,
+    NO_EXCHANGE,
+    ONE_LINK,
+    WRONG_TYPE,
+    NO_PUNCH,
+    WIDE_PUNCH,
+    ALL_HOLES,
+    NO_UTIME,
+    NO_REMOVEXATTR
+};
 
 struct process {
     struct sim_posix_process chooser;
@@ -50,8 +67,8 @@ static enum sim_posix_result result_of(long returned)
     if (returned >= 0)
         return SIM_POSIX_OK;
     if (errno == ENODATA)
-return SIM_POSIX_NO_XATTR;
-assert_true(errno == ENOENT || errno == EEXIST || errno == ENOTEMPTY || errno == EAGAIN);
+        return SIM_POSIX_NO_XATTR;
+    assert_true(errno == ENOENT || errno == EEXIST || errno == ENOTEMPTY || errno == EAGAIN);
     if (errno == EAGAIN)
         return SIM_POSIX_WOULD_BLOCK;
     return errno == ENOENT ? SIM_POSIX_NOT_FOUND : errno == EEXIST ? SIM_POSIX_EXISTS : SIM_POSIX_NOT_EMPTY;
@@ -105,37 +122,39 @@ static int set_lock(int file, const struct sim_posix_request *lock, bool unlocks
 /* tmpfs lacks FALLOC_FL_ZERO_RANGE. */
 static int punch(int file, const struct sim_posix_request *request)
 {
-if ((request->flags & SIM_POSIX_EXTENDS) != 0)
-assert_int_equal(fallocate(file, 0, request->offset, request->count), 0);
-return defect == NO_PUNCH ? 0 : fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, request->offset, request->count + (defect == WIDE_PUNCH ? SIM_POSIX_CELL_BYTES : 0));
+    if ((request->flags & SIM_POSIX_EXTENDS) != 0)
+        assert_int_equal(fallocate(file, 0, request->offset, request->count), 0);
+    return defect == NO_PUNCH ? 0
+                              : fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, request->offset,
+                                          request->count + (defect == WIDE_PUNCH ? SIM_POSIX_CELL_BYTES : 0));
 }
 
 static long use_xattr(struct sim_posix_call *call, const char *relative)
 {
-const struct sim_posix_request *request = &call->request;
-char path[2 * SIM_POSIX_TEXT_BYTES];
-char name[SIM_POSIX_TEXT_BYTES];
+    const struct sim_posix_request *request = &call->request;
+    char path[2 * SIM_POSIX_TEXT_BYTES];
+    char name[SIM_POSIX_TEXT_BYTES];
 
-(void)snprintf(path, sizeof path, "/proc/self/fd/%d/%s", top, relative);
-(void)snprintf(name, sizeof name, "user.%u", request->count);
-sim_posix_fill(call->open, 0, bytes, SIM_POSIX_CELL_BYTES);
-if (request->kind == SIM_POSIX_SETXATTR)
-return setxattr(path, name, bytes, SIM_POSIX_CELL_BYTES, request->flags != 0 ? XATTR_CREATE : 0);
-if (request->kind == SIM_POSIX_REMOVEXATTR && defect != NO_REMOVEXATTR)
-return removexattr(path, name);
-const ssize_t got = getxattr(path, name, bytes, SIM_POSIX_TEXT_BYTES);
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d/%s", top, relative);
+    (void)snprintf(name, sizeof name, "user.%u", request->count);
+    sim_posix_fill(call->open, 0, bytes, SIM_POSIX_CELL_BYTES);
+    if (request->kind == SIM_POSIX_SETXATTR)
+        return setxattr(path, name, bytes, SIM_POSIX_CELL_BYTES, request->flags != 0 ? XATTR_CREATE : 0);
+    if (request->kind == SIM_POSIX_REMOVEXATTR && defect != NO_REMOVEXATTR)
+        return removexattr(path, name);
+    const ssize_t got = getxattr(path, name, bytes, SIM_POSIX_TEXT_BYTES);
 
-if (got >= 0)
-sim_posix_call_got(call, bytes, (size_t)got);
-return got;
+    if (got >= 0)
+        sim_posix_call_got(call, bytes, (size_t)got);
+    return got;
 }
 
 static int set_time(const char *path, int64_t ns)
 {
-const long fraction = (ns % SECOND_NS + SECOND_NS) % SECOND_NS;
-const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {(ns - fraction) / SECOND_NS, fraction}};
+    const long fraction = (ns % SECOND_NS + SECOND_NS) % SECOND_NS;
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {(ns - fraction) / SECOND_NS, fraction}};
 
-return utimensat(top, path, defect == NO_UTIME ? NULL : times, 0);
+    return utimensat(top, path, defect == NO_UTIME ? NULL : times, 0);
 }
 
 static long call_on_file(struct process *process, struct sim_posix_call *call)
@@ -159,13 +178,13 @@ static long call_on_file(struct process *process, struct sim_posix_call *call)
     case SIM_POSIX_TRUNCATE:
         return ftruncate(file, request->count);
     case SIM_POSIX_PUNCH:
-return punch(file, request);
-case SIM_POSIX_SEEK:
-got = lseek(file, request->offset, request->flags != 0 ? SEEK_HOLE : SEEK_DATA);
-got = defect == ALL_HOLES && got >= 0 ? request->offset : got;
-sim_posix_call_sought(call, got < 0 ? SIM_POSIX_NO_OFFSET : (uint32_t)got);
-return 0;
-case SIM_POSIX_LOCK:
+        return punch(file, request);
+    case SIM_POSIX_SEEK:
+        got = lseek(file, request->offset, request->flags != 0 ? SEEK_HOLE : SEEK_DATA);
+        got = defect == ALL_HOLES && got >= 0 ? request->offset : got;
+        sim_posix_call_sought(call, got < 0 ? SIM_POSIX_NO_OFFSET : (uint32_t)got);
+        return 0;
+    case SIM_POSIX_LOCK:
         return set_lock(file, request, false);
     case SIM_POSIX_UNLOCK:
         return set_lock(file, &process->chooser.lock, true);
@@ -198,16 +217,16 @@ static long call_on_path(struct process *process, struct sim_posix_call *call)
     case SIM_POSIX_RENAME:
         return renameat2(top, path, top, to_path, (request->flags & SIM_POSIX_EXCLUSIVE) != 0 ? RENAME_NOREPLACE : 0);
     case SIM_POSIX_EXCHANGE:
-return renameat2(top, path, top, to_path, defect == NO_EXCHANGE ? 0 : RENAME_EXCHANGE);
-case SIM_POSIX_LINK:
-return linkat(top, path, top, to_path, 0);
-case SIM_POSIX_MKFIFO:
-case SIM_POSIX_BIND:
-return mknodat(top, path, request->kind == SIM_POSIX_BIND && defect != WRONG_TYPE ? S_IFSOCK : S_IFIFO, 0);
-case SIM_POSIX_UTIME:
-return set_time(path, sim_posix_time_ns(request));
-default:
-return sim_posix_uses_xattr(request->kind) ? use_xattr(call, path) : faccessat(top, path, F_OK, 0);
+        return renameat2(top, path, top, to_path, defect == NO_EXCHANGE ? 0 : RENAME_EXCHANGE);
+    case SIM_POSIX_LINK:
+        return linkat(top, path, top, to_path, 0);
+    case SIM_POSIX_MKFIFO:
+    case SIM_POSIX_BIND:
+        return mknodat(top, path, request->kind == SIM_POSIX_BIND && defect != WRONG_TYPE ? S_IFSOCK : S_IFIFO, 0);
+    case SIM_POSIX_UTIME:
+        return set_time(path, sim_posix_time_ns(request));
+    default:
+        return sim_posix_uses_xattr(request->kind) ? use_xattr(call, path) : faccessat(top, path, F_OK, 0);
     }
 }
 
@@ -215,9 +234,14 @@ static void step_on_path(struct process *process, struct sim_posix_call *call)
 {
     const struct sim_posix_request *request = &call->request;
     const struct stat before = stat_of(request->path);
-const enum sim_posix_type type = S_ISFIFO(before.st_mode) ? SIM_POSIX_FIFO : S_ISSOCK(before.st_mode) ? SIM_POSIX_SOCKET : SIM_POSIX_ORDINARY;
-const bool is_refused = type != SIM_POSIX_ORDINARY && (request->kind == SIM_POSIX_OPEN || sim_posix_uses_xattr(request->kind));
-const bool only_looks = is_refused || request->kind >= SIM_POSIX_UTIME || (request->kind == SIM_POSIX_LINK && before.st_ino == 0) || (request->kind == SIM_POSIX_OPEN && (request->flags & SIM_POSIX_CREATES) == 0);
+    const enum sim_posix_type type = S_ISFIFO(before.st_mode)   ? SIM_POSIX_FIFO
+                                     : S_ISSOCK(before.st_mode) ? SIM_POSIX_SOCKET
+                                                                : SIM_POSIX_ORDINARY;
+    const bool is_refused =
+        type != SIM_POSIX_ORDINARY && (request->kind == SIM_POSIX_OPEN || sim_posix_uses_xattr(request->kind));
+    const bool only_looks = is_refused || request->kind >= SIM_POSIX_UTIME ||
+                            (request->kind == SIM_POSIX_LINK && before.st_ino == 0) ||
+                            (request->kind == SIM_POSIX_OPEN && (request->flags & SIM_POSIX_CREATES) == 0);
     struct sim_posix_step *step = sim_posix_step_add(&history);
     char path[SIM_POSIX_TEXT_BYTES];
 
@@ -227,18 +251,20 @@ const bool only_looks = is_refused || request->kind >= SIM_POSIX_UTIME || (reque
                                     .to_parent = parent_of(request->to_path),
                                     .name = request->path.name,
                                     .to_name = request->to_path.name,
-                                    .source = request->kind == SIM_POSIX_LINK ? before.st_ino : 0, .type = type, .began = stamp()};
-call->result = is_refused ? SIM_POSIX_SPECIAL : result_of(call_on_path(process, call));
-step->result = only_looks && call->result != SIM_POSIX_NOT_FOUND ? SIM_POSIX_OK : call->result;
+                                    .source = request->kind == SIM_POSIX_LINK ? before.st_ino : 0,
+                                    .type = type,
+                                    .began = stamp()};
+    call->result = is_refused ? SIM_POSIX_SPECIAL : result_of(call_on_path(process, call));
+    step->result = only_looks && call->result != SIM_POSIX_NOT_FOUND ? SIM_POSIX_OK : call->result;
     step->ended = stamp();
     if (step->result != SIM_POSIX_OK)
         return;
     step->entry = call->entry = stat_of(request->path).st_ino;
     if (request->kind == SIM_POSIX_STAT) {
-call->size = (uint32_t)before.st_size;
-call->links = defect == ONE_LINK ? 1 : (uint32_t)before.st_nlink;
-call->modified_ns = before.st_mtim.tv_sec * SECOND_NS + before.st_mtim.tv_nsec;
-}
+        call->size = (uint32_t)before.st_size;
+        call->links = defect == ONE_LINK ? 1 : (uint32_t)before.st_nlink;
+        call->modified_ns = before.st_mtim.tv_sec * SECOND_NS + before.st_mtim.tv_nsec;
+    }
     sim_posix_path_print(request->path, path);
     if (call->entry != 0 && call->entry != before.st_ino)
         pins[pins_count++] = openat(top, path, O_PATH);
@@ -251,7 +277,8 @@ static bool step_process(struct process *process)
 
     if (!sim_posix_process_next(&process->chooser, &request))
         return false;
-    if (request.kind == SIM_POSIX_SLEEP || request.kind == SIM_POSIX_READDIR || (sim_posix_uses_xattr(request.kind) && !has_xattrs))
+    if (request.kind == SIM_POSIX_SLEEP || request.kind == SIM_POSIX_READDIR ||
+        (sim_posix_uses_xattr(request.kind) && !has_xattrs))
         return true;
     struct sim_posix_call *call = sim_posix_call_add(&history);
 
@@ -286,7 +313,8 @@ static void run_trace(uint64_t seed)
             processes[i] = (struct process){.chooser = {.style_seed = seed,
                                                         .seed = (seed * ROUNDS + round) * PROCESSES + i,
                                                         .block_bytes = 3000,
-                                                        .has_mount = true, .has_all_calls = seed > SEEDS_OF_BASIC_CALLS}};
+                                                        .has_mount = true,
+                                                        .has_all_calls = seed > SEEDS_OF_BASIC_CALLS}};
         for (bool is_running = true; is_running;) {
             is_running = false;
             for (unsigned i = 0; i < PROCESSES; i++)
@@ -309,7 +337,8 @@ static const char *search(enum defect wanted, check_fn *check)
     assert_non_null(mkdtemp(directory));
     top = open(directory, O_RDONLY | O_DIRECTORY);
     has_xattrs = fsetxattr(top, "user.0", "", 0, 0) == 0;
-for (uint64_t seed = wanted >= NO_EXCHANGE ? SEEDS_OF_BASIC_CALLS + 1 : 1; seed <= SEEDS && verdict == SIM_POSIX_HOLDS; seed++) {
+    for (uint64_t seed = wanted >= NO_EXCHANGE ? SEEDS_OF_BASIC_CALLS + 1 : 1;
+         seed <= SEEDS && verdict == SIM_POSIX_HOLDS; seed++) {
         sim_posix_history_init(&history);
         run_trace(seed);
         verdict = check(&history, &violation);
@@ -323,7 +352,8 @@ for (uint64_t seed = wanted >= NO_EXCHANGE ? SEEDS_OF_BASIC_CALLS + 1 : 1; seed 
 
 static void the_local_file_system_passes(void **state)
 {
-    check_fn *const checks[] = {sim_posix_check_names, sim_posix_check_data, sim_posix_check_attributes, sim_posix_check_locks};
+    check_fn *const checks[] = {sim_posix_check_names, sim_posix_check_data, sim_posix_check_attributes,
+                                sim_posix_check_locks};
 
     (void)state;
     for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
@@ -344,14 +374,14 @@ static void each_defect_is_found(void **state)
     assert_non_null(search(SHORT_WRITE, sim_posix_check_data));
     assert_non_null(search(NO_LOCK, sim_posix_check_locks));
     assert_non_null(search(NO_UNLOCK, sim_posix_check_locks));
-assert_non_null(search(NO_EXCHANGE, sim_posix_check_names));
-assert_non_null(search(ONE_LINK, sim_posix_check_names));
-assert_non_null(search(WRONG_TYPE, sim_posix_check_names));
-assert_non_null(search(NO_PUNCH, sim_posix_check_data));
-assert_non_null(search(WIDE_PUNCH, sim_posix_check_data));
-assert_non_null(search(ALL_HOLES, sim_posix_check_data));
-assert_non_null(search(NO_UTIME, sim_posix_check_attributes));
-assert_true(!has_xattrs || search(NO_REMOVEXATTR, sim_posix_check_attributes) != NULL);
+    assert_non_null(search(NO_EXCHANGE, sim_posix_check_names));
+    assert_non_null(search(ONE_LINK, sim_posix_check_names));
+    assert_non_null(search(WRONG_TYPE, sim_posix_check_names));
+    assert_non_null(search(NO_PUNCH, sim_posix_check_data));
+    assert_non_null(search(WIDE_PUNCH, sim_posix_check_data));
+    assert_non_null(search(ALL_HOLES, sim_posix_check_data));
+    assert_non_null(search(NO_UTIME, sim_posix_check_attributes));
+    assert_true(!has_xattrs || search(NO_REMOVEXATTR, sim_posix_check_attributes) != NULL);
 }
 
 static void record(uint32_t host, struct sim_posix_step step)
@@ -385,9 +415,11 @@ static void a_slow_first_commit_is_decided(void **state)
 static void a_request_is_printed_as_it_is_read(void **state)
 {
     static const char *const valid[] = {"open d/a rwcx", "write2 4096 8 s", "lock 0 0 xfb", "rename d e x",
-                                        "readdir .",     "put c 0",         "sleep 15",     "close2", "punch 8 16 e", "seek2 0 h", "link a d/a", "setxattr a 1 x"};
-    static const char *const invalid[] = {"open",       "open d r",   "open a c",  "write 1 8", "write 0 0",  "stat2 a",
-                                          "rename a a", "rename a d", "put d/a 8", "close now", "lock 0 0 r", "jump", "link d e", "punch 0 0"};
+                                        "readdir .",     "put c 0",         "sleep 15",     "close2",
+                                        "punch 8 16 e",  "seek2 0 h",       "link a d/a",   "setxattr a 1 x"};
+    static const char *const invalid[] = {"open",       "open d r",   "open a c",   "write 1 8", "write 0 0",
+                                          "stat2 a",    "rename a a", "rename a d", "put d/a 8", "close now",
+                                          "lock 0 0 r", "jump",       "link d e",   "punch 0 0"};
     struct sim_posix_request request;
     char text[SIM_POSIX_TEXT_BYTES];
 
