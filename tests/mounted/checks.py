@@ -564,19 +564,6 @@ def check_symlinks(directory: pathlib.Path) -> None:
     expect((directory / "folder" / "file").exists(), "the file went with a link to it")
 
 
-def check_hard_links(directory: pathlib.Path) -> None:
-    """Hard links and named pipes work, or are refused with EPERM: then programs do without."""
-    (directory / "file").write_bytes(b"text")
-    tries: dict[str, Call] = {"link": lambda: os.link(directory / "file", directory / "link"), "pipe": lambda: os.mkfifo(directory / "pipe")}
-    for name, make in tries.items():
-        try:
-            make()
-        except OSError as error:
-            expect(error.errno == errno.EPERM, f"a {name} is refused with {errno.errorcode.get(error.errno or 0, error.errno)} instead of EPERM")
-            expect(not (directory / name).exists(), f"a {name} was refused, and is there")
-    expect((directory / "file").stat().st_nlink == 1 + (directory / "link").exists(), "the number of links of a file")
-
-
 def check_attributes(directory: pathlib.Path) -> None:
     """chmod, chown and times to the nanosecond, on closed and open files, folders and links."""
     (directory / "file").write_bytes(b"text")

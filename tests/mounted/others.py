@@ -11,19 +11,16 @@ import os
 import pathlib
 import random
 import re
-import socket
 import stat
 import tempfile
 from collections.abc import Callable
 
-from support import LONG_AGO_NS, Skipped, good, harness, needs
+from support import LONG_AGO_NS, Skipped, harness, needs
 
-# fsx: first without mappings, which other faults hide behind.
-FSX_OPERATIONS = 2000
-FSX_WAYS = (("-R", "-W"), ())
+# Operations and options: without mappings, which hide other faults; with an fsync after each write, reopening and
+# dropped caches; and small operations in a file of several blocks.
+FSX_WAYS = ((400, "-R -W"), (200, "-y -f -c 10"), (200, "-c 5 -l 20000000 -o 16384"))
 
-# Folders of pjdfstest. The others are about what dfs does not have: hard links, pipes, devices, flags.
-PJDFSTEST_FOLDERS = ("chmod", "chown", "ftruncate", "mkdir", "open", "rename", "rmdir", "symlink", "truncate", "unlink", "utimensat")
 PJDFSTEST_EXPECTED = pathlib.Path(__file__).with_name("pjdfstest.expected")
 
 # How many scripts of pjdfstest run at a time; they mostly sleep.
@@ -44,32 +41,28 @@ def place(variable: str) -> pathlib.Path:
     return path
 
 
-def check_fsx(directory: pathlib.Path, times: int = 1) -> None:
-    """Random operations on one file. What a file system does not offer, such as holes, fsx finds out and leaves out."""
-    fsx = place("DFS_FSX")
+def fsx(path: pathlib.Path, operations: int, options: str, times: int) -> None:
     seed = 1 if times == 1 else random.randrange(1, 1 << 31)
     with tempfile.TemporaryDirectory(prefix="dfs-mounted-") as notes:
-        for number, options in enumerate(FSX_WAYS):
-            good(fsx, "-q", *options, "-S", seed, "-N", FSX_OPERATIONS * times, "-P", notes, directory / f"file-{number}")
+        code, out, err = harness.run(place("DFS_FSX"), *options.split(), "-S", seed, "-N", operations * times,
+                                     "-P", notes, path, timeout=10 * harness.COMMAND_S)
+    output = (err + out).decode(errors="replace")
+    harness.expect(code == 0, f"fsx {options} -S {seed}: exit {code}: {output[:2000]}\n...\n{output[-2000:]}")
+    harness.expect("PUNCH_HOLE" not in output, f"fsx cannot punch holes: {output}")
 
 
-def try_hard_link(path: pathlib.Path) -> None:
-    path.touch()
-    os.link(path, path.with_suffix(".link"))
+def check_fsx(directory: pathlib.Path, times: int = 1) -> None:
+    """Random reads, writes, mappings, truncations and holes in one file."""
+    fsx(directory / "file", 4000, "", times)
+
+
+def check_fsx_variants(directory: pathlib.Path, times: int = 1) -> None:
+    for number, (operations, options) in enumerate(FSX_WAYS):
+        fsx(directory / f"file-{number}", operations, options, times)
 
 
 def try_device(path: pathlib.Path) -> None:
     os.mknod(path, stat.S_IFCHR | 0o600, os.makedev(1, 3))
-
-
-def try_socket(path: pathlib.Path) -> None:
-    """By a short name, as the names of sockets may have 107 bytes only."""
-    with socket.socket(socket.AF_UNIX) as new:
-        folder = os.open(path.parent, os.O_PATH)
-        try:
-            new.bind(f"/proc/self/fd/{folder}/{path.name}")
-        finally:
-            os.close(folder)
 
 
 def try_access_time(path: pathlib.Path) -> None:
@@ -91,10 +84,7 @@ def try_links_of_folders(path: pathlib.Path) -> None:
 
 # Sections of the expected failures -> what fails in a file system that does not offer it. Where it succeeds, these sub-tests must pass.
 OFFERS: dict[str, Callable[[pathlib.Path], None]] = {
-    "hard links": try_hard_link,
-    "pipes": os.mkfifo,
     "devices": try_device,
-    "sockets": try_socket,
     "times of access": try_access_time,
     "long paths": try_long_path,
     "links of folders": try_links_of_folders,
@@ -146,7 +136,7 @@ def check_pjdfstest(directory: pathlib.Path) -> None:
         raise Skipped("pjdfstest runs as root only")
     needs("openssl")
     expected = expected_failures(directory)
-    scripts = [script for folder in PJDFSTEST_FOLDERS for script in sorted((tests / folder).glob("*.t"))]
+    scripts = sorted(tests.glob("*/*.t"))
     harness.expect(scripts, f"DFS_PJDFSTEST: no scripts in {tests}")
     failed: dict[SubTest, str] = {}
     with concurrent.futures.ThreadPoolExecutor(PJDFSTEST_JOBS) as pool:

@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterable
 
 import checks
 import exerciser
+import links
 import others
 from support import Skipped, harness
 
@@ -30,7 +31,7 @@ Check = Callable[..., None]
 
 def every_check() -> dict[str, Check]:
     """Name -> check, in the order of the files."""
-    return {name[len("check_"):]: function for module in (checks, exerciser, others)
+    return {name[len("check_"):]: function for module in (checks, links, exerciser, others)
             for name, function in vars(module).items() if name.startswith("check_")}
 
 

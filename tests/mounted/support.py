@@ -70,6 +70,8 @@ def facts(path: pathlib.Path) -> dict[str, object]:
         return {"existence": False}
     status = path.lstat()
     found: dict[str, object] = {"existence": True, "mode": stat.filemode(status.st_mode), "owner": (status.st_uid, status.st_gid), "time of change": status.st_mtime_ns}
+    if path.is_symlink() or not path.is_dir():
+        found["number of links"] = status.st_nlink
     if path.is_symlink():
         found["target"] = os.readlink(path)
     elif path.is_file():

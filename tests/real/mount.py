@@ -85,11 +85,8 @@ def test_programs() -> None:
 
 def what_is_refused(mount: Mount) -> None:
     write(mount.file("a"), b"1")
-    expect_error(errno.EPERM, lambda: os.link(mount.file("a"), mount.file("b")), "a hard link")
-    expect_error(errno.EPERM, lambda: os.mkfifo(mount.file("pipe")), "a pipe")
     expect_error(errno.EOPNOTSUPP, lambda: os.getxattr(mount.file("a"), "user.x"), "an extended attribute")
     expect_error(errno.ENAMETOOLONG, lambda: write(mount.file("n" * 256), b""), "a long name")
-    expect_error(errno.EILSEQ, lambda: write(mount.file("\udcff"), b""), "a name that is no UTF-8")
     os.unlink(mount.file("a"))
 
 
@@ -153,12 +150,13 @@ def command_line(cluster: Any, mount: Mount) -> None:
 
 
 def newlines(cluster: Any, mount: Mount) -> None:
-    """NAME with a newline is the file beside the directory NAME, and nothing else."""
+    """NAME with a newline is the file beside the directory NAME if there is one, and never a plain NAME."""
     for path in ("n/plain", "n/both", "n/both/in", "n/gone", "n/gone/in"):
         cluster.good("put", "-", path, stdin=path.encode())
     plain, both = mount.file("n", "plain"), mount.file("n", "both")
-    expect_error(errno.EILSEQ, lambda: write(plain + "\n", b""), "creating a name with a newline")
-    expect_error(errno.EILSEQ, lambda: os.rename(both + "\n", plain + "\n"), "renaming to a name with a newline")
+    write(plain + "\n", b"another file")
+    expect(read(plain + "\n") == b"another file", "a name that ends with a newline")
+    os.unlink(plain + "\n")
     expect_error(errno.ENOENT, lambda: os.unlink(plain + "\n"), "removing a name with a newline")
     expect(read(both + "\n") == b"n/both", "the file beside a directory")
     write(both + "\n", b"new")

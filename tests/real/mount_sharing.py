@@ -193,16 +193,24 @@ def seekdir_after_unlink(place: Place) -> None:
     expect(found == b"0500", f"the position of 0500 leads to {found}")
 
 
-def invalid_name_fails_at_open(place: Place) -> None:
-    """Many programs ignore the result of close."""
-    expect_error(errno.EILSEQ, lambda: os.open(place.a("tab\t1"), os.O_WRONLY | os.O_CREAT), "a name with a tab")
+def names_are_bytes(place: Place) -> None:
+    """The third name is how the first is stored."""
+    names = ["tab\t", "\udcff" * 200, "tab\U0010ff09", "\n", "new\nline\n"]
+    for name in names:
+        write(place.a(name), os.fsencode(name))
+    expect(sorted(os.listdir(place.b())) == sorted(names), f"the other host lists {os.listdir(place.b())}")
+    for name in names:
+        expect_content(place.b(name), os.fsencode(name))
+    # Many programs ignore the result of close.
+    expect_error(errno.ENAMETOOLONG, lambda: os.open(place.a("\t" * 255), os.O_WRONLY | os.O_CREAT),
+                 "a path that is too long when it is escaped")
 
 
 def test_names() -> None:
     on_two_mounts(exclusive_create, joint_create, sticky_directory, preallocation,
                   writer_follows_rename, writer_follows_directory,
                   moved_directory_during_renames, removed_file_stays_removed, open_goes_by_name, identity_is_stable,
-                  seekdir_after_unlink, invalid_name_fails_at_open)
+                  seekdir_after_unlink, names_are_bytes)
 
 
 def append_lines(path: str, writer: int, count: int) -> list[bytes]:

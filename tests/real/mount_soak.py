@@ -3,12 +3,18 @@
 
 from __future__ import annotations
 
+import os
+import shutil
+import signal
 import sys
 import threading
 
+import etcd_rig
 import harness
-from harness import Cluster, expect
-from mount_rig import Mount, skip_without_fuse
+from harness import Cluster, expect, wait_until
+from mount_rig import Mount, read, skip_without_fuse
+from postgres_rig import Postgres
+from two_metadata import killed
 
 # What works on through lost servers.
 PROGRAMS = ("git", "tar", "rsync", "sqlite_killed", "editor", "append_together", "fio", "random_content", "random_names")
@@ -23,7 +29,76 @@ def test_programs() -> None:
 
 def test_random_work() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--durability", "async") as mount:
-        mount.programs("sqlite_killed", "append_together", "random_content", "random_names", "fsx", soak=True)
+        mount.programs("sqlite_killed", "append_together", "random_content", "random_names", soak=True)
+
+
+def soak_fsx(check: str, *config: str) -> None:
+    if not os.environ.get("DFS_FSX"):
+        raise harness.Skipped("DFS_FSX is not set")
+    with Cluster(data=3, config=[harness.NEVER_EVICTS, *config]) as cluster, Mount(cluster) as mount:
+        mount.programs(check, soak=True)
+
+
+def test_fsx() -> None:
+    soak_fsx("fsx")
+
+
+def test_fsx_sealed() -> None:
+    soak_fsx("fsx_variants", "data_transport=sealed")
+
+
+def test_system_trees() -> None:
+    """rsync copies them to one host, and back from another."""
+    def rsync(*words: str) -> str:
+        code, out, err = harness.run("rsync", "-aHXi", "--filter=-x! user.*", *words, timeout=5 * harness.COMMAND_S)
+        expect(code == 0, f"rsync {words}: exit {code}: {err[-2000:]!r}")
+        return str(out[:2000].decode(errors="replace"))
+
+    if os.geteuid() != 0 or not shutil.which("rsync"):
+        raise harness.Skipped("needs root and rsync")
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        with Mount(cluster, "--xattrs", name="a") as a, Mount(cluster, "--xattrs", name="b") as b:
+            for tree, name in (("/usr/bin/", "bin/"), ("/usr/share/doc/", "doc/")):
+                for source, copy in ((tree, a.file(name)), (b.file(name), cluster.file(name))):
+                    expect(rsync(source, copy), f"nothing was copied to {copy}")
+                    expect(not (changes := rsync(source, copy)), f"a second run changes {copy}: {changes}")
+                changes = rsync("--checksum", "--delete", "--dry-run", tree, cluster.file(name))
+                expect(not changes, f"the copy of {tree} differs: {changes}")
+
+
+def test_postgres() -> None:
+    """pgbench runs while a data server and the leader are killed. Then the database recovers on a fresh mount."""
+    def transactions() -> int:
+        return postgres.number("SELECT count(*) FROM pgbench_history")
+
+    def work() -> int:
+        goal = transactions() + 1000
+        wait_until(lambda: transactions() >= goal, 60, "pgbench makes progress")
+        return goal
+
+    if not etcd_rig.is_installed():
+        raise harness.Skipped("etcd is not installed")
+    with Cluster(data=4, metadata=2, config=[harness.EVICTS]) as cluster:
+        os.chmod(cluster.top, 0o711)
+        with Mount(cluster) as mount:
+            postgres = Postgres(mount.file("db"), cluster.file("postgres.log"))
+            with postgres.running(crashes=True):
+                postgres.good("pgbench", "--initialize", "--scale=2")
+                with postgres.background(signal.SIGTERM, "pgbench", "--no-vacuum", "--client=4", "--time=86400"):
+                    work()
+                    cluster.kill("d1")
+                    work()
+                    killed(cluster)
+                    committed = work()
+                    expect(b"ERROR:" not in read(postgres.log), f"a query failed: {postgres.log_tail()}")
+        with Mount(cluster):
+            with postgres.running():
+                postgres.good("pg_amcheck", "--install-missing", "--heapallindexed", "--parent-check")
+                expect(transactions() >= committed, "committed transactions were lost")
+                sums = {postgres.number(f"SELECT sum({column}) FROM pgbench_{table}") for column, table in (
+                    ("abalance", "accounts"), ("bbalance", "branches"), ("tbalance", "tellers"), ("delta", "history"))}
+                expect(len(sums) == 1, f"the balances disagree: {sums}")
+            postgres.good("pg_checksums", "--check")
 
 
 def test_writeback() -> None:
