@@ -19,7 +19,15 @@ static mode_t type_of(enum dfs_kind kind)
     return (size_t)kind < sizeof types / sizeof types[0] && types[kind] != 0 ? types[kind] : S_IFREG;
 }
 
-static struct stat stat_of(const struct dfs_files_attributes *from)
+/* tar does not read a file without blocks, but the kernel may hold data that it has not written back yet. */
+static blkcnt_t blocks_of(const struct mount *mount, const struct dfs_files_attributes *from)
+{
+    if (from->kind == DFS_KIND_FILE && from->data_bytes == 0)
+        return from->size_bytes > 0 || mount->options->writeback;
+    return (blkcnt_t)((from->data_bytes + 511) / 512);
+}
+
+static struct stat stat_of(const struct mount *mount, const struct dfs_files_attributes *from)
 {
     return (struct stat){.st_ino = from->entry,
                          .st_mode = type_of(from->kind) | (from->mode & 07777),
@@ -28,7 +36,7 @@ static struct stat stat_of(const struct dfs_files_attributes *from)
                          .st_gid = from->gid,
                          .st_size = (off_t)from->size_bytes,
                          .st_blksize = MOUNT_TRANSFER_BYTES,
-                         .st_blocks = (blkcnt_t)((from->data_bytes + 511) / 512),
+                         .st_blocks = blocks_of(mount, from),
                          .st_atim = dfs_local_timespec(from->modified_ns),
                          .st_mtim = dfs_local_timespec(from->modified_ns),
                          .st_ctim = dfs_local_timespec(from->changed_ns)};
@@ -39,17 +47,17 @@ static double seconds(dfs_duration_ns ns)
     return (double)ns / (double)DFS_SECONDS;
 }
 
-struct fuse_entry_param mount_entry_of(const struct dfs_files_attributes *from)
+struct fuse_entry_param mount_entry_of(const struct mount *mount, const struct dfs_files_attributes *from)
 {
     return (struct fuse_entry_param){.ino = from->node,
-                                     .attr = stat_of(from),
+                                     .attr = stat_of(mount, from),
                                      .attr_timeout = seconds(from->keep_ns),
                                      .entry_timeout = seconds(from->name_keep_ns)};
 }
 
 static void reply_attributes(struct mount_call *call, const struct dfs_files_result *result)
 {
-    const struct stat attributes = stat_of(&result->attributes);
+    const struct stat attributes = stat_of(call->mount, &result->attributes);
 
     if (result->status != DFS_OK)
         mount_reply_status(call, result);

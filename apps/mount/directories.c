@@ -21,7 +21,7 @@ static bool add_entry(struct listing *listing, const char *name, const struct df
 {
     const struct mount_call *call = listing->call;
     const size_t room = call->room - listing->count;
-    const struct fuse_entry_param entry = mount_entry_of(attributes);
+    const struct fuse_entry_param entry = mount_entry_of(call->mount, attributes);
     char *to = listing->bytes + listing->count;
     const size_t bytes = call->has_attributes
                              ? fuse_add_direntry_plus(call->request, to, room, name, &entry, (off_t)cookie)

@@ -44,7 +44,7 @@ static void on_open(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *
 
 static void reply_create(struct mount_call *call, const struct dfs_files_result *result)
 {
-    const struct fuse_entry_param entry = mount_entry_of(&result->attributes);
+    const struct fuse_entry_param entry = mount_entry_of(call->mount, &result->attributes);
 
     call->file.fh = result->handle;
     call->file.direct_io = result->is_direct;

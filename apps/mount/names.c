@@ -9,7 +9,7 @@
 
 void mount_reply_entry(struct mount_call *call, const struct dfs_files_result *result)
 {
-    const struct fuse_entry_param entry = mount_entry_of(&result->attributes);
+    const struct fuse_entry_param entry = mount_entry_of(call->mount, &result->attributes);
 
     if (result->status != DFS_OK)
         mount_reply_name_status(call, result);

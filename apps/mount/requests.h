@@ -25,7 +25,7 @@ void mount_reply_open(struct mount_call *call, const struct dfs_files_result *re
 void mount_forget(struct mount *mount, uint64_t node, uint64_t times);
 void mount_release(struct mount *mount, uint64_t handle);
 
-struct fuse_entry_param mount_entry_of(const struct dfs_files_attributes *from);
+struct fuse_entry_param mount_entry_of(const struct mount *mount, const struct dfs_files_attributes *from);
 struct dfs_files_make mount_make_of(fuse_req_t request, fuse_ino_t parent, const char *name, mode_t mode);
 
 #endif

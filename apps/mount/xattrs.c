@@ -78,6 +78,12 @@ static void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t room)
     mount_call_start(call, DFS_FILES_GET_XATTRS, &(struct dfs_files_node){node});
 }
 
+/* NO_SPACE is the limit of one file here, so it is not logged as a problem of the cluster. */
+static void reply_set(struct mount_call *call, const struct dfs_files_result *result)
+{
+    (void)fuse_reply_err(call->request, result->status == DFS_NO_SPACE ? ENOSPC : mount_errno(call->mount, result));
+}
+
 /* The kernel has already refused a name over 255 bytes (ERANGE) and a value over 64 KiB (E2BIG). */
 static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, const char *value, size_t bytes,
                         int flags)
@@ -93,7 +99,7 @@ static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, c
     if (flags == (XATTR_CREATE | XATTR_REPLACE))
         (void)fuse_reply_err(request, EINVAL);
     else if (accept_name(request, name))
-        mount_call_start(mount_call_of(request, mount_reply_status), DFS_FILES_SET_XATTR, &argument);
+        mount_call_start(mount_call_of(request, reply_set), DFS_FILES_SET_XATTR, &argument);
 }
 
 static void on_removexattr(fuse_req_t request, fuse_ino_t node, const char *name)

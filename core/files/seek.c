@@ -2,6 +2,7 @@
 
 #include "core/base/minmax.h"
 #include "core/files/dirty.h"
+#include "core/files/pages.h"
 
 #define RETRIES_MAX 8
 
@@ -96,20 +97,42 @@ static void on_page(struct files_call *call, const struct dfs_client_result *res
         dfs_files_end_status(&seek->base, result->status == DFS_NOT_FOUND ? DFS_IO : result->status, result->words);
 }
 
+static void begin(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct seek *seek = dfs_container_of(request, struct seek, base);
+
+    if (status != DFS_OK)
+        dfs_files_end_status(request, status, words);
+    else if (seek->offset >= dfs_files_visible_size(request->node))
+        dfs_files_end(request, &(struct dfs_files_result){.count = DFS_SIZE_UNKNOWN});
+    else
+        advance(seek, NULL);
+}
+
+/* The kernel asks without writing back its modified pages, which may lie in a hole. */
+static bool kernel_may_have_data(const struct dfs_files *files, const struct files_node *node)
+{
+    const bool may_have_holes = node->state.hole_bytes > 0 || node->dirty != NULL;
+
+    return node->writers > 0 && (files->config.has_writeback_cache || (node->may_be_mapped && may_have_holes));
+}
+
 void dfs_files_on_seek(struct dfs_files *files, uint64_t id, const struct dfs_files_seek *wanted)
 {
     struct files_handle *handle = dfs_files_handle_of(files, id, wanted->handle);
 
     if (handle == NULL)
         return;
-    if (wanted->offset >= dfs_files_visible_size(handle->node)) {
-        dfs_files_answer(files, id, &(struct dfs_files_result){.count = DFS_SIZE_UNKNOWN});
-        return;
-    }
     struct seek *seek = dfs_files_request_new(files, id, DFS_FILES_SEEK, sizeof *seek);
 
     dfs_files_request_handle(&seek->base, handle);
     seek->offset = wanted->offset;
     seek->wants_hole = wanted->wants_hole;
-    advance(seek, NULL);
+    seek->base.go = begin;
+    if (kernel_may_have_data(files, handle->node)) {
+        dfs_files_pages_stale(files, handle->node);
+        if (!dfs_files_pages_are_valid(&seek->base))
+            return;
+    }
+    begin(&seek->base, DFS_OK, NULL);
 }
