@@ -68,12 +68,19 @@ static void check_path(struct sim_console *console, const char *name, bool may_r
     (void)SIM_REQUEST(console, write, MOVE, move, .path = own, .to_path = path);
     (void)SIM_REQUEST(console, write, RENAME, rename, .path = path, .to_path = own);
     (void)SIM_REQUEST(console, write, RENAME, rename, .path = own, .to_path = path);
+    (void)SIM_REQUEST(console, write, EXCHANGE, exchange, .path = path, .to_path = own);
+    (void)SIM_REQUEST(console, write, EXCHANGE, exchange, .path = own, .to_path = path);
+    (void)SIM_REQUEST(console, write, LINK, link, .path = path, .to_path = own);
+    (void)SIM_REQUEST(console, write, LINK, link, .path = own, .to_path = path);
+    (void)SIM_REQUEST(console, write, SET_XATTR, set_xattr, .path = path);
+    (void)SIM_REQUEST(console, read, XATTRS, xattrs, .path = path);
     if (!may_read)
         (void)SIM_REQUEST(console, DFS_DENIED, FSCK, fsck, .prefix = path);
     if (may_write)
         return;
     (void)sim_console_expect(console, DFS_DENIED, "PUT", DFS_CLIENT_PUT, &put, sizeof put);
     (void)SIM_REQUEST(console, DFS_DENIED, MAKE, make, .path = path, .kind = DFS_KIND_FOLDER);
+    (void)SIM_REQUEST(console, DFS_DENIED, MAKE_SPECIAL, make_special, .path = path, .kind = DFS_KIND_FIFO);
 }
 
 /* The workload's files are hidden. TOO_LARGE: there are more of them than one request may skip. */
@@ -99,13 +106,63 @@ static void check_moves(struct sim_console *console)
     (void)SIM_REQUEST(console, DFS_OK, RENAME, rename, .path = path, .to_path = dfs_text_of(".inbox/c"));
 }
 
+/* As the administrator: a file outside the guest's scope gets a further name. */
+static struct dfs_w_item share(struct sim_console *console, const char *path, const char *to_path)
+{
+    (void)SIM_REQUEST(console, DFS_OK, MAKE_SPECIAL, make_special, .path = dfs_text_of(path), .kind = DFS_KIND_SOCKET);
+    const struct dfs_m_made *made =
+        SIM_REQUEST(console, DFS_OK, LINK, link, .path = dfs_text_of(path), .to_path = dfs_text_of(to_path));
+
+    return made == NULL ? (struct dfs_w_item){.entry = 0}
+                        : (struct dfs_w_item){.entry = made->item.entry, .file = made->item.file};
+}
+
+/* By its entry, a file permits what its name within the scope permits, and reveals no other name. */
+static void check_entry(struct sim_console *console, struct dfs_w_item item, bool may_read, bool may_write)
+{
+    const enum dfs_status read = may_read ? DFS_OK : DFS_DENIED;
+    const struct dfs_m_looked *looked = SIM_REQUEST(console, read, LOOK, look, .at = item.entry);
+
+    SIM_TRUE(console, looked == NULL || sim_text_is(looked->item.name, "link"));
+    (void)SIM_REQUEST(console, read, XATTRS, xattrs, .at = item.entry);
+    (void)SIM_REQUEST(console, read, EXTENTS, extents, .file = item.file);
+    const struct dfs_m_made *made = SIM_REQUEST(console, may_write ? DFS_OK : DFS_DENIED, SET_ATTRIBUTES,
+                                                set_attributes, .at = item.entry, .sets = DFS_SETS_UID);
+
+    SIM_TRUE(console, made == NULL || sim_text_is(made->item.name, "link"));
+    if (!may_read || !may_write)
+        (void)SIM_REQUEST(console, DFS_DENIED, LINK, link, .at = item.entry, .to_path = dfs_text_of(".home/new"));
+}
+
+static void check_links(struct sim_console *console)
+{
+    const struct dfs_text own = dfs_text_of(".home/link");
+    const struct dfs_text unreadable = dfs_text_of(".inbox/link");
+
+    sim_console_subject(console, "hard links into the scope of a restricted account");
+    (void)sim_console_status(console, "LOGIN", sim_console_login(console, "admin", "password-admin"), DFS_OK);
+    const struct dfs_w_item readable = share(console, ".private/a", ".shared/docs/link");
+    const struct dfs_w_item writable = share(console, ".private/b", unreadable.at);
+    const struct dfs_w_item both = share(console, ".private/c", own.at);
+
+    (void)sim_console_status(console, "LOGIN", sim_console_login(console, "guest", PASSWORD), DFS_OK);
+    check_entry(console, readable, true, false);
+    check_entry(console, writable, false, true);
+    check_entry(console, both, true, true);
+    (void)SIM_REQUEST(console, DFS_DENIED, LINK, link, .path = unreadable, .to_path = dfs_text_of(".home/new"));
+    (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = unreadable, .to_path = own);
+    (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = own, .to_path = unreadable);
+    (void)SIM_REQUEST(console, DFS_OK, REMOVE, remove, .path = own);
+    check_entry(console, both, false, false);
+}
+
 static void check_scope(struct sim_console *console)
 {
     /* Not derived from the table of messages, which is what is being tested. */
-    static const uint32_t administrative[] = {DFS_MSG_NODES,       DFS_MSG_DRAIN,       DFS_MSG_HEALTH,
-                                              DFS_MSG_LOST,        DFS_MSG_LOST_REMOVE, DFS_MSG_BACKUP,
-                                              DFS_MSG_BACKUP_READ, DFS_MSG_BACKUP_END,  DFS_MSG_WITHOUT,
-                                              DFS_MSG_FORGET,      DFS_MSG_REBALANCE,   DFS_MSG_SESSIONS};
+    static const uint32_t administrative[] = {
+        DFS_MSG_NODES,     DFS_MSG_DRAIN,       DFS_MSG_HEALTH,     DFS_MSG_LOST,    DFS_MSG_LOST_REMOVE,
+        DFS_MSG_BACKUP,    DFS_MSG_BACKUP_READ, DFS_MSG_BACKUP_END, DFS_MSG_WITHOUT, DFS_MSG_FORGET,
+        DFS_MSG_REBALANCE, DFS_MSG_SESSIONS,    DFS_MSG_FEATURES};
 
     sim_console_subject(console, "a restricted account");
     set_user(console, DFS_OK, "guest", PASSWORD, "rw:/.home r:/.shared/docs w:/.inbox r:/.inbox/b/public");
@@ -125,6 +182,7 @@ static void check_scope(struct sim_console *console)
     check_path(console, ".shared/doc/a", false, false);
     if (!console->run->ledger.has_folders)
         check_moves(console);
+    check_links(console);
 }
 
 /* Any change to the console's token must make it invalid. */

@@ -9,6 +9,11 @@ void sim_reports_check(struct sim_console *console);
 
 /* commands.c: runs random commands on files, and invalid ones. */
 void sim_commands_check(struct sim_console *console, uint32_t count);
+/* 0 stops and restarts the metadata server, 1 crashes it, and 2 has it write a checkpoint. Others do nothing. */
+void sim_commands_restart(struct sim_console *console, uint32_t how);
+
+/* sparse.c: enables all features and uses them. `has_trash`: no version expires meanwhile. */
+void sim_sparse_check(struct sim_console *console, bool has_trash);
 
 /* access.c: scopes, rate limits and join tokens. `joiner` must outlive the world. */
 void sim_access_check(struct sim_console *console, struct sim_node *joiner);

@@ -298,24 +298,28 @@ static void invalid(struct model *model, struct file *file)
 }
 
 /* Everything must survive a restart, whether it is in a checkpoint or only in the journal. */
-static void restart(struct model *model, struct file *file)
+void sim_commands_restart(struct sim_console *console, uint32_t how)
 {
-    struct sim_cluster *cluster = model->console->run->cluster;
+    struct sim_cluster *cluster = console->run->cluster;
     struct sim_node *node = sim_host_user(sim_cluster_meta_host(cluster));
-    const uint32_t how = draw(model, 8);
 
-    (void)file;
     if (how == 0 && sim_cluster_stop(cluster, node->host, DFS_META_STOP))
-        sim_console_await(model->console, &node->stopping);
+        sim_console_await(console, &node->stopping);
     else if (how == 1)
         sim_host_crash(node->host, SIM_UNSYNCED_KEEP, SIM_STREAMS_RESET);
     else if (how == 2)
         (void)sim_host_command(node->host, 1, DFS_META_CHECKPOINT, NULL, 0);
-    SIM_EQUAL(model->console, sim_host_is_up(node->host), how > 1);
+    SIM_EQUAL(console, sim_host_is_up(node->host), how > 1);
     if (!sim_host_is_up(node->host)) {
         sim_host_restart(node->host);
-        (void)SIM_REQUEST(model->console, DFS_OK, WITHOUT, without, 0); /* waits for the data servers */
+        (void)SIM_REQUEST(console, DFS_OK, WITHOUT, without, 0); /* waits for the data servers */
     }
+}
+
+static void restart(struct model *model, struct file *file)
+{
+    (void)file;
+    sim_commands_restart(model->console, draw(model, 8));
 }
 
 static struct version *last_removed(const struct file *file)
@@ -451,5 +455,7 @@ void sim_commands_check(struct sim_console *console, uint32_t count)
     }
     for (uint32_t i = 0; i < PATHS; i++)
         dfs_free(model.files[i].versions);
+    if (console->mismatch[0] == '\0')
+        sim_sparse_check(console, model.has_trash);
     sim_console_report(console, "commands");
 }

@@ -18,12 +18,11 @@ static size_t on_fill(void *arg, uint64_t source, uint64_t offset, uint8_t *byte
 {
     struct sim_console_file *file = &((struct sim_console *)arg)->file;
     const uint64_t left = offset < file->size_bytes ? file->size_bytes - offset : 0;
-    const size_t part = count < left ? count : (size_t)left;
+    const size_t part = sim_content_source(file->key, file->size_bytes, offset, bytes, count);
 
     (void)source;
     file->was_read = true;
     *ret_status = file->is_broken && part == left ? DFS_IO : DFS_OK;
-    sim_content_fill(file->key, offset, bytes, part);
     return part;
 }
 

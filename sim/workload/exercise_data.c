@@ -2,11 +2,14 @@
 #include "sim/workload/exercise_internal.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "sim/model/content.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define NAME "data"
+#define LINK_NAME "link"
 #define TURNS 4
 #define WRITE_BYTES_MAX 16384u
 #define TIMED_COMMIT_NS (5 * DFS_SECONDS)
@@ -19,6 +22,8 @@ struct file {
     bool is_direct;
     bool has_written; /* as its last change */
     bool has_only_appended;
+    bool is_linked;
+    uint8_t xattr;   /* the value of user.a; 0: there is none */
     bool is_unknown; /* after ENOSPC */
     struct dfs_w_attributes attributes;
     uint64_t written_ns;
@@ -35,6 +40,11 @@ static bool succeeded(struct file *file, const char *what, enum dfs_status statu
 {
     file->is_unknown |= exercise_is_excused(file->mount, status);
     return !file->is_unknown && exercise_status(file->mount, what, status, DFS_OK);
+}
+
+static const char *draw_name(const struct file *file)
+{
+    return file->is_linked && exercise_draw(file->mount, 2) == 0 ? LINK_NAME : NAME;
 }
 
 static uint32_t draw_offset(const struct file *file)
@@ -57,9 +67,9 @@ static void clear_set_id(struct file *file)
     file->attributes.mode &= (file->attributes.mode & 010) != 0 ? ~06000u : ~04000u;
 }
 
-static void write_at(struct file *file, uint32_t offset)
+static void write_at(struct file *file, uint32_t offset, uint32_t bytes_max)
 {
-    const uint32_t bytes = 1 + exercise_draw(file->mount, exercise_draw(file->mount, 3) == 0 ? 100 : WRITE_BYTES_MAX);
+    const uint32_t bytes = 1 + exercise_draw(file->mount, exercise_draw(file->mount, 3) == 0 ? 100 : bytes_max);
     const struct dfs_files_write write = {.handle = file->handle,
                                           .offset = offset,
                                           .bytes = bytes,
@@ -79,13 +89,20 @@ static void write_at(struct file *file, uint32_t offset)
 
 static void write_anywhere(struct file *file)
 {
-    write_at(file, file->appends ? file->size : draw_offset(file));
+    write_at(file, file->appends ? file->size : draw_offset(file), WRITE_BYTES_MAX);
 }
 
 static void write_sequentially(struct file *file)
 {
     for (uint32_t count = 1 + exercise_draw(file->mount, 8); count > 0; count--)
-        write_at(file, file->size);
+        write_at(file, file->size, WRITE_BYTES_MAX);
+}
+
+/* Many small ranges make deep trees, spills and work for compaction. */
+static void write_scattered(struct file *file)
+{
+    for (uint32_t count = 1 + exercise_draw(file->mount, 40); count > 0; count--)
+        write_at(file, file->appends ? file->size : exercise_draw(file->mount, file->size + 1000), 500);
 }
 
 static void check_attributes(const struct file *file, struct exercise_mount *mount)
@@ -93,6 +110,7 @@ static void check_attributes(const struct file *file, struct exercise_mount *mou
     const struct dfs_files_attributes *found = &mount->last.result.attributes;
 
     exercise_equal(mount, "st_size", found->size_bytes, file->size);
+    exercise_equal(mount, "st_nlink", found->links, 1u + file->is_linked);
     exercise_check_attributes(mount, found, &file->attributes);
     if (found->modified_ns + DFS_SECONDS < file->written_ns)
         exercise_equal(mount, "st_mtime after a write", found->modified_ns, file->written_ns);
@@ -119,6 +137,74 @@ static void change_size(struct file *file)
                                           .only_extends = way == FALLOCATE});
 }
 
+static void punch_hole(struct file *file)
+{
+    const uint32_t from = exercise_draw(file->mount, file->size + 1);
+    const uint32_t to = from + 1 + exercise_draw(file->mount, WRITE_BYTES_MAX);
+
+    memset(file->bytes + from, 0, dfs_min(to, file->size) - from);
+    resize(file, file->size);
+    send_set(file, (struct dfs_files_set){
+                       .handle = file->handle, .sets = DFS_FILES_SETS_SIZE, .only_extends = true, .zeros = {from, to}});
+}
+
+/* SEEK_DATA skips only zeros, and SEEK_HOLE stops at one or at the end. */
+static void seek(struct file *file)
+{
+    struct exercise_mount *mount = file->mount;
+    const bool wants_hole = exercise_draw(mount, 2) == 0;
+    const uint32_t offset = exercise_draw(mount, file->size + 1);
+    uint32_t data = offset;
+
+    if (!succeeded(file, "SEEK", CALL(mount, SEEK, seek, file->handle, offset, wants_hole)))
+        return;
+    const uint64_t found = mount->last.result.count;
+
+    while (data < file->size && file->bytes[data] == 0)
+        data++;
+    const bool is_right = found == DFS_SIZE_UNKNOWN ? (wants_hole ? offset : data) == file->size
+                          : wants_hole ? found == file->size || (found < file->size && file->bytes[found] == 0)
+                                       : found <= data;
+
+    exercise_equal(mount, "the number of wrong results of SEEK_DATA and SEEK_HOLE", !is_right || found < offset, 0);
+}
+
+static void change_link(struct file *file)
+{
+    struct exercise_mount *mount = file->mount;
+
+    if (!config_of(file)->is_mount)
+        return;
+    if (file->is_linked) {
+        exercise_lookup(mount, mount->top, LINK_NAME);
+        EXPECT(mount, DFS_OK, REMOVE, name, mount->top, LINK_NAME);
+    } else {
+        succeeded(file, "LINK", CALL(mount, LINK, link, file->node, mount->top, LINK_NAME));
+    }
+    file->is_linked = !file->is_linked;
+}
+
+static void change_xattr(struct file *file)
+{
+    const uint8_t value = (uint8_t)exercise_draw(file->mount, 4);
+
+    if (!config_of(file)->is_mount)
+        return;
+    EXPECT(file->mount, value == 0 && file->xattr == 0 ? DFS_NO_XATTR : DFS_OK, SET_XATTR, xattr, file->node,
+           value == 0 ? DFS_XATTR_REMOVE : DFS_XATTR_SET, "user.a", &value, 1);
+    file->xattr = value;
+}
+
+static void check_xattr(const struct file *file, struct exercise_mount *mount, uint64_t node)
+{
+    char expected[EXERCISE_NAME_BYTES] = "";
+
+    if (file->xattr != 0)
+        (void)snprintf(expected, sizeof expected, "757365722e61=%02x;", file->xattr);
+    EXPECT(mount, DFS_OK, GET_XATTRS, node, node);
+    exercise_equal(mount, "the number of files with wrong extended attributes", strcmp(mount->text, expected) != 0, 0);
+}
+
 static void change_attributes(struct file *file)
 {
     if (!config_of(file)->is_mount) /* libdfs sets them by path, without this machine */
@@ -141,15 +227,17 @@ static void read_back(struct file *file)
         exercise_check_read(file->mount, read, file->bytes, file->size);
     EXPECT(file->mount, DFS_OK, GET_ATTRIBUTES, node, file->node);
     check_attributes(file, file->mount);
+    check_xattr(file, file->mount, file->node);
 }
 
 static void check_committed(const struct file *file)
 {
     struct exercise_mount *other = file->mount->other;
 
-    exercise_lookup(other, other->top, NAME);
+    exercise_lookup(other, other->top, draw_name(file));
     check_attributes(file, other);
-    exercise_check_file(other, NAME, file->bytes, file->size);
+    check_xattr(file, other, other->last.result.attributes.node);
+    exercise_check_file(other, draw_name(file), file->bytes, file->size);
 }
 
 static void commit(struct file *file)
@@ -183,14 +271,16 @@ static void reopen(struct file *file)
     file->appends = access.appends;
     file->has_only_appended = access.appends && !access.truncates;
     file->mount = exercise_either(file->mount);
-    file->handle = exercise_open(file->mount, NAME, access);
+    file->handle = exercise_open(file->mount, draw_name(file), access);
 }
 
 void exercise_data(struct exercise_mount *mount)
 {
     static void (*const steps[])(struct file *) = {
-        write_anywhere, write_anywhere,    write_anywhere, write_sequentially, write_sequentially,
-        change_size,    change_attributes, read_back,      read_back,          commit};
+        write_anywhere, write_anywhere,    write_anywhere,  write_sequentially, write_sequentially,
+        change_size,    change_attributes, read_back,       read_back,          commit,
+        commit,         write_scattered,   write_scattered, punch_hole,         seek,
+        change_link,    change_xattr};
     struct file *file = dfs_alloc_zero(sizeof *file);
 
     file->mount = mount;

@@ -1,4 +1,4 @@
-/* Two hosts change a small tree of directories, files and symbolic links. */
+/* Two hosts change a small tree of directories, files, symbolic links, FIFOs and sockets. */
 #include "sim/workload/exercise_internal.h"
 
 #include <string.h>
@@ -78,10 +78,11 @@ static void detach(struct item *item)
 
 static void make(struct exercise_mount *mount, struct item *item)
 {
-    static const enum dfs_kind kinds[] = {DFS_KIND_FOLDER, DFS_KIND_FOLDER, DFS_KIND_FILE, DFS_KIND_LINK};
-    static const uint32_t codes[] = {DFS_FILES_MAKE_FOLDER, DFS_FILES_MAKE_FOLDER, DFS_FILES_CREATE,
-                                     DFS_FILES_MAKE_LINK};
-    const uint32_t way = exercise_draw(mount, 4);
+    static const enum dfs_kind kinds[] = {DFS_KIND_FOLDER, DFS_KIND_FOLDER, DFS_KIND_FILE,
+                                          DFS_KIND_LINK,   DFS_KIND_FIFO,   DFS_KIND_SOCKET};
+    static const uint32_t codes[] = {DFS_FILES_MAKE_FOLDER, DFS_FILES_MAKE_FOLDER,  DFS_FILES_CREATE,
+                                     DFS_FILES_MAKE_LINK,   DFS_FILES_MAKE_SPECIAL, DFS_FILES_MAKE_SPECIAL};
+    const uint32_t way = exercise_draw(mount, sizeof kinds / sizeof kinds[0]);
     const uint32_t mode = exercise_draw(mount, 01000);
     const struct dfs_w_attributes *around = &item->parent->attributes;
     struct dfs_files_make wanted = {.parent = walk(mount, item->parent),
@@ -91,7 +92,7 @@ static void make(struct exercise_mount *mount, struct item *item)
                                     .gid = mode + 2,
                                     .exclusive = true};
 
-    item->kind = kinds[way];
+    item->kind = wanted.kind = kinds[way];
     item->target = wanted.target = item->kind == DFS_KIND_LINK ? names[mode % NAMES] : NULL;
     item->attributes =
         (struct dfs_w_attributes){.mode = mode | (item->kind == DFS_KIND_FOLDER ? around->mode & SET_GROUP : 0),
@@ -148,6 +149,29 @@ static void rename_item(struct exercise_mount *mount, struct item *item, struct 
         detach(old);
     detach(item);
     attach(item, to, name);
+}
+
+static bool is_within(const struct item *item, const struct item *directory)
+{
+    while (item != NULL && item != directory)
+        item = item->parent;
+    return item != NULL;
+}
+
+static void exchange_items(struct exercise_mount *mount, struct item *item, struct item *other)
+{
+    struct item *parent = item->parent;
+    const uint32_t name = item->name;
+
+    if (other->parent == NULL || is_within(item, other) || is_within(other, item))
+        return;
+    walk(mount, other);
+    const uint64_t from = walk(mount, parent);
+
+    EXPECT(mount, DFS_OK, RENAME, rename, from, names[name], walk(mount, other->parent), names[other->name], false,
+           true);
+    attach(item, other->parent, other->name);
+    attach(other, parent, name);
 }
 
 static void use_item(struct exercise_mount *mount, struct item *item, uint64_t node)
@@ -217,7 +241,7 @@ void exercise_names(struct exercise_mount *mount)
     for (unsigned step = 0; step < STEPS; step++) {
         struct item *directory = draw_directory(mount, &tree);
         const uint32_t name = exercise_draw(mount, NAMES);
-        const uint32_t way = exercise_draw(mount, 6);
+        const uint32_t way = exercise_draw(mount, 7);
         struct item *item = directory->children[name];
 
         mount = exercise_either(mount);
@@ -232,6 +256,8 @@ void exercise_names(struct exercise_mount *mount)
             remove_item(mount, item);
         } else if (way <= 3) {
             rename_item(mount, item, draw_directory(mount, &tree));
+        } else if (way == 4) {
+            exchange_items(mount, item, &tree.items[exercise_draw(mount, tree.count)]);
         } else {
             use_item(mount, item, node);
         }

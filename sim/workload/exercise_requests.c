@@ -62,6 +62,8 @@ static void copy_answer(struct exercise_mount *mount, const struct dfs_files_res
 {
     (void)snprintf(mount->words, sizeof mount->words, "%s", result->words);
     (void)snprintf(mount->text, sizeof mount->text, "%s", result->text != NULL ? result->text : "");
+    if (result->xattrs.count > 0)
+        (void)snprintf(mount->text, sizeof mount->text, "%.*s", (int)result->xattrs.count, result->xattrs.at);
     mount->bytes_count = 0;
     for (size_t i = 0; i < result->pieces_count; i++) {
         const struct dfs_files_piece *piece = &result->pieces[i];
@@ -95,8 +97,9 @@ bool exercise_take(void *arg, uint64_t command, const struct dfs_files_result *r
     }
     request->result = *result;
     copy_answer(mount, result);
-    if (result->status == DFS_OK && (code == DFS_FILES_LOOKUP || code == DFS_FILES_CREATE ||
-                                     code == DFS_FILES_MAKE_FOLDER || code == DFS_FILES_MAKE_LINK))
+    if (result->status == DFS_OK &&
+        (code == DFS_FILES_LOOKUP || code == DFS_FILES_CREATE || code == DFS_FILES_MAKE_FOLDER ||
+         code == DFS_FILES_MAKE_LINK || code == DFS_FILES_MAKE_SPECIAL || code == DFS_FILES_LINK))
         count_lookup(mount, result->attributes.node);
     return true;
 }
@@ -209,8 +212,11 @@ struct dfs_files_set exercise_draw_attributes(struct exercise_mount *mount, stru
 {
     const uint32_t sets = 1 + exercise_draw(mount, DFS_SETS_ALL);
     const uint32_t number = exercise_draw(mount, 010000);
-    const struct dfs_w_attributes drawn = {
-        .mode = number, .uid = number + 1, .gid = number + 2, .modified_ns = (number + 1) * DFS_SECONDS};
+    const struct dfs_w_attributes drawn = {.mode = number,
+                                           .uid = number + 1,
+                                           .gid = number + 2,
+                                           .modified_ns =
+                                               (number % 4 == 0 ? -(number + UINT64_C(1)) : number + 1) * DFS_SECONDS};
 
     model->mode = (sets & DFS_SETS_MODE) != 0 ? drawn.mode : model->mode;
     model->uid = (sets & DFS_SETS_UID) != 0 ? drawn.uid : model->uid;
