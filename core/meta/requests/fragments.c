@@ -48,7 +48,7 @@ bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_versi
         return false;
     const struct meta_sums *sums = &tree->root->sums;
 
-    if ((sums->slices <= few || tree->debt.slices < dfs_max(few / 4, sums->slices / 128)) &&
+    if ((sums->slices <= few || tree->debt.slices < dfs_max((few + 3) / 4, sums->slices / 128)) &&
         tree->debt.dead_bytes < dfs_max(WINDOW * meta_fragment_bytes(meta), sums->data_bytes / 8))
         return false;
     tree->debt = (struct meta_debt){0};

@@ -219,6 +219,10 @@ enum dfs_status meta_patch_compact(struct dfs_meta *meta, const struct meta_uplo
         position += upload->patches[i].to - upload->patches[i].from;
     }
     add_unchanged(&build, patching.onto->size_bytes, true);
-    composition->debt = debt_after(&build, position);
+    /* Only a rewrite that has merged slices may cause another. Otherwise the same range could be rewritten for ever. */
+    if (build.tree->sums.slices < meta_version_sums(meta, patching.onto).slices)
+        composition->debt = debt_after(&build, position);
+    else
+        composition->debt = meta_trees_find(meta->trees, patching.onto->number)->debt;
     return build_end(&build, composition, ret_words);
 }
