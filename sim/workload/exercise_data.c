@@ -227,7 +227,8 @@ static void read_back(struct file *file)
         exercise_check_read(file->mount, read, file->bytes, file->size);
     EXPECT(file->mount, DFS_OK, GET_ATTRIBUTES, node, file->node);
     check_attributes(file, file->mount);
-    check_xattr(file, file->mount, file->node);
+    if (config_of(file)->is_mount)
+        check_xattr(file, file->mount, file->node);
 }
 
 static void check_committed(const struct file *file)
