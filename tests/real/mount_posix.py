@@ -153,6 +153,18 @@ def cached_pages_are_data(place: Place) -> None:
         expect(os.lseek(file.fileno(), 0, os.SEEK_DATA) <= MIB, "a written page counts as a hole")
 
 
+def scattered_writes(place: Place) -> None:
+    """More ranges than one commit can name must not fill the holes between them."""
+    offsets = range(0, 20_000 * 16384, 16384)
+    with open(place.a("f"), "wb") as file:
+        for offset in offsets:
+            os.pwrite(file.fileno(), b"%16d" % offset, offset)
+    expect_equal(os.stat(place.b("f")).st_blocks * 512, len(offsets) * 16, "space")
+    with open(place.b("f"), "rb") as reader:
+        for offset in offsets[::500]:
+            expect_equal(os.pread(reader.fileno(), 17, offset), b"%16d\0" % offset, "content")
+
+
 def largest_file(place: Place) -> None:
     largest = (1 << 63) - 1
     with open(place.a("f"), "wb") as file:
@@ -205,7 +217,7 @@ def test_calls() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         with Mount(cluster, "--xattrs", name="a") as a, Mount(cluster, "--xattrs", name="b") as b:
             run_cases(cluster, [a, b], hard_links, link_limit, special_files, exchanged_names, times, holes,
-                      cached_pages_are_data, largest_file, xattrs, xattr_limits)
+                      cached_pages_are_data, scattered_writes, largest_file, xattrs, xattr_limits)
 
 
 def test_writeback() -> None:

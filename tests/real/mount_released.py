@@ -9,6 +9,7 @@ import sys
 
 import harness
 from harness import Cluster, expect, run, wait_until
+from mount_posix import ZERO_RANGE, fallocate
 from mount_rig import (Mount, Place, expect_content, expect_error, is_mounted, read, run_cases, skip_without_fuse,
                        unmounts, write)
 from releases import SECOND, old_programs, old_source
@@ -110,12 +111,54 @@ def old_reader_keeps_its_version(place: Place) -> None:
     expect(read(place.b("f")) == bytes(len(content)), "the released mount does not see the overwrite")
 
 
+def size_limit_without_extents(place: Place) -> None:
+    with open(place.a("f"), "wb", 0) as file:
+        file.write(b"kept")
+        expect_error(errno.EFBIG, lambda: os.pwrite(file.fileno(), b"x", 1 << 50), "write")
+        expect_error(errno.EFBIG, lambda: file.truncate(1 << 50), "ftruncate")
+        expect_error(errno.EFBIG, lambda: os.posix_fallocate(file.fileno(), 0, 1 << 50), "fallocate")
+    expect_error(errno.EFBIG, lambda: os.truncate(place.a("f"), 1 << 50), "truncate")
+    expect_content(place.b("f"), b"kept")
+
+
+def links_and_holes_without_extents(place: Place) -> None:
+    write(place.a("f"), b"x" * 100_000)
+    os.link(place.a("f"), place.a("g"))
+    with open(place.a("f"), "r+b") as file:
+        fallocate(file.fileno(), ZERO_RANGE, 50_000, 100_000)
+    expect_content(place.b("g"), b"x" * 50_000 + bytes(100_000))
+    write(place.b("g"), b"from the old mount")
+    expect_content(place.a("f"), b"from the old mount")
+
+
+def old_mount_cannot_read_extents(place: Place) -> None:
+    content = os.urandom(1_000_000)
+    write(place.a("f"), content)
+    write(place.a("f"), b"edit", "r+b")
+    expect_error(errno.EINVAL, lambda: read(place.b("f")), "reading a file with extents")
+    write(place.a("f"), content)
+    expect_content(place.b("f"), content)
+
+
 def test_old_clients() -> None:
+    """In an upgraded cluster, where extents are not enabled."""
+    old = released()
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=old) as cluster:
+        cluster.good("local", "down", "--dir", cluster.dir, folder=old)
+        cluster.folder = harness.BIN
+        cluster.up()
+        with Mount(cluster, name="new") as a, Mount(cluster, name="old", folder=old) as b:
+            run_cases(cluster, [a, b], close_to_open, all_append, old_changes_recall_leases,
+                      old_clients_respect_reservations, old_reader_keeps_its_version, size_limit_without_extents,
+                      links_and_holes_without_extents)
+            a.programs("fsx_variants")
+
+
+def test_old_clients_in_new_cluster() -> None:
     old = released()
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
             Mount(cluster, name="new") as a, Mount(cluster, name="old", folder=old) as b:
-        run_cases(cluster, [a, b], close_to_open, all_append, old_changes_recall_leases,
-                  old_clients_respect_reservations, old_reader_keeps_its_version)
+        run_cases(cluster, [a, b], all_append, old_mount_cannot_read_extents)
 
 
 def test_old_servers() -> None:
