@@ -2,9 +2,11 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "net_real/limits.h"
 #include "net_real/local_table.h"
 #include "net_real/os.h"
+#include "net_real/sparse.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -78,6 +80,7 @@ struct handle {
     struct timespec new_modified;
     char *name;
     char temporary[NAME_MAX + 1];
+    struct dfs_sparse *sparse; /* NULL: holes are read as zeros */
 };
 
 /* Errors ------------------------------------------------------------------------------------------------------------ */
@@ -433,6 +436,28 @@ static enum dfs_status read_file(void *ctx, uint64_t offset, uint8_t *bytes, siz
     return has_changed(handle, handle->start + offset + *ret_count) ? fail_with(DFS_LOCAL_CHANGED) : DFS_OK;
 }
 
+static enum dfs_status read_data(void *ctx, uint64_t offset, uint8_t *bytes, size_t length, size_t *ret_count)
+{
+    const struct dfs_sparse *sparse = ((const struct handle *)ctx)->sparse;
+
+    if (sparse == NULL)
+        return read_file(ctx, offset, bytes, length, ret_count);
+    while (*ret_count < length && offset + *ret_count < sparse->data_bytes) {
+        const struct dfs_sparse_range *range = dfs_sparse_find(sparse, offset + *ret_count);
+        const uint64_t from = range->from + (offset + *ret_count - range->position);
+        size_t count = 0;
+        const enum dfs_status status =
+            read_file(ctx, from, bytes + *ret_count, dfs_min(length - *ret_count, range->to - from), &count);
+
+        if (status != DFS_OK)
+            return status;
+        if (count == 0)
+            return fail_with(DFS_LOCAL_CHANGED);
+        *ret_count += count;
+    }
+    return DFS_OK;
+}
+
 /* Opens a pipe or device by name. A pipe can only be opened when it has a reader. Returns 0 or errno. */
 static int open_target(struct handle *handle)
 {
@@ -557,12 +582,13 @@ static void close_handle(void *ctx)
     remove_temporary(handle);
     if (handle->own && handle->fd >= 0)
         (void)close(handle->fd);
+    dfs_sparse_free(handle->sparse);
     dfs_free(handle->name);
     dfs_free(handle);
 }
 
 static const struct dfs_local_source_ops stream_source = {.read = read_stream, .close = close_handle};
-static const struct dfs_local_source_ops file_source = {.read = read_file, .close = close_handle};
+static const struct dfs_local_source_ops file_source = {.read = read_data, .close = close_handle};
 static const struct dfs_local_sink_ops stream_sink = {.write = write_stream, .close = close_handle};
 static const struct dfs_local_sink_ops target_sink = {
     .write = write_target, .finish = finish_target, .close = close_handle};
@@ -695,15 +721,47 @@ enum dfs_status dfs_local_source_file(struct dfs_local *local, const char *path,
     return source_open(local, fd, true, ret_number, ret_info);
 }
 
+/* NULL: the source is not a seekable file. */
+static struct handle *source_handle(struct dfs_local *local, uint64_t number)
+{
+    pthread_mutex_lock(&local->mutex);
+    const struct file *file = dfs_map_find(&local->files, &number);
+    struct handle *handle = file != NULL && file->source == &file_source ? file->ctx : NULL;
+
+    pthread_mutex_unlock(&local->mutex);
+    return handle;
+}
+
 void dfs_local_source_grows(struct dfs_local *local, uint64_t number)
 {
-    const struct file *file;
+    struct handle *handle = source_handle(local, number);
 
-    pthread_mutex_lock(&local->mutex);
-    file = dfs_map_find(&local->files, &number);
-    if (file != NULL && file->source == &file_source)
-        ((struct handle *)file->ctx)->grows = true;
-    pthread_mutex_unlock(&local->mutex);
+    if (handle != NULL)
+        handle->grows = true;
+}
+
+const struct dfs_sparse *dfs_local_source_skip_holes(struct dfs_local *local, uint64_t number, size_t most_ranges)
+{
+    struct handle *handle = source_handle(local, number);
+
+    if (handle == NULL || handle->start >= (uint64_t)handle->was.st_size)
+        return NULL;
+    handle->sparse =
+        dfs_sparse_scan(handle->fd, handle->start, (uint64_t)handle->was.st_size - handle->start, most_ranges);
+    /* Only a pull reports a change, and a file without data would have none. */
+    if (handle->sparse != NULL && has_changed(handle, UINT64_MAX))
+        dfs_local_source_read_holes(local, number);
+    return handle->sparse;
+}
+
+void dfs_local_source_read_holes(struct dfs_local *local, uint64_t number)
+{
+    struct handle *handle = source_handle(local, number);
+
+    if (handle == NULL)
+        return;
+    dfs_sparse_free(handle->sparse);
+    handle->sparse = NULL;
 }
 
 enum dfs_status dfs_local_source_descriptor(struct dfs_local *local, int descriptor, uint64_t *ret_number,

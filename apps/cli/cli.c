@@ -89,7 +89,7 @@ int cli_read_word(const struct cli_options *cli, const char *option, const char 
     return -1;
 }
 
-int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
+static int read_time(const struct cli_options *cli, const char *option, bool is_signed, struct timespec *ret_time)
 {
     struct tm tm = {.tm_isdst = -1};
     const char *end = strptime(cli->options.value, "%Y-%m-%d %H:%M:%S", &tm);
@@ -101,14 +101,32 @@ int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *r
             ms += unit * (uint64_t)(*end++ - '0');
     }
     const int day = tm.tm_mday; /* mktime would take February 31 for a day in March */
-    const time_t seconds = end != NULL && *end == '\0' ? mktime(&tm) : -1;
+    const time_t seconds = mktime(&tm);
 
-    if (seconds < 0 || tm.tm_mday != day)
+    if (end == NULL || *end != '\0' || (seconds < 0 && !is_signed) || tm.tm_mday != day)
         return cli_bad_usage(
             cli, "--%s: invalid time \"%s\": expected \"2026-03-01 12:00:00\" or \"2026-03-01 12:00:00.250\"", option,
             dfs_quote_text(cli->options.value).text);
-    *ret_ms = (uint64_t)seconds * 1000 + ms;
+    *ret_time = (struct timespec){.tv_sec = seconds, .tv_nsec = (long)(ms * DFS_MILLISECONDS)};
     return -1;
+}
+
+int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
+{
+    struct timespec time = {0};
+    const int rc = read_time(cli, option, false, &time);
+
+    *ret_ms = (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / DFS_MILLISECONDS;
+    return rc;
+}
+
+int cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns)
+{
+    struct timespec time = {0};
+    const int rc = read_time(cli, option, true, &time);
+
+    *ret_ns = dfs_local_time_ns(&time);
+    return rc;
 }
 
 int cli_read_parallel(struct cli_options *cli)
@@ -416,15 +434,23 @@ const char *cli_size(uint64_t bytes, char ret_text[CLI_SIZE_BYTES])
     return ret_text;
 }
 
-const char *cli_time(uint64_t ms, char ret_text[CLI_TIME_BYTES])
+static const char *time_text(time_t seconds, char ret_text[CLI_TIME_BYTES])
 {
-    const time_t seconds = (time_t)(ms / 1000);
     struct tm tm = {0};
 
-    if (ms == 0 || localtime_r(&seconds, &tm) == NULL ||
-        strftime(ret_text, CLI_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &tm) == 0)
+    if (localtime_r(&seconds, &tm) == NULL || strftime(ret_text, CLI_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &tm) == 0)
         (void)snprintf(ret_text, CLI_TIME_BYTES, "-");
     return ret_text;
+}
+
+const char *cli_time(uint64_t ms, char ret_text[CLI_TIME_BYTES])
+{
+    return ms == 0 ? strcpy(ret_text, "-") : time_text((time_t)(ms / 1000), ret_text);
+}
+
+const char *cli_mtime(uint64_t ns, char ret_text[CLI_TIME_BYTES])
+{
+    return time_text(dfs_local_timespec(ns).tv_sec, ret_text);
 }
 
 const char *cli_time_exact(uint64_t ms, char ret_text[CLI_TIME_BYTES])

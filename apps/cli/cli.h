@@ -63,6 +63,7 @@ int cli_trash(int argc, char **argv);
 int cli_meta(int argc, char **argv);
 int cli_lost(int argc, char **argv);
 int cli_sessions(int argc, char **argv);
+int cli_features(int argc, char **argv);
 int cli_local(int argc, char **argv);
 int cli_ca(int argc, char **argv);
 int cli_cluster(int argc, char **argv);
@@ -118,6 +119,7 @@ int cli_read_version(const struct cli_options *cli, const char *option, uint64_t
 int cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word);
 /* Reads a local time as cli_time prints it. */
 int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms);
+int cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns); /* may be before 1970 */
 /* Reads --parallel N into `parallel`. */
 int cli_read_parallel(struct cli_options *cli);
 
@@ -243,6 +245,7 @@ const char *cli_size(uint64_t bytes, char ret_text[CLI_SIZE_BYTES]);
 #define CLI_TIME_BYTES 24
 const char *cli_time(uint64_t ms, char ret_text[CLI_TIME_BYTES]);
 const char *cli_time_exact(uint64_t ms, char ret_text[CLI_TIME_BYTES]); /* with milliseconds */
+const char *cli_mtime(uint64_t ns, char ret_text[CLI_TIME_BYTES]);      /* signed, and 0 is a time */
 
 /* Shows progress on standard error if that is a terminal, otherwise nothing. */
 struct cli_progress {

@@ -150,8 +150,12 @@ static void say_trouble(struct cli_session *session)
 static void poll_and_warn(const struct cli_session *session, int wait_ms)
 {
     const char *warned = dfs_client_warning(session->dfs->client);
+    const bool had_filled_holes = session->dfs->has_filled_holes;
 
     lib_poll(session->dfs, wait_ms);
+    if (session->dfs->has_filled_holes && !had_filled_holes)
+        (void)fprintf(stderr, "dfs: warning: holes in sparse files are stored as zeros, because the cluster lacks the "
+                              "feature \"extents\"; see dfs features\n");
     if (dfs_client_warning(session->dfs->client) != warned)
         (void)fprintf(stderr, "dfs: warning: %s\n", dfs_client_warning(session->dfs->client));
 }

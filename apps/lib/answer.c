@@ -59,20 +59,45 @@ static struct dfs_page *page_of_list(const struct dfs_m_list_page *m)
     return page;
 }
 
-struct dfs_entry lib_entry(const struct dfs_w_item *item)
+_Static_assert(sizeof(struct dfs_entry) - offsetof(struct dfs_entry, hole_bytes) == 16,
+               "programs allocate struct dfs_entry, so new fields must fit into its reserved bytes");
+
+struct dfs_entry lib_entry(const struct dfs_w_item *item, const struct dfs_w_state *state)
 {
+    /* Released programs may index a table by `kind`. */
+    const bool is_special = item->kind > DFS_KIND_LINK;
+
     return (struct dfs_entry){.size_bytes = item->size_bytes,
                               .version = item->version,
                               .modified_ms = item->changed_ns / DFS_MILLISECONDS,
                               .blocks = item->blocks,
                               .is_folder = item->kind == DFS_KIND_FOLDER,
-                              .kind = item->kind,
+                              .kind = is_special ? DFS_KIND_FILE : item->kind,
                               .mode = item->attributes.mode,
                               .uid = item->attributes.uid,
                               .gid = item->attributes.gid,
                               .modified_ns = item->attributes.modified_ns,
                               .changed_ns = item->changed_ns,
-                              .entry = item->entry};
+                              .entry = item->entry,
+                              .hole_bytes = state != NULL ? state->hole_bytes : 0,
+                              .links = state != NULL ? state->other_names + 1u : 0,
+                              .special = is_special ? item->kind : 0,
+                              .has_xattrs = state != NULL && state->has_xattrs != 0,
+                              .has_extents = state != NULL && state->is_sliced != 0};
+}
+
+struct dfs_entry lib_result_entry(const struct dfs_client_result *result)
+{
+    switch (result->number) {
+    case DFS_MSG_LOOKED:
+        return lib_entry(result->item, &((const struct dfs_m_looked *)result->message)->state);
+    case DFS_MSG_MADE:
+        return lib_entry(result->item, &((const struct dfs_m_made *)result->message)->state);
+    case DFS_MSG_PUT_DONE:
+        return lib_entry(result->item, &((const struct dfs_m_put_done *)result->message)->state);
+    default:
+        return lib_entry(result->item, NULL);
+    }
 }
 
 /* `folder` is the path that was asked for; "": the topmost one. */
@@ -91,7 +116,7 @@ static struct dfs_page *page_of_folder(const struct dfs_m_folder_page *m, const 
     for (uint32_t i = 0; i < m->items_count; i++) {
         const struct dfs_w_item *item = &m->items[i];
 
-        entries[i] = lib_entry(item);
+        entries[i] = lib_entry(item, i < m->states_count ? &m->states[i] : NULL);
         entries[i].path = at;
         at += sprintf(at, "%s%s%.*s%s", folder, above > 0 ? "/" : "", (int)item->name.count, item->name.at,
                       entries[i].is_folder ? "/" : "") +
@@ -137,9 +162,11 @@ static struct dfs_entry file_entry(uint64_t size_bytes, uint64_t version, uint32
                               .gid = DFS_NOBODY};
 }
 
-static void take_item(struct lib_call *call, const struct dfs_w_item *item)
+static void take_item(struct lib_call *call, const struct dfs_client_result *from)
 {
-    call->result.entry = lib_entry(item);
+    const struct dfs_w_item *item = from->item;
+
+    call->result.entry = lib_result_entry(from);
     if (item->kind != DFS_KIND_LINK || item->target.count == 0)
         return;
     dfs_free(call->target);
@@ -160,13 +187,15 @@ void lib_take_message(struct lib_call *call, const struct dfs_client_result *fro
     if (from->number == DFS_MSG_PUT_DONE) {
         memcpy(result->file_id, put->file.bytes, sizeof result->file_id);
         result->copies = put->replicas_durable;
+        if (call->argument.put.is_patch)
+            result->count = call->argument.put.edit.least_bytes;
     } else if (from->number == DFS_MSG_GET_PLAN) {
         memcpy(result->file_id, get->file.bytes, sizeof result->file_id);
     }
     if (from->item != NULL && from->item->kind != DFS_KIND_ANY) {
-        take_item(call, from->item);
+        take_item(call, from);
     } else if (from->number == DFS_MSG_PUT_DONE) {
-        result->entry = file_entry(from->bytes, put->version, put->blocks);
+        result->entry = file_entry(result->count, put->version, put->blocks);
     } else if (from->number == DFS_MSG_GET_PLAN) {
         result->entry = file_entry(get->size_bytes, get->version, get->blocks);
     } else if (from->number == DFS_MSG_STAT_DONE) {
@@ -182,6 +211,8 @@ void lib_take_message(struct lib_call *call, const struct dfs_client_result *fro
         result->page = page_of_versions(from->message);
     } else if (from->number == DFS_MSG_PROPERTIES_DONE) {
         result->properties = lib_properties(from->message);
+    } else if (from->number == DFS_MSG_XATTRS_DONE) {
+        lib_take_xattrs(call, from->message);
     } else if (from->number == DFS_MSG_SPACE_DONE) {
         result->space = (struct dfs_space){
             .capacity_bytes = space->capacity_bytes, .usable_bytes = space->usable_bytes, .files = space->files};

@@ -15,6 +15,7 @@
  * names separated by single slashes, with no leading slash and no "." or "..". Files are replaced atomically: readers
  * see either the old or the new version. Missing parent directories are created implicitly, and removed with their last
  * entry. Directories created by dfs_make_folder remain. In identifiers, "folder" means directory.
+ * To store a name with control characters or invalid UTF-8, use dfs_escape.
  *
  * Memory. Strings and structs that you pass are read only during the call. Buffers must remain valid until the call
  * completes. You own what is returned through a ret_ parameter. It is set only on success (`ret_fault` is always set),
@@ -120,16 +121,19 @@ enum dfs_status {
     DFS_INTERNAL,
 
     /* Directory errors. Retrying does not help. */
-    DFS_NOT_A_FOLDER,  /* expected a directory, but found a file */
-    DFS_IS_A_FOLDER,   /* expected a file, but found a directory */
-    DFS_NOT_EMPTY,     /* the directory is not empty */
-    DFS_SESSION_ENDED, /* mounts only: the session has timed out or was ended */
-    DFS_LOCKED         /* mounts only: another process holds a conflicting lock */
+    DFS_NOT_A_FOLDER,   /* expected a directory, but found a file */
+    DFS_IS_A_FOLDER,    /* expected a file, but found a directory */
+    DFS_NOT_EMPTY,      /* the directory is not empty */
+    DFS_SESSION_ENDED,  /* mounts only: the session has timed out or was ended */
+    DFS_LOCKED,         /* mounts only: another process holds a conflicting lock */
+    DFS_TOO_MANY_LINKS, /* the file already has 1024 names */
+    DFS_NO_XATTR        /* no such extended attribute */
 };
 
 enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM };
 enum dfs_durability { DFS_DURABILITY_DEFAULT, DFS_DURABILITY_SYNC, DFS_DURABILITY_ASYNC };
-enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK };
+enum dfs_kind { DFS_KIND_ANY, DFS_KIND_FILE, DFS_KIND_FOLDER, DFS_KIND_LINK, DFS_KIND_FIFO, DFS_KIND_SOCKET };
+enum dfs_xattr_action { DFS_XATTR_SET, DFS_XATTR_CREATE, DFS_XATTR_REPLACE, DFS_XATTR_REMOVE };
 
 /* Flags for dfs_attributes.sets, which select the fields to apply. */
 #define DFS_SETS_MODE 1u
@@ -219,7 +223,7 @@ struct dfs_attributes {
     uint32_t mode; /* permission bits, as for chmod */
     uint32_t uid;  /* numeric user and group IDs */
     uint32_t gid;
-    uint64_t modified_ns; /* since 1970 */
+    uint64_t modified_ns; /* since 1970; cast a negative int64_t for an earlier time */
 };
 
 struct dfs_entry {
@@ -232,15 +236,21 @@ struct dfs_entry {
     bool is_folder;
 
     /* The attributes are valid unless `entry` is 0. dfs_list, dfs_versions and older metadata servers omit them. */
-    uint32_t kind; /* enum dfs_kind */
+    uint32_t kind; /* enum dfs_kind. A FIFO or socket is an empty DFS_KIND_FILE with `special` set */
     uint32_t mode;
     uint32_t uid; /* DFS_NOBODY: unknown */
     uint32_t gid;
-    uint64_t modified_ns; /* modification time (mtime), which programs can set */
+    uint64_t modified_ns; /* modification time (mtime), which programs can set; read it as an int64_t */
     uint64_t changed_ns;  /* time of the last change to contents or attributes (ctime) */
     uint64_t entry;       /* like an inode number: unchanged by writes and renames */
     const char *target;   /* link target, set only in a page or a dfs_result; see dfs_read_link */
-    uint64_t reserved[2]; /* 0 in this version */
+
+    uint64_t hole_bytes; /* the part of size_bytes that takes no space */
+    uint32_t links;      /* number of names. 0: unknown, as after a download; so are hole_bytes and the flags */
+    uint8_t special;     /* DFS_KIND_FIFO, DFS_KIND_SOCKET or 0 */
+    bool has_xattrs;
+    bool has_extents;    /* clients without the feature "extents" cannot read this version */
+    uint8_t reserved[1]; /* 0 in this version */
 };
 
 struct dfs_page {
@@ -278,7 +288,7 @@ typedef int64_t dfs_reader(void *ctx, void *bytes, size_t room);
 
 /*
  * Upload a file atomically. On success, it is complete and on stable storage. Otherwise the path is unchanged. If `how`
- * is NULL, the defaults apply.
+ * is NULL, the defaults apply. dfs_put_file keeps a sparse file sparse if the cluster has the feature "extents".
  *
  * DFS_IO           the local file changed during the upload, or cannot be read. Nothing was stored.
  * DFS_UPLOAD_LOST  only for streams, which cannot be reread; see above.
@@ -314,7 +324,7 @@ typedef int dfs_writer(void *ctx, const void *bytes, size_t count);
  * Download a file or a part of it, and verify every byte. `ret_entry` receives the version that was read and the size
  * of the whole file.
  *
- * dfs_get_file     replaces the local file only when the download is complete.
+ * dfs_get_file     replaces the local file only when the download is complete, and keeps holes.
  * dfs_get_buffer   reads at most `room` bytes and returns their number. On error, the buffer is undefined.
  * dfs_get_stream   delivers bytes as soon as they are verified, so a failed call may have delivered some.
  */
@@ -365,7 +375,7 @@ struct dfs_file;
  * DFS_NOT_FOUND     the file or its parent directory does not exist.
  * DFS_IS_A_FOLDER   the path is a directory.
  * DFS_NOT_A_FOLDER  a parent is not a directory.
- * DFS_BAD_REQUEST   the path is a symbolic link: open its target instead.
+ * DFS_BAD_REQUEST   the path is a symbolic link (open its target instead), a FIFO or a socket.
  * DFS_REFUSED       the metadata server is too old to support open files.
  */
 enum dfs_status dfs_open(struct dfs *dfs, const char *path, unsigned how, uint32_t mode, struct dfs_file **ret_file,
@@ -383,7 +393,17 @@ enum dfs_status dfs_write_at(struct dfs_file *file, const void *bytes, size_t co
 /* Truncates the file, or extends it with zeros. */
 enum dfs_status dfs_truncate(struct dfs_file *file, uint64_t size_bytes, struct dfs_fault *ret_fault);
 
-/* Returns the attributes and size of the open file, including uncommitted writes. `version` and `blocks` are 0. */
+/* Replaces a range with zeros, which take no space if the cluster has the feature "extents". The size is unchanged. */
+enum dfs_status dfs_punch_hole(struct dfs_file *file, uint64_t offset, uint64_t length, struct dfs_fault *ret_fault);
+
+/* Finds the first data or hole at or after `offset`, like lseek. Zeros may count as data, and the end of the file is a
+ * hole. Fails with DFS_NOT_FOUND if no data follows, or if `offset` is at or beyond the end. */
+enum dfs_seek_to { DFS_SEEK_DATA, DFS_SEEK_HOLE };
+enum dfs_status dfs_seek(struct dfs_file *file, uint64_t offset, enum dfs_seek_to to, uint64_t *ret_offset,
+                         struct dfs_fault *ret_fault);
+
+/* Returns the attributes and size of the open file, including uncommitted writes. `version`, `blocks`,
+ * `has_xattrs` and `has_extents` are 0. */
 enum dfs_status dfs_stat_file(struct dfs_file *file, struct dfs_entry *ret_entry, struct dfs_fault *ret_fault);
 
 /* Commits all writes so far to stable storage. */
@@ -398,6 +418,13 @@ enum dfs_status dfs_sync(struct dfs_file *file, struct dfs_fault *ret_fault);
 enum dfs_status dfs_close(struct dfs_file *file, struct dfs_fault *ret_fault);
 
 /* Names ------------------------------------------------------------------------------------------------------------ */
+
+/* Convert a path or link target between arbitrary bytes and the form in which mounts and `dfs put` store it: each
+ * control or invalid byte becomes U+10FF00 + byte. No other function escapes anything. `path` needs room for
+ * DFS_PATH_BYTES + 1 bytes; a longer result fails with DFS_TOO_LARGE. dfs_unescape works in place and returns `path`.
+ * It never adds a '/' or '.', but its result is not safe to print on a terminal. */
+enum dfs_status dfs_escape(const char *local, char *path);
+char *dfs_unescape(char *path);
 
 /* Returns the entry of a file or directory. `version` 0 selects the current version; older versions have no attributes.
  * A file and a directory can have the same path: "a" is then the file, and "a/" the directory. */
@@ -465,6 +492,17 @@ enum dfs_status dfs_make_link(struct dfs *dfs, const char *path, const char *tar
 enum dfs_status dfs_read_link(struct dfs *dfs, const char *path, char *target, size_t room,
                               struct dfs_fault *ret_fault);
 
+/* Gives a file another name. The account must be allowed to read and write `path`, and to write `new_path`. Fails with
+ * DFS_EXISTS, DFS_IS_A_FOLDER or DFS_TOO_MANY_LINKS. */
+enum dfs_status dfs_make_hard_link(struct dfs *dfs, const char *path, const char *new_path, struct dfs_entry *ret_entry,
+                                   struct dfs_fault *ret_fault);
+
+/* Creates a DFS_KIND_FIFO or DFS_KIND_SOCKET with the mode and owner in `attributes`; NULL means 0644 and no owner.
+ * Fails with DFS_EXISTS if the path exists. */
+enum dfs_status dfs_make_special(struct dfs *dfs, const char *path, enum dfs_kind kind,
+                                 const struct dfs_attributes *attributes, struct dfs_entry *ret_entry,
+                                 struct dfs_fault *ret_fault);
+
 /* Changes the mode, owner or time of a file, link or directory, without creating a version. "a/" selects the directory,
  * as in dfs_stat. */
 enum dfs_status dfs_set_attributes(struct dfs *dfs, const char *path, const struct dfs_attributes *attributes,
@@ -479,6 +517,28 @@ enum dfs_status dfs_set_attributes(struct dfs *dfs, const char *path, const stru
  */
 enum dfs_status dfs_rename(struct dfs *dfs, const char *path, const char *to_path, bool if_absent,
                            struct dfs_fault *ret_fault);
+
+/* Atomically exchanges two existing paths, which may be of different kinds. */
+enum dfs_status dfs_exchange(struct dfs *dfs, const char *path, const char *other_path, struct dfs_fault *ret_fault);
+
+/*
+ * Extended attributes of a regular file or a directory ("a/", as in dfs_stat). Unlike properties, they carry over to
+ * new versions and hold arbitrary bytes. Names start with "user.". A file can have 32, with 4096 bytes in total.
+ *
+ * dfs_get_xattr    copies the value and returns its length. With `room` 0, it only returns the length.
+ * dfs_list_xattrs  does the same for all names, each of which ends in a NUL.
+ * dfs_set_xattr    sets or removes one. DFS_XATTR_CREATE and DFS_XATTR_REPLACE work as in setxattr.
+ *
+ * DFS_NO_XATTR, DFS_EXISTS   the attribute is missing, or already exists.
+ * DFS_TOO_LARGE              the buffer is too small, or the name exceeds 255 bytes.
+ * DFS_NO_SPACE               the file's limit would be exceeded.
+ */
+enum dfs_status dfs_get_xattr(struct dfs *dfs, const char *path, const char *name, void *value, size_t room,
+                              size_t *ret_count, struct dfs_fault *ret_fault);
+enum dfs_status dfs_list_xattrs(struct dfs *dfs, const char *path, char *names, size_t room, size_t *ret_count,
+                                struct dfs_fault *ret_fault);
+enum dfs_status dfs_set_xattr(struct dfs *dfs, const char *path, const char *name, const void *value, size_t count,
+                              enum dfs_xattr_action action, struct dfs_fault *ret_fault);
 
 /* Properties are user-defined strings attached to a file, such as "image/jpeg" under the name "content-type". They
  * belong to one version, and a new version starts with none. A version can have 32, with 4096 bytes in total. */
@@ -516,7 +576,7 @@ enum dfs_status dfs_space(struct dfs *dfs, struct dfs_space *ret_space, struct d
 struct dfs_result {
     struct dfs_fault fault;
     struct dfs_entry entry; /* after a move, removal or restore, only `version` is set */
-    uint64_t count;         /* bytes that were read */
+    uint64_t count;         /* bytes that were read, or the offset that dfs_start_seek found */
     struct dfs_page *page;  /* for listings. To keep it, set this field to NULL and free the page later */
     struct dfs_space space;
     uint8_t file_id[16];   /* of the uploaded or downloaded file, as shown by `dfs stat` */
@@ -575,6 +635,19 @@ uint64_t dfs_start_rename(struct dfs *dfs, const char *path, const char *to_path
 uint64_t dfs_start_get_properties(struct dfs *dfs, const char *path, uint64_t version, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_set_properties(struct dfs *dfs, const char *path, const struct dfs_property *properties,
                                   size_t count, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_make_hard_link(struct dfs *dfs, const char *path, const char *new_path, dfs_done *done,
+                                  void *done_ctx);
+uint64_t dfs_start_make_special(struct dfs *dfs, const char *path, enum dfs_kind kind,
+                                const struct dfs_attributes *attributes, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_exchange(struct dfs *dfs, const char *path, const char *other_path, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_get_xattr(struct dfs *dfs, const char *path, const char *name, void *value, size_t room,
+                             dfs_done *done, void *done_ctx);
+uint64_t dfs_start_list_xattrs(struct dfs *dfs, const char *path, char *names, size_t room, dfs_done *done,
+                               void *done_ctx);
+uint64_t dfs_start_set_xattr(struct dfs *dfs, const char *path, const char *name, const void *value, size_t count,
+                             enum dfs_xattr_action action, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_punch_hole(struct dfs_file *file, uint64_t offset, uint64_t length, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_seek(struct dfs_file *file, uint64_t offset, enum dfs_seek_to to, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_space(struct dfs *dfs, dfs_done *done, void *done_ctx);
 
 /* Aborts a call with DFS_ABORTED, unless it completes first. Its change may already have been applied. IDs of completed

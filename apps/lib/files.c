@@ -2,6 +2,7 @@
 #include "apps/lib/inside.h"
 
 #include "core/base/mem.h"
+#include "net_real/sparse.h"
 
 #include <errno.h>
 #include <string.h>
@@ -154,12 +155,49 @@ static uint64_t put_start(struct lib_call *call, uint64_t bytes)
     return lib_call_start(call);
 }
 
+/* The cluster has no extents. */
+static bool put_holes_as_zeros(struct lib_call *call, const struct dfs_client_result **result)
+{
+    struct dfs_client_put *put = &call->argument.put;
+
+    if (!put->is_patch || (*result)->status != DFS_REFUSED)
+        return false;
+    dfs_local_source_read_holes(dfs_real_local(call->dfs->real), call->local);
+    put->size_bytes = put->edit.least_bytes;
+    put->edit.least_bytes = 0;
+    put->is_patch = false;
+    put->patches_count = 0;
+    call->dfs->has_filled_holes = true;
+    return true;
+}
+
+/* Returns how many bytes of the file must be sent. */
+static uint64_t put_skip_holes(struct lib_call *call, uint64_t size_bytes)
+{
+    const struct dfs_sparse *sparse =
+        dfs_local_source_skip_holes(dfs_real_local(call->dfs->real), call->local, DFS_PATCHES_MAX);
+    struct dfs_client_put *put = &call->argument.put;
+
+    if (sparse == NULL)
+        return size_bytes;
+    struct dfs_w_patch *patches = dfs_alloc_zero_array(sparse->count + 1, sizeof *patches);
+
+    for (size_t i = 0; i < sparse->count; i++)
+        patches[i] = (struct dfs_w_patch){sparse->ranges[i].from, sparse->ranges[i].to, DFS_PATCH_UPLOAD};
+    put->is_patch = true;
+    put->patches = call->request = patches;
+    put->patches_count = (uint32_t)sparse->count;
+    put->edit.least_bytes = size_bytes;
+    call->next = put_holes_as_zeros;
+    return sparse->data_bytes;
+}
+
 static uint64_t put_local_start(struct lib_call *call, const char *name, const struct dfs_local_info *info)
 {
     call->local_name = lib_copy_text(name);
     if (!is_refused(call) && call->is_growing)
         dfs_local_source_grows(dfs_real_local(call->dfs->real), call->local);
-    return put_start(call, info->seekable ? info->bytes : DFS_SIZE_UNKNOWN);
+    return put_start(call, info->seekable ? put_skip_holes(call, info->bytes) : DFS_SIZE_UNKNOWN);
 }
 
 uint64_t dfs_start_put_file(struct dfs *dfs, const char *local, const char *path, const struct dfs_put_options *how,
@@ -307,7 +345,8 @@ uint64_t dfs_start_get_file(struct dfs *dfs, const char *path, const char *local
     note_local(call, dfs_local_sink_file(dfs_real_local(dfs->real), local, call->is_synced, words, &call->local),
                words);
     call->local_name = lib_copy_text(local);
-    return get_start(call, is_special(local));
+    call->argument.get.skips_holes = !is_special(local);
+    return get_start(call, !call->argument.get.skips_holes);
 }
 
 uint64_t lib_start_get_descriptor(struct dfs *dfs, const char *path, int descriptor, const char *name,

@@ -109,6 +109,31 @@ uint64_t dfs_start_make_link(struct dfs *dfs, const char *path, const char *targ
     return lib_call_start(call);
 }
 
+uint64_t dfs_start_make_hard_link(struct dfs *dfs, const char *path, const char *new_path, dfs_done *done,
+                                  void *done_ctx)
+{
+    struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_LINK, path, new_path, done, done_ctx);
+
+    call->argument.link =
+        (struct dfs_m_link){.path = dfs_text_of(call->texts[0]), .to_path = dfs_text_of(call->texts[1])};
+    return lib_call_start(call);
+}
+
+uint64_t dfs_start_make_special(struct dfs *dfs, const char *path, enum dfs_kind kind,
+                                const struct dfs_attributes *attributes, dfs_done *done, void *done_ctx)
+{
+    struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_MAKE_SPECIAL, path, NULL, done, done_ctx);
+    struct dfs_m_make_special make = {.path = dfs_text_of(call->texts[0]), .kind = (uint8_t)kind};
+    uint32_t sets;
+
+    if (!lib_take_attributes(attributes, LIB_MODE_FILE, &sets, &make.attributes))
+        lib_call_refuse(call, DFS_BAD_USAGE, "dfs_make_special: invalid `attributes`; check their `size` and `mode`");
+    if (kind != DFS_KIND_FIFO && kind != DFS_KIND_SOCKET)
+        lib_call_refuse(call, DFS_BAD_USAGE, "dfs_make_special: `kind` must be DFS_KIND_FIFO or DFS_KIND_SOCKET");
+    call->argument.make_special = make;
+    return lib_call_start(call);
+}
+
 enum dfs_status dfs_make_folder(struct dfs *dfs, const char *path, bool parents,
                                 const struct dfs_attributes *attributes, struct dfs_entry *ret_entry,
                                 struct dfs_fault *ret_fault)
@@ -128,6 +153,27 @@ enum dfs_status dfs_make_link(struct dfs *dfs, const char *path, const char *tar
 
     if (lib_wait_begin(&wait, dfs))
         (void)dfs_start_make_link(dfs, path, target, attributes, lib_wake, &wait);
+    return lib_wait_end(&wait, ret_entry, NULL, NULL, ret_fault);
+}
+
+enum dfs_status dfs_make_hard_link(struct dfs *dfs, const char *path, const char *new_path, struct dfs_entry *ret_entry,
+                                   struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, dfs))
+        (void)dfs_start_make_hard_link(dfs, path, new_path, lib_wake, &wait);
+    return lib_wait_end(&wait, ret_entry, NULL, NULL, ret_fault);
+}
+
+enum dfs_status dfs_make_special(struct dfs *dfs, const char *path, enum dfs_kind kind,
+                                 const struct dfs_attributes *attributes, struct dfs_entry *ret_entry,
+                                 struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, dfs))
+        (void)dfs_start_make_special(dfs, path, kind, attributes, lib_wake, &wait);
     return lib_wait_end(&wait, ret_entry, NULL, NULL, ret_fault);
 }
 
@@ -212,6 +258,15 @@ uint64_t dfs_start_rename(struct dfs *dfs, const char *path, const char *to_path
     return lib_call_start(call);
 }
 
+uint64_t dfs_start_exchange(struct dfs *dfs, const char *path, const char *other_path, dfs_done *done, void *done_ctx)
+{
+    struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_EXCHANGE, path, other_path, done, done_ctx);
+
+    call->argument.exchange =
+        (struct dfs_m_exchange){.path = dfs_text_of(call->texts[0]), .to_path = dfs_text_of(call->texts[1])};
+    return lib_call_start(call);
+}
+
 enum dfs_status dfs_remove_folder(struct dfs *dfs, const char *path, struct dfs_fault *ret_fault)
 {
     struct lib_wait wait;
@@ -238,6 +293,15 @@ enum dfs_status dfs_rename(struct dfs *dfs, const char *path, const char *to_pat
 
     if (lib_wait_begin(&wait, dfs))
         (void)dfs_start_rename(dfs, path, to_path, if_absent, lib_wake, &wait);
+    return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
+}
+
+enum dfs_status dfs_exchange(struct dfs *dfs, const char *path, const char *other_path, struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, dfs))
+        (void)dfs_start_exchange(dfs, path, other_path, lib_wake, &wait);
     return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
 }
 

@@ -53,6 +53,7 @@ struct dfs {
     char *profile;                       /* NULL: no token is kept */
     char token[DFS_TOKEN_BYTES_MAX + 1]; /* as it stands there */
     bool has_worked;                     /* some call has succeeded, so there is a good token */
+    bool has_filled_holes;               /* a sparse file was uploaded in full, because the cluster lacks extents */
     struct dfs_list running;             /* calls that the machine has not answered */
     struct dfs_list answered;            /* calls that it has, and those that it never gets */
     struct dfs_list lent;                /* answered ones whose `read` or `write` still runs */
@@ -99,9 +100,10 @@ struct lib_call {
         struct dfs_files_read files_read;
         struct dfs_files_write files_write;
         struct dfs_files_set files_set;
+        struct dfs_files_seek files_seek;
     } argument;
     char *texts[3]; /* which `argument` points to */
-    void *request;  /* the same: a dfs_message_copy, for a request with lists */
+    void *request;  /* the same, for lists and encoded fields */
     /* NULL: the first answer ends the call. Otherwise true: `code` and `argument` have another question. It may also put another result in place. */
     bool (*next)(struct lib_call *call, const struct dfs_client_result **result);
     bool asks_again; /* that question is still to be asked */
@@ -123,6 +125,7 @@ struct lib_call {
     atomic_bool is_answered; /* nobody wants more bytes of `read` */
     bool is_growing;
     bool is_synced;
+    bool lists_xattrs;
     bool keeps_attributes; /* the local file gets those of the cluster's */
     dfs_reader *read;
     dfs_writer *write;
@@ -159,14 +162,17 @@ bool lib_take_attributes(const struct dfs_attributes *attributes, uint32_t mode,
 /* Fills in the result of a call that has succeeded, from the message that metadata sent. */
 void lib_take_message(struct lib_call *call, const struct dfs_client_result *from);
 
+void lib_take_xattrs(struct lib_call *call, const struct dfs_m_xattrs_done *done);
+
 /* To be freed with dfs_properties_free. */
 struct dfs_properties *lib_properties(const struct dfs_m_properties_done *m);
 
 /* Copies a text and its end. Returns what follows in the buffer. */
 char *lib_put_text(char *at, const struct dfs_text *text);
 
-/* The entry without its path and target. */
-struct dfs_entry lib_entry(const struct dfs_w_item *item);
+/* The entry without its path and target. `state` may be NULL. */
+struct dfs_entry lib_entry(const struct dfs_w_item *item, const struct dfs_w_state *state);
+struct dfs_entry lib_result_entry(const struct dfs_client_result *result); /* which has an item */
 
 /* Copies the options that this version knows; the others stay zero. false: the program has not set `size`. `how` NULL: no options. */
 bool lib_take_options(void *ret_options, size_t known_bytes, const void *how);

@@ -1,6 +1,18 @@
 /* Requests about names: one question to metadata, one answer. */
 #include "apps/lib/lib.h"
 
+#include "core/base/escape.h"
+
+enum dfs_status dfs_escape(const char *local, char *path)
+{
+    return dfs_path_escape(local, path) ? DFS_OK : DFS_TOO_LARGE;
+}
+
+char *dfs_unescape(char *path)
+{
+    return dfs_path_unescape(path);
+}
+
 /* A file and a folder may have the same path: then the file is meant. So after a folder was found, a file is looked for. Older metadata knows files only. */
 static bool look_on(struct lib_call *call, const struct dfs_client_result **result)
 {
@@ -15,7 +27,7 @@ static bool look_on(struct lib_call *call, const struct dfs_client_result **resu
         return true;
     }
     if (look->kind == DFS_KIND_ANY && (*result)->status == DFS_OK && (*result)->item->kind == DFS_KIND_FOLDER) {
-        call->result.entry = lib_entry((*result)->item);
+        call->result.entry = lib_result_entry(*result);
         look->kind = DFS_KIND_FILE;
         return true;
     }

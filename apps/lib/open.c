@@ -3,6 +3,7 @@
 
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -317,7 +318,10 @@ static bool on_attributes(struct lib_call *call, const struct dfs_files_result *
                                                 .gid = attributes->gid,
                                                 .modified_ns = attributes->modified_ns,
                                                 .changed_ns = attributes->changed_ns,
-                                                .entry = attributes->entry};
+                                                .entry = attributes->entry,
+                                                .hole_bytes = attributes->size_bytes -
+                                                              dfs_min(attributes->data_bytes, attributes->size_bytes),
+                                                .links = attributes->links};
     return end(call, from);
 }
 
@@ -341,6 +345,42 @@ uint64_t dfs_start_truncate(struct dfs_file *file, uint64_t size_bytes, dfs_done
         lib_call_refuse(call, DFS_BAD_USAGE, "the file is not open for writing");
     else if (size_bytes > INT64_MAX) /* the largest number means a size that is not known */
         lib_call_refuse(call, DFS_TOO_LARGE, NULL);
+    return lib_call_start(call);
+}
+
+uint64_t dfs_start_punch_hole(struct dfs_file *file, uint64_t offset, uint64_t length, dfs_done *done, void *done_ctx)
+{
+    struct lib_call *call = file_call_new(file, DFS_FILES_SET_ATTRIBUTES, done, done_ctx);
+    const uint64_t from = dfs_min(offset, INT64_MAX);
+
+    call->go = on_attributes;
+    call->argument.files_set = (struct dfs_files_set){.node = file->node,
+                                                      .handle = file->handle,
+                                                      .sets = DFS_FILES_SETS_SIZE,
+                                                      .only_extends = true,
+                                                      .zeros = {from, from + dfs_min(length, INT64_MAX - from)}};
+    if (!file->writes)
+        lib_call_refuse(call, DFS_BAD_USAGE, "the file is not open for writing");
+    return lib_call_start(call);
+}
+
+static bool on_seek(struct lib_call *call, const struct dfs_files_result *from)
+{
+    if (from->status == DFS_OK && from->count == DFS_SIZE_UNKNOWN)
+        return refuse(call, DFS_NOT_FOUND, "the file has no data at or after this offset");
+    call->result.count = from->count;
+    return end(call, from);
+}
+
+uint64_t dfs_start_seek(struct dfs_file *file, uint64_t offset, enum dfs_seek_to to, dfs_done *done, void *done_ctx)
+{
+    struct lib_call *call = file_call_new(file, DFS_FILES_SEEK, done, done_ctx);
+
+    call->go = on_seek;
+    call->argument.files_seek =
+        (struct dfs_files_seek){.handle = file->handle, .offset = offset, .wants_hole = to == DFS_SEEK_HOLE};
+    if (to != DFS_SEEK_DATA && to != DFS_SEEK_HOLE)
+        lib_call_refuse(call, DFS_BAD_USAGE, "dfs_seek: `to` must be DFS_SEEK_DATA or DFS_SEEK_HOLE");
     return lib_call_start(call);
 }
 
@@ -441,6 +481,27 @@ enum dfs_status dfs_truncate(struct dfs_file *file, uint64_t size_bytes, struct 
     if (lib_wait_begin(&wait, file->dfs))
         (void)dfs_start_truncate(file, size_bytes, lib_wake, &wait);
     return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
+}
+
+enum dfs_status dfs_punch_hole(struct dfs_file *file, uint64_t offset, uint64_t length, struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, file->dfs))
+        (void)dfs_start_punch_hole(file, offset, length, lib_wake, &wait);
+    return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
+}
+
+enum dfs_status dfs_seek(struct dfs_file *file, uint64_t offset, enum dfs_seek_to to, uint64_t *ret_offset,
+                         struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, file->dfs))
+        (void)dfs_start_seek(file, offset, to, lib_wake, &wait);
+    if (lib_wait_end(&wait, NULL, NULL, NULL, ret_fault) == DFS_OK && ret_offset != NULL)
+        *ret_offset = wait.result.count;
+    return wait.result.fault.status;
 }
 
 enum dfs_status dfs_sync(struct dfs_file *file, struct dfs_fault *ret_fault)

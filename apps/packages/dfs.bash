@@ -7,6 +7,8 @@ _dfs() {
         COMPREPLY=($(compgen -W "$(dfs --help 2>/dev/null | sed -n 's/^  \([a-z]*\) .*/\1/p')" -- "$word"))
     elif [[ $word == -* ]]; then
         COMPREPLY=($(compgen -W "$(dfs "$command" --help 2>/dev/null | grep -o -- '--[a-z-]*' | sort -u)" -- "$word"))
+    elif [ "$command" = features ]; then
+        COMPREPLY=($(compgen -W enable -- "$word"))
     elif [[ " ls stat get mkdir rmdir mv ln rm restore versions touch chmod chown set fsck explain " == *" $command "* ]]; then
         _dfs_paths "$word"
     fi

@@ -5,7 +5,7 @@ import json
 import os
 import resource
 import signal
-import socket
+import stat
 import subprocess
 import sys
 import threading
@@ -133,18 +133,15 @@ def trees(cluster):
     expect(cluster.good("get", "by-link/sub/a", "-") == b"a", "a link that was given is not followed")
 
     os.symlink("sub/a", os.path.join(tree, "shortcut"))
-    os.mkfifo(os.path.join(tree, "pipe"))
-    with socket.socket(socket.AF_UNIX) as listener:
-        listener.bind(os.path.join(tree, "socket"))
+    os.mknod(os.path.join(tree, "device"), stat.S_IFCHR | 0o600, 0)  # this number needs no privileges
     code, _, err = cluster.dfs("put", "-r", tree, "partly")
-    expect(code == 1 and b"1 stored, 2 not stored (2 pipes, sockets or devices" in err, f"what is passed over: {code}: {err.decode()}")
-    expect(all(name in err for name in (b"/pipe: a pipe", b"/socket: a socket")), f"not named: {err.decode()}")
+    expect(code == 1 and b"1 stored, 1 not stored (1 devices" in err, f"what is passed over: {code}: {err.decode()}")
+    expect(b"/device: a device" in err, f"not named: {err.decode()}")
     expect(cluster.json("stat", "partly/shortcut")["target"] == "sub/a", "a link is stored as a link")
 
-    write(os.path.join(tree, "two\nlines"), b"x")
-    write(os.path.join(os.fsencode(tree), b"latin-\xe4"), b"x")
+    write(os.path.join(tree, "\n" * 255), b"x")
     code, _, err = cluster.dfs("put", "-r", tree, "names")
-    expect(code == 3 and b"1 stored, 4 not stored (2 failed, 2 pipes" in err, f"names that cannot be stored: {code}: {err.decode()}")
+    expect(code == 3 and b"1 stored, 2 not stored (1 failed" in err, f"too long once escaped: {code}: {err.decode()}")
 
     os.mkdir(cluster.file("hollow"))
     cluster.good("put", "-r", cluster.file("hollow"), "hollow")

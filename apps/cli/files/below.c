@@ -142,7 +142,7 @@ static void take_top(void *ctx, const struct dfs_client_result *result)
     struct below *below = ctx;
 
     if (result->status == DFS_OK && result->item != NULL)
-        below->top = lib_entry(result->item);
+        below->top = lib_result_entry(result);
 }
 
 int below_read_folder(struct cli_session *session, const char *folder, struct below *ret_below)

@@ -204,15 +204,10 @@ int cli_touch(int argc, char **argv)
 
     cli_options_init(cli, "touch", touch_list, sizeof touch_list / sizeof touch_list[0]);
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        uint64_t ms = 0;
-
-        rc = at == TOUCH_DATE ? cli_read_time(cli, "date", &ms) : -1;
+        rc = at == TOUCH_DATE ? cli_read_mtime(cli, "date", &change.attributes.modified_ns) : -1;
         if (rc >= 0)
             return rc;
-        if (at == TOUCH_DATE)
-            change.attributes.modified_ns = ms * 1000000;
-        else
-            change.only_existing = true;
+        change.only_existing = change.only_existing || at == TOUCH_NO_CREATE;
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);

@@ -28,15 +28,14 @@ static void print_long(const struct dfs_entry *entry, const char *path)
     char size[CLI_SIZE_BYTES];
     char when[CLI_TIME_BYTES];
     char target[CLI_SHOWN_BYTES];
-    const uint64_t modified_ms = entry->entry != 0 ? entry->modified_ns / 1000000 : entry->modified_ms;
+    const char *modified = entry->entry != 0 ? cli_mtime(entry->modified_ns, when) : cli_time(entry->modified_ms, when);
 
     (void)printf("%-10s  %-12s  ", entry_mode(entry, mode), entry_owner(entry, owner));
     if (entry->is_folder)
-        (void)printf("%10s  %-19s  %8s  %6s  %s\n", "-", cli_time(modified_ms, when), "-", "-", path);
+        (void)printf("%10s  %-19s  %8s  %6s  %s\n", "-", modified, "-", "-", path);
     else
-        (void)printf("%10s  %-19s  %8llu  %6u  %s%s%s\n", cli_size(entry->size_bytes, size),
-                     cli_time(modified_ms, when), (unsigned long long)entry->version, entry->blocks, path,
-                     entry->target != NULL ? " -> " : "",
+        (void)printf("%10s  %-19s  %8llu  %6u  %s%s%s\n", cli_size(entry->size_bytes, size), modified,
+                     (unsigned long long)entry->version, entry->blocks, path, entry->target != NULL ? " -> " : "",
                      entry->target != NULL ? cli_shown(entry->target, target) : "");
 }
 

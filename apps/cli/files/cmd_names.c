@@ -99,16 +99,14 @@ int cli_rmdir(int argc, char **argv)
 
 enum { LN_SYMBOLIC, LN_FORCE };
 static const struct dfs_option ln_list[] = {
-    [LN_SYMBOLIC] = {"symbolic", 's', NULL, "create a symbolic link (required: hard links are not supported)"},
+    [LN_SYMBOLIC] = {"symbolic", 's', NULL, "create a symbolic link instead of a hard link"},
     [LN_FORCE] = {"force", 'f', NULL, "replace an existing file or link"},
     CLI_OPTIONS,
 };
 
 int cli_ln(int argc, char **argv)
 {
-    const struct dfs_attributes owner = entry_new(0777);
-    bool is_symbolic = false;
-    bool replaces = false;
+    struct link_spec link = {.type = LINK_HARD, .attributes = entry_new(0777)};
     char path[PATHS_TARGET_BYTES];
     char what[PATHS_TARGET_BYTES + 8];
     struct cli_session session;
@@ -119,30 +117,33 @@ int cli_ln(int argc, char **argv)
 
     cli_options_init(&cli, "ln", ln_list, sizeof ln_list / sizeof ln_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        is_symbolic = is_symbolic || at == LN_SYMBOLIC;
-        replaces = replaces || at == LN_FORCE;
+        link.type = at == LN_SYMBOLIC ? LINK_SYMBOLIC : link.type;
+        link.replaces = link.replaces || at == LN_FORCE;
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    if (!is_symbolic)
-        return cli_bad_usage(&cli, "hard links are not supported; use -s to create a symbolic link");
     rc = cli_check_arguments(&cli, 2, 2, cli.options.arguments_count == 0 ? "argument TARGET" : "argument PATH");
+    if (rc >= 0)
+        return rc;
+    link.target = cli.options.arguments[0];
+    if (link.type == LINK_HARD)
+        rc = cli_take_path(&cli, link.target, &link.target);
     if (rc < 0)
-        rc = paths_target(&cli, cli.options.arguments[1], cli.options.arguments[0], path);
+        rc = paths_target(&cli, cli.options.arguments[1], link.target, path);
     if (rc >= 0)
         return rc;
     (void)snprintf(what, sizeof what, "LINK %s", path);
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != 0)
         return rc;
-    link_start(&session, path, cli.options.arguments[0], &owner, replaces, &job);
+    link_start(session.dfs, path, &link, cli_job_done, &job);
     cli_session_wait(&session, &job);
-    if (job.result.fault.status == DFS_EXISTS && !replaces)
+    if (job.result.fault.status == DFS_EXISTS && !link.replaces)
         (void)snprintf(job.result.fault.words, sizeof job.result.fault.words,
                        "the path already exists; use -f to replace it");
     rc = cli_session_end(&session, &job, what);
     if (rc == 0 && cli.json) {
-        job.result.entry.target = cli.options.arguments[0];
+        job.result.entry.target = link.type == LINK_SYMBOLIC ? link.target : NULL;
         cli_print_json_line(entry_json(path, &job.result.entry));
     }
     cli_session_close(&session);

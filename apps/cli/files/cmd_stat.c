@@ -2,6 +2,7 @@
 #include "apps/cli/files/entry.h"
 #include "apps/cli/files/older_versions.h"
 #include "apps/cli/admin/servers.h"
+#include "apps/cli/files/xattrs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -125,11 +126,17 @@ static void print_attributes(const struct dfs_entry *entry)
     char owner[ENTRY_OWNER_BYTES];
     char when[CLI_TIME_BYTES];
     char target[CLI_SHOWN_BYTES];
+    char size[2][CLI_SIZE_BYTES];
 
     if (entry->entry == 0)
         return;
     (void)printf("  mode     %s, owner %s\n  modified %s\n", entry_mode(entry, mode), entry_owner(entry, owner),
-                 cli_time(entry->modified_ns / 1000000, when));
+                 cli_mtime(entry->modified_ns, when));
+    if (entry->links > 1)
+        (void)printf("  links    %u\n", entry->links);
+    if (entry->has_extents)
+        (void)printf("  extents  %s of data, %s in holes\n", cli_size(entry->size_bytes - entry->hole_bytes, size[0]),
+                     cli_size(entry->hole_bytes, size[1]));
     if (entry->target != NULL)
         (void)printf("  leads to %s\n", cli_shown(entry->target, target));
 }
@@ -186,6 +193,7 @@ static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *serv
     print_sealing(stat);
     print_attributes(entry);
     print_properties(stat);
+    xattrs_print(stat);
     json_array_foreach(json_object_get(stat, "blocks"), i, block)
     {
         char label[CLI_LABEL_BYTES];
@@ -215,6 +223,8 @@ static int stat_file(struct cli_session *session, const struct cli_options *cli,
         rc = cli_session_do(session, what, DFS_CLIENT_STAT, &path, take_stat, &of);
     } while (rc == 0 && of.blocks_seen > path.first_block && of.blocks_seen < of.blocks_total &&
              session->interrupts == 0);
+    if (rc == 0)
+        rc = xattrs_add_json(session, what, typed, entry, of.json);
     if (rc != 0) {
         json_decref(of.json);
         return rc;
@@ -232,22 +242,26 @@ static int stat_file(struct cli_session *session, const struct cli_options *cli,
     return 0;
 }
 
-/* A folder or a link has no blocks. */
-static void show_entry(const struct cli_options *cli, const char *path, const struct dfs_entry *entry)
+/* Only regular files have blocks. */
+static int show_entry(struct cli_session *session, const struct cli_options *cli, const char *what, const char *path,
+                      const struct dfs_entry *entry)
 {
     const size_t bytes = strlen(path);
     char shown[CLI_SHOWN_BYTES];
-    json_t *object;
+    json_t *object = entry_json(path, entry);
+    const int rc = xattrs_add_json(session, what, path, entry, object);
 
-    if (!cli->json) {
+    (void)json_object_set_new(object, "blocks", json_array());
+    if (rc == 0 && cli->json) {
+        cli_print_json(json_incref(object));
+    } else if (rc == 0) {
         (void)printf("%s%s\n", cli_shown(path, shown),
                      entry->is_folder && (bytes == 0 || path[bytes - 1] != '/') ? "/" : "");
         print_attributes(entry);
-        return;
+        xattrs_print(object);
     }
-    object = entry_json(path, entry);
-    (void)json_object_set_new(object, "blocks", json_array());
-    cli_print_json(object);
+    json_decref(object);
+    return rc;
 }
 
 int cli_stat(int argc, char **argv)
@@ -283,8 +297,8 @@ int cli_stat(int argc, char **argv)
         known.job.id = dfs_start_stat(session.dfs, typed, 0, take_known, &known);
         rc = cli_session_end(&session, &known.job, what);
     }
-    if (rc == 0 && (entry->kind == DFS_KIND_FOLDER || entry->kind == DFS_KIND_LINK))
-        show_entry(&cli, typed, entry);
+    if (rc == 0 && version == 0 && entry_kind(entry) != DFS_KIND_FILE)
+        rc = show_entry(&session, &cli, what, typed, entry);
     else if (rc == 0)
         rc = stat_file(&session, &cli, what, typed, version, entry);
     cli_session_close(&session);

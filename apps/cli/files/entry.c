@@ -9,8 +9,24 @@
 #include <string.h>
 #include <unistd.h>
 
-static const char *const kinds[] = {
-    [DFS_KIND_ANY] = "", [DFS_KIND_FILE] = "file", [DFS_KIND_FOLDER] = "folder", [DFS_KIND_LINK] = "link"};
+static const struct {
+    const char *name;
+    char letter;
+} kinds[] = {
+    [DFS_KIND_ANY] = {"", '-'},      [DFS_KIND_FILE] = {"file", '-'}, [DFS_KIND_FOLDER] = {"folder", 'd'},
+    [DFS_KIND_LINK] = {"link", 'l'}, [DFS_KIND_FIFO] = {"fifo", 'p'}, [DFS_KIND_SOCKET] = {"socket", 's'},
+};
+_Static_assert(sizeof kinds / sizeof kinds[0] == DFS_KIND_LAST + 1, "every kind needs a name and a letter");
+
+enum dfs_kind entry_kind(const struct dfs_entry *entry)
+{
+    return (enum dfs_kind)(entry->special != 0 ? entry->special : entry->kind);
+}
+
+const char *entry_kind_name(const struct dfs_entry *entry)
+{
+    return kinds[entry_kind(entry)].name;
+}
 
 struct dfs_attributes entry_new(uint32_t mode)
 {
@@ -29,10 +45,7 @@ const char *entry_mode(const struct dfs_entry *entry, char ret_text[ENTRY_MODE_B
 
     if (entry->entry == 0)
         return "-";
-    (void)snprintf(ret_text, ENTRY_MODE_BYTES, "%c%s",
-                   entry->kind == DFS_KIND_FOLDER ? 'd'
-                   : entry->kind == DFS_KIND_LINK ? 'l'
-                                                  : '-',
+    (void)snprintf(ret_text, ENTRY_MODE_BYTES, "%c%s", kinds[entry_kind(entry)].letter,
                    dfs_mode_print(entry->mode, bits));
     return ret_text;
 }
@@ -106,13 +119,19 @@ void entry_add_attributes(json_t *object, const struct dfs_entry *entry)
     if (entry->entry == 0)
         return;
     (void)snprintf(mode, sizeof mode, "%04o", entry->mode);
-    (void)json_object_set_new(object, "kind", json_string(kinds[entry->kind <= DFS_KIND_LINK ? entry->kind : 0]));
+    (void)json_object_set_new(object, "kind", json_string(entry_kind_name(entry)));
     (void)json_object_set_new(object, "mode", json_string(mode));
     (void)json_object_set_new(object, "uid", owner_json(entry->uid));
     (void)json_object_set_new(object, "gid", owner_json(entry->gid));
     (void)json_object_set_new(object, "modified_ns", cli_json_number(entry->modified_ns));
     (void)json_object_set_new(object, "changed_ns", cli_json_number(entry->changed_ns));
     (void)json_object_set_new(object, "entry", cli_json_number(entry->entry));
+    if (entry->links > 0 && !entry->is_folder)
+        (void)json_object_set_new(object, "links", cli_json_number(entry->links));
+    if (entry->links > 0 && entry_kind(entry) == DFS_KIND_FILE) {
+        (void)json_object_set_new(object, "hole_bytes", cli_json_number(entry->hole_bytes));
+        (void)json_object_set_new(object, "extents", json_boolean(entry->has_extents));
+    }
     if (entry->target != NULL)
         (void)json_object_set_new(object, "target", json_string(entry->target));
 }

@@ -7,6 +7,10 @@
 /* Of what this user makes: he owns it, and umask takes its bits from `mode`. */
 struct dfs_attributes entry_new(uint32_t mode);
 
+/* Unlike entry->kind, this tells FIFOs and sockets from files. */
+enum dfs_kind entry_kind(const struct dfs_entry *entry);
+const char *entry_kind_name(const struct dfs_entry *entry); /* as in JSON */
+
 /* "drwxr-xr-x"; "-" when metadata is older and does not know it. */
 #define ENTRY_MODE_BYTES 12
 const char *entry_mode(const struct dfs_entry *entry, char ret_text[ENTRY_MODE_BYTES]);

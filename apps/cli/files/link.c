@@ -1,5 +1,6 @@
 #include "apps/cli/files/link.h"
 
+#include "apps/lib/inside.h"
 #include "core/base/mem.h"
 #include "net_real/os.h"
 
@@ -9,66 +10,84 @@
 struct link {
     struct dfs *dfs;
     struct cli_job *job;
-    struct dfs_attributes attributes;
-    bool replaces;
-    char path[DFS_PATH_BYTES_MAX + 2]; /* too long ones are cut, and refused all the same */
-    char target[DFS_TARGET_BYTES + 2];
-    char beside[DFS_PATH_BYTES_MAX + 32]; /* where the new link is made that replaces the old one */
-    struct dfs_fault why;                 /* the reason when it cannot */
+    dfs_done *done;
+    struct link_spec spec;
+    char *path;
+    char *target;
+    char beside[DFS_PATH_BYTES_MAX + 32]; /* the temporary name of a replacement */
+    uint64_t existing;                    /* the entry at `path` */
+    struct dfs_result result;             /* of creating the replacement */
 };
 
-static void made(void *ctx, struct dfs_result *result);
-
-static void make(struct link *link)
+static enum dfs_kind special_kind(const struct link *link)
 {
-    link->job->id = dfs_start_make_link(link->dfs, link->path, link->target, &link->attributes, made, link);
+    return link->spec.type == LINK_FIFO ? DFS_KIND_FIFO : DFS_KIND_SOCKET;
 }
 
-static void finish(struct link *take_link, struct dfs_result *result)
+static uint64_t make(struct link *link, const char *path, dfs_done *done)
 {
-    cli_job_done(take_link->job, result);
-    dfs_free(take_link);
+    switch (link->spec.type) {
+    case LINK_SYMBOLIC:
+        return dfs_start_make_link(link->dfs, path, link->target, &link->spec.attributes, done, link);
+    case LINK_HARD:
+        return dfs_start_make_hard_link(link->dfs, link->target, path, done, link);
+    case LINK_UPLOAD:
+        return dfs_start_put_file(link->dfs, link->target, path, &link->spec.how, done, link);
+    case LINK_FIFO:
+    case LINK_SOCKET:
+        break;
+    }
+    return dfs_start_make_special(link->dfs, path, special_kind(link), &link->spec.attributes, done, link);
 }
 
-static void is_set(void *ctx, struct dfs_result *result)
+static void finish(void *take_link, struct dfs_result *result)
 {
-    finish(ctx, result);
+    struct link *link = take_link;
+
+    link->done(link->job, result);
+    dfs_free(link->path);
+    dfs_free(link->target);
+    dfs_free(link);
 }
 
-/* The link is there. A new one has the time of now. */
-static void set_time(struct link *link, struct dfs_result *result)
+/* A new link has the current time, and one that was kept has its old attributes. */
+static void set_attributes(struct link *link, struct dfs_result *result)
 {
-    link->attributes.sets &= DFS_SETS_MODIFIED;
-    if (link->attributes.sets != 0)
-        link->job->id = dfs_start_set_attributes(link->dfs, link->path, &link->attributes, is_set, link);
+    struct dfs_attributes *attributes = &link->spec.attributes;
+
+    if (link->spec.type == LINK_SYMBOLIC)
+        attributes->sets &= DFS_SETS_MODIFIED;
+    if ((attributes->sets & DFS_SETS_MODIFIED) != 0)
+        link->job->id = dfs_start_set_attributes(link->dfs, link->path, attributes, finish, link);
     else
         finish(link, result);
 }
 
 static void cleaned(void *ctx, struct dfs_result *result)
 {
-    const struct link *link = ctx;
+    struct link *link = ctx;
 
-    result->fault = link->why;
-    finish(ctx, result);
+    result->fault = link->result.fault;
+    finish(link, result);
 }
 
 static void renamed(void *ctx, struct dfs_result *result)
 {
     struct link *link = ctx;
 
-    if (result->fault.status == DFS_OK) {
-        set_time(link, result);
-        return;
-    }
-    link->why = result->fault;
-    link->job->id = dfs_start_remove(link->dfs, link->beside, 0, cleaned, link);
+    link->result.fault = result->fault;
+    link->result.entry = result->entry;
+    if (result->fault.status == DFS_OK)
+        set_attributes(link, &link->result);
+    else
+        link->job->id = dfs_start_remove(link->dfs, link->beside, 0, cleaned, link);
 }
 
 static void made_beside(void *ctx, struct dfs_result *result)
 {
     struct link *link = ctx;
 
+    link->result = *result;
     if (result->fault.status == DFS_OK)
         link->job->id = dfs_start_rename(link->dfs, link->beside, link->path, false, renamed, link);
     else
@@ -84,7 +103,27 @@ static void replace(struct link *link)
     dfs_os_random(&random, sizeof random);
     (void)snprintf(link->beside, sizeof link->beside, "%.*s.link-%016llx",
                    slash != NULL ? (int)(slash + 1 - link->path) : 0, link->path, (unsigned long long)random);
-    link->job->id = dfs_start_make_link(link->dfs, link->beside, link->target, &link->attributes, made_beside, link);
+    link->job->id = make(link, link->beside, made_beside);
+}
+
+/* A rename between two names of one file does nothing, and would leave the temporary name behind. */
+static void target_looked(void *ctx, struct dfs_result *result)
+{
+    struct link *link = ctx;
+
+    if (result->fault.status != DFS_OK || result->entry.entry == link->existing)
+        finish(link, result);
+    else
+        replace(link);
+}
+
+static bool can_keep(const struct link *link, const struct dfs_entry *entry)
+{
+    if (entry->links > 1)
+        return false;
+    if (link->spec.type == LINK_SYMBOLIC)
+        return entry->target != NULL && strcmp(entry->target, link->target) == 0;
+    return entry->special == special_kind(link);
 }
 
 static void looked(void *ctx, struct dfs_result *result)
@@ -92,13 +131,17 @@ static void looked(void *ctx, struct dfs_result *result)
     struct link *link = ctx;
     const struct dfs_entry *entry = &result->entry;
 
+    link->existing = entry->entry;
     if (result->fault.status != DFS_OK) {
         finish(link, result);
     } else if (entry->is_folder) {
-        result->fault = (struct dfs_fault){.status = DFS_EXISTS, .words = "cannot replace a directory with a link"};
+        result->fault =
+            (struct dfs_fault){.status = DFS_EXISTS, .words = "cannot replace a directory with a link, FIFO or socket"};
         finish(link, result);
-    } else if (entry->target != NULL && strcmp(entry->target, link->target) == 0) {
-        set_time(link, result);
+    } else if (link->spec.type == LINK_HARD) {
+        link->job->id = dfs_start_stat(link->dfs, link->target, 0, target_looked, link);
+    } else if (can_keep(link, entry)) {
+        set_attributes(link, result);
     } else {
         replace(link);
     }
@@ -108,21 +151,26 @@ static void made(void *ctx, struct dfs_result *result)
 {
     struct link *link = ctx;
 
-    if (result->fault.status == DFS_EXISTS && link->replaces)
+    if (result->fault.status == DFS_EXISTS && link->spec.replaces)
         link->job->id = dfs_start_stat(link->dfs, link->path, 0, looked, link);
     else if (result->fault.status == DFS_OK)
-        set_time(link, result);
+        set_attributes(link, result);
     else
         finish(link, result);
 }
 
-void link_start(struct cli_session *session, const char *path, const char *target,
-                const struct dfs_attributes *attributes, bool replaces, struct cli_job *job)
+void link_start(struct dfs *dfs, const char *path, const struct link_spec *spec, dfs_done *done, struct cli_job *job)
 {
-    struct link *link = dfs_alloc_zero(sizeof *link);
+    struct link *link = dfs_alloc(sizeof *link);
 
-    *link = (struct link){.dfs = session->dfs, .job = job, .attributes = *attributes, .replaces = replaces};
-    (void)snprintf(link->path, sizeof link->path, "%s", path);
-    (void)snprintf(link->target, sizeof link->target, "%s", target);
-    make(link);
+    *link = (struct link){.dfs = dfs,
+                          .job = job,
+                          .done = done,
+                          .spec = *spec,
+                          .path = lib_copy_text(path),
+                          .target = lib_copy_text(spec->target)};
+    if (spec->type == LINK_UPLOAD)
+        replace(link);
+    else
+        job->id = make(link, link->path, made);
 }

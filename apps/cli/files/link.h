@@ -1,12 +1,21 @@
-/* link.h - makes a symbolic link, if wanted in place of what is there. */
+/* link.h - makes a name refer to a new or existing file, optionally in place of the one that it refers to now. */
 #ifndef DFS_APPS_CLI_LINK_H
 #define DFS_APPS_CLI_LINK_H
 
 #include "apps/cli/cli.h"
 
-/* Begins the job. It ends with EXISTS if something is there and `replaces` is not set, and always if that is a folder. A link that leads to the same place stays.
- * Of `attributes` owner and time count. */
-void link_start(struct cli_session *session, const char *path, const char *target,
-                const struct dfs_attributes *attributes, bool replaces, struct cli_job *job);
+enum link_type { LINK_SYMBOLIC, LINK_HARD, LINK_FIFO, LINK_SOCKET, LINK_UPLOAD };
+
+struct link_spec {
+    enum link_type type;
+    const char *target;               /* SYMBOLIC: any text. HARD: an existing path. UPLOAD: a local file. Copied */
+    struct dfs_attributes attributes; /* of a symbolic link, FIFO or socket */
+    struct dfs_put_options how;       /* UPLOAD, which always replaces */
+    bool replaces;
+};
+
+/* Calls `done` with the job as its context. EXISTS: the path exists and `replaces` is not set, or it is a directory.
+ * Replacing is atomic, and never changes the other names of the replaced file. An equal link is kept. */
+void link_start(struct dfs *dfs, const char *path, const struct link_spec *spec, dfs_done *done, struct cli_job *job);
 
 #endif

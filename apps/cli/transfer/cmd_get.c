@@ -1,13 +1,17 @@
 /* dfs get: files and folders of the cluster into local files, folders or standard output. */
+#include "apps/cli/transfer/copy_xattrs.h"
 #include "apps/cli/transfer/get_tree.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/tree.h"
 #include "apps/lib/inside.h"
 #include "core/base/assert.h"
+#include "core/base/escape.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -27,7 +31,7 @@ static const struct dfs_option get_list[] = {
 struct get {
     struct dfs_get_options how;
     bool recursive;
-    const char *folder; /* with --recursive: everything is written below it */
+    struct get_tree *tree; /* with --recursive */
     bool has_range;
     bool json;
 };
@@ -91,20 +95,42 @@ static int descriptor_of(const char *local)
     return -1;
 }
 
+/* Ends the job of a hard link with the result of the file's first name. */
+static void linked(struct transfer_job *job, bool syncs)
+{
+    const struct transfer_file *file = job->file;
+    struct dfs_result result = {.entry = {.version = file->first->version}, .count = file->bytes};
+    char *path = lib_copy_text(file->local);
+    const int directory = syncs ? open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (syncs && (directory < 0 || fsync(directory) != 0))
+        (void)lib_fault(&result.fault, DFS_IO, strerror(errno));
+    if (directory >= 0)
+        (void)close(directory);
+    dfs_free(path);
+    memcpy(result.file_id, file->first->file_id, sizeof result.file_id);
+    cli_job_done(&job->job, &result);
+}
+
 static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct get *get = ctx;
     const struct transfer_file *file = job->file;
-    const int descriptor = get->folder == NULL ? descriptor_of(file->local) : -1;
+    const int descriptor = get->tree == NULL ? descriptor_of(file->local) : -1;
     struct cli_job *call = &job->job;
     struct dfs_why why;
 
     (void)snprintf(job->what, sizeof job->what, "GET %s", file->path);
-    if (get->folder != NULL) {
-        const enum dfs_status status = dfs_tree_make_place(get->folder, file->local + strlen(get->folder) + 1, &why);
+    if (get->tree != NULL) {
+        const enum dfs_status status =
+            dfs_tree_make_place(get->tree->local, file->local + strlen(get->tree->local) + 1, &why);
 
         if (status != DFS_OK)
             return cli_fail(job->what, status, why.text);
+        if (get_tree_link(get->tree, file)) {
+            linked(job, get->how.sync);
+            return 0;
+        }
     }
     if (descriptor >= 0)
         call->id =
@@ -150,7 +176,7 @@ static int collect(const struct cli_options *cli, struct transfer *transfer)
         const char *path;
         const int bad = cli_take_path(cli, cli->options.arguments[i], &path);
         char *base = bad < 0 ? dfs_path_base(path) : NULL;
-        char *target = is_below && bad < 0 ? dfs_path_join(local, base) : NULL;
+        char *target = is_below && bad < 0 ? dfs_path_join(local, dfs_path_unescape(base)) : NULL;
 
         if (bad >= 0)
             return bad;
@@ -207,13 +233,17 @@ static int write_tree(struct get *get, struct cli_session *session, struct get_t
                                            {.why = "directories or links"}};
     int rc = 0;
 
-    get->folder = tree->local;
+    get->tree = tree;
     left_out[0].count = get_tree_files(&transfer, tree);
     get_tree_begin(tree);
     if (transfer.count > 0)
         rc = transfer_run(session, &transfer, start_file, file_done, get, !get->json);
     if (session->interrupts == 0)
-        left_out[1].count = get_tree_end(tree);
+        left_out[1].count = get_tree_end(tree, &transfer);
+    const int xattrs_rc = copy_xattrs_get(session, &tree->xattrs);
+
+    rc = xattrs_rc > rc ? xattrs_rc : rc;
+    get->tree = NULL;
     transfer_say_missing(&transfer, "get", "written", left_out, 2);
     transfer_close(&transfer);
     return left_out[0].count + left_out[1].count > 0 ? dfs_status_exit_code(DFS_IO) : rc;
@@ -247,6 +277,7 @@ static int get_folder(struct get *get, const struct cli_options *cli)
     if (rc != 0)
         return rc;
     rc = below_read_folder(&session, folder, &tree.below);
+    tree.below.top.path = folder;
     tree.above = folder[0] != '\0' ? strlen(folder) + 1 : 0;
     is_there = tree.below.top.kind == DFS_KIND_FOLDER || tree.below.count > 0;
     if (rc == 0 && is_there)

@@ -1,10 +1,12 @@
 /* dfs put: local files, directories or standard input into the cluster. */
 #include "apps/cli/files/entry.h"
+#include "apps/cli/files/link.h"
 #include "apps/cli/transfer/put_tree.h"
 #include "apps/cli/transfer/transfer.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/tree.h"
 #include "apps/lib/inside.h"
+#include "core/base/escape.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 
@@ -113,38 +115,59 @@ static char *under(const char *directory, const char *name)
     return dfs_conf_text_take(&text);
 }
 
+/* The same for a local name. One that is too long stays as it is, and fails when it is stored. */
+static char *escaped_under(const char *directory, const char *local_name)
+{
+    char name[DFS_PATH_BYTES_MAX + 1];
+
+    return under(directory, dfs_path_escape(local_name, name) ? name : local_name);
+}
+
 struct addition {
     struct put_tree *tree;
     struct transfer *transfer;
     const char *path; /* of the folder in the cluster */
 };
 
+static void add_name(const struct addition *addition, struct transfer *list, const char *local, const char *below,
+                     uint64_t bytes)
+{
+    char *name = escaped_under(addition->path, below);
+    struct transfer_file *file = transfer_add(list, local, name, bytes);
+    struct stat stat;
+
+    file->is_in_tree = true;
+    if (lstat(local, &stat) == 0 && stat.st_nlink > 1) {
+        file->inode[0] = stat.st_ino;
+        file->inode[1] = stat.st_dev;
+    }
+    dfs_free(name);
+}
+
 static void add_file(void *ctx, const char *local, const char *below, uint64_t bytes)
 {
     const struct addition *addition = ctx;
-    char *name = under(addition->path, below);
 
-    transfer_add(addition->transfer, local, name, bytes);
-    dfs_free(name);
+    add_name(addition, addition->transfer, local, below, bytes);
 }
 
 static void add_folder(void *ctx, const char *local, const char *below)
 {
     const struct addition *addition = ctx;
-    char *name = below[0] != '\0' ? under(addition->path, below) : under("", addition->path);
+    char *name = below[0] != '\0' ? escaped_under(addition->path, below) : under("", addition->path);
 
     if (name[0] != '\0') /* the topmost folder of the cluster is always there */
         transfer_add(below[0] != '\0' ? &addition->tree->folders : &addition->tree->given, local, name, 0);
+    else
+        addition->tree->is_new = false;
     dfs_free(name);
 }
 
 static void add_link(void *ctx, const char *local, const char *below)
 {
     const struct addition *addition = ctx;
-    char *name = under(addition->path, below);
 
-    transfer_add(&addition->tree->links, local, name, 0);
-    dfs_free(name);
+    add_name(addition, &addition->tree->links, local, below, 0);
 }
 
 static void say(const char *local, const char *words)
@@ -168,8 +191,12 @@ static void add_directory(struct put *put, struct transfer *transfer, const char
                           struct dfs_tree_count *count)
 {
     struct addition addition = {.tree = &put->tree, .transfer = transfer, .path = path};
-    const struct dfs_tree_visitor visitor = {
-        .file = add_file, .folder = add_folder, .link = add_link, .left_out = say_left_out, .ctx = &addition};
+    const struct dfs_tree_visitor visitor = {.file = add_file,
+                                             .folder = add_folder,
+                                             .link = add_link,
+                                             .special = add_link,
+                                             .left_out = say_left_out,
+                                             .ctx = &addition};
 
     dfs_tree_walk(local, &visitor, count);
 }
@@ -199,7 +226,7 @@ static int collect(struct put *put, const struct cli_options *cli, struct transf
         const char *local = cli->options.arguments[i];
         const bool is_input = strcmp(local, "-") == 0;
         char *base = dfs_path_base(local);
-        char *target = is_below && has_name(base) ? under(path, base) : under("", path);
+        char *target = is_below && has_name(base) ? escaped_under(path, base) : under("", path);
 
         if (is_input && is_below)
             rc = cli_bad_usage(cli, "to upload standard input, the target must be the path of a file, not \"%s\"",
@@ -245,6 +272,49 @@ static void looked(void *ctx, struct dfs_result *result)
         store(job, &how);
 }
 
+/* An upload changes a file under all its names, but the tree may have other contents for those. */
+static void target_looked(void *ctx, struct dfs_result *result)
+{
+    struct transfer_job *job = transfer_job_of(ctx);
+    const struct put *put = job->ctx;
+    const struct link_spec link = {.type = LINK_UPLOAD, .target = job->file->local, .how = put->how};
+    const enum dfs_status status = result->fault.status;
+
+    if (status == DFS_OK && result->entry.links > 1)
+        link_start(job->dfs, job->file->path, &link, cli_job_done, &job->job);
+    else if (status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED)
+        cli_job_done(ctx, result);
+    else
+        store(job, &put->how);
+}
+
+static void start_upload(struct transfer_job *job)
+{
+    const struct put *put = job->ctx;
+
+    if (job->file->bytes == DFS_SIZE_UNKNOWN)
+        job->job.id = dfs_start_stat(job->dfs, job->file->path, 0, looked, &job->job);
+    else if (job->file->is_in_tree && !put->tree.is_new && !put->how.if_absent && put->how.if_version == 0)
+        job->job.id = dfs_start_stat(job->dfs, job->file->path, 0, target_looked, &job->job);
+    else
+        store(job, &put->how);
+}
+
+static void hard_linked(void *ctx, struct dfs_result *result)
+{
+    struct transfer_job *job = transfer_job_of(ctx);
+    struct put *put = job->ctx;
+
+    if (put_tree_must_copy(&put->tree, &result->fault)) {
+        start_upload(job);
+        return;
+    }
+    memcpy(result->file_id, job->file->first->file_id, sizeof result->file_id);
+    result->copies = job->file->first->copies;
+    result->count = result->entry.size_bytes;
+    cli_job_done(ctx, result);
+}
+
 static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct put *put = ctx;
@@ -252,10 +322,10 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
     (void)snprintf(job->what, sizeof job->what, "PUT %s", job->file->path);
     job->dfs = session->dfs;
     job->ctx = ctx;
-    if (job->file->bytes == DFS_SIZE_UNKNOWN)
-        job->job.id = dfs_start_stat(session->dfs, job->file->path, 0, looked, &job->job);
+    if (transfer_can_link(job->file) && put->how.if_version == 0)
+        put_tree_link(&put->tree, job, hard_linked);
     else
-        store(job, &put->how);
+        start_upload(job);
     return 0;
 }
 
@@ -292,10 +362,11 @@ static int run(struct put *put, const struct cli_options *cli, struct transfer *
     rc = cli_session_open(&session, cli, true, what);
     if (rc != 0)
         return rc;
+    transfer_find_hard_links(transfer);
     rc = put_tree_begin(tree, &session);
     if (rc < 0) {
         rc = transfer->count > 0 ? transfer_run(&session, transfer, start_file, file_done, put, !cli->json) : 0;
-        others = put_tree_end(tree, &session);
+        others = put_tree_end(tree, &session, transfer);
         rc = others > rc ? others : rc;
     }
     if (transfer->count == 1 && transfer->done == 1 && !put->recursive)
@@ -306,7 +377,7 @@ static int run(struct put *put, const struct cli_options *cli, struct transfer *
 
 int cli_put(int argc, char **argv)
 {
-    struct put put = {.how = {.size = sizeof put.how}};
+    struct put put = {.tree = {.is_new = true}, .how = {.size = sizeof put.how}};
     struct transfer transfer = {0};
     struct dfs_tree_count count = {0};
     struct cli_options cli;
@@ -328,8 +399,8 @@ int cli_put(int argc, char **argv)
     rc = collect(&put, &cli, &transfer, &count);
     if (rc < 0) {
         rc = run(&put, &cli, &transfer);
-        const struct transfer_left_out left_out[] = {{count.passed_over, "pipes, sockets or devices"},
-                                                     {put.tree.older, "links"},
+        const struct transfer_left_out left_out[] = {{count.passed_over, "devices"},
+                                                     {put.tree.older, "links, FIFOs or sockets"},
                                                      {count.unreadable, "unreadable"}};
 
         transfer_say_missing(&transfer, "put", "stored", left_out, sizeof left_out / sizeof left_out[0]);

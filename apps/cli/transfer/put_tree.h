@@ -1,4 +1,4 @@
-/* put_tree.h - folders and links of `dfs put -r`. */
+/* put_tree.h - directories, links, special files and extended attributes of `dfs put -r`. */
 #ifndef DFS_APPS_CLI_PUT_TREE_H
 #define DFS_APPS_CLI_PUT_TREE_H
 
@@ -8,11 +8,13 @@
 struct put_tree {
     struct transfer given;   /* folders that the user has named. One that the cluster has already stays as it is */
     struct transfer folders; /* all others, those around a folder before it */
-    struct transfer links;
-    bool if_absent; /* nothing that is there is changed */
+    struct transfer links;   /* symbolic links, FIFOs and sockets */
+    bool if_absent;          /* nothing that is there is changed */
     bool json;
     /* Outcomes. */
-    size_t older; /* links that are not stored, because metadata runs an older version, which knows none */
+    size_t older; /* of `links`: not stored, because the metadata server is too old */
+    bool is_new;  /* no target directory existed before */
+    bool has_copied_link;
     bool are_made;
     int worst; /* exit code */
 };
@@ -21,8 +23,13 @@ struct put_tree {
  * printed that the cluster does not answer. */
 int put_tree_begin(struct put_tree *tree, struct cli_session *session);
 
-/* After the files: makes the links, and gives the folders their times. Returns the exit code of both steps. */
-int put_tree_end(struct put_tree *tree, struct cli_session *session);
+/* Starts a job for which transfer_can_link holds. `done` gets &job->job, and must call put_tree_must_copy. */
+void put_tree_link(const struct put_tree *tree, struct transfer_job *job, dfs_done *done);
+/* Whether the cluster cannot create that link, so that the file must be stored again. Prints a warning once. */
+bool put_tree_must_copy(struct put_tree *tree, const struct dfs_fault *fault);
+
+/* After the files: makes the links, and sets extended attributes and the directories' times. Returns the exit code. */
+int put_tree_end(struct put_tree *tree, struct cli_session *session, const struct transfer *files);
 
 void put_tree_close(struct put_tree *tree);
 

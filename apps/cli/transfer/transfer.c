@@ -3,6 +3,7 @@
 #include "apps/common/os/output.h"
 #include "apps/common/os/tree.h"
 #include "apps/lib/inside.h"
+#include "core/base/map.h"
 #include "core/base/mem.h"
 #include "core/conf/text.h"
 
@@ -20,7 +21,7 @@ static char *copy(const char *text)
     return memcpy(dfs_alloc(bytes), text, bytes);
 }
 
-void transfer_add(struct transfer *transfer, const char *local, const char *path, uint64_t bytes)
+struct transfer_file *transfer_add(struct transfer *transfer, const char *local, const char *path, uint64_t bytes)
 {
     if (transfer->count == transfer->capacity) {
         transfer->capacity = 2 * transfer->capacity + 16;
@@ -28,6 +29,7 @@ void transfer_add(struct transfer *transfer, const char *local, const char *path
     }
     transfer->files[transfer->count++] =
         (struct transfer_file){.local = copy(local), .path = copy(path), .bytes = bytes};
+    return &transfer->files[transfer->count - 1];
 }
 
 void transfer_close(struct transfer *transfer)
@@ -38,6 +40,32 @@ void transfer_close(struct transfer *transfer)
     }
     dfs_free(transfer->files);
     *transfer = (struct transfer){0};
+}
+
+void transfer_find_hard_links(struct transfer *transfer)
+{
+    struct dfs_map firsts;
+
+    dfs_map_init(&firsts, offsetof(struct transfer_file, inode), sizeof transfer->files->inode, 0);
+    for (size_t i = 0; i < transfer->count; i++) {
+        struct transfer_file *file = &transfer->files[i];
+
+        if (file->inode[0] == 0)
+            continue;
+        file->first = dfs_map_find(&firsts, file->inode);
+        if (file->first == NULL)
+            dfs_map_insert(&firsts, file);
+    }
+    dfs_map_close(&firsts);
+}
+
+void transfer_warn_once(bool *was_said, const char *what, const char *why)
+{
+    char shown[CLI_SHOWN_BYTES];
+
+    if (!*was_said)
+        (void)fprintf(stderr, "dfs: warning: %s: %s\n", what, cli_shown(why, shown));
+    *was_said = true;
 }
 
 /* Names that exclude each other -------------------------------------------------------------------------------------- */
@@ -145,6 +173,15 @@ static void show(struct cli_session *session, const struct running *running, con
         cli_progress_show(progress, what, done, all);
 }
 
+static void keep_result(struct transfer_file *file, const struct dfs_result *result)
+{
+    file->state = result->fault.status == DFS_OK ? TRANSFER_DONE : TRANSFER_FAILED;
+    memcpy(file->file_id, result->file_id, sizeof file->file_id);
+    file->version = result->entry.version;
+    file->copies = result->copies;
+    file->has_xattrs = result->entry.has_xattrs;
+}
+
 /* Handles jobs that have ended. Returns the worst exit code so far. */
 static int reap(struct cli_session *session, struct transfer *transfer, struct running *running, transfer_done done,
                 void *ctx, struct cli_progress *progress, int worst)
@@ -159,6 +196,7 @@ static int reap(struct cli_session *session, struct transfer *transfer, struct r
             continue;
         job->is_used = false;
         running->finished++;
+        keep_result(job->file, &job->job.result);
         running->finished_bytes += job->file->bytes != DFS_SIZE_UNKNOWN ? job->file->bytes : job->job.result.count;
         cli_progress_end(progress);
         if (*status == DFS_OK || (*status == DFS_NOT_FOUND && transfer->gone_is_done)) {
@@ -176,9 +214,12 @@ static int reap(struct cli_session *session, struct transfer *transfer, struct r
     return worst;
 }
 
-static bool may_begin(const struct cli_session *session, const struct transfer *transfer)
+static bool may_begin(const struct cli_session *session, const struct transfer *transfer, size_t next)
 {
-    return session->interrupts == 0 && transfer->out_of_reach < TRANSFER_OUT_OF_REACH_MAX;
+    const struct transfer_file *first = transfer->files[next].first;
+
+    return session->interrupts == 0 && transfer->out_of_reach < TRANSFER_OUT_OF_REACH_MAX &&
+           (first == NULL || first->state != TRANSFER_PENDING);
 }
 
 int transfer_run(struct cli_session *session, struct transfer *transfer, transfer_start start, transfer_done done,
@@ -197,24 +238,28 @@ int transfer_run(struct cli_session *session, struct transfer *transfer, transfe
     cli_progress_begin(&progress, is_shown);
     for (;;) {
         size_t used = 0;
+        int wait_ms = progress.is_on ? POLL_MS : -1;
 
         for (size_t i = 0; i < TRANSFER_AT_ONCE; i++) {
             struct transfer_job *job = &running->jobs[i];
 
-            while (!job->is_used && next < transfer->count && may_begin(session, transfer)) {
+            while (!job->is_used && next < transfer->count && may_begin(session, transfer, next)) {
                 int rc;
 
                 *job = (struct transfer_job){.file = &transfer->files[next++], .began = dfs_real_mono()};
                 rc = start(session, job, ctx);
                 job->is_used = rc == 0;
+                job->file->state = rc == 0 ? TRANSFER_PENDING : TRANSFER_FAILED;
                 transfer->failed += !job->is_used;
                 worst = rc > worst ? rc : worst;
             }
             used += job->is_used;
+            if (job->is_used && job->job.is_done) /* it needed no request */
+                wait_ms = 0;
         }
         if (used == 0)
             break;
-        cli_session_poll(session, progress.is_on ? POLL_MS : -1);
+        cli_session_poll(session, wait_ms);
         worst = reap(session, transfer, running, done, ctx, &progress, worst);
         show(session, running, transfer, &progress);
     }

@@ -2,6 +2,7 @@
 
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
+#include "net_real/local_file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -54,6 +55,8 @@ static void visit(const struct walk *walk, const char *path)
         visitor->file(visitor->ctx, path, path + walk->top_bytes, (uint64_t)stat.st_size);
     } else if (S_ISLNK(stat.st_mode) && visitor->link != NULL) {
         visitor->link(visitor->ctx, path, path + walk->top_bytes);
+    } else if ((S_ISFIFO(stat.st_mode) || S_ISSOCK(stat.st_mode)) && visitor->special != NULL) {
+        visitor->special(visitor->ctx, path, path + walk->top_bytes);
     } else {
         walk->count->passed_over++;
         visitor->left_out(visitor->ctx, path, kind_of(stat.st_mode));
@@ -231,15 +234,31 @@ static enum dfs_status make_below(const char *folder, const char *below, struct 
     return status;
 }
 
-static struct timespec time_of(uint64_t ns)
+struct node {
+    mode_t mode; /* with the file type; 0: a hard link */
+    const char *target;
+    uint64_t modified_ns;
+};
+
+/* false: see errno. */
+static bool create_node(const char *path, const struct node *node)
 {
-    return (struct timespec){.tv_sec = (time_t)(ns / 1000000000), .tv_nsec = (long)(ns % 1000000000)};
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, dfs_local_timespec(node->modified_ns)};
+
+    if (node->mode == 0)
+        return linkat(AT_FDCWD, node->target, AT_FDCWD, path, 0) == 0;
+    if ((S_ISLNK(node->mode) ? symlink(node->target, path) : mknod(path, node->mode, 0)) != 0)
+        return false;
+    /* Not every file system keeps these. */
+    if (!S_ISLNK(node->mode))
+        (void)!fchmodat(AT_FDCWD, path, node->mode & 07777, AT_SYMLINK_NOFOLLOW);
+    (void)utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW);
+    return true;
 }
 
 /* Under another name first, so that there is always the old or the new one. */
-static enum dfs_status make_link(const char *path, const char *target, uint64_t modified_ns, struct dfs_why *why)
+static enum dfs_status replace_node(const char *path, const struct node *node, struct dfs_why *why)
 {
-    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, time_of(modified_ns)};
     const char *slash = strrchr(path, '/');
     struct dfs_conf_text text = {0};
     enum dfs_status status = DFS_OK;
@@ -249,38 +268,55 @@ static enum dfs_status make_link(const char *path, const char *target, uint64_t 
     dfs_conf_text_add(&text, "%.*s.dfs-link.part-%ld", slash != NULL ? (int)(slash + 1 - path) : 0, path,
                       (long)getpid());
     temporary = dfs_conf_text_take(&text);
-    if (symlink(target, temporary) != 0) {
+    if (!create_node(temporary, node)) {
         status = dfs_file_failed(path, errno, why);
     } else {
-        (void)utimensat(AT_FDCWD, temporary, times, AT_SYMLINK_NOFOLLOW); /* not every file system keeps it */
-        if (rename(temporary, path) != 0) {
+        if (rename(temporary, path) != 0)
             status = dfs_file_failed(path, errno, why);
-            (void)unlink(temporary);
-        }
+        (void)unlink(temporary); /* it also remains if both names refer to one file */
     }
     dfs_free(temporary);
+    return status;
+}
+
+static enum dfs_status make_node(const char *folder, const char *below, const struct node *node,
+                                 struct dfs_why *ret_why)
+{
+    struct stat stat;
+    char *path;
+    enum dfs_status status = make_above(folder, below, &path, ret_why);
+
+    if (status == DFS_OK &&
+        (lstat(path, &stat) != 0 || !(S_ISLNK(stat.st_mode) || S_ISFIFO(stat.st_mode) || S_ISSOCK(stat.st_mode))))
+        status = check_file(path, ret_why);
+    if (status == DFS_OK)
+        status = replace_node(path, node, ret_why);
+    dfs_free(path);
     return status;
 }
 
 enum dfs_status dfs_tree_make_link(const char *folder, const char *below, const char *target, uint64_t modified_ns,
                                    struct dfs_why *ret_why)
 {
-    struct stat stat;
-    char *path;
-    enum dfs_status status = make_above(folder, below, &path, ret_why);
+    return make_node(folder, below, &(struct node){S_IFLNK, target, modified_ns}, ret_why);
+}
 
-    if (status == DFS_OK && (lstat(path, &stat) != 0 || !S_ISLNK(stat.st_mode)))
-        status = check_file(path, ret_why);
-    if (status == DFS_OK)
-        status = make_link(path, target, modified_ns, ret_why);
-    dfs_free(path);
-    return status;
+enum dfs_status dfs_tree_make_special(const char *folder, const char *below, uint32_t mode, uint64_t modified_ns,
+                                      struct dfs_why *ret_why)
+{
+    return make_node(folder, below, &(struct node){mode, "", modified_ns}, ret_why);
+}
+
+enum dfs_status dfs_tree_make_hard_link(const char *folder, const char *below, const char *existing,
+                                        struct dfs_why *ret_why)
+{
+    return make_node(folder, below, &(struct node){.target = existing}, ret_why);
 }
 
 enum dfs_status dfs_tree_set_folder(const char *folder, const char *below, uint32_t mode, uint64_t modified_ns,
                                     struct dfs_why *ret_why)
 {
-    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, time_of(modified_ns)};
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, dfs_local_timespec(modified_ns)};
     enum dfs_status status = make_below(folder, below, ret_why); /* it finds links on the way */
     char *path;
     int fd;

@@ -14,6 +14,7 @@ struct dfs_tree_visitor {
     /* Called for each folder before what is in it, and for a symbolic link. `below` is "" for the first folder. NULL: links are left out. */
     void (*folder)(void *ctx, const char *path, const char *below);
     void (*link)(void *ctx, const char *path, const char *below);
+    void (*special)(void *ctx, const char *path, const char *below); /* a FIFO or socket. NULL: they are left out */
     /* Called for anything else, with the reason: "a link", "a pipe", or the system's error text. */
     void (*left_out)(void *ctx, const char *path, const char *why);
     void *ctx;
@@ -41,10 +42,16 @@ const char *dfs_tree_inside(const char *const *names, size_t count, const char *
  * such as ".." are refused, and so are links below FOLDER. */
 enum dfs_status dfs_tree_make_place(const char *folder, const char *below, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
-/* Makes the symbolic link "FOLDER/BELOW", in place of a link or regular file that is there. The target may lead anywhere: no function here follows such a link.
- * Otherwise as above. */
+/* Makes the symbolic link "FOLDER/BELOW", in place of anything but a directory or device. The target may lead
+ * anywhere: no function here follows such a link. Otherwise as above. */
 enum dfs_status dfs_tree_make_link(const char *folder, const char *below, const char *target, uint64_t modified_ns,
                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* The same for a FIFO or socket, whose `mode` includes the file type, and for another name of the file `existing`. */
+enum dfs_status dfs_tree_make_special(const char *folder, const char *below, uint32_t mode, uint64_t modified_ns,
+                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_tree_make_hard_link(const char *folder, const char *below, const char *existing,
+                                        struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 /* Gives the folder "FOLDER/BELOW" this mode and time, and makes it, and those above it, where they are missing. `below` "": FOLDER itself. Give a folder its time
  * when all in it is made, because each new name changes it. Otherwise as above. */

@@ -367,6 +367,107 @@ static void use_properties(const char *folder)
     CHECK(dfs_get_properties(dfs, folder, 0, &found, &fault) == DFS_NOT_FOUND && found == NULL);
 }
 
+static void use_hard_links(const char *folder)
+{
+    const struct dfs_attributes early = {.size = sizeof early, .sets = DFS_SETS_MODIFIED, .modified_ns = (uint64_t)-5};
+    char a[100], b[100], local[100], fifo[DFS_PATH_BYTES + 1];
+    struct dfs_entry first, entry;
+    struct dfs_fault fault;
+    struct dfs_file *file;
+
+    snprintf(a, sizeof a, "%s/hard/a", folder);
+    snprintf(b, sizeof b, "%s/hard/b", folder);
+    snprintf(local, sizeof local, "%s/hard/\t\xff", folder);
+    GOOD(dfs_put_buffer(dfs, "1", 1, a, NULL, NULL, &fault));
+    GOOD(dfs_stat(dfs, a, 0, &first, &fault));
+    GOOD(dfs_make_hard_link(dfs, a, b, &entry, &fault));
+    CHECK(entry.entry == first.entry && entry.links == 2);
+    CHECK(dfs_make_hard_link(dfs, a, b, NULL, NULL) == DFS_EXISTS);
+    CHECK(dfs_make_hard_link(dfs, folder, b, NULL, NULL) == DFS_IS_A_FOLDER);
+    GOOD(dfs_open(dfs, b, DFS_OPEN_WRITE, 0, &file, &fault));
+    GOOD(dfs_write_at(file, "23", 2, 1, &fault));
+    GOOD(dfs_close(file, &fault));
+    GOOD(dfs_set_attributes(dfs, b, &early, NULL, &fault));
+    GOOD(dfs_stat(dfs, a, 0, &entry, &fault));
+    CHECK(entry.size_bytes == 3 && entry.links == 2 && (int64_t)entry.modified_ns == -5);
+
+    CHECK(dfs_escape(local, fifo) == DFS_OK);
+    CHECK(dfs_make_special(dfs, fifo, DFS_KIND_FILE, NULL, NULL, NULL) == DFS_BAD_USAGE);
+    CHECK(dfs_exchange(dfs, a, fifo, NULL) == DFS_NOT_FOUND);
+    GOOD(dfs_make_special(dfs, fifo, DFS_KIND_FIFO, NULL, NULL, &fault));
+    CHECK(dfs_open(dfs, fifo, DFS_OPEN_READ, 0, &file, NULL) == DFS_BAD_REQUEST);
+    GOOD(dfs_exchange(dfs, a, fifo, &fault));
+    GOOD(dfs_stat(dfs, a, 0, &entry, &fault));
+    CHECK(entry.kind == DFS_KIND_FILE && entry.special == DFS_KIND_FIFO && entry.links == 1);
+    GOOD(dfs_open(dfs, fifo, DFS_OPEN_READ, 0, &file, &fault));
+    GOOD(dfs_stat_file(file, &entry, &fault));
+    CHECK(entry.entry == first.entry && entry.links == 2 && entry.special == 0);
+    GOOD(dfs_close(file, &fault));
+    CHECK(strcmp(dfs_unescape(fifo), local) == 0);
+}
+
+static void use_xattrs(const char *path)
+{
+    char value[4096] = "";
+    struct dfs_fault fault;
+    struct dfs_entry entry;
+    size_t count;
+
+    CHECK(dfs_set_xattr(dfs, path, "user.a", "", 0, DFS_XATTR_REPLACE, NULL) == DFS_NO_XATTR);
+    GOOD(dfs_set_xattr(dfs, path, "user.a", "a\0\xff", 3, DFS_XATTR_CREATE, &fault));
+    GOOD(dfs_set_xattr(dfs, path, "user.b", NULL, 0, DFS_XATTR_SET, &fault));
+    CHECK(dfs_set_xattr(dfs, path, "user.a", "", 0, DFS_XATTR_CREATE, NULL) == DFS_EXISTS);
+    CHECK(dfs_set_xattr(dfs, path, "trusted.a", "", 0, DFS_XATTR_SET, NULL) == DFS_BAD_REQUEST);
+    CHECK(dfs_set_xattr(dfs, path, "user.c", value, sizeof value - 6, DFS_XATTR_SET, NULL) == DFS_NO_SPACE);
+    CHECK(dfs_get_xattr(dfs, path, "user.a", NULL, 0, &count, NULL) == DFS_OK && count == 3);
+    CHECK(dfs_get_xattr(dfs, path, "user.a", value, 2, &count, NULL) == DFS_TOO_LARGE);
+    CHECK(dfs_get_xattr(dfs, path, "user.a", value, 3, &count, NULL) == DFS_OK && memcmp(value, "a\0\xff", 3) == 0);
+    GOOD(dfs_list_xattrs(dfs, path, value, sizeof value, &count, &fault));
+    CHECK(count == 14 && memcmp(value, "user.a\0user.b", count) == 0);
+    GOOD(dfs_set_xattr(dfs, path, "user.a", NULL, 0, DFS_XATTR_REMOVE, &fault));
+    CHECK(dfs_errno(dfs_get_xattr(dfs, path, "user.a", NULL, 0, NULL, NULL)) == ENODATA);
+    CHECK(dfs_stat(dfs, path, 0, &entry, NULL) == DFS_OK && entry.has_xattrs);
+}
+
+static void check_holes(struct dfs_file *file, uint64_t size)
+{
+    uint64_t at;
+
+    CHECK(dfs_seek(file, 0, DFS_SEEK_HOLE, &at, NULL) == DFS_OK && at == 1000);
+    CHECK(dfs_seek(file, at, DFS_SEEK_DATA, &at, NULL) == DFS_OK && at == 501000);
+    CHECK(dfs_seek(file, BIG, DFS_SEEK_DATA, &at, NULL) == DFS_NOT_FOUND);
+    CHECK(dfs_seek(file, size, DFS_SEEK_HOLE, &at, NULL) == DFS_NOT_FOUND);
+}
+
+static void use_holes(const char *folder, const char *bytes)
+{
+    static const char zeros[1000];
+    const uint64_t size = UINT64_C(1) << 40;
+    char path[100], back[2000];
+    struct dfs_fault fault;
+    struct dfs_entry entry;
+    struct dfs_file *file;
+
+    snprintf(path, sizeof path, "%s/holes", folder);
+    GOOD(dfs_put_buffer(dfs, bytes, BIG, path, NULL, NULL, &fault));
+    GOOD(dfs_open(dfs, path, DFS_OPEN_WRITE, 0, &file, &fault));
+    GOOD(dfs_punch_hole(file, 1000, 500000, &fault));
+    GOOD(dfs_punch_hole(file, BIG - 10, UINT64_MAX, &fault));
+    CHECK(dfs_stat_file(file, &entry, NULL) == DFS_OK && entry.size_bytes == BIG);
+    GOOD(dfs_truncate(file, size, &fault));
+    check_holes(file, size);
+    GOOD(dfs_close(file, &fault));
+    GOOD(dfs_stat(dfs, path, 0, &entry, &fault));
+    CHECK(entry.has_extents && entry.size_bytes == size && size - entry.hole_bytes == BIG - 500010);
+    GOOD(dfs_open(dfs, path, DFS_OPEN_READ, 0, &file, &fault));
+    check_holes(file, size);
+    CHECK(dfs_punch_hole(file, 0, 1, NULL) == DFS_BAD_USAGE);
+    GOOD(dfs_close(file, &fault));
+    memset(back, 1, sizeof back);
+    GOOD(dfs_get_buffer(dfs, path, back, sizeof back, NULL, NULL, NULL, &fault));
+    CHECK(memcmp(back, bytes, 1000) == 0 && memcmp(back + 1000, zeros, 1000) == 0);
+}
+
 static void *use_all(void *ctx)
 {
     char folder[64];
@@ -381,6 +482,9 @@ static void *use_all(void *ctx)
     use_folders(folder);
     use_attributes(folder);
     use_properties(folder);
+    use_hard_links(folder);
+    use_xattrs(folder);
+    use_holes(folder, bytes);
     free(bytes);
     return NULL;
 }
@@ -389,7 +493,7 @@ static void check_statuses(void)
 {
 #define NAME(name) CHECK(strcmp(dfs_status_name(DFS_##name), #name) == 0 && dfs_status_words(DFS_##name)[0] != '\0');
 #include <names.h>
-    CHECK(strcmp(dfs_status_name((enum dfs_status)(DFS_LOCKED + 1)), "?") == 0);
+    CHECK(strcmp(dfs_status_name((enum dfs_status)(DFS_NO_XATTR + 1)), "?") == 0);
     CHECK(dfs_errno(DFS_TOKEN_WRONG_ISSUER) == EACCES && dfs_errno(DFS_TIMEOUT) == EIO);
 }
 

@@ -1,0 +1,104 @@
+#include "apps/common/os/xattrs.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/limits.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+
+struct names {
+    char all[XATTR_LIST_MAX];
+    size_t count;
+    size_t at;
+};
+
+static int list(const char *path, struct names *ret_names)
+{
+    const ssize_t count = llistxattr(path, ret_names->all, sizeof ret_names->all);
+
+    ret_names->count = count > 0 ? (size_t)count : 0;
+    ret_names->at = 0;
+    return count >= 0 || errno == ENOTSUP ? 0 : errno;
+}
+
+static const char *next(struct names *names)
+{
+    while (names->at < names->count) {
+        const char *name = names->all + names->at;
+
+        names->at += strlen(name) + 1;
+        if (strncmp(name, DFS_XATTR_PREFIX, strlen(DFS_XATTR_PREFIX)) == 0)
+            return name;
+    }
+    return NULL;
+}
+
+bool dfs_file_has_xattrs(const char *path)
+{
+    struct names names;
+
+    return list(path, &names) != 0 || next(&names) != NULL; /* reading them reports the error */
+}
+
+static int read_one(const char *path, const char *name, struct dfs_xattrs_text *all)
+{
+    uint8_t value[DFS_XATTRS_BYTES_MAX];
+    const ssize_t bytes = lgetxattr(path, name, value, sizeof value);
+    struct dfs_xattrs_text one;
+    struct dfs_xattrs_text more;
+
+    if (bytes < 0)
+        return errno == ENODATA ? 0 : errno == ERANGE ? E2BIG : errno;
+    if (dfs_xattr_encode(name, value, (size_t)bytes, &one) != DFS_OK ||
+        dfs_xattrs_change((struct dfs_text){all->at, all->count}, (struct dfs_text){one.at, one.count}, DFS_XATTR_SET,
+                          &more) != DFS_OK)
+        return E2BIG;
+    *all = more;
+    return 0;
+}
+
+int dfs_file_read_xattrs(const char *path, struct dfs_xattrs_text *ret_all)
+{
+    struct names names;
+    int worst = list(path, &names);
+
+    ret_all->count = 0;
+    for (const char *name = next(&names); name != NULL; name = next(&names)) {
+        const int error = read_one(path, name, ret_all);
+
+        if (error == E2BIG)
+            worst = error;
+        else if (error != 0)
+            return error;
+    }
+    return worst;
+}
+
+static int write_all(const char *path, struct dfs_text all)
+{
+    struct dfs_xattr xattr;
+    struct names names;
+    const int error = list(path, &names);
+
+    for (const char *name = next(&names); name != NULL; name = next(&names))
+        if (!dfs_xattrs_find(all, name, &xattr) && lremovexattr(path, name) != 0)
+            return errno;
+    while (dfs_xattrs_next(&all, &xattr))
+        if (lsetxattr(path, xattr.name, xattr.value, xattr.value_bytes, 0) != 0)
+            return errno;
+    return error;
+}
+
+int dfs_file_write_xattrs(const char *path, struct dfs_text all)
+{
+    int error = write_all(path, all);
+    struct stat stat;
+
+    /* Even the owner needs write permission. */
+    if (error != EACCES || lstat(path, &stat) != 0 ||
+        fchmodat(AT_FDCWD, path, (stat.st_mode & 07777) | S_IWUSR, AT_SYMLINK_NOFOLLOW) != 0)
+        return error;
+    error = write_all(path, all);
+    return fchmodat(AT_FDCWD, path, stat.st_mode & 07777, AT_SYMLINK_NOFOLLOW) != 0 ? errno : error;
+}
