@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/copies/removals.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/outcomes.h"
@@ -84,8 +85,9 @@ void meta_unfinished_note(struct dfs_meta *meta, const struct meta_node *node, c
     struct noted *noted = dfs_map_find(&unfinished->by_id, id);
     struct noted_copy *copy = noted == NULL ? NULL : copy_of(noted, node->index);
     const uint32_t count = noted == NULL ? 0 : noted->count;
+    const struct meta_upload *upload = meta_uploads_find(meta->uploads, &id->file);
 
-    if (!may_come_back(meta) || !is_earlier(meta, &id->file) ||
+    if (!may_come_back(meta) || !(is_earlier(meta, &id->file) || (upload != NULL && upload->resumed)) ||
         (noted == NULL && unfinished->by_id.count >= META_UNFINISHED_MAX))
         return;
     if (copy == NULL) {
@@ -161,6 +163,31 @@ void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *
         for (uint32_t k = 0; k < noted->count; k++) {
             if (noted->copies[k].counted)
                 meta_lost_take(meta_node_at(meta, noted->copies[k].node), mark, noted->length_bytes);
+        }
+        noted_free(meta, noted);
+    }
+}
+
+void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *upload)
+{
+    uint64_t mark;
+    const bool is_due = meta_deletion_unowned(meta, &upload->file, &mark, NULL) == META_UNOWNED_GOES;
+
+    dfs_list_each(at, &meta->unfinished->all)
+    {
+        struct noted *noted = dfs_container_of(at, struct noted, link);
+
+        if (!dfs_id_equal(&noted->id.file, &upload->file) ||
+            (noted->id.index < upload->placed_count &&
+             upload->placed[noted->id.index].generation == noted->id.generation))
+            continue;
+        for (const struct noted_copy *copy = noted->copies; copy < noted->copies + noted->count; copy++) {
+            if (copy->counted || !meta_nodes_is_present(meta, copy->node, copy->incarnation))
+                continue;
+            if (is_due)
+                meta_removal_add(meta, meta_node_at(meta, copy->node), &noted->id, DFS_REMOVE_ORPHAN);
+            else
+                meta_lost_add(meta_node_at(meta, copy->node), mark, noted->length_bytes);
         }
         noted_free(meta, noted);
     }

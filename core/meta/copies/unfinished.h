@@ -38,6 +38,9 @@ void meta_unfinished_recall(struct dfs_meta *meta, struct meta_upload *upload, c
 /* A file has got the first `blocks` blocks of the upload: they are unfinished no more. */
 void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks);
 
+/* A resumed upload ends without a commit. Its blocks that no receipt has named now count as orphans. */
+void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *upload);
+
 /* Forgets all when no client can come back for them. To be called now and then. */
 void meta_unfinished_step(struct dfs_meta *meta);
 

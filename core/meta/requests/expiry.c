@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/removals.h"
+#include "core/meta/copies/unfinished.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
@@ -36,8 +37,10 @@ void meta_upload_end(struct dfs_meta *meta, struct meta_upload *upload, bool com
         meta_removal_add(meta, meta_node_at(meta, vain->node), &id, DFS_REMOVE_ORPHAN);
     }
     /* The request to go on with it, sent before over a connection that stalled, may still come, and must not open it again. */
-    if (!committed && upload->resumed)
+    if (!committed && upload->resumed) {
         meta_outcome_refused(meta, &upload->file, DFS_LEASE_EXPIRED, 0);
+        meta_unfinished_abandoned(meta, upload);
+    }
     meta_uploads_end(meta->uploads, upload);
 }
 
