@@ -49,7 +49,8 @@ struct comparison {
 static bool name_fits(struct comparison with, const struct sim_tree_node *node, struct dfs_text name)
 {
     const struct sim_tree_request *request = with.request;
-    const bool is_any = request->verb == SIM_TREE_FIND || request->verb == SIM_TREE_COMMIT ||
+    const bool is_any = request->verb == SIM_TREE_FIND || request->verb == SIM_TREE_CREATE ||
+                        request->verb == SIM_TREE_COMMIT ||
                         (request->at == node->entry && request->verb != SIM_TREE_LINK && request->at != 0);
 
     for (uint32_t i = 0; is_any && node->inode != 0 && i < with.tree->count; i++) {

@@ -241,6 +241,8 @@ bool sim_holds_build(struct sim_run *run)
         fits = file_build(&build, run->files_held + 1);
         run->files_held += fits;
     }
+    if (run->cluster->options.features != 0)
+        sim_image_put(build.image, META_RECORD_FEATURES, &(struct meta_r_features){run->cluster->options.features});
     sim_image_end(build.image, run->cluster->meta.disk);
     if (!fits)
         sim_run_verdict(run, SIM_STUCK,

@@ -46,7 +46,8 @@ static uint64_t look_anew(struct sim_run *run, const struct sim_operation *opera
 static uint64_t store(struct sim_run *run, const struct sim_operation *operation)
 {
     struct sim_appending *appending = operation->appending;
-    const bool has_blocks = appending->base.blocks_total > 0;
+    /* A file that is one hole has none. Its append is refused like that of any sliced file. */
+    const bool has_blocks = appending->base.size_bytes > 0;
     const struct dfs_client_put put = {.path = operation->path->name,
                                        .source = operation->number,
                                        .size_bytes = operation->size_bytes,
@@ -60,10 +61,11 @@ static uint64_t store(struct sim_run *run, const struct sim_operation *operation
                                        .parts_count = has_blocks ? 1 + appending->own_count : 0};
 
     appending->is_storing = true;
-    appending->parts[0] = (struct dfs_client_part){.version = appending->base.version,
-                                                   .count = appending->base.blocks_total,
-                                                   .length_bytes = appending->base.size_bytes,
-                                                   .crc32c = appending->base_crc32c};
+    appending->parts[0] =
+        (struct dfs_client_part){.version = appending->base.version,
+                                 .count = appending->base.blocks_total > 0 ? appending->base.blocks_total : 1,
+                                 .length_bytes = appending->base.size_bytes,
+                                 .crc32c = appending->base_crc32c};
     sim_ledger_append(&run->ledger, operation, &appending->base.file, appending->base.version,
                       appending->base.size_bytes);
     return sim_client_command(run->cluster, operation->client, DFS_CLIENT_PUT, &put, sizeof put);
