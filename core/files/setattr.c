@@ -88,6 +88,8 @@ static void truncate_node(struct set *set)
         set_end(&set->base, DFS_TOO_LARGE, "the file would be too large, or have too many extents");
         return;
     }
+    if (set->wanted.zeros.to > 0 && !dfs_files_writeback_admits(dirty, &set->base))
+        return;
     if (change_content(set, dirty) && (!has_handle || !handle->has_overwritten))
         dirty->edits.keeps_previous = true;
     if ((set->wanted.sets & DFS_SETS_ALL) != 0)

@@ -196,6 +196,10 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
         answer(request, status, words);
         return;
     }
+    if (!write->wanted.appends && !dfs_files_writeback_admits(dirty, request)) {
+        write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
+        return;
+    }
     const bool overwrites = placed.offset < dirty->base_bytes;
 
     write->dirty = dirty;

@@ -725,6 +725,18 @@ static uint64_t progress_of(const struct files_request *request)
     return done + dirty->extents.bytes;
 }
 
+bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request)
+{
+    const struct dfs_files *files = dirty->files;
+
+    if (!files->config.is_mount || files->lacks_extents || dirty->phase != FILES_DIRTY_UPLOADING ||
+        dirty->edits.written.all.count <= files->config.bounds.patches / 2)
+        return true;
+    request->progress = progress_of;
+    dfs_list_push(&dirty->idle, &request->waits);
+    return false;
+}
+
 void dfs_files_commit(struct files_dirty *dirty, struct files_request *request, uint64_t change, bool is_sync)
 {
     request->progress = progress_of;

@@ -7,9 +7,11 @@ import ctypes
 import errno
 import mmap
 import os
+import signal
 import socket
 import stat
 import sys
+import threading
 
 import harness
 from harness import Cluster, expect
@@ -154,9 +156,11 @@ def cached_pages_are_data(place: Place) -> None:
 
 
 def scattered_writes(place: Place) -> None:
-    """More ranges than one commit can name must not fill the holes between them."""
+    """More ranges than one commit can name must not fill the holes between them, even if uploads stall."""
     offsets = range(0, 20_000 * 16384, 16384)
     with open(place.a("f"), "wb") as file:
+        place.cluster.kill("meta", signal.SIGSTOP)
+        threading.Timer(2, place.cluster.kill, ("meta", signal.SIGCONT)).start()
         for offset in offsets:
             os.pwrite(file.fileno(), b"%16d" % offset, offset)
     expect_equal(os.stat(place.b("f")).st_blocks * 512, len(offsets) * 16, "space")
