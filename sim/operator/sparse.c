@@ -17,6 +17,7 @@ struct file {
     uint64_t key;
     uint64_t size_bytes;
     struct dfs_client_put put;
+    bool is_compacting; /* an unordered GET may then write some bytes again */
 };
 
 static uint32_t draw(struct file *file, uint64_t count)
@@ -70,7 +71,9 @@ static void check_read(struct file *file, const char *path)
     (void)sim_console_expect(console, DFS_OK, "GET", DFS_CLIENT_GET, &get, sizeof get);
     SIM_TRUE(console, console->file.is_committed && !console->file.is_wrong);
     SIM_TRUE(console, !get.ordered || !console->file.is_unordered);
-    SIM_EQUAL(console, console->file.written_bytes, get.skips_holes ? data_bytes(file, from, to - 1) + 1 : to - from);
+    const uint64_t bytes = get.skips_holes ? data_bytes(file, from, to - 1) + 1 : to - from;
+
+    SIM_WITHIN(console, console->file.written_bytes, bytes, file->is_compacting && !get.ordered ? 2 * bytes : bytes);
 }
 
 static void check_extents(const struct file *file, struct dfs_id id)
@@ -131,8 +134,10 @@ static void compact(struct file *file, uint64_t entry, struct dfs_id id)
     const uint64_t command = console->commands;
     uint64_t bytes;
 
+    file->is_compacting = true;
     for (unsigned i = 0; i < 3; i++)
         check_read(file, PATH);
+    file->is_compacting = false;
     for (unsigned i = 0; i < 1000 && dfs_client_progress(sim_host_machine(console->node.host), command, &bytes, &bytes);
          i++)
         sim_console_sleep(console, 50 * DFS_MILLISECONDS);

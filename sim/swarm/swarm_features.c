@@ -5,7 +5,10 @@
 #define NEW_CLUSTER_PERCENT 70
 #define ENABLED_LATER_PERCENT 60 /* of the others */
 #define SPARSE_PERCENT 35
-#define LINKS_PERCENT 70 /* of the seeds with directories or system calls */
+#define LINKS_PERCENT 70 /* of the seeds with directories or mounts */
+
+/* With `all_calls`, one write can have 64 KiB, and must fit into the cache. */
+#define STAGE_BYTES_MIN 70000
 
 /* When the metadata server has the current release. */
 static int64_t upgraded_ns(const struct sim_scenario *scenario)
@@ -47,7 +50,8 @@ void sim_swarm_features(struct swarm *swarm)
         mix->weights[SIM_OP_XATTR] = between(swarm, DRAW_FEATURES, 13, 0, 5);
         mix->weights[SIM_OP_REMOVE] += 2;
     }
-    cluster->mount.all_calls = mix->weights[SIM_OP_CALLS] > 0 && chance(swarm, DRAW_FEATURES, 14, LINKS_PERCENT);
+    cluster->mount.all_calls = cluster->mounts > 0 && cluster->mount.stage_bytes >= STAGE_BYTES_MIN &&
+                               chance(swarm, DRAW_FEATURES, 14, LINKS_PERCENT);
     cluster->features = upgraded_ns(scenario) == 0 && chance(swarm, DRAW_FEATURES, 0, NEW_CLUSTER_PERCENT);
     if (!cluster->features && !chance(swarm, DRAW_FEATURES, 1, ENABLED_LATER_PERCENT))
         return;
