@@ -492,6 +492,7 @@ void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_re
                                          .misread = program_misread,
                                          .ended = program_ended,
                                          .ledger = &clients->ledger,
+                                         .has_all_calls = scenario->cluster.mount.all_calls,
                                          .has_timed_commits = scenario->cluster.mount.timed_commit,
                                          .release_ns = RELEASE_NS};
 

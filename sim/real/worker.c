@@ -115,6 +115,10 @@ static bool execute(struct process *process, const struct sim_call *call)
         return read_file(process);
     case SIM_CALL_WRITE:
         return write_file(process, call->offset, call->count);
+    case SIM_CALL_ZERO:
+        return fallocate(process->file, FALLOC_FL_ZERO_RANGE, (off_t)call->offset, (off_t)call->count) == 0;
+    case SIM_CALL_LINK:
+        return link(path, to_path) == 0;
     case SIM_CALL_SYNC:
         return fsync(process->file) == 0;
     case SIM_CALL_CLOSE:

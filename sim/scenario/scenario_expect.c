@@ -132,7 +132,7 @@ static enum dfs_status lost_read(struct dfs_key_reader *reader, const struct dfs
 /* All operations, in the order of enum sim_operation_kind. */
 #define OPERATION_WORDS \
     "put|get|range_get|stat|list|move|remove|restore|login|abort_put|purge|" \
-    "append|mkdir|rmdir|rename|link|attributes|read_folder|" \
+    "append|mkdir|rmdir|rename|link|attributes|read_folder|hard_link|exchange|xattr|" \
     "read|edit|log|untar|rsync|database|calls"
 
 static const struct dfs_conf_key rows[] = {

@@ -181,7 +181,7 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         left(program, status == DFS_OK ? 0 : program->programs->env.release_ns);
     if (made->kind == SIM_CALL_OPEN && status != DFS_OK)
         left(program, 0);
-    if (made->kind == SIM_CALL_WRITE && status != DFS_OK && program->is_in_place)
+    if ((made->kind == SIM_CALL_WRITE || made->kind == SIM_CALL_ZERO) && status != DFS_OK && program->is_in_place)
         sim_closes_torn(&program->programs->closes, program->path);
     if (status != DFS_OK && !is_harmless(program, status) && program->failure == DFS_OK)
         program->failure = status;
@@ -201,6 +201,17 @@ static void fill(struct program *program)
     program->count = 1 + (size_t)(key % (program->operation->size_bytes + 1));
     program->bytes = dfs_realloc_array(program->bytes, program->count, 1);
     sim_content_fill(key, 0, program->bytes, program->count);
+}
+
+/* The next edit then replaces one of two names. */
+static void keep_backup(struct program *program)
+{
+    (void)snprintf(program->call.to_path, sizeof program->call.to_path, "%s.%llu~~", program->operation->path->name,
+                   (unsigned long long)program->operation->number);
+    if (program->programs->env.has_all_calls)
+        call(program, SIM_CALL_LINK, program->temporary);
+    else
+        next(program);
 }
 
 /* As vim and many others do: the new text under another name, on the disk, and then in place of the old one. */
@@ -223,6 +234,9 @@ static void edit(struct program *program)
         call(program, SIM_CALL_CLOSE, NULL);
         return;
     case 4:
+        keep_backup(program);
+        return;
+    case 5:
         publish(program, SIM_CALL_RENAME);
         return;
     default:
@@ -360,6 +374,14 @@ static void take_content(struct program *program)
         memcpy(program->bytes, program->call.bytes, program->count);
 }
 
+static void free_page(struct program *program, size_t offset)
+{
+    memset(program->bytes + offset, 0, PAGE_BYTES);
+    program->call.offset = offset;
+    program->call.count = PAGE_BYTES;
+    call(program, SIM_CALL_ZERO, NULL);
+}
+
 /* A page of the database gets other bytes. Pages before it that are missing are zeros. */
 static void write_page(struct program *program)
 {
@@ -371,7 +393,10 @@ static void write_page(struct program *program)
     }
     sim_content_fill(program->operation->key + program->round, 0, program->bytes + offset, PAGE_BYTES);
     program->round++;
-    write_bytes(program, offset, program->bytes + offset, PAGE_BYTES);
+    if (program->programs->env.has_all_calls && program->round == 2)
+        free_page(program, offset);
+    else
+        write_bytes(program, offset, program->bytes + offset, PAGE_BYTES);
 }
 
 /* Pages at any place, on the disk before the next ones. Without the lock, those of two hosts would merge. */

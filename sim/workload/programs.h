@@ -20,6 +20,7 @@ struct sim_programs_env {
     void (*ended)(void *arg, struct sim_operation *operation, enum dfs_status status);
     const struct sim_ledger *ledger;
     bool has_timed_commits;
+    bool has_all_calls;         /* editors keep hard links, and databases punch holes */
     dfs_duration_ns release_ns; /* the longest delay between a close and its RELEASE */
 };
 

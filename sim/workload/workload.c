@@ -517,6 +517,7 @@ static void mounts_init(struct sim_workload *workload)
                                          .misread = program_misread,
                                          .ended = program_ended,
                                          .ledger = &run->ledger,
+                                         .has_all_calls = run->scenario->cluster.mount.all_calls,
                                          .has_timed_commits = run->scenario->cluster.mount.timed_commit,
                                          .release_ns = SIM_RELEASE_NS};
 
