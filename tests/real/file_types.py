@@ -152,6 +152,10 @@ def test_trees() -> None:
             copy(cluster, "put", "-r", source, "t")
             expect_download(cluster, source, back)
         expect(os.getxattr(back, "user.a") == b"\0\xff", "the attributes of the top directory")
+        unprivileged = ["setpriv", "--bounding-set=-dac_override"] if os.getuid() == 0 else []
+        done = harness.run(*unprivileged, harness.program("dfs"), "get", "-r", "t", back,
+                           "--profile", cluster.path("profile.json"))
+        expect(done[0] == 0 and describe(back) == describe(source), f"attributes of a read-only file: {done[2]!r}")
         for words in (("put", source, "json"), ("get", "json", cluster.file("json"))):
             lines = [json.loads(line) for line in cluster.good(*words, "-r", "--json").splitlines()]
             expect(len(lines) == len(describe(source)) - 1 and all(line["version"] for line in lines), f"{lines}")

@@ -38,8 +38,8 @@ def test_long_names_and_old_times():
         cluster.good("get", "-r", "in", cluster.file("out"))
         expect(sorted(os.listdir(cluster.file("out"))) == sorted(os.listdir(cluster.file("in"))), "the names")
         expect(os.readlink(cluster.file("out/" + "l" * 255)) == "target", "a link with the longest name")
-        for name in times:
-            expect(os.stat(cluster.file(f"out/{name}")).st_mtime_ns == 0, f"the time of {name} is not the earliest")
+        for name, seconds in times.items():
+            expect(os.stat(cluster.file(f"out/{name}")).st_mtime == seconds, f"the time of {name} has changed")
 
 
 def write(path, content):
