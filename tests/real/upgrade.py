@@ -135,7 +135,8 @@ def versions_meet(old: str) -> None:
                      "--ca", cluster.path("ca.pem"), "--profile", cluster.file("login.json"))
         cluster.good("ls", profile=cluster.file("login.json"))
         code, _, err = cluster.dfs("put", "-r", local, "tree")
-        expect(code == 1 and b"link: link not stored" in err and b"2 stored, 1 not stored (1 links)" in err, f"put -r: {err.decode()}")
+        expect(code == 1 and b"link: not stored" in err and b"2 stored, 1 not stored (1 links" in err,
+               f"put -r: {err.decode()}")
         cluster.good("get", "-r", "tree", cluster.file("back"))
         expect(tree(cluster.file("back")) == tree(local), "a tree comes back")
         for words in (["mkdir", "x"], ["rmdir", "tree"], ["ln", "-s", "a", "b"], ["chmod", "600", "tree/file"], ["chown", "0", "tree/file"], ["touch", "tree/file"],
