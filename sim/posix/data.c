@@ -113,6 +113,19 @@ static bool may_be_frozen(const struct check *check, const struct sim_posix_call
     return false;
 }
 
+/* A documented limit: a host does not see foreign edits while it is uploading large changes ahead of their commit. */
+static bool may_be_spilled(const struct check *check, const struct sim_posix_call *read)
+{
+    for (size_t i = 0; i < check->count && read->has_uploaded_early; i++) {
+        const struct change *change = check->file[i];
+
+        if (is_same_node(change->call, read) && change->call->began < read->ended &&
+            change->certain_at > revalidated_at(check->history, read))
+            return true;
+    }
+    return false;
+}
+
 /* Changes ---------------------------------------------------------------------------------------------------------- */
 
 static enum change_kind kind_of(const struct sim_posix_history *history, const struct sim_posix_call *call)
@@ -349,10 +362,28 @@ static bool may_have_moved_past(const struct check *check, const struct change *
     return false;
 }
 
+/* A punch ends where the file does for its host. Another host's commit may later move an uncommitted append into the
+ * range, and a host that is uploading early does not see the file grow. */
+static bool may_escape_punch(const struct check *check, const struct change *old, const struct change *punch)
+{
+    const struct sim_posix_call *call = punch->call;
+
+    if (punch->kind != PUNCH || (call->request.flags & SIM_POSIX_EXTENDS) != 0)
+        return false;
+    if (!is_same_node(old->call, call))
+        return may_be_spilled(check, call);
+    for (size_t i = 0; i < check->count && old->kind == APPEND && old->certain_at > call->began; i++) {
+        if (!is_same_node(check->file[i]->call, call) && check->file[i]->may_at < old->certain_at)
+            return true;
+    }
+    return false;
+}
+
 /* A writer that has not revalidated need not know of foreign appends, and then keeps them behind its own changes. */
 static bool overwrites(const struct check *check, const struct change *change, const struct change *old)
 {
-    if (old == change || !is_before(old, change) || may_have_moved_past(check, old, change))
+    if (old == change || !is_before(old, change) || may_have_moved_past(check, old, change) ||
+        may_escape_punch(check, old, change))
         return false;
     return old->kind != APPEND || is_replacement(change) || is_same_node(old->call, change->call) ||
            old->certain_at < revalidated_at(check->history, change->call);
@@ -558,19 +589,6 @@ static enum sim_posix_verdict check_old_content(const struct check *check, const
 }
 
 /* Reads ------------------------------------------------------------------------------------------------------------ */
-
-/* A documented limit: a host does not see foreign edits while it is uploading large changes ahead of their commit. */
-static bool may_be_spilled(const struct check *check, const struct sim_posix_call *read)
-{
-    for (size_t i = 0; i < check->count && read->has_uploaded_early; i++) {
-        const struct change *change = check->file[i];
-
-        if (is_same_node(change->call, read) && change->call->began < read->ended &&
-            change->certain_at > revalidated_at(check->history, read))
-            return true;
-    }
-    return false;
-}
 
 /* Linux ignores the sizes that it is told while one of its own writes or truncations is resizing the file. */
 static bool may_be_resizing(const struct check *check, const struct sim_posix_call *read)

@@ -196,6 +196,8 @@ def run_traces(traces: list[int | str], options: argparse.Namespace, creator: st
             cluster.good("local", "down", "--dir", cluster.dir, folder=creator)
             cluster.folder = harness.BIN
             cluster.up()
+        features = json.loads(cluster.good("features", "--json"))["features"]
+        harness.expect(features["extents"] == (creator == harness.BIN), f"unexpected features: {features}")
         runners: queue.Queue[Runner] = queue.Queue()
         for job in range(options.jobs):
             runners.put(Runner(stack, cluster, f"job{job}"))
