@@ -419,21 +419,6 @@ static uint32_t size_after(const struct change *change)
     return change->kind == TRUNCATION ? change->from : change->to;
 }
 
-/* A punch ends where its host believes the file to end, and another host may have extended that. */
-static bool may_end_before(const struct check *check, const struct change *punch, uint32_t offset)
-{
-    const struct view view = {.call = punch->call, .revalidated_at = revalidated_at(check->history, punch->call)};
-
-    for (size_t i = 0; i < check->count; i++) {
-        const struct change *other = check->file[i];
-
-        if (other->kind != APPEND && size_after(other) > offset && must_be_seen(check, other, &view) &&
-            !may_be_undone(check, other, &view, CUT, offset))
-            return false;
-    }
-    return true;
-}
-
 static enum sim_posix_verdict check_positional(const struct check *check, const struct view *view,
                                                const struct change *change)
 {
@@ -450,9 +435,6 @@ static enum sim_posix_verdict check_positional(const struct check *check, const 
         const uint32_t at = run->offset > change->from ? run->offset : change->from;
 
         if (at >= end || at >= run->offset + run->bytes)
-            continue;
-        if (size == 0 && change->kind == PUNCH && source != NULL && source->kind == OVERWRITE &&
-            may_end_before(check, change, at))
             continue;
         if (source != NULL && overwrites(check, change, source) && !may_be_undone(check, change, view, REVIVAL, 0))
             return missed(check, view, change, at, sim_posix_describe(check->history, source->call).text);
