@@ -164,18 +164,34 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
     return node;
 }
 
-struct files_node *dfs_files_observe(struct dfs_files *files, const struct files_sighting *seen)
+static struct files_node *observe_new(struct dfs_files *files, const struct files_sighting *seen)
 {
-    struct files_node *node = dfs_files_node_primary(&files->nodes, seen->item->entry);
+    struct files_node *node = dfs_files_node_new(&files->nodes, (enum dfs_kind)seen->item->kind);
 
-    if (node != NULL)
-        return update(files, node, seen);
-    node = dfs_files_node_new(&files->nodes, (enum dfs_kind)seen->item->kind);
     if (node == NULL)
         return NULL;
     take(node, seen);
     dfs_files_node_promote(&files->nodes, node, seen->item->entry);
     return dfs_files_node_use(node);
+}
+
+struct files_node *dfs_files_observe(struct dfs_files *files, const struct files_sighting *seen)
+{
+    struct files_node *node = dfs_files_node_primary(&files->nodes, seen->item->entry);
+
+    return node != NULL ? update(files, node, seen) : observe_new(files, seen);
+}
+
+/* libdfs commits by path, so each hard link has a node of its own. */
+static struct files_node *observe_link(struct dfs_files *files, const struct files_name *name,
+                                       const struct files_sighting *seen)
+{
+    struct files_node *node = dfs_files_node_at(&files->nodes, name);
+
+    if (node == NULL || node->entry != seen->item->entry)
+        return observe_new(files, seen);
+    dfs_files_node_promote(&files->nodes, node, node->entry);
+    return update(files, node, seen);
 }
 
 static void tag_if_current(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen,
@@ -188,16 +204,9 @@ static void tag_if_current(struct dfs_files *files, struct files_node *node, con
 struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct files_name *name,
                                         const struct files_sighting *seen, uint64_t tag)
 {
-    struct files_node *node = dfs_files_observe(files, seen);
+    struct files_node *node = !files->config.is_mount && seen->state->other_names > 0 ? observe_link(files, name, seen)
+                                                                                      : dfs_files_observe(files, seen);
 
-    /* libdfs commits by path, so an open node must not take the name of another hard link. */
-    if (node != NULL && !files->config.is_mount && seen->state->other_names > 0 && node->name != NULL &&
-        node != dfs_files_node_at(&files->nodes, name)) {
-        struct files_node *other = node;
-
-        node = freeze(files, other, seen);
-        dfs_files_node_leave(&files->nodes, other);
-    }
     if (node == NULL)
         return NULL;
     node->looked_at = files->clock.now;

@@ -16,6 +16,7 @@
 
 struct file {
     struct exercise_mount *mount; /* whose turn it is */
+    const char *name;             /* under which it is open; libdfs shows uncommitted writes only there */
     uint64_t handle;
     uint64_t node;
     bool appends;
@@ -222,7 +223,7 @@ static void read_back(struct file *file)
 
     read.bytes = 1 + exercise_draw(file->mount, 4 * WRITE_BYTES_MAX);
     if (file->appends)
-        exercise_check_file(file->mount, NAME, file->bytes, file->size);
+        exercise_check_file(file->mount, config_of(file)->is_mount ? NAME : file->name, file->bytes, file->size);
     else
         exercise_check_read(file->mount, read, file->bytes, file->size);
     EXPECT(file->mount, DFS_OK, GET_ATTRIBUTES, node, file->node);
@@ -272,7 +273,8 @@ static void reopen(struct file *file)
     file->appends = access.appends;
     file->has_only_appended = access.appends && !access.truncates;
     file->mount = exercise_either(file->mount);
-    file->handle = exercise_open(file->mount, draw_name(file), access);
+    file->name = draw_name(file);
+    file->handle = exercise_open(file->mount, file->name, access);
 }
 
 void exercise_data(struct exercise_mount *mount)
@@ -285,6 +287,7 @@ void exercise_data(struct exercise_mount *mount)
     struct file *file = dfs_alloc_zero(sizeof *file);
 
     file->mount = mount;
+    file->name = NAME;
     file->attributes.mode = 0644;
     file->handle = exercise_create(mount, NAME, exercise_draw(mount, 2) == 0);
     for (unsigned turn = 0; turn < TURNS && !file->is_unknown; turn++) {
