@@ -127,7 +127,7 @@ static bool audit_judge(struct sim_run *run, const struct readers *readers, cons
         unread_add(run, get->path->name, status);
         return true;
     }
-    if (status == DFS_BAD_REQUEST && needs_upgrade(run, get))
+    if (status == DFS_IO && needs_upgrade(run, get))
         return true;
     if (answered && status == DFS_OK) {
         run->audited++;

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import errno
+import json
 import os
 import sys
 from pathlib import Path
@@ -14,6 +15,7 @@ from file_types import MIB, make_tree
 from harness import Cluster, expect
 from mount_released import append_with_library, released
 from mount_rig import Mount, expect_content, expect_error, read, skip_without_fuse, write
+from releases import FIRST, old_programs
 
 COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/*", "apps/lib/files.c", "core/files/patch.*",
           "core/meta/requests/*"]
@@ -44,11 +46,16 @@ def expect_readable(cluster: Cluster, old: Mount, name: str, content: bytes) -> 
 
 
 def expect_refused(cluster: Cluster, old: Mount, name: str, content: bytes) -> None:
-    code, out, err = cluster.dfs("get", name, "-", folder=old.folder)
-    expect(code == 3 and not out and b"extents" in err and b"upgrade" in err, f"the released dfs get: {code} {err!r}")
+    keys = json.loads(read(cluster.path("profile.json")))
+    keys = {key: value for key, value in keys.items() if key not in ("login", "require_sealed")}
+    write(cluster.path("old.json"), json.dumps(keys).encode())
+    for programs in filter(None, (old.folder, old_programs(FIRST))):
+        code, out, err = cluster.dfs("get", name, "-", folder=programs, profile=cluster.path("old.json"))
+        expect(code == 3 and not out and b"extents" in err and b"upgrade" in err, f"{programs}/dfs get: {code} {err!r}")
     for call in (lambda: read(old.file(name)), lambda: write(old.file(name), b"old", "r+b"),
                  lambda: write(old.file(name), b"old", "ab"), lambda: os.truncate(old.file(name), MIB + 100)):
-        expect_error(errno.EINVAL, call, f"the released mount with {name}")
+        expect_error(errno.EIO, call, f"the released mount with {name}")
+    harness.wait_until(lambda: "upgrade dfs" in old.log(), 1, "the released mount logs the reason")
     expect(cluster.good("get", name, "-") == content, f"the released mount damaged {name}")
 
 

@@ -135,7 +135,7 @@ def old_mount_cannot_read_extents(place: Place) -> None:
     content = os.urandom(1_000_000)
     write(place.a("f"), content)
     write(place.a("f"), b"edit", "r+b")
-    expect_error(errno.EINVAL, lambda: read(place.b("f")), "reading a file with extents")
+    expect_error(errno.EIO, lambda: read(place.b("f")), "reading a file with extents")
     write(place.a("f"), content)
     expect_content(place.b("f"), content)
 

@@ -176,8 +176,9 @@ void meta_on_get_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     struct dfs_w_slice slices[DFS_PLACEMENT_PAGE_MAX];
     meta_block_no blocks[DFS_PLACEMENT_PAGE_MAX] = {0};
 
+    /* Released mounts log the reason for an IO error, but turn BAD_REQUEST into a silent EINVAL. */
     if (words != NULL)
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, words);
+        meta_reply_status(meta, peer, request, meta_version_is_sliced(version) ? DFS_IO : DFS_BAD_REQUEST, words);
     if (version == NULL || words != NULL)
         return;
     /* A client sends the first encoding also before it knows the server's version. */
