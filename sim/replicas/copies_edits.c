@@ -1,7 +1,8 @@
 /*
  * The versions that mounts commit by entry. The metadata server may put such an edit on top of appends that its writer
  * has not seen, and it hides some versions without a trace. So their blocks are read from its private state; the
- * checkers of programs judge whether they are the right ones. The same holds for compactions and for clones in the trash.
+ * checkers of programs judge whether they are the right ones. The same holds for compactions and for clones in
+ * the trash.
  */
 #include "core/base/mem.h"
 #include "core/meta/copies/copymap.h"
