@@ -46,6 +46,7 @@ struct listed_copy {
 struct member {
     uint64_t incarnation;
     dfs_time_ns joined_at; /* with it */
+    uint64_t join_conn;    /* the newest connection with a JOIN; one on an older connection was delayed */
     bool evicted;
     dfs_time_ns evicted_at;
     dfs_time_ns store_lost_at; /* since when it has been joining without its disk; 0: it has its disk */
@@ -523,6 +524,7 @@ static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *see
     if (index != UINT32_MAX && !sim_checker_is_late_joined(run, seen, state->members[index].incarnation))
         state->members[index] = (struct member){.incarnation = joined->incarnation,
                                                 .joined_at = sim_world_now(run->world),
+                                                .join_conn = state->members[index].join_conn,
                                                 .store_lost_at = state->members[index].store_lost_at};
 }
 
@@ -533,7 +535,10 @@ static void on_join(struct sim_run *run, void *arg, const struct sim_seen *seen,
     struct state *state = arg;
 
     (void)when;
-    if (index != UINT32_MAX && (join->store_lost == 0 || state->members[index].store_lost_at == 0))
+    if (index == UINT32_MAX || seen->message->conn < state->members[index].join_conn)
+        return;
+    state->members[index].join_conn = seen->message->conn;
+    if (join->store_lost == 0 || state->members[index].store_lost_at == 0)
         state->members[index].store_lost_at = join->store_lost != 0 ? sim_world_now(run->world) : 0;
 }
 
