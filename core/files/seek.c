@@ -8,6 +8,7 @@
 
 struct seek {
     struct files_request base;
+    uint64_t start;  /* the file may shrink below it while the server is asked */
     uint64_t offset; /* nothing before it matches */
     bool wants_hole;
     struct dfs_id asked;
@@ -63,7 +64,8 @@ static void advance(struct seek *seek, const struct dfs_m_extents_page *page)
 {
     const struct files_node *node = seek->base.node;
     const uint64_t size_bytes = dfs_files_visible_size(node);
-    struct dfs_files_result result = {.count = seek->wants_hole ? size_bytes : DFS_SIZE_UNKNOWN};
+    struct dfs_files_result result = {.count =
+                                          seek->wants_hole && seek->start < size_bytes ? size_bytes : DFS_SIZE_UNKNOWN};
 
     while (seek->offset < size_bytes) {
         const struct stretch stretch = stretch_at(node, page, seek->offset);
@@ -103,8 +105,6 @@ static void begin(struct files_request *request, enum dfs_status status, const c
 
     if (status != DFS_OK)
         dfs_files_end_status(request, status, words);
-    else if (seek->offset >= dfs_files_visible_size(request->node))
-        dfs_files_end(request, &(struct dfs_files_result){.count = DFS_SIZE_UNKNOWN});
     else
         advance(seek, NULL);
 }
@@ -126,7 +126,7 @@ void dfs_files_on_seek(struct dfs_files *files, uint64_t id, const struct dfs_fi
     struct seek *seek = dfs_files_request_new(files, id, DFS_FILES_SEEK, sizeof *seek);
 
     dfs_files_request_handle(&seek->base, handle);
-    seek->offset = wanted->offset;
+    seek->start = seek->offset = wanted->offset;
     seek->wants_hole = wanted->wants_hole;
     seek->base.go = begin;
     if (kernel_may_have_data(files, handle->node)) {
