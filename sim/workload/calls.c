@@ -77,6 +77,7 @@ struct sim_calls {
     struct client {
         bool has_spilled;
         bool has_streamed;
+        bool has_lost_stream;    /* a commit has conflicted since it first streamed */
         dfs_time_ns repeated_at; /* when it last sent a MAKE, MAKE_SPECIAL, LINK, MOVE or REMOVE again */
     } clients[SIM_CLIENTS_MAX];
     struct dfs_id *operations; /* of all such requests */
@@ -124,7 +125,7 @@ static bool is_excused(const struct process *process, enum dfs_status status)
     const dfs_time_ns now = sim_run_time(run);
 
     /* A documented limit: changes that did not fit into the cache cannot be merged with those of another host. */
-    if (status == DFS_IO && client_of(process)->has_spilled)
+    if (status == DFS_IO && (client_of(process)->has_spilled || client_of(process)->has_lost_stream))
         return true;
     if (status == DFS_NO_SPACE && process->chooser.has_mount &&
         sim_kernel_stage_was_too_small(process->calls->kernels[process->operation->client]))
@@ -811,6 +812,20 @@ static void on_sent(struct sim_run *run, void *state, const struct sim_seen *see
     }
 }
 
+static void on_status(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    const struct sim_node *node = sim_host_user(seen->message->to);
+    const struct dfs_m_status *reply = seen->body;
+    struct sim_calls *calls = state;
+
+    (void)when;
+    if (reply == NULL || reply->status != DFS_PRECONDITION_FAILED || node->role != DFS_ROLE_CLIENT)
+        return;
+    struct client *client = &calls->clients[node - run->cluster->clients];
+
+    client->has_lost_stream = client->has_streamed;
+}
+
 struct sim_calls *sim_calls_new(struct sim_run *run, struct sim_kernel *const *kernels,
                                 void (*ended)(void *arg, struct sim_operation *operation, enum dfs_status status),
                                 void *arg)
@@ -819,7 +834,7 @@ struct sim_calls *sim_calls_new(struct sim_run *run, struct sim_kernel *const *k
         {DFS_MSG_PUT_OPEN, SIM_SENT, on_sent}, {DFS_MSG_PUT_COMMIT, SIM_SENT, on_sent},
         {DFS_MSG_MAKE, SIM_SENT, on_sent},     {DFS_MSG_MAKE_SPECIAL, SIM_SENT, on_sent},
         {DFS_MSG_LINK, SIM_SENT, on_sent},     {DFS_MSG_MOVE, SIM_SENT, on_sent},
-        {DFS_MSG_REMOVE, SIM_SENT, on_sent}};
+        {DFS_MSG_REMOVE, SIM_SENT, on_sent},   {DFS_MSG_STATUS, SIM_DELIVERED, on_status}};
     static const struct sim_hooks hooks = {
         .messages = messages, .messages_count = sizeof messages / sizeof messages[0], .finish = check_all};
     struct sim_calls *calls = dfs_alloc_zero(sizeof *calls);
