@@ -33,14 +33,36 @@ static void count_version(const struct dfs_meta *meta, const struct meta_version
     }
 }
 
+/* Once its expiry is synced, a version keeps only the blocks that others need, and its size is their number. */
+static bool has_unused_block(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    bool has_unused = false;
+    uint64_t left = 0;
+
+    if ((version->file.flags & (META_FILE_NAMELESS | META_FILE_SLICED | META_FILE_COMPOSED)) != META_FILE_NAMELESS)
+        return false;
+    for (uint32_t i = 0; i < version->file.blocks_count; i++) {
+        const meta_block_no block = meta_file_at(&version->file, i);
+
+        left += block != 0;
+        /* With blocks of one byte, the size is their number before that too. */
+        has_unused |= block != 0 && meta_layouts_holders(meta->layouts, block) == 0 &&
+                      meta_block_bytes(meta_blockmap_block(meta->map, block)) > 1;
+    }
+    return has_unused && left == version->size_bytes;
+}
+
 const char *sim_sharing_fault(const struct dfs_meta *meta)
 {
     struct balance balance = {.pages = 0};
     const struct meta_version *version;
     meta_version_no number = 1;
 
-    while ((version = meta_namespace_each(meta->ns, &number)) != NULL)
+    while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
+        if (has_unused_block(meta, version))
+            return "blocks of expired versions";
         count_version(meta, version, &balance);
+    }
     for (const struct meta_page *page = meta_trees_page_from(meta->trees, 0); page != NULL;
          page = meta_trees_page_from(meta->trees, page->id + 1)) {
         if (page->holders == 0)
