@@ -27,7 +27,7 @@
 #define AUDIT_ATTRIBUTES(path) "stat " path "; getxattr " path " 0; getxattr " path " 1;"
 #define FULL_AUDIT_SCRIPT AUDIT_SCRIPT AUDIT_ATTRIBUTES("a") AUDIT_ATTRIBUTES("b") AUDIT_ATTRIBUTES("c")
 
-/* The second row has invalid UTF-8, control characters, and the character that stands for the byte FF in the cluster. */
+/* The second row has invalid UTF-8, control characters, and the stored form of the byte FF. */
 static const char *const spellings[][SIM_POSIX_NAMES] = {{"a", "b", "c", "d", "e"},
                                                          {"a\xff", "b\n", "a\xf4\x8f\xbf\xbf", "\t\x01", "e\xc3"}};
 
