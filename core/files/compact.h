@@ -2,7 +2,7 @@
  * compact.h - rewrites the fragmented ranges of files in the background, one batch at a time.
  *
  * The metadata server chooses the ranges, and swaps the new blocks in wherever the file has not changed since they were
- * read. That creates no version, so it conflicts with no writer and invalidates no cache. Any failure just ends the work,
+ * read. That creates no version, so it conflicts with no writer and invalidates no cache. A failure ends the work,
  * and later commits suggest it again.
  */
 #ifndef DFS_CORE_FILES_COMPACT_H

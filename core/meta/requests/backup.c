@@ -28,9 +28,9 @@ struct meta_backup {
     dfs_time_ns heard_at;    /* fair */
     bool pinned;             /* the checkpoint stands, and is kept */
     bool whole;              /* and so does the journal after it */
-    bool is_kept; /* an operator takes it, not a standby */
-uint64_t serial_last; /* versions up to this one may be in such a backup */
-struct meta_checkpoint_pin files;
+    bool is_kept;            /* an operator takes it, not a standby */
+    uint64_t serial_last;    /* versions up to this one may be in such a backup */
+    struct meta_checkpoint_pin files;
     uint64_t first;     /* with a shared journal: the batch that follows the checkpoint */
     uint64_t exporting; /* the first batch of the export that runs, perhaps for a backup before this one */
     uint64_t position;
@@ -69,7 +69,7 @@ static void backup_end(struct dfs_meta *meta)
         meta_checkpoint_unpin(meta);
     backup->pinned = false;
     backup->whole = false;
-backup->is_kept = false;
+    backup->is_kept = false;
     backup->operation = (struct dfs_id){{0}};
     backup->begin.request = 0;
     backup->read.request = 0;
@@ -123,17 +123,18 @@ static void answer_files(struct dfs_meta *meta)
 
 static void complete(struct dfs_meta *meta)
 {
-meta->backup->whole = true;
-if (meta->backup->is_kept)
-meta->backup->serial_last = meta->ns->sequence;
-answer_files(meta);
+    meta->backup->whole = true;
+    if (meta->backup->is_kept)
+        meta->backup->serial_last = meta->ns->sequence;
+    answer_files(meta);
 }
 
 bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial)
 {
-const struct meta_backup *backup = meta->backup;
+    const struct meta_backup *backup = meta->backup;
 
-return (backup->is_kept && !backup->whole) || serial <= backup->serial_last || serial <= meta->clients->serial_before;
+    return (backup->is_kept && !backup->whole) || serial <= backup->serial_last ||
+           serial <= meta->clients->serial_before;
 }
 
 /* When an export still runs for an earlier backup, this one begins at its end. */
@@ -164,7 +165,7 @@ void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
     backup->taken_ms = meta->wall / DFS_MILLISECONDS;
     backup->heard_at = meta->fair;
     if (!meta_journal_is_shared(meta->journal)) {
-complete(meta);
+        complete(meta);
         return;
     }
     backup->first = meta_checkpoint_batch(meta);
@@ -223,7 +224,7 @@ void meta_on_backup(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     if (!dfs_id_equal(&backup->operation, &ask->operation))
         backup_end(meta);
     backup->operation = ask->operation;
-backup->is_kept = peer->kind == META_PEER_CLIENT;
+    backup->is_kept = peer->kind == META_PEER_CLIENT;
     backup->heard_at = meta->fair;
     backup->begin = (struct question){.peer = meta_peer_name_of(peer), .request = request};
     if (backup->whole)

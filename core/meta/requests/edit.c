@@ -191,7 +191,8 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
     *ret_words = "cannot store only the changes to this file, because its previous version no longer exists";
     if (edit->kind == DFS_EDIT_COMPACT) {
         /* What the trash or a backup keeps is never rewritten. */
-        if (base == NULL || !meta_version_is_sliced(newest) || (newest->trash != 0 && !meta_version_is_hidden(newest)) || meta_backup_may_have(meta, newest->serial))
+        if (base == NULL || !meta_version_is_sliced(newest) ||
+            (newest->trash != 0 && !meta_version_is_hidden(newest)) || meta_backup_may_have(meta, newest->serial))
             return DFS_NOT_FOUND;
         return meta_patch_compact(meta, upload, (struct meta_patching){newest, base, INT64_MAX, INT64_MAX}, composition,
                                   ret_words);

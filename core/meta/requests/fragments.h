@@ -20,7 +20,7 @@ bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_versi
 void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset,
                          struct dfs_m_extents_page *page);
 
-/* Adds a range, joining it to the last one across a gap of up to `gap_bytes`. false: the page is full, and ends here. */
+/* Adds a range, joining it to the last one across a gap of up to `gap_bytes`. false: the page is full. */
 bool meta_spans_add(struct dfs_m_extents_page *page, uint64_t from, uint64_t to, uint64_t gap_bytes);
 
 #endif
