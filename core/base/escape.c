@@ -107,7 +107,7 @@ static bool can_be_stored(const struct name *name)
 /* So does the encoding of such a name, or both would be shown alike. */
 static bool stands_for_itself(struct name name)
 {
-    for (struct name local; can_be_stored(&name); name = local) {
+    for (struct name local = {.count = 0}; can_be_stored(&name); name = local) {
         if (!decode(&name, &local) || local.count == name.count)
             return true;
     }
@@ -139,7 +139,7 @@ char *dfs_path_unescape(char *path)
     for (char *at = path; strchr(at, 0xf4) != NULL;) {
         const size_t count = *at == '/' ? 1 : strcspn(at, "/");
         struct name name = {.count = 0};
-        struct name local;
+        struct name local = {.count = 0};
 
         if (!append(&name, at, count) || stands_for_itself(name) || !decode(&name, &local)) {
             at += count;
