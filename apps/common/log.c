@@ -177,9 +177,9 @@ static enum dfs_log_level level_of(const struct dfs_trace *trace)
     case DFS_TRACE_COMMITTED:
     case DFS_TRACE_REMOVED:
     case DFS_TRACE_MOVED:
-case DFS_TRACE_LINKED:
-case DFS_TRACE_UNLINKED:
-case DFS_TRACE_EXCHANGED:
+    case DFS_TRACE_LINKED:
+    case DFS_TRACE_UNLINKED:
+    case DFS_TRACE_EXCHANGED:
     case DFS_TRACE_PUBLISHED:
     case DFS_TRACE_DELETED:
     case DFS_TRACE_STAY:
@@ -273,9 +273,9 @@ static struct number_names numbers_of(enum dfs_trace_kind kind)
     case DFS_TRACE_TOKEN_REFUSED:
     case DFS_TRACE_REMOVED:
     case DFS_TRACE_MOVED:
-case DFS_TRACE_LINKED:
-case DFS_TRACE_UNLINKED:
-case DFS_TRACE_EXCHANGED:
+    case DFS_TRACE_LINKED:
+    case DFS_TRACE_UNLINKED:
+    case DFS_TRACE_EXCHANGED:
     case DFS_TRACE_FRAME_BAD:
     case DFS_TRACE_NOTE:
     case DFS_TRACE_STAY:
