@@ -158,7 +158,7 @@ static bool was_uploaded_for(const struct sim_version *version, const struct dfs
             return true;
     }
 
-    return (!version->is_edit || version->is_sliced) && id->index < count &&
+    return (!version->is_edit || version->is_sliced) && blocks != NULL && id->index < count &&
            (blocks[id->index] == NULL || blocks[id->index]->id.generation == id->generation);
 }
 
