@@ -315,7 +315,7 @@ static void on_committed(struct files_request *request, enum dfs_status status, 
     dfs_files_end_status(request, status, NULL);
 }
 
-/* true: the node has uncommitted changes, and the change goes on after their commit. That happens only once. */
+/* true: the node has uncommitted changes, and the request resumes after their commit. That happens only once. */
 static bool commits_first(struct change *change, struct files_node *node, bool *has_committed)
 {
     if (node == NULL || !dfs_files_has_changes(node) || *has_committed)
