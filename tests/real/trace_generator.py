@@ -40,7 +40,7 @@ class Generator:
     def __init__(self, seed: int, reference: Reference) -> None:
         self.random = random.Random(seed)
         self.reference = reference
-        self.hosts = self.random.choice((2, 3))
+        self.hosts = self.random.choice((1, 2, 2, 3, 3))  # only a host that works alone keeps its leases
         self.serial = 0
         # Each trace stresses some calls and names, which reaches states that an even mix rarely does.
         self.weights = [weight * self.random.choice((0.2, 1, 1, 3)) for weight in WEIGHTS.values()]
@@ -181,7 +181,7 @@ class Generator:
             "lstat": lambda: self.place(self.random.choice(FILES + DIRECTORIES)),
             "chmod": lambda: {"path": self.random.choice(FILES + DIRECTORIES), "mode": self.random.choice(MODES)},
             "rename": self.two_paths,
-            "exchange": self.two_paths,
+            "exchange": lambda: {**self.two_paths(), **({"to": self.existing_file()} if self.chance(0.7) else {})},
             "link": lambda: {"path": self.existing_file(), "to": self.missing_file()},
             "mkfifo": lambda: self.place(self.file()),
             "bind": lambda: {"path": self.file()},
@@ -204,7 +204,10 @@ class Generator:
             "dfs trash empty": dict,
         }
         if name in on_paths:
-            return [{"host": host, "call": name, **on_paths[name]()}]
+            call = {"host": host, "call": name, **on_paths[name]()}
+            # No lease is recalled from the host that makes a change, so it must update its own cache.
+            checked = [call["path"], call["to"]] if "to" in call and self.chance(0.5) else []
+            return [call, *({"host": host, "call": "lstat", "path": path} for path in checked)]
         if name in commands:
             return [{"call": name, **commands[name]()}]
         return self.open(host) if name == "open" else self.on_handle(name)

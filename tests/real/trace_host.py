@@ -70,6 +70,23 @@ def attributes(status: os.stat_result) -> dict[str, Any]:
     return found
 
 
+def sparse_read(fd: int, start: int) -> bytes | str:
+    """Skips holes, as cp does. The result does not depend on which zeros count as data."""
+    size = os.fstat(fd).st_size
+    found = os.pread(fd, os.lseek(fd, start, os.SEEK_HOLE) - start, start)
+    while True:
+        try:
+            data = os.lseek(fd, start + len(found), os.SEEK_DATA)
+        except OSError as error:
+            if error.errno != errno.ENXIO:
+                raise
+            return found.ljust(size - start, b"\0")
+        hole = os.lseek(fd, data, os.SEEK_HOLE)
+        if not start + len(found) <= data < hole <= size:
+            return f"data from {data} to {hole}, after offset {start + len(found)} of {size}"
+        found = found.ljust(data - start, b"\0") + os.pread(fd, hole - data, data)
+
+
 def lock_range(call: Call) -> bytes:
     return STRUCT_FLOCK.pack(RANGE_TYPES[call["type"]], os.SEEK_SET, call["offset"], call["size"], 0)
 
@@ -137,21 +154,7 @@ class Calls:
         self.commit(self.fd(call), call)
 
     def sparse_read(self, call: Call) -> bytes | str:
-        """Skips holes, as cp does. The result does not depend on which zeros count as data."""
-        fd, start = self.fd(call), call["offset"]
-        size = os.fstat(fd).st_size
-        found = os.pread(fd, os.lseek(fd, start, os.SEEK_HOLE) - start, start)
-        while True:
-            try:
-                data = os.lseek(fd, start + len(found), os.SEEK_DATA)
-            except OSError as error:
-                if error.errno != errno.ENXIO:
-                    raise
-                return found.ljust(size - start, b"\0")
-            hole = os.lseek(fd, data, os.SEEK_HOLE)
-            if not start + len(found) <= data < hole <= size:
-                return f"data from {data} to {hole}, after offset {start + len(found)} of {size}"
-            found = found.ljust(data - start, b"\0") + os.pread(fd, hole - data, data)
+        return sparse_read(self.fd(call), call["offset"])
 
     def ftruncate(self, call: Call) -> None:
         os.ftruncate(self.fd(call), call["size"])
@@ -260,6 +263,9 @@ class Calls:
                 item["xattrs"] = self.xattrs({"path": path})
                 if item["type"] in "-l":
                     item["content"] = (self.readlink if item["type"] == "l" else self.cat)({"path": path})
+                if item["type"] == "-" and item["size"] > 0:
+                    with open(path, "rb") as file:
+                        item["without holes"] = sparse_read(file.fileno(), 0)
         return dict(sorted(found.items()))
 
 
