@@ -95,6 +95,7 @@ static void pins_collect(struct dfs_files *files)
     pin(&files->session, &files->compaction.file, 0);
     dfs_list_each(at, &files->handles_all) pin_node(files, dfs_container_of(at, struct files_handle, link)->node);
     dfs_list_each(at, &files->dirty_files) pin_node(files, dfs_container_of(at, struct files_dirty, link)->node);
+    dfs_list_each(at, &files->compaction.queue) pin_node(files, dfs_container_of(at, struct files_node, compacts));
 }
 
 /* RENEW ------------------------------------------------------------------------------------------------------------ */

@@ -5,6 +5,7 @@
 #include "tests/support/files_test.h"
 
 #include "core/base/minmax.h"
+#include "core/files/files_internal.h"
 #include "core/meta/persist/slices.h"
 
 #define SEEDS 8
@@ -155,9 +156,87 @@ static void a_sliced_file_matches_the_model_and_leaves_nothing_behind(void **sta
     }
 }
 
+static void fragment_and_close(const char *path)
+{
+    struct host_file file;
+
+    assert_ok(host_open(ann, path, RIG_WRITES, &file));
+    for (uint64_t offset = 0; offset < FILE_BYTES; offset += 2000)
+        assert_ok(host_write(&file, offset, model + offset, 1));
+    assert_ok(host_close(&file));
+}
+
+static uint64_t slices_count(const char *path)
+{
+    const struct meta_version *version = meta_namespace_current(server()->ns, path, strlen(path));
+    struct meta_slices slices = meta_slices_of(server(), version, 0, FILE_BYTES);
+    struct meta_slice slice;
+    uint64_t count = 0;
+
+    while (meta_slices_next(&slices, &slice))
+        count++;
+    return count;
+}
+
+static void start_mounts(void)
+{
+    const struct dfs_m_features enable = {DFS_FEATURES_ALL};
+
+    files_rig_init(&r, 1);
+    r.config.is_mount = true;
+    r.config.bounds.patches = DFS_PATCHES_MAX;
+    r.config.bounds.compact = 10000;
+    r.options.settings.trash_keep_ns = DFS_SECONDS;
+    files_rig_start(&r);
+    assert_ok(host_end(host_begin(ann, DFS_CLIENT_FEATURES, &enable, sizeof enable)));
+}
+
+static void closed_files_are_compacted_although_another_host_edits_them(void **state)
+{
+    struct host_file file;
+
+    (void)state;
+    start_mounts();
+    bytes_make(model, FILE_BYTES, 0);
+    for (char path[] = "a"; path[0] <= 'z'; path[0]++)
+        put_bytes(ann, path, model, FILE_BYTES);
+    for (char path[] = "a"; path[0] <= 'z'; path[0]++)
+        fragment_and_close(path);
+    assert_ok(host_open(bob, "z", RIG_WRITES, &file));
+    assert_ok(host_write(&file, 0, model, 1));
+    assert_ok(host_close(&file));
+    assert_true(slices_count("z") >= 600);
+    files_rig_pass(&r, 300 * DFS_SECONDS);
+    assert_in_range(slices_count("z"), 1, 256);
+    assert_stored(bob, "z", model, FILE_BYTES);
+    files_rig_close(&r);
+}
+
+static void the_write_that_exceeds_the_extent_limit_fails_and_earlier_ones_are_kept(void **state)
+{
+    const uint8_t byte = 'x';
+    struct host_file file;
+
+    (void)state;
+    start_mounts();
+    assert_ok(host_put(ann, "f", "abcde"));
+    assert_ok(host_open(ann, "f", RIG_WRITES, &file));
+    struct dfs_files *files = sim_host_machine(ann->host);
+
+    dfs_files_node_find(&files->nodes, file.node)->blocks = 999999; /* writing that many would take too long */
+    assert_ok(host_write(&file, 1, &byte, 1));
+    assert_int_equal(host_write(&file, 3, &byte, 1), DFS_TOO_LARGE);
+    assert_ok(host_close(&file));
+    assert_stored(bob, "f", (const uint8_t *)"axcde", 5);
+    files_rig_close(&r);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_sliced_file_matches_the_model_and_leaves_nothing_behind)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_sliced_file_matches_the_model_and_leaves_nothing_behind),
+        cmocka_unit_test(closed_files_are_compacted_although_another_host_edits_them),
+        cmocka_unit_test(the_write_that_exceeds_the_extent_limit_fails_and_earlier_ones_are_kept)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
