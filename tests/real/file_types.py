@@ -143,6 +143,20 @@ def change_tree(top: Path) -> None:
         os.removexattr(top / ODD, key)
 
 
+def test_special_files_in_downloads() -> None:
+    with Cluster(data=3, config=[NEVER_EVICTS]) as cluster:
+        source, back = make_tree(Path(cluster.file("source"))), Path(cluster.file("back"))
+        copy(cluster, "put", "-r", source, "t")
+        expect_download(cluster, source, back)
+        for name in ("fifo", "socket"):
+            code, _, err = cluster.dfs("get", f"t/{name}", back / "new")
+            expect(code != 0 and "FIFO or socket" in str(err) and not (back / "new").exists(), f"{name}: {err!r}")
+            (source / name).unlink()
+            (source / name).write_bytes(b"now a file")
+        copy(cluster, "put", "-r", source, "t")
+        expect_download(cluster, source, back)
+
+
 def test_trees() -> None:
     with Cluster(data=3, config=[NEVER_EVICTS]) as cluster:
         source, back = make_tree(Path(cluster.file("source"))), Path(cluster.file("back"))

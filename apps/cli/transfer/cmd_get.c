@@ -112,12 +112,38 @@ static void linked(struct transfer_job *job, bool syncs)
     cli_job_done(&job->job, &result);
 }
 
+static void download(struct transfer_job *job)
+{
+    const struct get *get = job->ctx;
+    const struct transfer_file *file = job->file;
+    const int descriptor = get->tree == NULL ? descriptor_of(file->local) : -1;
+    struct cli_job *call = &job->job;
+
+    if (descriptor >= 0)
+        call->id =
+            lib_start_get_descriptor(job->dfs, file->path, descriptor, file->local, &get->how, cli_job_done, call);
+    else
+        call->id = dfs_start_get_file(job->dfs, file->path, file->local, &get->how, cli_job_done, call);
+}
+
+/* The server presents a FIFO or socket to a download as an empty file. */
+static void source_looked(void *ctx, struct dfs_result *result)
+{
+    const enum dfs_status status = result->fault.status;
+    const bool is_special = status == DFS_OK && result->entry.special != 0;
+
+    if (is_special)
+        (void)lib_fault(&result->fault, DFS_BAD_REQUEST, "is a FIFO or socket; use -r on its directory to recreate it");
+    if (is_special || status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED)
+        cli_job_done(ctx, result);
+    else
+        download(transfer_job_of(ctx));
+}
+
 static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct get *get = ctx;
     const struct transfer_file *file = job->file;
-    const int descriptor = get->tree == NULL ? descriptor_of(file->local) : -1;
-    struct cli_job *call = &job->job;
     struct dfs_why why;
 
     (void)snprintf(job->what, sizeof job->what, "GET %s", file->path);
@@ -132,11 +158,12 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
             return 0;
         }
     }
-    if (descriptor >= 0)
-        call->id =
-            lib_start_get_descriptor(session->dfs, file->path, descriptor, file->local, &get->how, cli_job_done, call);
+    job->ctx = ctx;
+    job->dfs = session->dfs;
+    if (get->tree == NULL && get->how.version == 0)
+        job->job.id = dfs_start_stat(job->dfs, file->path, 0, source_looked, &job->job);
     else
-        call->id = dfs_start_get_file(session->dfs, file->path, file->local, &get->how, cli_job_done, call);
+        download(job);
     return 0;
 }
 

@@ -213,7 +213,12 @@ enum dfs_status dfs_tree_make_place(const char *folder, const char *below, struc
 {
     char *path;
     enum dfs_status status = make_above(folder, below, &path, ret_why);
+    struct stat stat;
 
+    /* They hold no data, and a download would write into them. */
+    if (status == DFS_OK && lstat(path, &stat) == 0 && (S_ISFIFO(stat.st_mode) || S_ISSOCK(stat.st_mode)) &&
+        unlink(path) != 0)
+        status = dfs_file_failed(path, errno, ret_why);
     if (status == DFS_OK)
         status = check_file(path, ret_why);
     dfs_free(path);
