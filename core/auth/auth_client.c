@@ -67,7 +67,7 @@ void dfs_auth_client_others(struct dfs_auth_client *client, const char *name, co
 /* For how long this try may take from now on. Of several servers all may be busy, so the time is doubled with each round. */
 static dfs_duration_ns patience(const struct dfs_auth_client *client)
 {
-    const uint32_t rounds = client->tries / (client->finder.others->count + 1);
+    const uint32_t rounds = client->finder.rounds;
 
     return dfs_finder_patience(&client->finder, client->is_open ? DFS_FINDER_SILENCE_NS : DFS_FINDER_CONNECT_NS,
                                client->is_open ? rounds : 0, client->timeout_ns);
@@ -123,8 +123,11 @@ static void begin(struct dfs_auth_client *client, uint32_t ask, const char *secr
     client->secret_count = (uint32_t)secret_bytes;
     client->ask = ask;
     client->give_up_at = give_up_at;
-    client->tries = 0;
+
     dfs_finder_init(&client->finder, &client->auth, client->finder.name, client->finder.others);
+    if (client->map != NULL) /* learned addresses come first once they are known to work from this host */
+        dfs_finder_extend(&client->finder, &client->map->auth,
+                          client->map->leader.port != 0 ? &client->map->auth.at[0] : &client->auth);
     client->hang_ups = 0;
     client->trouble[0] = '\0';
     send_request(client, now, "command");
@@ -157,16 +160,16 @@ void dfs_auth_client_ask(struct dfs_auth_client *client, uint32_t number, const 
 static bool try_again(struct dfs_auth_client *client, enum dfs_status status, dfs_duration_ns wait_ns, dfs_time_ns now,
                       const char *why, struct dfs_auth_client_answer *ret_answer)
 {
+    const uint32_t rounds = client->finder.rounds;
     const bool all_failed = dfs_finder_failed(&client->finder, client->trouble);
     const bool has_others = dfs_finder_has_others(&client->finder);
-    const uint32_t rounds = client->tries / (client->finder.others->count + 1);
     const uint32_t doublings = rounds < BACK_OFF_DOUBLINGS_MAX ? rounds : BACK_OFF_DOUBLINGS_MAX;
     dfs_duration_ns back_off_ns = BACK_OFF_FIRST_NS << doublings;
     const char *words = has_others ? client->finder.said : client->trouble;
     uint64_t random = 0;
 
     if (!all_failed && now < client->give_up_at) { /* the next one is asked at once */
-        client->tries++;
+
         client->deadline = now;
         DFS_GATE(client->env, &dfs_auth_client_gate, client->phase, DFS_AUTH_CLIENT_WAITING, why);
         return false;
@@ -175,7 +178,7 @@ static bool try_again(struct dfs_auth_client *client, enum dfs_status status, df
     back_off_ns += random % back_off_ns;
     if (back_off_ns < wait_ns)
         back_off_ns = wait_ns;
-    client->tries++;
+
     if (dfs_time_add(now, back_off_ns) >= client->give_up_at) {
         *ret_answer = (struct dfs_auth_client_answer){
             .status = status, .words = words, .words_count = strlen(words), .unanswered = true};
@@ -196,7 +199,8 @@ static bool on_message(struct dfs_auth_client *client, const struct dfs_incoming
         return true;
     }
     if ((in->number == DFS_MSG_ENROLLED && client->ask == DFS_MSG_ENROLL) ||
-        (in->number == DFS_MSG_KEPT && client->ask == DFS_MSG_KEEP)) {
+        (in->number == DFS_MSG_KEPT && client->ask == DFS_MSG_KEEP) ||
+        (in->number == DFS_MSG_CONTROL_DONE && client->ask == DFS_MSG_CONTROL)) {
         *ret_answer = (struct dfs_auth_client_answer){.status = DFS_OK, .number = in->number, .body = in->body};
         end(client, "token");
         return true;

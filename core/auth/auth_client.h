@@ -28,13 +28,13 @@ struct dfs_auth_client {
     struct dfs_links *links;
     struct dfs_addr auth;
     struct dfs_finder finder;
-    dfs_duration_ns timeout_ns; /* of one try */
-    void *user;                 /* comes back in the events of the connection */
+    const struct dfs_cluster_map *map; /* has further auth servers; the owner may set it, and keeps it */
+    dfs_duration_ns timeout_ns;        /* of one try */
+    void *user;                        /* comes back in the events of the connection */
     struct dfs_link link;
     enum dfs_auth_client_phase phase;
     dfs_time_ns deadline; /* DFS_NEVER while IDLE */
     dfs_time_ns give_up_at;
-    uint32_t tries;
     bool is_open;      /* auth has accepted the connection */
     uint32_t hang_ups; /* in a row: it closed such a connection in place of an answer */
     uint32_t request;

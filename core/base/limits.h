@@ -117,6 +117,13 @@
 
 /* Metadata servers of one cluster. More would only read the journal once more each: its copies are the engine's part. */
 #define DFS_METADATA_MAX 9
+/* The newest revoked identities of control hosts, two for each. Older certificates have usually expired. */
+#define DFS_REVOKED_MAX 128
+#define DFS_SETTING_NAME_BYTES_MAX 32
+#define DFS_SETTINGS_PAGE_MAX 64
+#define DFS_QUOTAS_PAGE_MAX 32
+/* The JSON text of CONTROL and CONTROL_DONE, which must fit into one frame. */
+#define DFS_CONTROL_BYTES_MAX 60000
 
 /* Times ---------------------------------------------------------------------------------------------------------- */
 

@@ -18,7 +18,7 @@ static const struct {
      "start the etcd members that are down to restore a majority; if they are running, check the network"},
     {"auth server's public keys", "public keys of auth", RANK_LACKS,
      "start dfs-auth; if it is running, check the dfs-meta log for why dfs-meta cannot reach it"},
-    {"; the leader is at ", "; the one at ", RANK_RUNS, "list all metadata servers under \"metadata\" in the profile"},
+    {"; the leader is at ", "; the one at ", RANK_RUNS, "check that this host can reach the leader"},
 };
 
 /* A server that has trouble with etcd sends its own remedy, which is cut off `reason`. */
@@ -86,7 +86,7 @@ void dfs_client_cause_silent(const struct client_cause *cause, const struct dfs_
 void dfs_client_cause_auth(const struct dfs_auth_client *auth, char ret_words[CLIENT_WORDS_BYTES])
 {
     struct dfs_finder finder = auth->finder;
-    const bool is_first_round = auth->tries <= finder.others->count;
+    const bool is_first_round = finder.rounds == 0;
     const char *reason = is_first_round ? dfs_status_words(DFS_TIMEOUT) : auth->trouble;
     char host[DFS_HOST_TEXT_BYTES];
 

@@ -9,6 +9,7 @@
 
 #include "core/base/gate.h"
 #include "core/client/bounds.h"
+#include "core/env/cluster_map.h"
 #include "core/env/others.h"
 #include "core/wire/message.h"
 
@@ -22,6 +23,7 @@ struct dfs_client_config {
     char meta_name[DFS_HOST_TEXT_BYTES];
     struct dfs_others others;      /* further metadata servers */
     struct dfs_others auth_others; /* further auth servers */
+    struct dfs_cluster_map map;    /* as the host has stored it */
     uint32_t parallel;             /* blocks in flight */
     uint32_t frame_bytes; /* of BLOCK_DATA, a multiple of DFS_CHUNK_BYTES, or smaller than one chunk in scenarios */
     uint64_t pool_bytes;

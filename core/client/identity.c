@@ -162,7 +162,7 @@ static void login_ended(struct client_identity *identity, const struct dfs_auth_
         const size_t count = answer->words_count > 0 ? answer->words_count : strlen(text);
 
         const bool none_answers =
-            answer->unanswered && identity->config->auth_others.count > 0; /* `text` names them all */
+            answer->unanswered && dfs_finder_has_others(&identity->auth.finder); /* `text` names them all */
 
         result.words = dfs_client_say(
             words, "login%s%s%s%s: %.*s%s", login->keeps ? "" : " as ", login->user, none_answers ? "" : " at ",

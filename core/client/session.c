@@ -165,6 +165,7 @@ static void connect_now(struct client_session *session, const char *why)
 
     DFS_ASSERT(session->hello == 0 && session->window == 0);
     session->goes_on = false;
+    session->discovery.has_heard = false;
     enter(session, CLIENT_SESSION_CONNECTING, why);
     dfs_link_connect(&session->link, session->env, NULL, session->links, dfs_finder_addr(&session->finder),
                      DFS_ROLE_META, NULL, session);
@@ -668,6 +669,8 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
         session->refresh = 0;
         session->hello_closed = 0;
         session->version = ((const struct dfs_m_welcome *)in->body)->version;
+        if (session->version >= DFS_PROTOCOL_6)
+            dfs_discovery_on_admitted(&session->discovery);
         send_or_refuse(session);
         return;
     }
@@ -713,6 +716,10 @@ static void on_message(struct client_session *session, const struct dfs_incoming
 {
     if (session->hello != 0 && in->request == session->hello) {
         on_hello_answer(session, in);
+        return;
+    }
+    if (in->number == DFS_MSG_CLUSTER_MAP) {
+        dfs_discovery_on_map(&session->discovery, in->body);
         return;
     }
     if (in->number == DFS_MSG_RECALL) {
@@ -779,7 +786,7 @@ static void on_closed(struct client_session *session, const struct dfs_event *ev
         server_failed(session, status, "connection closed without a response");
     session->wrong_hosts = wrong_hosts;
     disconnected(session, "closed");
-    if (wrong_hosts > session->config->others.count && !session->reached) {
+    if (wrong_hosts >= dfs_finder_count(&session->finder) && !session->reached) {
         session->wrong_hosts = 0;
         refuse_host(session, event);
     }
@@ -829,6 +836,8 @@ void dfs_client_session_init(struct client_session *session, const struct dfs_en
     session->links = links;
     session->identity = identity;
     dfs_finder_init(&session->finder, &config->meta, config->meta_name, &config->others);
+    dfs_discovery_init(&session->discovery, env, &session->finder, &config->map);
+    identity->auth.map = &session->discovery.map;
     dfs_list_init(&session->requests);
     dfs_client_timer_init(&session->timer, clock, on_timer);
 }

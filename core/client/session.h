@@ -13,6 +13,7 @@
 #include "core/base/gate.h"
 #include "core/client/cause.h"
 #include "core/client/identity.h"
+#include "core/wire/discovery.h"
 #include "core/wire/finder.h"
 
 #define CLIENT_SESSION_PHASES(X) X(IDLE) X(CONNECTING) X(OPEN) X(WAITING)
@@ -33,7 +34,8 @@ struct client_session {
 
     enum client_session_phase phase;
     struct dfs_link link;
-    struct dfs_finder finder;  /* the metadata server that is asked */
+    struct dfs_finder finder; /* the metadata server that is asked */
+    struct dfs_discovery discovery;
     struct client_cause cause; /* why those of this round do not serve */
     bool goes_on;              /* it does not serve: the next connection goes to another one, at once */
     uint32_t silences;         /* how often it was left because it was silent, since one answered quickly */

@@ -33,6 +33,7 @@ static void data_on_position_and_rejected(struct data_control *control, struct d
     X(STATUS, status, FROM_OUT | FROM_META, control) \
     X(HELLO, hello, FROM_IN, control.hello) \
     X(JOINED, joined, FROM_META, control) \
+    X(CLUSTER_MAP, cluster_map, FROM_META | FROM_IN, control) \
     X(POSITION, position_and_rejected, FROM_META, control) \
     X(RESUMED, resumed, FROM_META, control) \
     X(COPY, copy, FROM_META, copies) \
@@ -68,7 +69,7 @@ static bool makes_sense(const struct dfs_data *data, const struct data_peer *pee
     if (number > DFS_MSG_NUMBER_MAX || (handlers[number].from & 1u << peer->kind) == 0)
         return false;
     if (peer->kind != DATA_PEER_CONTROL || number == DFS_MSG_STATUS || number == DFS_MSG_JOINED ||
-        number == DFS_MSG_RESUMED)
+        number == DFS_MSG_RESUMED || number == DFS_MSG_CLUSTER_MAP)
         return true;
     return dfs_data_is_joined(data);
 }

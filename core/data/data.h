@@ -10,6 +10,7 @@
 
 #include "core/base/gate.h"
 #include "core/data/bounds.h"
+#include "core/env/cluster_map.h"
 #include "core/env/others.h"
 
 struct dfs_data_config {
@@ -20,6 +21,7 @@ struct dfs_data_config {
     char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* what people call it */
     char meta_name[DFS_HOST_TEXT_BYTES];      /* how the log calls it; "": by its address */
     struct dfs_others others;                 /* further metadata servers */
+    struct dfs_cluster_map map;               /* as the host has stored it */
     char zone[DFS_ZONE_BYTES_MAX + 1];
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": metadata uses the IP address of `addr` */
     uint64_t filesystem;                    /* equal for data servers on one file system; 0: not known */

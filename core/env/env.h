@@ -49,6 +49,11 @@ struct dfs_addr {
     uint16_t port;
 };
 
+static inline bool dfs_addr_equal(const struct dfs_addr *a, const struct dfs_addr *b)
+{
+    return a->port == b->port && __builtin_memcmp(a->ip, b->ip, sizeof a->ip) == 0;
+}
+
 #define DFS_FINGERPRINT_BYTES 32 /* SHA-256 of a certificate in DER */
 
 /*
@@ -95,6 +100,8 @@ struct dfs_sink {
 /* A connection. The env chooses the number, and does not use it again during the life of a machine. 0 is none. */
 typedef uint64_t dfs_conn;
 
+struct dfs_cluster_map;
+
 /*
  * Connections. net_real uses TLS 1.3; the machine sees plain bytes.
  *
@@ -131,6 +138,10 @@ struct dfs_net_ops {
 
     /* Sends one datagram of at most DFS_DATAGRAM_BYTES_MAX. Datagrams may be lost, repeated and reordered. */
     void (*datagram)(void *ctx, const struct dfs_addr *to, const void *bytes, size_t count);
+
+    /* The machine's map has changed. The host refuses the revoked identities from now on, and may store the map for the
+     * next start. May be NULL. */
+    void (*learned)(void *ctx, const struct dfs_cluster_map *map);
 };
 
 /* Disk ------------------------------------------------------------------------------------------------------------- */
@@ -385,7 +396,7 @@ struct dfs_event {
             dfs_conn conn;
             void *user;                  /* as attached; NULL for ACCEPT */
             const struct dfs_peer *peer; /* ACCEPT, OPEN */
-            const struct dfs_addr *addr; /* ACCEPT: where it comes from */
+            const struct dfs_addr *addr; /* ACCEPT: where it comes from. OPEN: what a name resolved to, or NULL */
             uint64_t order;         /* ACCEPT: of two connections of one peer the one begun later has the greater */
             struct dfs_buf *bulk;   /* SENT: which buffer */
             enum dfs_status status; /* CLOSED: why: OK (orderly), UNREACHABLE, TIMEOUT, TOO_LARGE, WRONG_CLUSTER */

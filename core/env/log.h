@@ -111,6 +111,12 @@ struct dfs_log_engine_state {
     uint64_t quota_bytes;     /* the smallest of any member */
 };
 
+struct dfs_log_member {
+    const char *name;
+    bool is_leader;
+    const char *failure; /* why it is not present; NULL: it is */
+};
+
 /* All pointers are valid during the step only. */
 struct dfs_log_done {
     enum dfs_log_verb verb;
@@ -129,6 +135,8 @@ struct dfs_log_done {
     /* TELL */
     const struct dfs_log_told *told; /* by id */
     size_t told_count;
+    struct dfs_log_record replaced;       /* what was stored for `server` before */
+    const struct dfs_log_member *members; /* engine.members of them, or NULL */
     uint64_t revision;
     struct dfs_log_engine_state engine;
     const char *absent_words; /* which member is not present, and why; NULL: all are */

@@ -88,6 +88,14 @@ static void net_datagram(void *ctx, const struct dfs_addr *to, const void *bytes
     env->net->datagram(env->ctx, to, bytes, count);
 }
 
+static void net_learned(void *ctx, const struct dfs_cluster_map *map)
+{
+    const struct dfs_env *env = &((struct files_adapter *)ctx)->env;
+
+    if (env->net->learned != NULL)
+        env->net->learned(env->ctx, map);
+}
+
 static void rng_random(void *ctx, uint32_t purpose, void *bytes, size_t count)
 {
     const struct dfs_env *env = &((struct files_adapter *)ctx)->env;
@@ -188,7 +196,8 @@ static const struct dfs_net_ops net_ops = {.connect = net_connect,
                                            .resume = net_resume,
                                            .send = net_send,
                                            .close = net_close,
-                                           .datagram = net_datagram};
+                                           .datagram = net_datagram,
+                                           .learned = net_learned};
 static const struct dfs_rng_ops rng_ops = {.random = rng_random};
 static const struct dfs_local_ops local_ops = {
     .pull = local_pull, .push = local_push, .finish = local_finish, .answer = local_answer};

@@ -3,17 +3,21 @@
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/persist/discovery.h"
 #include "core/meta/persist/fetch.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/recovery.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/standby.h"
 #include "core/meta/requests/features.h"
+#include "core/meta/requests/handover.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/resolve.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/wire/cause.h"
+#include "core/wire/version.h"
 
 #include <stdio.h>
 
@@ -67,6 +71,7 @@ static uint32_t from_of(enum meta_peer_kind kind)
         return META_FROM_AUTH;
     case META_PEER_STANDBY:
         return META_FROM_STANDBY;
+    case META_PEER_INVITED:
     case META_PEER_LEADER:
         return 0; /* fetch.c takes its answers */
     }
@@ -122,7 +127,7 @@ static bool refuse_join(struct dfs_meta *meta, struct meta_peer *peer, const str
 
 /* Refuses a request, and closes the connection, so that the peer asks the next metadata server. The address in
  * the text is for people. Clients match phrases of these texts (core/client/cause.c). */
-static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request)
+static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
 {
     const struct meta_r_term *term = &meta->lead->term;
     char words[DFS_WORDS_BYTES_MAX];
@@ -142,7 +147,14 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, uint3
     else
         (void)snprintf(words, sizeof words, "%s; the leader is at %s", why_unavailable(meta),
                        dfs_addr_text(&term->addr, leader));
-    dfs_link_send_status(&peer->link, request, DFS_UNAVAILABLE, words);
+    if (in->number == DFS_MSG_HELLO || in->number == DFS_MSG_JOIN) {
+        peer->version = dfs_version_capped(in->number == DFS_MSG_HELLO ? dfs_version_of_hello(in->body)
+                                                                       : dfs_version_of_join(in->body),
+                                           meta->config.protocol_cap);
+        meta_discovery_send(meta, peer);
+    }
+    meta->servers->is_called |= peer->kind == META_PEER_DATA;
+    dfs_link_send_status(&peer->link, in->request, DFS_UNAVAILABLE, words);
     meta_peer_close(meta, peer, DFS_OK, "standby");
 }
 
@@ -181,6 +193,13 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
     peer->heard_at = meta->fair;
     if ((handler->from & META_QUIET) == 0)
         meta->nodes_stirred = true;
+    if (peer->kind == META_PEER_DATA && meta_is_serving(meta))
+        meta->handover->reached_at = meta->fair;
+    if (peer->kind == META_PEER_INVITED ||
+        (peer->kind == META_PEER_STANDBY && meta_hosts_revokes(meta->hosts, &peer->link.peer.node))) {
+        meta_peer_close(meta, peer, DFS_DENIED, "unexpected");
+        return;
+    }
     if (peer->kind == META_PEER_LEADER) {
         meta_fetch_on_message(meta, in);
         return;
@@ -199,7 +218,7 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         return;
     }
     if (!meta_is_serving(meta) && !meta_lead_is_alone(meta->lead) && peer->kind != META_PEER_AUTH) {
-        point_to_leader(meta, peer, in->request);
+        point_to_leader(meta, peer, in);
         return;
     }
     if (!meta_is_serving(meta) && !always) {
@@ -272,6 +291,8 @@ void meta_dispatch(struct dfs_meta *meta, const struct dfs_event *event)
     switch (event->kind) {
     case DFS_EV_OPEN:
         dfs_link_opened(&peer->link, event->net.peer);
+        if (event->net.addr != NULL)
+            peer->from = *event->net.addr;
         return;
     case DFS_EV_RECV:
         on_recv(meta, peer);

@@ -23,6 +23,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/boot.h"
 #include "core/meta/persist/checkpoint.h"
+#include "core/meta/persist/discovery.h"
 #include "core/meta/persist/export.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/fetch.h"
@@ -35,6 +36,7 @@
 #include "core/meta/persist/standby.h"
 #include "core/meta/requests/backup.h"
 #include "core/meta/requests/expiry.h"
+#include "core/meta/requests/handover.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/parked.h"
@@ -49,6 +51,7 @@
 struct meta_commands {
     uint64_t stop;
     uint64_t checkpoint;
+    bool is_stop_asked;
     bool stops; /* the last checkpoint has ended, so metadata stops as soon as it does not lead any more */
     enum dfs_status stops_status; /* how that checkpoint ended: the answer to the stop */
     bool is_moving;               /* DFS_META_MOVE_TO_LOCAL: the export is for the move, not for a backup */
@@ -64,6 +67,7 @@ static const struct meta_reports reports = {
     .leader_closed = meta_fetch_closed,
     .node_added = meta_member_added,
     .node_removed = meta_member_removed,
+    .settings_changed = meta_transfers_configure,
 };
 
 /* Init and close ----------------------------------------------------------------------------------------- */
@@ -106,6 +110,8 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_standby_init(meta);
     meta_recovery_init(meta);
     meta_servers_init(meta);
+    meta->discovery = dfs_alloc_zero(sizeof *meta->discovery);
+    meta->handover = dfs_alloc_zero(sizeof *meta->handover);
     meta_export_init(meta);
     meta_fetch_init(meta);
     meta->uploads = dfs_alloc_zero(sizeof *meta->uploads);
@@ -172,6 +178,8 @@ void dfs_meta_free(struct dfs_meta *meta)
     dfs_free(meta->uploads);
     meta_fetch_close(meta);
     meta_export_close(meta);
+    dfs_free(meta->discovery);
+    dfs_free(meta->handover);
     meta_servers_close(meta);
     meta_recovery_close(meta);
     meta_standby_close(meta);
@@ -218,6 +226,7 @@ static void stop_when_done(struct dfs_meta *meta)
 static void on_stop(struct dfs_meta *meta, uint64_t id)
 {
     meta->commands->stop = id;
+    meta->commands->is_stop_asked = true;
     switch (meta->phase) {
     case META_BOOTING:
     case META_FOLLOWING:
@@ -233,6 +242,8 @@ static void on_stop(struct dfs_meta *meta, uint64_t id)
         meta_checkpoint_ask(meta);
         return;
     case META_STOPPING:
+        if (!dfs_id_is_zero(&meta->lead->successor)) /* a handover has not asked for the last checkpoint */
+            meta_checkpoint_ask(meta);
         return;
     case META_IDLE:
     case META_STOPPED:
@@ -266,6 +277,9 @@ static void on_command(struct dfs_meta *meta, const struct dfs_event *event)
         return;
     case DFS_META_CHECKPOINT:
         on_checkpoint_command(meta, id);
+        return;
+    case DFS_META_ADD_SECRET:
+        command_answer(meta, &id, meta_seal_add(meta, event->command.argument));
         return;
     case DFS_META_BRAKE_RELEASE:
         if (meta_is_serving(meta))
@@ -322,7 +336,7 @@ static void checkpoint_ended(struct dfs_meta *meta)
     command_answer(meta, &meta->commands->checkpoint, status);
     meta_backup_on_checkpoint(meta, status);
     meta_presence_on_checkpoint(meta, status);
-    if (meta->phase == META_STOPPING && !meta_checkpoint_is_running(meta)) {
+    if (meta->phase == META_STOPPING && meta->commands->is_stop_asked && !meta_checkpoint_is_running(meta)) {
         meta->commands->stops = true;
         meta->commands->stops_status = status;
     }
@@ -529,6 +543,7 @@ static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
 /* What does not wait for events. Returns when it wants to be asked again. */
 static dfs_time_ns on_time(struct dfs_meta *meta)
 {
+    meta_discovery_step(meta);
     dfs_time_ns next = meta_conns_step(meta);
 
     next = dfs_time_min(next, meta_hello_step(meta));
@@ -568,6 +583,8 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
         on_serving(meta);
     if (meta_lead_makes_way(meta->lead))
         meta_fail(meta, DFS_SUPERSEDED, "the shared journal is unavailable; stepping down as leader");
+    if (!meta->commands->is_stop_asked)
+        meta_handover_step(meta);
     if (meta->phase == META_FAILED && phase != META_FAILED)
         on_failed(meta);
     if (meta->phase != META_FAILED && meta->phase != META_STOPPED) {
@@ -603,6 +620,11 @@ enum dfs_status dfs_meta_failure(const struct dfs_meta *meta, const char **ret_w
     if (ret_words != NULL)
         *ret_words = failure == DFS_OK ? dfs_status_words(DFS_OK) : meta->failure_words;
     return failure;
+}
+
+const struct dfs_meta_config *dfs_meta_config_of(const struct dfs_meta *meta)
+{
+    return &meta->config;
 }
 
 const struct dfs_keyring *dfs_meta_keyring(const struct dfs_meta *meta)

@@ -31,14 +31,54 @@ struct dfs_data_secret {
     struct dfs_key key;
 };
 
+/*
+ * The settings that can be stored in the cluster and changed while it runs. X(name, member, offset): the member of struct
+ * dfs_meta_config is the setting's value plus the offset. data_transport is the first, and has two members.
+ */
+#define DFS_META_SETTINGS(X) \
+    X(replication, replication, 0) \
+    X(ack, ack, DFS_ACK_ALL) \
+    X(durability, durability, DFS_DURABILITY_SYNC) \
+    X(blocks_spread, blocks_spread, 0) \
+    X(trash_keep, trash_keep_ns, 0) \
+    X(lost_keep, lost_keep_ns, 0) \
+    X(maintenance, maintenance_ns, 0) \
+    X(repair_grace, repair_grace_ns, 0) \
+    X(repair_per_source, repair_per_source, 0) \
+    X(repair_per_target, repair_per_target, 0) \
+    X(repair_total, repair_total, 0) \
+    X(repair_bandwidth, repair_bandwidth_bytes_per_s, 0) \
+    X(rebalance_bandwidth, rebalance_bandwidth_bytes_per_s, 0) \
+    X(brake_share, brake_share_ppb, 0) \
+    X(brake_nodes, brake_nodes, 0) \
+    X(brake_release, brake_release_intervals, 0) \
+    X(checkpoint_every, checkpoint_every_bytes, 0) \
+    X(checkpoint_copies, checkpoint_copies, 0)
+
+enum dfs_meta_setting {
+    DFS_META_SETTING_data_transport,
+#define X(name, ...) DFS_META_SETTING_##name,
+    DFS_META_SETTINGS(X)
+#undef X
+        DFS_META_SETTING_COUNT
+};
+
+#define DFS_META_VALUE_BYTES 48
+
+struct dfs_meta_range {
+    uint64_t min;
+    uint64_t max;
+};
+
 /* Most members without a comment are settings: core/conf/settings.def explains them. */
 struct dfs_meta_config {
     struct dfs_id cluster;
-    struct dfs_key root;                 /* the cluster's root secret */
-    char issuer[64];                     /* of tokens */
-    struct dfs_addr auth;                /* where public keys come from */
-    char auth_name[DFS_HOST_TEXT_BYTES]; /* how the log calls it; "": by its address */
-    struct dfs_others auth_others;       /* further auth servers */
+    char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* for operators; may be empty */
+    struct dfs_key root;                      /* the cluster's root secret */
+    char issuer[64];                          /* of tokens */
+    struct dfs_addr auth;                     /* where public keys come from */
+    char auth_name[DFS_HOST_TEXT_BYTES];      /* how the log calls it; "": by its address */
+    struct dfs_others auth_others;            /* further auth servers */
     dfs_duration_ns heartbeat_interval_ns;
     uint32_t replication;
     enum dfs_ack ack;               /* never DEFAULT */
@@ -96,6 +136,9 @@ struct dfs_meta_config {
         key_lifetime_ns; /* of grant keys: a new one every half of it, the newest two are accepted; 0: never a new one */
     bool fresh_store;    /* an operator says that the directory is empty because the cluster is new */
     uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
+    struct dfs_meta_range ranges[DFS_META_SETTING_COUNT]; /* of the values that SET_SETTING accepts */
+    /* For the audit log: a value as a configuration file would have it. */
+    void (*print_setting)(enum dfs_meta_setting setting, uint64_t value, char ret_text[DFS_META_VALUE_BYTES]);
     struct dfs_meta_bounds bounds;
 };
 
@@ -108,7 +151,9 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event);
 enum dfs_meta_command {
     DFS_META_STOP = 1, /* checkpoint, sync, then idle; answered when done */
     DFS_META_CHECKPOINT,
-    DFS_META_BRAKE_RELEASE /* an operator ends safe mode */
+    DFS_META_BRAKE_RELEASE, /* an operator ends safe mode */
+    /* struct dfs_data_secret: one more. EXISTS: another key has that number. TOO_LARGE: there are too many. */
+    DFS_META_ADD_SECRET
 };
 struct dfs_meta_answer {
     enum dfs_status status;
@@ -124,6 +169,9 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
                       void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx);
 
 /* For the checkers of the simulator ------------------------------------------------------------------------------------------- */
+
+/* With the settings that are in effect now. */
+const struct dfs_meta_config *dfs_meta_config_of(const struct dfs_meta *meta);
 
 struct dfs_keyring;
 const struct dfs_keyring *dfs_meta_keyring(const struct dfs_meta *meta);

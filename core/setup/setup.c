@@ -1,5 +1,9 @@
 #include "core/setup/setup.h"
 
+#include "core/conf/keytable.h"
+
+#include <stdio.h>
+
 /* The casts below are safe: settings are checked against their ranges when they are read, and none is negative. */
 
 void dfs_setup_auth(const struct dfs_settings *settings, struct dfs_auth_config *config)
@@ -13,6 +17,35 @@ void dfs_setup_auth(const struct dfs_settings *settings, struct dfs_auth_config 
     config->login_rate = (uint32_t)settings->login_rate_per_minute;
     config->conns_max = (uint32_t)settings->conns_max;
     config->bounds = DFS_AUTH_BOUNDS;
+}
+
+static const struct dfs_conf_key *row_of(enum dfs_meta_setting setting)
+{
+    static const enum dfs_setting positions[DFS_META_SETTING_COUNT] = {DFS_SETTING_AT_data_transport,
+#define X(name, ...) DFS_SETTING_AT_##name,
+                                                                       DFS_META_SETTINGS(X)
+#undef X
+    };
+
+    return &dfs_settings_table.rows[positions[setting]];
+}
+
+static void print_setting(enum dfs_meta_setting setting, uint64_t value, char ret_text[DFS_META_VALUE_BYTES])
+{
+    (void)snprintf(ret_text, DFS_META_VALUE_BYTES, "%.*s", DFS_META_VALUE_BYTES - 1,
+                   dfs_key_value_text(row_of(setting), (int64_t)value).text);
+}
+
+void dfs_setup_meta_ranges(struct dfs_meta_config *config, bool is_relaxed)
+{
+    for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++) {
+        int64_t min;
+        int64_t max;
+
+        dfs_key_range(row_of((enum dfs_meta_setting)i), is_relaxed, &min, &max);
+        config->ranges[i] = (struct dfs_meta_range){(uint64_t)min, (uint64_t)max};
+    }
+    config->print_setting = print_setting;
 }
 
 void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config *config)
@@ -62,6 +95,7 @@ void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config 
     config->pool_bytes = (uint64_t)settings->pool_bytes;
     config->key_lifetime_ns = (dfs_duration_ns)settings->key_lifetime_ns;
     config->bounds = DFS_META_BOUNDS;
+    dfs_setup_meta_ranges(config, false);
 }
 
 void dfs_setup_data(const struct dfs_settings *settings, struct dfs_data_config *config)

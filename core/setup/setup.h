@@ -16,6 +16,8 @@
 
 void dfs_setup_auth(const struct dfs_settings *settings, struct dfs_auth_config *config);
 void dfs_setup_meta(const struct dfs_settings *settings, struct dfs_meta_config *config);
+/* Part of dfs_setup_meta. `is_relaxed`: SET_SETTING accepts the lower minimums of scenarios. */
+void dfs_setup_meta_ranges(struct dfs_meta_config *config, bool is_relaxed);
 void dfs_setup_data(const struct dfs_settings *settings, struct dfs_data_config *config);
 void dfs_setup_client(const struct dfs_settings *settings, struct dfs_client_config *config);
 

@@ -12,6 +12,57 @@ void dfs_finder_init(struct dfs_finder *finder, const struct dfs_addr *addr, con
     *finder = (struct dfs_finder){.addr = addr, .name = name, .others = others};
 }
 
+/* Servers are numbered with the configured ones first. */
+static uint32_t end_of(const struct dfs_finder *finder)
+{
+    return 1 + finder->others->count + (finder->learned != NULL ? finder->learned->count : 0);
+}
+
+static const struct dfs_addr *addr_of(const struct dfs_finder *finder, uint32_t number)
+{
+    if (number == 0)
+        return finder->addr;
+    return number <= finder->others->count ? &finder->others->at[number - 1].addr
+                                           : &finder->learned->at[number - 1 - finder->others->count];
+}
+
+/* The first server with this address, or end_of(). */
+static uint32_t number_of(const struct dfs_finder *finder, const struct dfs_addr *addr)
+{
+    uint32_t number = 0;
+
+    while (number < end_of(finder) && !dfs_addr_equal(addr_of(finder, number), addr))
+        number++;
+    return number;
+}
+
+static bool is_duplicate(const struct dfs_finder *finder, uint32_t number)
+{
+    return number > finder->others->count && number_of(finder, addr_of(finder, number)) != number;
+}
+
+static void go_to(struct dfs_finder *finder, uint32_t number)
+{
+    finder->at = number;
+    finder->learned_at = *addr_of(finder, number);
+}
+
+void dfs_finder_extend(struct dfs_finder *finder, const struct dfs_addrs *learned, const struct dfs_addr *first)
+{
+    finder->learned = learned;
+    if (dfs_addrs_has(learned, first))
+        go_to(finder, number_of(finder, first));
+}
+
+uint32_t dfs_finder_count(const struct dfs_finder *finder)
+{
+    uint32_t count = 0;
+
+    for (uint32_t number = 0; number < end_of(finder); number++)
+        count += !is_duplicate(finder, number);
+    return count;
+}
+
 dfs_duration_ns dfs_finder_patience(const struct dfs_finder *finder, dfs_duration_ns first_ns, uint32_t times,
                                     dfs_duration_ns most_ns)
 {
@@ -22,11 +73,13 @@ dfs_duration_ns dfs_finder_patience(const struct dfs_finder *finder, dfs_duratio
 
 const struct dfs_addr *dfs_finder_addr(const struct dfs_finder *finder)
 {
-    return finder->at == 0 ? finder->addr : &finder->others->at[finder->at - 1].addr;
+    return dfs_finder_is_at_learned(finder) ? &finder->learned_at : addr_of(finder, finder->at);
 }
 
 const char *dfs_finder_host(const struct dfs_finder *finder, char ret_text[DFS_HOST_TEXT_BYTES])
 {
+    if (dfs_finder_is_at_learned(finder))
+        return dfs_addr_text(&finder->learned_at, ret_text);
     return dfs_host_text(finder->at == 0 ? finder->name : finder->others->at[finder->at - 1].name,
                          dfs_finder_addr(finder), ret_text);
 }
@@ -34,17 +87,14 @@ const char *dfs_finder_host(const struct dfs_finder *finder, char ret_text[DFS_H
 void dfs_finder_found(struct dfs_finder *finder)
 {
     finder->failed = 0;
-}
-
-static uint32_t count_all(const struct dfs_finder *finder)
-{
-    return 1 + finder->others->count;
+    finder->asked = 0;
+    finder->rounds = 0;
 }
 
 /* "HOST (REASON)", cut to this server's part of the text. */
 static void note(struct dfs_finder *finder, const char *reason)
 {
-    const int room = DFS_FINDER_SAID_BYTES / (int)count_all(finder) - (int)sizeof ",  ()";
+    const int room = DFS_FINDER_SAID_BYTES / (int)dfs_finder_count(finder) - (int)sizeof ",  ()";
     const size_t have = finder->failed == 0 ? 0 : strlen(finder->said);
     char host[DFS_HOST_TEXT_BYTES];
     const int host_count = (int)strlen(dfs_finder_host(finder, host));
@@ -53,12 +103,46 @@ static void note(struct dfs_finder *finder, const char *reason)
                    host_count < room ? room - host_count : 0, reason);
 }
 
+static bool is_due(const struct dfs_finder *finder, uint32_t number)
+{
+    if ((finder->asked >> number & 1) != 0 || is_duplicate(finder, number))
+        return false;
+    return !finder->prefers_learned || finder->rounds >= DFS_FINDER_ROUNDS_SOON / 2 || finder->learned->count == 0 ||
+           dfs_addrs_has(finder->learned, addr_of(finder, number));
+}
+
+/* false: all were asked. */
+static bool go_on(struct dfs_finder *finder)
+{
+    const uint32_t end = end_of(finder);
+    const uint32_t hinted = finder->hint.port != 0 ? number_of(finder, &finder->hint) : end;
+
+    finder->hint.port = 0;
+    if (hinted < end && is_due(finder, hinted)) {
+        go_to(finder, hinted);
+        return true;
+    }
+    for (uint32_t step = 1; step <= end; step++) {
+        if (is_due(finder, (finder->at + step) % end)) {
+            go_to(finder, (finder->at + step) % end);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool dfs_finder_failed(struct dfs_finder *finder, const char *reason)
 {
-    const uint32_t count = count_all(finder);
+    const uint32_t number = dfs_finder_is_at_learned(finder) ? number_of(finder, &finder->learned_at) : finder->at;
 
     note(finder, reason);
-    finder->at = (finder->at + 1) % count;
-    finder->failed = (finder->failed + 1) % count;
-    return finder->failed == 0;
+    finder->failed++;
+    finder->asked |= number < end_of(finder) ? 1u << number : 0;
+    if (go_on(finder))
+        return false;
+    finder->failed = 0;
+    finder->asked = 0;
+    finder->rounds++;
+    (void)go_on(finder);
+    return true;
 }

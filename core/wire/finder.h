@@ -8,10 +8,14 @@
  *     it does not:     dfs_finder_failed(&finder, reason), and connect again. At once, unless it returns true: then all were asked, and the next try waits
  *
  * With one address all goes the same way: each failure is the end of a round.
+ *
+ * Learned addresses follow the configured ones. Once one of them has responded, configured addresses that the cluster no
+ * longer lists are skipped for some rounds, so that a removed host does not delay a failover.
  */
 #ifndef DFS_CORE_WIRE_FINDER_H
 #define DFS_CORE_WIRE_FINDER_H
 
+#include "core/env/cluster_map.h"
 #include "core/env/others.h"
 
 /* With another server to ask, a connection that is not there after this time counts as failed. */
@@ -30,6 +34,12 @@ struct dfs_finder {
     const struct dfs_addr *addr; /* of server 0 */
     const char *name;
     const struct dfs_others *others;
+    const struct dfs_addrs *learned; /* or NULL */
+    struct dfs_addr learned_at;      /* a copy of the one that is asked, because the list may change */
+    struct dfs_addr hint;            /* is asked next, unless this round has already done so */
+    bool prefers_learned;
+    uint32_t asked;                   /* a bit for each server that has failed in this round */
+    uint32_t rounds;                  /* in which all have failed */
     uint32_t at;                      /* the server that is asked, or that serves */
     uint32_t failed;                  /* servers that did not serve, since one did or since all were asked */
     char said[DFS_FINDER_SAID_BYTES]; /* of this round: "h1:7401 (Connection refused), h2:7401 (no answer in time)" */
@@ -39,9 +49,21 @@ struct dfs_finder {
 void dfs_finder_init(struct dfs_finder *finder, const struct dfs_addr *addr, const char *name,
                      const struct dfs_others *others);
 
+/* Also asks the servers in `learned`, which the caller keeps and may change. Begins with `first`, if that is among them. */
+void dfs_finder_extend(struct dfs_finder *finder, const struct dfs_addrs *learned, const struct dfs_addr *first);
+
+/* The number of different addresses. */
+uint32_t dfs_finder_count(const struct dfs_finder *finder);
+
 static inline bool dfs_finder_has_others(const struct dfs_finder *finder)
 {
-    return finder->others->count > 0;
+    return dfs_finder_count(finder) > 1;
+}
+
+/* Whether the server that is asked is not a configured one. */
+static inline bool dfs_finder_is_at_learned(const struct dfs_finder *finder)
+{
+    return finder->at > finder->others->count;
 }
 
 /* How long to wait for this server: `first_ns`, doubled `times` times, since it may only be slow, and at most `most_ns`. With one server always `most_ns`. */

@@ -263,12 +263,36 @@
     REQUEST(196, SET_XATTR, set_xattr, V6, "A client sets or removes an extended attribute.", \
             MADE, WRITE, DFS_ONCE | DFS_QUIET, "set extended attribute of") \
     REQUEST(197, MAKE_SPECIAL, make_special, V6, "A client creates a FIFO or a socket.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "create")
+            MADE, WRITE, DFS_ONCE | DFS_QUIET, "create") \
+    /* Version 6: control hosts, settings and quotas */ \
+    REPLY(198, CLUSTER_MAP, cluster_map, V6, "A metadata server lists the metadata and auth servers, and names the leader.") \
+    REQUEST(199, HOSTS, hosts, V6, "An operator or a control host lists the control hosts.", \
+            HOSTS_DONE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "control hosts") \
+    REPLY(200, HOSTS_DONE, hosts_done, V6, "The control hosts, and the identities that were revoked.") \
+    REQUEST(201, SET_HOSTS, set_hosts, V6, "An operator or a control host changes the list of control hosts.", \
+            CHANGED, ADMIN, DFS_ONCE | DFS_FROM_STANDBY, "control hosts") \
+    REQUEST(202, HAND_OVER, hand_over, V6, "An operator makes another metadata server the leader.", \
+            STATUS, ADMIN, DFS_FROM_STANDBY, "move the leadership") \
+    REQUEST(203, SETTINGS, settings, V6, "An operator lists the cluster-wide settings.", \
+            SETTINGS_DONE, ADMIN, DFS_QUIET, "settings") \
+    REPLY(204, SETTINGS_DONE, settings_done, V6, "The cluster-wide settings, and where their values come from.") \
+    REQUEST(205, SET_SETTING, set_setting, V6, "An operator sets or unsets a cluster-wide setting.", \
+            CHANGED, ADMIN, DFS_ONCE, "change") \
+    REQUEST(206, USAGE, usage, V6, "A client requests the usage of a directory or an account.", \
+            USAGE_DONE, HANDLER, DFS_QUIET, "usage of") \
+    REPLY(207, USAGE_DONE, usage_done, V6, "The usage and quota of a directory or an account.") \
+    REQUEST(208, SET_QUOTA, set_quota, V6, "An operator sets or removes a quota.", \
+            CHANGED, HANDLER, DFS_ONCE | DFS_QUIET, "set quota of") \
+    REQUEST(209, QUOTAS, quotas, V6, "A client lists the quotas that it may see.", \
+            QUOTAS_PAGE, ANY, DFS_QUIET, "quotas") \
+    REPLY(210, QUOTAS_PAGE, quotas_page, V6, "A paginated list of quotas.") \
+    MESSAGE(211, CONTROL, control, V6, "A new or existing control host asks another one for certificates, secrets or its state.") \
+    MESSAGE(212, CONTROL_DONE, control_done, V6, "The reply to CONTROL.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
 #define DFS_QUIET 2u        /* it changes nothing for data servers, unless its handler sets meta->nodes_stirred */
-#define DFS_FROM_STANDBY 4u /* a standby metadata server may send it too */
+#define DFS_FROM_STANDBY 4u /* a peer with a metadata server's certificate may send it too */
 
 /* Selections from the table. X must be variadic. */
 #define DFS_SKIP(...)
@@ -570,7 +594,9 @@
     LIST(S, metadata, metadata_server, DFS_METADATA_MAX) DFS_U64(NUM, S, journal_bytes) DFS_U64(NUM, S, journal_room_bytes) \
     DFS_U32(NUM, S, engine_members) DFS_U32(NUM, S, engine_present) \
     DFS_U32(NUM, S, hosts) DFS_U32(NUM, S, zones) DFS_U32(NUM, S, host_losses) DFS_U32(NUM, S, zone_losses) \
-    DFS_U64(NUM, S, misplaced)
+    DFS_U64(NUM, S, misplaced) \
+    LIST(S, metadata_names, note, DFS_METADATA_MAX) LIST(S, auth, service, DFS_METADATA_MAX) \
+    LIST(S, engine, service, DFS_METADATA_MAX) LIST(S, control_hosts, host, DFS_METADATA_MAX)
 
 /* Lists the blocks that belong to no file, with one group for each epoch. Needs mode 'a' on the whole cluster. */
 #define DFS_FIELDS_M_LOST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, after)
@@ -754,12 +780,13 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX)
 /* As PUT_DONE. item: as it is now, if this version is still the current one, or the commit was an edit; otherwise zeros.
  * previous: the version to which an edit was applied; zeros in the reply to a repeated commit.
- * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. */
+ * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. words: may explain a refusal. */
 #define DFS_FIELDS_M_PUT_DONE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) ID(S, file) \
     DFS_U64(NUM, S, version) DFS_U32(NUM, S, blocks) DFS_U8(NUM, S, replicas_durable) LIST(S, lost, number, 1024) \
     PART(S, item, item) PART(S, state, state) ID(S, previous) \
-    DFS_BOOL(NUM, S, may_compact)
+    DFS_BOOL(NUM, S, may_compact) \
+    TEXT(S, words, DFS_WORDS_BYTES_MAX)
 /* As GET_OPEN. file: this one, wherever it is now, also in the trash; zeros: what is at the path. offset: the page begins with the block that has this byte,
  * and first_block is not used; 0: it is. A sliced version is always paged by offset, and not beyond `end` unless that is 0. */
 #define DFS_FIELDS_M_GET_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -778,11 +805,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* How much there is and can still be stored, with the copies that are wanted. For anybody.
  * seals: clients get keys to encrypt new files; 0: they do not, or the metadata server is too old to report it.
- * has_trash: the server fills the fields after it. trash_bytes: the sum of the sizes of the versions in the trash. */
-#define DFS_FIELDS_M_SPACE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
+ * has_trash: the server fills the fields after it. trash_bytes: the sum of the sizes of the versions in the trash.
+ * quotas: the tightest that apply to this account at `path`. */
+#define DFS_FIELDS_M_SPACE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
 #define DFS_FIELDS_M_SPACE_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, usable_bytes) DFS_U64(NUM, S, files) DFS_BOOL(NUM, S, seals) \
-    DFS_BOOL(NUM, S, has_trash) DFS_U64(NUM, S, trash_versions) DFS_U64(NUM, S, trash_bytes)
+    DFS_BOOL(NUM, S, has_trash) DFS_U64(NUM, S, trash_versions) DFS_U64(NUM, S, trash_bytes) \
+    LIST(S, quotas, quota, 4)
 
 /* What was noted of a version of a file; version 0: the current one. */
 #define DFS_FIELDS_M_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -843,9 +873,11 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_SESSION_CLOSE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session)
 
-/* session 0: lists the sessions with IDs above `after`. Otherwise lists what that session holds on entries above `after`. */
+/* session 0: lists the sessions with IDs above `after`. Otherwise lists what that session holds on entries above `after`.
+ * open_files: lists the files that it has open instead. */
 #define DFS_FIELDS_M_SESSIONS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, after)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, after) \
+    DFS_BOOL(NUM, S, open_files)
 
 #define DFS_FIELDS_M_SESSIONS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, sessions, session, 64) LIST(S, holds, hold, 32)
@@ -928,6 +960,59 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_MAKE_SPECIAL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FIFO, DFS_KIND_SOCKET) \
     PART(S, attributes, attributes) DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+
+/* Version 6: control hosts, settings and quotas --------------------------------------------------------------------- */
+
+/* Sent with request ID 0: before the reply to HELLO_2 or JOIN_2 unless the map is empty, and whenever it changes. A leader
+ * also sends it to absent data servers, on a connection of its own. The fields are those of core/env/cluster_map.h.
+ * leader: a standby's hint; port 0: none. */
+#define DFS_FIELDS_M_CLUSTER_MAP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, from_leader) ADDR(S, leader) LIST(S, meta, address, DFS_METADATA_MAX) \
+    LIST(S, auth, address, DFS_METADATA_MAX) DFS_U8(NUM, S, transport) LIST(S, revoked, member, DFS_REVOKED_MAX)
+
+/* revision: counts the changes. flags: stored for the control agents. is_shared: the journal is in etcd. */
+#define DFS_FIELDS_M_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, reserved)
+#define DFS_FIELDS_M_HOSTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX) \
+    LIST(S, revoked, member, DFS_REVOKED_MAX) ID(S, leader) DFS_BOOL(NUM, S, is_shared)
+
+/* Replaces the list if it still has this revision; otherwise PRECONDITION_FAILED. Identities that leave it are revoked. */
+#define DFS_FIELDS_M_SET_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX)
+
+/* OK: `node` is the leader, or the leader is now handing over to it. */
+#define DFS_FIELDS_M_HAND_OVER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node)
+
+#define DFS_FIELDS_M_SETTINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, reserved)
+#define DFS_FIELDS_M_SETTINGS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX)
+/* is_set 0: the configuration files apply again. */
+#define DFS_FIELDS_M_SET_SETTING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_set) DFS_U64(NUM, S, value)
+
+/* is_account: `path` is the name of an account; empty: the sender's. */
+#define DFS_FIELDS_M_USAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_account)
+#define DFS_FIELDS_M_USAGE_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, usage, quota)
+/* Changes the limits that are selected. A quota whose limits are both DFS_UNLIMITED is removed. */
+#define DFS_FIELDS_M_SET_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_account) \
+    DFS_BOOL(NUM, S, sets_files) DFS_U64(NUM, S, files_max) DFS_BOOL(NUM, S, sets_bytes) DFS_U64(NUM, S, bytes_max)
+/* `next` is `after` of the next page; 0: this is the last one. */
+#define DFS_FIELDS_M_QUOTAS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, after)
+#define DFS_FIELDS_M_QUOTAS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, next) LIST(S, quotas, quota, DFS_QUOTAS_PAGE_MAX)
+
+/* user and secret: of a join token, or empty if the sender's certificate authorizes it. A refusal is a STATUS. */
+#define DFS_FIELDS_M_CONTROL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, user, DFS_USER_BYTES_MAX) SECRET(S, secret, DFS_PASSWORD_BYTES_MAX) SECRET(S, json, DFS_CONTROL_BYTES_MAX)
+#define DFS_FIELDS_M_CONTROL_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    SECRET(S, json, DFS_CONTROL_BYTES_MAX)
 
 /* clang-format on */
 

@@ -111,6 +111,14 @@ enum dfs_xattr_action {
 #define DFS_FEATURE_EXTENTS 1u
 #define DFS_FEATURES_ALL DFS_FEATURE_EXTENTS
 
+/* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
+ * started its servers yet. Other bits are stored for the control agents. */
+#define DFS_HOST_WITNESS 1u
+#define DFS_HOST_PRIMARY 2u
+#define DFS_HOST_JOINING 4u
+
+#define DFS_UNLIMITED UINT64_MAX
+
 /* Locks of different classes never conflict. */
 enum dfs_lock_class { DFS_LOCK_POSIX, DFS_LOCK_FLOCK, DFS_LOCK_CLASS_LAST = DFS_LOCK_FLOCK };
 enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
@@ -134,7 +142,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(ATTRIBUTES, attributes) X(ITEM, item) X(RUN, run) X(PROPERTY, property) \
     X(METADATA_SERVER, metadata_server) X(SEAL, seal) X(TAG_KEY, tag_key) X(TAG, tag) \
     X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
-    X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client)
+    X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
+    X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -348,6 +357,29 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 /* A client older than version 6. The port of `addr` is 0. seen_ms: the wall time of its last message. */
 #define DFS_FIELDS_OLD_CLIENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) ADDR(S, addr) DFS_U16(NUM, S, version) DFS_U64(NUM, S, seen_ms)
+
+#define DFS_FIELDS_ADDRESS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ADDR(S, addr)
+
+/* A control host: the identities and addresses of its servers. A witness has port 0 for `meta` and `auth`. */
+#define DFS_FIELDS_HOST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, flags) ID(S, meta_node) ADDR(S, meta) \
+    ID(S, auth_node) ADDR(S, auth) ADDR(S, etcd) DFS_U64(NUM, S, etcd_member)
+
+/* A cluster-wide setting, as numbers of core/conf/settings.h. is_set: `value` is stored in the cluster. Otherwise it
+ * equals file_value, which is from the leader's configuration file or the default. */
+#define DFS_FIELDS_SETTING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_U64(NUM, S, value) DFS_BOOL(NUM, S, is_set) \
+    DFS_U64(NUM, S, file_value)
+
+/* An auth server or etcd member, for operators. is_first: the primary, or etcd's leader. failure: empty if it responds. */
+#define DFS_FIELDS_SERVICE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, name, DFS_WORDS_BYTES_MAX) DFS_BOOL(NUM, S, is_first) TEXT(S, failure, DFS_WORDS_BYTES_MAX)
+
+/* The usage and limits of a directory or an account. A limit may be DFS_UNLIMITED. pending_bytes: of open uploads. */
+#define DFS_FIELDS_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, is_account) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, files) DFS_U64(NUM, S, bytes) \
+    DFS_U64(NUM, S, trash_bytes) DFS_U64(NUM, S, pending_bytes) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
 
 /* clang-format on */
 

@@ -74,8 +74,8 @@ static const struct meta_version *leftover(struct sim_run *run)
     const struct meta_version *version;
     meta_version_no number = 1;
 
-    if (meta == NULL || !dfs_meta_is_ready(meta) || !meta->records->has_sessions || meta_no_changes_now(meta) != NULL ||
-        meta_journal_is_full(meta->journal))
+    if (meta == NULL || !dfs_meta_is_ready(meta) || !meta->records->needs_format_5 ||
+        meta_no_changes_now(meta) != NULL || meta_journal_is_full(meta->journal))
         return NULL;
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
         if (version->path != 0 && (meta_version_is_hidden(version) ||

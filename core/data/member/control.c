@@ -56,12 +56,12 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_SERVING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_REPORTING, "copy remove_block keys_update verify position", TO(REPORTING)},
     {DATA_NODE_SERVING, "copy remove_block keys_update verify position", TO(SERVING)},
-    {DATA_NODE_LOADING, "hello block_write block_read block_copy", TO(LOADING)},
-    {DATA_NODE_WAITING, "hello block_write block_read block_copy", TO(WAITING)},
-    {DATA_NODE_JOINING, "hello block_write block_read block_copy", TO(JOINING)},
-    {DATA_NODE_RESUMING, "hello block_write block_read block_copy", TO(RESUMING)},
-    {DATA_NODE_REPORTING, "hello block_write block_read block_copy", TO(REPORTING)},
-    {DATA_NODE_SERVING, "hello block_write block_read block_copy", TO(SERVING)},
+    {DATA_NODE_LOADING, "hello block_write block_read block_copy cluster_map", TO(LOADING)},
+    {DATA_NODE_WAITING, "hello block_write block_read block_copy cluster_map", TO(WAITING)},
+    {DATA_NODE_JOINING, "hello block_write block_read block_copy cluster_map", TO(JOINING)},
+    {DATA_NODE_RESUMING, "hello block_write block_read block_copy cluster_map", TO(RESUMING)},
+    {DATA_NODE_REPORTING, "hello block_write block_read block_copy cluster_map", TO(REPORTING)},
+    {DATA_NODE_SERVING, "hello block_write block_read block_copy cluster_map", TO(SERVING)},
 };
 #undef TO
 
@@ -173,7 +173,7 @@ static void on_news_timer(struct data_timer *timer);
 /* Only the metadata server that was joined knows what this server has told. */
 static bool resumes(const struct data_control *control)
 {
-    return control->resume && control->finder.at == control->joined_at;
+    return control->resume && dfs_addr_equal(dfs_finder_addr(&control->finder), &control->joined_at);
 }
 
 static void connect_now(struct data_control *control, const char *why)
@@ -185,6 +185,7 @@ static void connect_now(struct data_control *control, const char *why)
     control->peer->opened = control_alive;
     control->peer->ended = on_ended;
     control->connection++;
+    control->discovery.has_heard = false;
     control->hello_request = 0;
     if (resumes(control)) {
         control_enter(control, DATA_NODE_RESUMING, why);
@@ -306,8 +307,9 @@ void data_control_init(struct data_control *control, struct data_server *server,
     data_timer_init(&control->answer_timer, on_answer_late);
     data_timer_init(&control->news_timer, on_news_timer);
     dfs_finder_init(&control->finder, &config->meta, config->meta_name, &config->others);
-    dfs_trouble_init(&control->trouble, "cannot join", config->others.count > 0 ? "metadata" : config->meta_name,
-                     &config->meta);
+    dfs_discovery_init(&control->discovery, &server->env, &control->finder, &config->map);
+    dfs_trouble_init(&control->trouble, "cannot join",
+                     dfs_finder_has_others(&control->finder) ? "metadata" : config->meta_name, &config->meta);
 }
 
 void data_control_halt(struct data_control *control)
@@ -603,7 +605,9 @@ static void join_done(struct data_control *control, const struct dfs_m_joined *j
     control->server->counters.joined++;
     control->accepted = true;
     control->resume = false;
-    control->joined_at = control->finder.at;
+    control->joined_at = *dfs_finder_addr(&control->finder);
+    if (joined->version >= DFS_PROTOCOL_6)
+        dfs_discovery_on_admitted(&control->discovery);
     dfs_finder_found(&control->finder);
     control->server->incarnation = joined->incarnation;
     control->epoch = joined->epoch;
@@ -687,4 +691,17 @@ void data_on_keys_update(struct data_control *control, struct data_peer *peer, c
 
     take_keys(control, message->grant_keys, message->grant_keys_count, message->token_keys, message->token_keys_count);
     dfs_link_send_status(&peer->link, in->request, DFS_OK, NULL);
+}
+
+void data_on_cluster_map(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    const bool is_meta = peer->link.peer.kind == DFS_PEER_NODE && peer->link.peer.role == DFS_ROLE_META;
+
+    if (peer == control->peer) {
+        dfs_discovery_on_map(&control->discovery, in->body);
+        return;
+    }
+    if (is_meta && !is_member(control))
+        dfs_discovery_on_hint(&control->discovery, in->body);
+    data_peer_close(peer, is_meta ? DFS_OK : DFS_DENIED);
 }

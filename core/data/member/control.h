@@ -12,6 +12,7 @@
 #include "core/data/member/heartbeat.h"
 #include "core/data/member/hello.h"
 #include "core/data/member/inventory.h"
+#include "core/wire/discovery.h"
 #include "core/wire/finder.h"
 
 #define DATA_NODE_PHASES(X) X(LOADING) X(WAITING) X(JOINING) X(RESUMING) X(REPORTING) X(SERVING) X(STOPPED) X(LEFT)
@@ -35,11 +36,12 @@ struct data_control {
 
     enum data_node_phase phase;
     struct dfs_finder finder; /* the metadata server that is asked */
+    struct dfs_discovery discovery;
     /* This round's OLDER_JOURNAL reply, whose advice is too long for finder.said. */
     char refusal[DFS_WORDS_BYTES_MAX];
-    bool goes_on;           /* it does not take this server: the next one is asked at once */
-    uint32_t joined_at;     /* the metadata server that was joined, as the finder counts them */
-    struct data_peer *peer; /* NULL: no connection */
+    bool goes_on;              /* it does not take this server: the next one is asked at once */
+    struct dfs_addr joined_at; /* the metadata server that was joined */
+    struct data_peer *peer;    /* NULL: no connection */
     uint64_t
         connection;   /* grows with every connection, so that an answer goes back by the one that the order came by */
     uint32_t request; /* of JOIN or RESUME */
@@ -102,6 +104,7 @@ static inline bool data_control_serves(const struct data_control *control)
 }
 
 void data_on_status(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
+void data_on_cluster_map(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_joined(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_resumed(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_position(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);

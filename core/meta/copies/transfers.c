@@ -67,11 +67,12 @@ static void on_overdue(void *ctx, const struct meta_copying *copying)
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-void meta_transfers_init(struct dfs_meta *meta)
+static struct meta_repair_policy policy_of(const struct dfs_meta *meta)
 {
     const struct dfs_meta_config *config = &meta->config;
     const dfs_duration_ns calm_ns = 10 * config->heartbeat_interval_ns;
-    const struct meta_repair_policy policy = {
+
+    return (struct meta_repair_policy){
         .grace_ns = config->repair_grace_ns,
         .backoff_ns = config->heartbeat_interval_ns,
         .trim_ns = config->repair_grace_ns > calm_ns ? config->repair_grace_ns : calm_ns,
@@ -82,6 +83,16 @@ void meta_transfers_init(struct dfs_meta *meta)
         .graces = config->bounds.graces,
         .bandwidth_bytes_per_s = config->repair_bandwidth_bytes_per_s,
     };
+}
+
+void meta_transfers_configure(struct dfs_meta *meta)
+{
+    meta->repair->policy = policy_of(meta);
+}
+
+void meta_transfers_init(struct dfs_meta *meta)
+{
+    const struct meta_repair_policy policy = policy_of(meta);
 
     meta->transfers = dfs_alloc_zero(sizeof *meta->transfers);
     meta->repair = dfs_alloc_zero(sizeof *meta->repair);

@@ -25,6 +25,8 @@ struct meta_transfers {
 /* Repair (meta->repair) begins and ends with this module; the table of data servers and the block map outlive it. */
 void meta_transfers_init(struct dfs_meta *meta);
 void meta_transfers_close(struct dfs_meta *meta);
+/* The settings have changed. Transfers and waits that have begun keep their deadlines. */
+void meta_transfers_configure(struct dfs_meta *meta);
 
 /* Sends the orders that are due. Returns true when there is more to do at once. */
 bool meta_transfers_step(struct dfs_meta *meta);

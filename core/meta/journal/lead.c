@@ -111,10 +111,13 @@ dfs_time_ns meta_lead_claim_at(const struct meta_lead *lead)
 {
     dfs_duration_ns silence_ns = lead->term.timeout_ns;
 
-    if (lead->term_seen.count == 0 || lead->term.released != 0)
+    const bool is_invited =
+        dfs_id_is_zero(&lead->term.successor) || dfs_id_equal(&lead->term.successor, &lead->who.node);
+
+    if (lead->term_seen.count == 0 || (lead->term.released != 0 && is_invited))
         return dfs_time_max(lead->now, lead->claim_again_at);
     /* An earlier process of this very server, which has died. Two beats of it are missed first: another process may have the same identity by mistake. */
-    if (dfs_id_equal(&lead->term.node, &lead->who.node) && silence_ns != DFS_NEVER)
+    if (dfs_id_equal(&lead->term.node, &lead->who.node) && silence_ns != DFS_NEVER && is_invited)
         silence_ns = silence_ns / META_LEAD_BEATS * 2;
     return dfs_time_max(dfs_time_add(lead->beat_at, silence_ns), lead->claim_again_at);
 }
@@ -171,6 +174,7 @@ void meta_lead_release(struct meta_lead *lead, bool for_good)
 
     DFS_ASSERT(meta_lead_can_release(lead));
     term.released = !for_good;
+    term.successor = lead->successor;
     if (for_good)
         term.timeout_ns = DFS_NEVER;
     enter(lead, META_LEAD_FOLLOWING, "command");

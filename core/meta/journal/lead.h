@@ -62,7 +62,8 @@ struct meta_lead {
     bool claiming;                 /* the log has not answered it */
     dfs_time_ns claim_again_at;    /* after a claim that the log had no space for */
 
-    bool has_led; /* this process has had the term */
+    struct dfs_id successor; /* gets the term when it is released; zeros: any server */
+    bool has_led;            /* this process has had the term */
     uint64_t beats;
     dfs_time_ns beat_due;
     bool beating;   /* a beat or a check of the term is on its way */

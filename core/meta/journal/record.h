@@ -15,7 +15,7 @@
 /* clang-format off */
 
 /* Parts of records: struct dfs_w_NAME, as the schema's parts are. */
-#define META_PART_MAP(X) X(EXTENT, extent) X(LEFT, left) X(ORIGIN, origin) X(PIECE, piece) X(CHILD, child)
+#define META_PART_MAP(X) X(EXTENT, extent) X(LEFT, left) X(ORIGIN, origin) X(PIECE, piece) X(CHILD, child) X(VALUE, value)
 
 #define META_FIELDS_EXTENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, generation, uint32_t, 4, 1, UINT32_MAX) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) \
@@ -34,6 +34,9 @@
 #define META_FIELDS_CHILD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, page, uint64_t, 8, 1, UINT64_MAX)
 
+#define META_FIELDS_VALUE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_U64(NUM, S, value)
+
 /* X(number, NAME, name): struct meta_r_name, fields META_FIELDS_R_NAME, number META_RECORD_NAME */
 #define META_RECORD_MAP(X) \
     X(1, START, start) X(2, BLOCKS, blocks) X(3, FILE, file) X(4, PLACE, place) X(5, EXPIRE, expire) \
@@ -43,13 +46,14 @@
     X(22, REBALANCE, rebalance) X(23, FOLDER, folder) X(24, FILE_2, file_2) X(25, PLACE_2, place_2) \
     X(26, ATTRIBUTES, attributes) X(27, RUNS, runs) X(28, NAMELESS, nameless) X(29, PROPERTIES, properties) \
     X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
-    X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root)
+    X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts)
 
-#define META_RECORD_NUMBER_MAX 37
+#define META_RECORD_NUMBER_MAX 39
 #define META_RECORD_OPEN_FIRST 11
 
 /* The format that this build writes and the newest that it reads. 1: journals without FORMAT. 2: without folders; FILE and PLACE name whole paths. 3: without
- * sealed files. 4: without sessions, slices, hard links, special files and extended attributes. A journal can go back to format 4
+ * sealed files. 4: without sessions, slices, hard links, special files, extended attributes, cluster-wide
+ * settings, control hosts and quotas. A journal can go back to format 4
  * until it has one of those, and to format 3 if it
  * has never had a sealed file either. */
 #define META_FORMAT 5
@@ -220,15 +224,25 @@
 #define META_FIELDS_R_ROOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, root)
 
+/* All settings that are stored in the cluster. */
+#define META_FIELDS_R_SETTINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    LIST(S, values, value, DFS_SETTINGS_PAGE_MAX)
+
+/* As HOSTS_DONE. */
+#define META_FIELDS_R_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX) \
+    LIST(S, revoked, member, DFS_REVOKED_MAX)
+
 /*
  * Three records are in no batch, but stand beside the batches of a journal that several servers share (lead.h).
  *
  * Who may write it. draw: a random number of this claim. root: shows whether another server has the same root secret. released: the server has stopped, and
- * another one may claim at once.
+ * another one may claim at once. successor: this one should; zeros: any.
  */
 #define META_FIELDS_R_TERM(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, timeout_ns) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, root) \
-    DFS_BOOL(NUM, S, released)
+    DFS_BOOL(NUM, S, released) \
+    ID(S, successor)
 
 /* A sign of life of that server: the `count`-th of this claim. */
 #define META_FIELDS_R_BEAT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, count)
@@ -236,12 +250,16 @@
 /* What a metadata server tells the others. applied: its newest batch. checkpoint: replay over its newest checkpoint begins with this batch; 0: it has none.
  * count: grows each time. nodes: data servers that it hears. certificate_s: when its certificate for etcd expires (wall time); 0: not known. settings:
  * fingerprints of those that all servers should share (persist/agreement.h); zeros: not known. ahead: it has batches that the journal has lost.
- * format: the newest that it reads; 0: it is older than 5. */
+ * format: the newest that it reads; 0: it is older than 5. boot: identifies the process. twin: the address of another
+ * process with this identity; port 0: none. secret: the name of its newest data secret. is_called: data servers have asked
+ * this standby for the leader since its last report. */
 #define META_TOLD_SETTINGS_BYTES 80
 #define META_FIELDS_R_TOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ADDR(S, addr) DFS_U64(NUM, S, applied) DFS_U64(NUM, S, checkpoint) DFS_U64(NUM, S, count) DFS_U32(NUM, S, nodes) DFS_BOOL(NUM, S, leads) \
     DFS_U64(NUM, S, certificate_s) FIXED(S, settings, META_TOLD_SETTINGS_BYTES) DFS_BOOL(NUM, S, ahead) \
-    DFS_U32(NUM, S, format)
+    DFS_U32(NUM, S, format) \
+    DFS_U64(NUM, S, boot) ADDR(S, twin) DFS_U32(NUM, S, secret) DFS_BOOL(NUM, S, is_called) \
+    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
 
 /* clang-format on */
 

@@ -14,6 +14,7 @@
 #include "core/meta/members/inventory.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/discovery.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/space.h"
@@ -125,6 +126,7 @@ static void send_joined(struct dfs_meta *meta, const struct meta_after *after)
     joined.is_extended = peer->version >= DFS_PROTOCOL_5;
     if (!joined.is_extended) /* that data server compares the position with the one that it has seen */
         joined.journal = meta_journal_position(meta->journal);
+    meta_discovery_send(meta, peer);
     meta_send(meta, peer, (uint32_t)after->words[3], DFS_MSG_JOINED, &joined);
     dfs_wipe(&key, sizeof key);
     dfs_wipe(keys, sizeof keys);

@@ -4,6 +4,7 @@
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/members/members.h"
+#include "core/meta/persist/discovery.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
@@ -50,6 +51,7 @@ void meta_on_resume(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     meta_node_link(meta, node, peer);
     meta_send(meta, peer, request, DFS_MSG_RESUMED, &resumed);
     meta_node_send_keys(meta, node); /* it may have missed new ones */
+    meta_discovery_send(meta, peer);
     meta_position_tell_clock(meta, peer);
     meta_removals_resend(meta, node);
     meta_member_refresh(meta, node, "resume");

@@ -60,6 +60,6 @@ void meta_append_node(struct dfs_meta *meta, const struct meta_node *node)
 
 void meta_append_format(struct dfs_meta *meta)
 {
-    if (!meta->records->has_sessions)
+    if (!meta->records->needs_format_5)
         meta_append(meta, META_RECORD_FORMAT, &(struct meta_r_format){META_FORMAT, META_FORMAT});
 }

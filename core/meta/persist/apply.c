@@ -4,8 +4,10 @@
 #include "core/meta/journal/epochs.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/holds.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/seal.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/trash.h"
 #include "core/meta/state/outcomes.h"
@@ -74,6 +76,8 @@ void meta_state_init(struct dfs_meta *meta)
     meta->outcomes = dfs_alloc_zero(sizeof *meta->outcomes);
     meta->epochs = dfs_alloc_zero(sizeof *meta->epochs);
     meta->sessions = dfs_alloc_zero(sizeof *meta->sessions);
+    meta->hosts = dfs_alloc_zero(sizeof *meta->hosts);
+    meta_settings_init(meta);
     meta->records = dfs_alloc_zero(sizeof *meta->records);
     state_begin(meta);
 }
@@ -89,6 +93,10 @@ void meta_state_clear(struct dfs_meta *meta)
     meta->mark = 0;
     meta->served_ms = 0;
     meta->numbers.reserved = 0;
+    meta_hosts_apply(meta->hosts, &(struct meta_r_hosts){0});
+    const enum dfs_status status = meta_settings_apply(meta, &(struct meta_r_settings){0});
+
+    DFS_ASSERT(status == DFS_OK);
 }
 
 void meta_state_close(struct dfs_meta *meta)
@@ -102,6 +110,8 @@ void meta_state_close(struct dfs_meta *meta)
     dfs_free(meta->outcomes);
     dfs_free(meta->epochs);
     dfs_free(meta->sessions);
+    dfs_free(meta->hosts);
+    meta_settings_close(meta);
     dfs_free(meta->records);
     meta->ns = NULL;
     meta->map = NULL;
@@ -504,7 +514,7 @@ static enum dfs_status apply_format(struct dfs_meta *meta, const struct meta_r_f
 {
     if (record->format > meta->records->format)
         meta->records->format = record->format;
-    meta->records->has_sessions = meta->records->has_sessions || record->least_reader > META_FORMAT_SEALED;
+    meta->records->needs_format_5 = meta->records->needs_format_5 || record->least_reader > META_FORMAT_SEALED;
     return record->least_reader <= META_FORMAT ? DFS_OK : DFS_REFUSED;
 }
 
@@ -569,6 +579,11 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         return meta_trees_add_page(meta->trees, &record->page) ? DFS_OK : DFS_BAD_REQUEST;
     case META_RECORD_ROOT:
         return apply_root(meta, &record->root);
+    case META_RECORD_SETTINGS:
+        return meta_settings_apply(meta, &record->settings);
+    case META_RECORD_HOSTS:
+        meta_hosts_apply(meta->hosts, &record->hosts);
+        return DFS_OK;
     case META_RECORD_FEATURES:
         meta->records->features = record->features.features;
         return DFS_OK;

@@ -11,7 +11,9 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/holds.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/seal.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/persist/trash.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/layouts.h"
@@ -116,6 +118,8 @@ static void write_head(struct dfs_meta *meta)
                                            .batch = checkpoint->batch,
                                            .segment = checkpoint->segment,
                                            .position = meta_journal_position(meta->journal)};
+    struct dfs_w_value values[DFS_META_SETTING_COUNT];
+    const struct meta_r_settings settings = meta_settings_record(meta->settings, values);
 
     piece_put(meta, META_RECORD_CHECKPOINT, &head);
     piece_put(meta, META_RECORD_FORMAT,
@@ -126,6 +130,10 @@ static void write_head(struct dfs_meta *meta)
     piece_put(meta, META_RECORD_REBALANCE, &meta->records->rebalance);
     if (meta->records->features != 0)
         piece_put(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features});
+    if (settings.values_count > 0)
+        piece_put(meta, META_RECORD_SETTINGS, &settings);
+    if (meta->hosts->record.revision != 0)
+        piece_put(meta, META_RECORD_HOSTS, &meta->hosts->record);
     checkpoint->stage = STAGE_EPOCHS;
 }
 

@@ -4,6 +4,8 @@
 #include "core/base/cursor.h"
 #include "core/meta/journal/record.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/servers.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
 
 #include <stdio.h>
@@ -15,19 +17,21 @@
 /* The log names so many unreadable files at a start. */
 #define UNREADABLE_LOGGED_MAX 100
 
-void meta_seal_init(struct dfs_meta *meta)
+static void set_name(struct dfs_data_secret *secret)
 {
     static const char info[] = "dfs check of a data secret";
     struct dfs_key check;
 
-    for (uint32_t i = 0; i < meta->config.data_secrets_count; i++) {
-        struct dfs_data_secret *secret = &meta->config.data_secrets[i];
-
-        dfs_key_derive(&secret->key, sizeof secret->key, info, sizeof info - 1, &check);
-        secret->name = secret->number | (uint32_t)check.bytes[0] << 8 | (uint32_t)check.bytes[1] << 16 |
-                       (uint32_t)check.bytes[2] << 24;
-    }
+    dfs_key_derive(&secret->key, sizeof secret->key, info, sizeof info - 1, &check);
+    secret->name = secret->number | (uint32_t)check.bytes[0] << 8 | (uint32_t)check.bytes[1] << 16 |
+                   (uint32_t)check.bytes[2] << 24;
     dfs_wipe(&check, sizeof check);
+}
+
+void meta_seal_init(struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->config.data_secrets_count; i++)
+        set_name(&meta->config.data_secrets[i]);
     for (uint32_t i = 0; i < meta->config.lost_secrets_count; i++)
         meta->config.lost_secrets[i].name = meta->config.lost_secrets[i].number;
 }
@@ -70,14 +74,70 @@ uint32_t meta_seal_name(const struct dfs_meta *meta, uint32_t number)
     return secret != NULL ? secret->name : number;
 }
 
-uint32_t meta_seal_newest(const struct dfs_meta *meta)
+enum dfs_status meta_seal_add(struct dfs_meta *meta, const struct dfs_data_secret *secret)
+{
+    struct dfs_meta_config *config = &meta->config;
+    const struct dfs_data_secret *known = find(meta, secret->number);
+
+    if (known != NULL)
+        return memcmp(&known->key, &secret->key, sizeof secret->key) == 0 ? DFS_OK : DFS_EXISTS;
+    if (meta_seal_is_lost(meta, secret->number))
+        return DFS_EXISTS;
+    if (config->data_secrets_count == DFS_DATA_SECRETS_MAX)
+        return DFS_TOO_LARGE;
+    config->data_secrets[config->data_secrets_count] = *secret;
+    set_name(&config->data_secrets[config->data_secrets_count++]);
+    meta->settings->changed_at = meta->now;
+    return DFS_OK;
+}
+
+/* The newest secret up to this number, or else the oldest. */
+static uint32_t newest_up_to(const struct dfs_meta *meta, uint32_t limit)
 {
     uint32_t newest = 0;
+    uint32_t oldest = 0;
 
-    for (uint32_t i = 0; i < meta->config.data_secrets_count && meta->config.seals; i++)
-        if (newest < meta->config.data_secrets[i].number)
-            newest = meta->config.data_secrets[i].number;
-    return meta_seal_name(meta, newest);
+    for (uint32_t i = 0; i < meta->config.data_secrets_count; i++) {
+        const uint32_t number = meta->config.data_secrets[i].number;
+
+        if (number > newest && number <= limit)
+            newest = number;
+        if (oldest == 0 || number < oldest)
+            oldest = number;
+    }
+    return meta_seal_name(meta, newest != 0 ? newest : oldest);
+}
+
+uint32_t meta_seal_highest(const struct dfs_meta *meta)
+{
+    return newest_up_to(meta, DFS_DATA_SECRET_MAX);
+}
+
+/* The highest number that all other servers have. Those of older releases do not report theirs. */
+static uint32_t number_shared(const struct dfs_meta *meta)
+{
+    uint32_t shared = meta->env.log != NULL && meta->servers->count == 0 ? 0 : DFS_DATA_SECRET_MAX;
+
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+        uint32_t number = server->told.secret & DFS_DATA_SECRET_MAX;
+
+        if (number > 0 && !meta_seal_has(meta, server->told.secret))
+            number--;
+        if (number < shared && server->told.format != 0 && !dfs_id_equal(&server->id, &meta->config.node))
+            shared = number;
+    }
+    return shared;
+}
+
+uint32_t meta_seal_newest(const struct dfs_meta *meta)
+{
+    if (!meta->config.seals)
+        return 0;
+    const uint32_t shared = number_shared(meta);
+
+    /* Never go back: the previous secret may have been replaced because it leaked. */
+    return newest_up_to(meta, shared > meta->records->secret_used ? shared : meta->records->secret_used);
 }
 
 bool meta_seal_has(const struct dfs_meta *meta, uint32_t secret)
@@ -94,6 +154,8 @@ void meta_seal_note(struct dfs_meta *meta, struct meta_version *version, uint32_
     version->secret = secret & DFS_DATA_SECRET_MAX;
     version->file.flags |= META_FILE_SEALED;
     meta->records->seals = true;
+    if (version->secret > meta->records->secret_used)
+        meta->records->secret_used = version->secret;
     /* Checkpoints keep the name of a lost secret, so that it is accepted if it is found again. */
     if (meta_seal_is_lost(meta, version->secret))
         meta->config.lost_secrets[lost_index(meta, version->secret)].name = secret;
@@ -106,6 +168,12 @@ bool meta_seal_check(struct dfs_meta *meta)
     char words[DFS_WORDS_BYTES_MAX];
     uint32_t number;
 
+    if (meta_settings_transport(meta->settings) == DFS_TRANSPORT_SEALED && meta->config.data_secrets_count == 0) {
+        meta_fail(meta, DFS_BAD_CONFIG,
+                  "the cluster's data_transport is sealed, but this metadata server has no data secret; restore its "
+                  "\"data_secrets\" file, or add a secret with: dfs cluster secret");
+        return false;
+    }
     if (meta->records->secret_missing == 0)
         return true;
     number = meta->records->secret_missing & DFS_DATA_SECRET_MAX;
@@ -158,7 +226,7 @@ void meta_seal_log_unreadable(struct dfs_meta *meta)
 
 uint32_t meta_seal_format(const struct dfs_meta *meta)
 {
-    if (meta->records->has_sessions)
+    if (meta->records->needs_format_5)
         return META_FORMAT;
     return meta->records->seals || meta_seal_newest(meta) != 0 ? META_FORMAT_SEALED : META_FORMAT_UNSEALED;
 }

@@ -17,7 +17,13 @@ void meta_seal_init(struct dfs_meta *meta);
 /* The name of the secret with this number. If there is none, that is the number itself, which names no secret. */
 uint32_t meta_seal_name(const struct dfs_meta *meta, uint32_t number);
 
-/* The name of the secret for new files; 0: they are not sealed. */
+/* For DFS_META_ADD_SECRET. */
+enum dfs_status meta_seal_add(struct dfs_meta *meta, const struct dfs_data_secret *secret) DFS_MUST_CHECK;
+
+/* The name of this server's newest secret; 0: it has none. */
+uint32_t meta_seal_highest(const struct dfs_meta *meta);
+
+/* The name of the secret for new files: the newest that all metadata servers have. 0: they are not sealed. */
 uint32_t meta_seal_newest(const struct dfs_meta *meta);
 bool meta_seal_has(const struct dfs_meta *meta, uint32_t secret);
 

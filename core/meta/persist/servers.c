@@ -6,10 +6,16 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/agreement.h"
 #include "core/meta/persist/checkpoint.h"
+#include "core/meta/persist/hosts.h"
+#include "core/meta/persist/seal.h"
 
 #include <stdio.h>
 
 #define TELL_EVERY_NS (2 * DFS_SECONDS)
+/* Fewer reports of another process may be this server's previous one: its last, and a delayed write. */
+#define TWIN_REPORTS 3
+/* In the token of a TELL that deletes another server's report. */
+#define FORGETS 1
 
 /* The journal may use this part of the engine's quota. The rest is for history and for the engine's own overhead. */
 #define QUOTA_ROOM_PART 2
@@ -37,6 +43,18 @@ bool meta_server_is_heard(const struct dfs_meta *meta, const struct meta_server 
     return meta->now - server->heard_at < META_SERVER_SILENCE_NS;
 }
 
+const char *meta_server_label(const struct meta_server *server, char ret_label[META_SERVER_LABEL_BYTES])
+{
+    char addr[DFS_HOST_TEXT_BYTES];
+
+    (void)dfs_addr_text(&server->told.addr, addr);
+    if (server->name[0] != '\0')
+        (void)snprintf(ret_label, META_SERVER_LABEL_BYTES, "%s (%.50s)", server->name, addr);
+    else
+        (void)snprintf(ret_label, META_SERVER_LABEL_BYTES, "at %.50s", addr);
+    return ret_label;
+}
+
 /* Telling ------------------------------------------------------------------------------------------------ */
 
 static void tell(struct dfs_meta *meta)
@@ -50,10 +68,17 @@ static void tell(struct dfs_meta *meta)
                                .leads = meta->lead->phase == META_LEAD_LEADING,
                                .certificate_s = servers->certificate_s,
                                .ahead = meta->journal->is_ahead,
-                               .format = META_FORMAT};
+                               .format = META_FORMAT,
+                               .boot = servers->boot,
+                               .secret = meta_seal_highest(meta),
+                               .is_called = servers->is_called,
+                               .name = dfs_text_of(meta->config.name)};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
+    servers->is_called = false;
+    if (servers->foreign_count >= TWIN_REPORTS)
+        told.twin = servers->foreign;
     meta_agreement_print(&meta->config, told.settings);
     meta_record_encode(META_RECORD_TOLD, &told, &w);
     const struct dfs_log_op op = {.verb = DFS_LOG_TELL,
@@ -77,9 +102,39 @@ const struct meta_server *meta_servers_find(const struct meta_servers *servers, 
 
 void meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id)
 {
-    const struct dfs_log_op op = {.verb = DFS_LOG_TELL, .token = META_LOG_TOKEN(META_LOG_PEERS, 0), .server = *id};
+    const struct dfs_log_op op = {
+        .verb = DFS_LOG_TELL, .token = META_LOG_TOKEN(META_LOG_PEERS, FORGETS), .server = *id};
 
     meta->env.log->submit(meta->env.ctx, &op); /* the answer shows the servers that are left */
+}
+
+static bool decode(struct dfs_log_record bytes, struct meta_r_told *ret_told)
+{
+    struct dfs_rd r = dfs_rd_make(bytes.at, bytes.count);
+    enum meta_record_number number;
+    union meta_any_record record;
+
+    if (bytes.count == 0 || meta_record_decode(&r, NULL, &number, &record) != DFS_OK || number != META_RECORD_TOLD)
+        return false;
+    *ret_told = record.told;
+    return true;
+}
+
+/* Two processes with one identity keep replacing each other's reports. */
+static void look_for_twin(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    struct meta_servers *servers = meta->servers;
+    struct meta_r_told replaced;
+
+    if (meta->now - servers->foreign_at >= META_SERVER_SILENCE_NS)
+        servers->foreign_count = 0;
+    if (META_LOG_REST(done->token) == FORGETS || !decode(done->replaced, &replaced) || replaced.boot == servers->boot)
+        return;
+    servers->foreign = replaced.addr;
+    servers->foreign_at = meta->now;
+    if (++servers->foreign_count == TWIN_REPORTS)
+        dfs_trace_note(&meta->env, DFS_EXISTS,
+                       "another process is using this metadata server's certificate; see dfs status");
 }
 
 static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
@@ -91,16 +146,21 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
     for (size_t i = 0; i < done->told_count && servers->count < DFS_METADATA_MAX; i++) {
         const struct dfs_log_told *told = &done->told[i];
         const struct meta_server *known = meta_servers_find(&before, &told->server);
-        struct dfs_rd r = dfs_rd_make(told->record.at, told->record.count);
-        enum meta_record_number number;
-        union meta_any_record record;
+        struct meta_server *server = &servers->at[servers->count];
 
-        if (meta_record_decode(&r, NULL, &number, &record) != DFS_OK || number != META_RECORD_TOLD)
+        if (meta_hosts_revokes(meta->hosts, &told->server) && meta_is_serving(meta) &&
+            META_LOG_REST(done->token) != FORGETS)
+            meta_servers_forget(meta, &told->server);
+        if (meta_hosts_revokes(meta->hosts, &told->server) || !decode(told->record, &server->told))
             continue;
-        const bool is_new = known == NULL || known->told.count != record.told.count;
+        const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &told->server);
+        const struct dfs_text name = host != NULL ? host->name : server->told.name;
 
-        servers->at[servers->count++] = (struct meta_server){
-            .id = told->server, .told = record.told, .heard_at = is_new ? meta->now : known->heard_at};
+        server->id = told->server;
+        server->heard_at = known == NULL || known->told.count != server->told.count ? meta->now : known->heard_at;
+        (void)snprintf(server->name, sizeof server->name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");
+        server->told.name = dfs_text_of("");
+        servers->count++;
     }
 }
 
@@ -282,6 +342,7 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         return;
     dfs_trouble_over(&servers->trouble, &meta->env);
     hear(meta, done);
+    look_for_twin(meta, done);
     checkpoint_for_space(meta);
     meta_history_step(&servers->history, &meta->env, meta->now, servers->tells + meta->lead->beats, done->revision);
     trim(meta);
@@ -296,8 +357,10 @@ dfs_time_ns meta_servers_step(struct dfs_meta *meta)
     mark_set(meta);
     if (meta_lead_is_alone(meta->lead) || is_silent || servers->telling)
         return DFS_NEVER;
-    if (servers->tells == 0)
+    if (servers->tells == 0) {
         servers->begun_at = meta->now;
+        servers->boot = meta->wall;
+    }
     if (meta->now >= servers->tell_at) {
         tell(meta);
         return DFS_NEVER;

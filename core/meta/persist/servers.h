@@ -25,7 +25,8 @@
 
 struct meta_server {
     struct dfs_id id;
-    struct meta_r_told told;
+    struct meta_r_told told; /* without its name */
+    char name[DFS_SERVER_NAME_BYTES_MAX + 1];
     dfs_time_ns heard_at; /* when `told` was new last; mono */
 };
 
@@ -45,6 +46,11 @@ struct meta_servers {
     uint64_t tells;
     dfs_time_ns begun_at; /* when this server said something first */
 
+    uint64_t boot;
+    bool is_called;         /* by a data server, since the last report */
+    dfs_time_ns foreign_at; /* when a report of this server last replaced that of another process */
+    uint32_t foreign_count; /* how often in a row */
+    struct dfs_addr foreign;
     bool trimming;
     uint64_t first;      /* of the batches that are kept, as far as this server knows */
     uint64_t first_next; /* after the trim that is under way */
@@ -91,6 +97,10 @@ const struct meta_server *meta_servers_find(const struct meta_servers *servers, 
 
 /* Deletes the server's report, so that trimming no longer waits for it. */
 void meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id);
+
+/* "NAME (ADDRESS)", or "at ADDRESS" if it has no name. Returns ret_label. */
+#define META_SERVER_LABEL_BYTES 128
+const char *meta_server_label(const struct meta_server *server, char ret_label[META_SERVER_LABEL_BYTES]);
 
 bool meta_server_is_heard(const struct dfs_meta *meta, const struct meta_server *server);
 

@@ -7,6 +7,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/persist/fetch.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/recovery.h"
 #include "core/meta/persist/replay.h"
 #include "core/meta/persist/seal.h"
@@ -239,6 +240,11 @@ static void on_end(struct dfs_meta *meta)
     }
     if (!meta_seal_check(meta))
         return;
+    if (meta_hosts_revokes(meta->hosts, &meta->config.node)) {
+        meta_fail(meta, DFS_BAD_CONFIG,
+                  "this control host was removed from the cluster; to add it again, run dfs control join");
+        return;
+    }
     if (meta_lead_has_term(lead)) {
         take_over(meta);
         return;

@@ -26,20 +26,35 @@ static dfs_duration_ns trash_passed(const struct dfs_meta *meta, const struct me
     return served > trash->due ? served - trash->due : 0;
 }
 
-void meta_trash_replayed(struct dfs_meta *meta)
+static void set_due(struct dfs_meta *meta, const struct meta_version *version, dfs_duration_ns passed)
 {
     const dfs_duration_ns keep = meta->config.trash_keep_ns;
+    const dfs_duration_ns left =
+        meta_version_is_hidden(version) ? 0 : keep - dfs_time_min(passed, keep - keep / TRASH_LEFT_PART);
+
+    meta_namespace_due_set(meta->ns, version, dfs_time_add(meta->now, left));
+}
+
+void meta_trash_replayed(struct dfs_meta *meta)
+{
+    const struct meta_version *version;
+    meta_version_no number = 1;
+
+    while ((version = meta_namespace_each(meta->ns, &number)) != NULL)
+        if (version->trash != 0)
+            set_due(meta, version, trash_passed(meta, meta_trash_at(meta->ns, version->trash)));
+}
+
+void meta_trash_keep_changed(struct dfs_meta *meta, dfs_duration_ns before_ns)
+{
     const struct meta_version *version;
     meta_version_no number = 1;
 
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {
-        if (version->trash == 0)
-            continue;
-        const dfs_duration_ns passed = trash_passed(meta, meta_trash_at(meta->ns, version->trash));
-        const dfs_duration_ns most = keep - keep / TRASH_LEFT_PART;
-        const dfs_duration_ns left = meta_version_is_hidden(version) ? 0 : keep - (passed < most ? passed : most);
+        const dfs_time_ns due = version->trash != 0 ? meta_trash_at(meta->ns, version->trash)->due : 0;
 
-        meta_namespace_due_set(meta->ns, version, dfs_time_add(meta->now, left));
+        if (due > meta->now && !meta_version_is_hidden(version) && (version->file.flags & META_FILE_EXPIRING) == 0)
+            set_due(meta, version, before_ns - dfs_time_min(before_ns, due - meta->now));
     }
 }
 

@@ -16,6 +16,8 @@
 void meta_trash_replay(struct dfs_meta *meta, const struct meta_version *version, uint64_t served_ms);
 /* The replay is over: sets when each version may expire. A part of trash_keep is always left. */
 void meta_trash_replayed(struct dfs_meta *meta);
+/* The same when trash_keep changes while the server runs. */
+void meta_trash_keep_changed(struct dfs_meta *meta, dfs_duration_ns before_ns);
 /* For TRASHED, while serving. */
 uint64_t meta_trash_since_ms(const struct dfs_meta *meta, const struct meta_version *version);
 

@@ -1,6 +1,7 @@
 #include "core/meta/requests/auth_probe.h"
 
 #include "core/base/assert.h"
+#include "core/meta/persist/discovery.h"
 #include "core/wire/finder.h"
 
 #include <stdio.h>
@@ -33,6 +34,7 @@ void meta_auth_probe_step(struct dfs_meta *meta, struct meta_auth_probe *probe)
 
 void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *probe)
 {
+    meta->discovery->auth[1 + asked(meta, probe)] = probe->peer->from;
     probe->answered = true;
     probe->others[asked(meta, probe)].certificate_s = probe->peer->link.peer.expires_s;
     meta_peer_close(meta, probe->peer, DFS_OK, "keys");

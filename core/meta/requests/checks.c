@@ -9,6 +9,7 @@
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/persist/servers.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/put.h"
@@ -313,15 +314,18 @@ static void check_etcd_certificate(const struct saying *saying, const struct dfs
 static void check_standby(const struct saying *saying, const struct meta_server *server)
 {
     const struct dfs_meta *meta = saying->meta;
-    char text[DFS_HOST_TEXT_BYTES];
+    char text[META_SERVER_LABEL_BYTES];
     char names[META_AGREEMENT_NAMES_BYTES];
+    /* Its report may be older than a recent change. */
+    const bool is_settled =
+        meta->settings->changed_at == 0 || (server->heard_at > meta->settings->changed_at + META_SERVER_SILENCE_NS);
 
-    (void)dfs_addr_text(&server->told.addr, text);
+    (void)meta_server_label(server, text);
     if (!meta_server_is_heard(meta, server) && !meta->servers->is_engine_full) /* nobody can write to a full one */
-        say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server at %s is not responding", text);
-    if (meta_agreement_differs(&meta->config, server->told.settings, names))
+        say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server %s is not responding", text);
+    if (is_settled && meta_agreement_differs(&meta->config, server->told.settings, names))
         say(saying, META_CHECK_SETTINGS_DIFFER, NULL,
-            "the metadata server at %s has different settings than the leader: %s", text, names);
+            "the metadata server %s has different settings than the leader: %s", text, names);
     check_etcd_certificate(saying, &server->told.addr, server->told.certificate_s);
 }
 
@@ -362,6 +366,16 @@ static void check_lost_data(const struct saying *saying, const struct meta_serve
             dfs_addr_text(&server->told.addr, host));
 }
 
+static void check_twin(const struct saying *saying, const struct meta_server *server)
+{
+    char label[META_SERVER_LABEL_BYTES];
+    char twin[DFS_HOST_TEXT_BYTES];
+
+    if (server->told.twin.port != 0 && meta_server_is_heard(saying->meta, server))
+        say(saying, META_CHECK_DUPLICATE_SERVER, NULL, "the metadata server %s has the same identity as the one at %s",
+            meta_server_label(server, label), dfs_addr_text(&server->told.twin, twin));
+}
+
 /* The metadata servers, and the journal that they share. */
 static void check_shared(const struct saying *saying)
 {
@@ -375,6 +389,7 @@ static void check_shared(const struct saying *saying)
         if (!dfs_id_equal(&servers->at[i].id, &meta->config.node))
             check_standby(saying, &servers->at[i]);
         check_lost_data(saying, &servers->at[i]);
+        check_twin(saying, &servers->at[i]);
     }
     check_etcd(saying);
     if (used >= meta_servers_room(meta) / 2)

@@ -40,6 +40,7 @@
     X(OTHER_JOURNAL, "put the newest metadata directory back, or restore a backup with dfs meta restore") \
     X(STANDBY_GONE, "restart that metadata server and check its log; if it is permanently lost, run dfs node " \
                     "forget") \
+    X(DUPLICATE_SERVER, "stop one of the two processes; every metadata server needs its own certificate") \
     X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
     X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \
                     "metadata servers") \
@@ -53,8 +54,8 @@
     X(ETCD_NOT_COMPACTED, "restart the etcd members one at a time with " META_HISTORY_FLAG) \
     X(ETCD_CERTIFICATE, META_REMEDY_ETCD_CERTIFICATE) \
     X(SETTINGS_DIFFER, \
-      "use the same settings on all metadata servers and restart those that you change; otherwise a failover " \
-      "changes the cluster's behavior") \
+      "set them with dfs config set, or use the same files on all metadata servers and restart those that you " \
+      "change; otherwise a failover changes the cluster's behavior") \
     X(AUTH_AWAY, "start dfs-auth there; if it is running, check its log and that the metadata server can reach it") \
     X(FIRST_AUTH_AWAY, \
       "start dfs-auth there; if that host is permanently lost, promote a secondary with dfs-auth promote") \

@@ -14,7 +14,7 @@
 
 static bool has_old_standby(const struct dfs_meta *meta)
 {
-    for (uint32_t i = 0; i < meta->servers->count && !meta->records->has_sessions; i++) {
+    for (uint32_t i = 0; i < meta->servers->count && !meta->records->needs_format_5; i++) {
         const struct meta_server *server = &meta->servers->at[i];
 
         if (server->told.format < META_FORMAT && !dfs_id_equal(&server->id, &meta->config.node))

@@ -4,6 +4,8 @@
 #include "core/base/mem.h"
 #include "core/meta/nodes/node_keys.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/discovery.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
@@ -35,9 +37,46 @@ static void begin_anew(struct dfs_meta *meta)
     dfs_finder_init(&meta->hello->finder, &meta->config.auth, meta->config.auth_name, &meta->config.auth_others);
 }
 
-void meta_hello_init(struct dfs_meta *meta)
+static void name_servers(struct dfs_meta *meta)
 {
     static const char trouble[] = "cannot get the public keys that verify tokens from the auth server at";
+    const struct dfs_others *others = &meta->config.auth_others;
+
+    begin_anew(meta);
+    dfs_trouble_init(&meta->hello->trouble, trouble, meta->config.auth_name, &meta->config.auth);
+    for (uint32_t i = 0; i < others->count; i++)
+        dfs_trouble_init(&meta->hello->others_trouble[i], trouble, others->at[i].name, &others->at[i].addr);
+}
+
+/* The control hosts replace the configured auth servers. */
+static void follow_hosts(struct dfs_meta *meta)
+{
+    struct meta_hello *hello = meta->hello;
+    struct dfs_meta_config *config = &meta->config;
+    const struct dfs_w_host *hosts[DFS_METADATA_MAX];
+
+    if (hello->hosts_revision == meta->hosts->record.revision || meta->phase == META_BOOTING || hello->auth != NULL ||
+        hello->probe.peer != NULL)
+        return;
+    const uint32_t count = meta_hosts_serving(meta, hosts);
+
+    hello->hosts_revision = meta->hosts->record.revision;
+    if (count == 0)
+        return;
+    config->auth_others.count = count - 1;
+    for (uint32_t i = 0; i < count; i++) {
+        *(i == 0 ? &config->auth : &config->auth_others.at[i - 1].addr) = hosts[i]->auth;
+        (void)snprintf(i == 0 ? config->auth_name : config->auth_others.at[i - 1].name, DFS_HOST_TEXT_BYTES, "%s",
+                       hosts[i]->name.at);
+    }
+    name_servers(meta);
+    hello->probe = (struct meta_auth_probe){0};
+    hello->failed[0] = '\0';
+    hello->keys_due = meta->now;
+}
+
+void meta_hello_init(struct dfs_meta *meta)
+{
     struct dfs_verifier_config config = {.leeway_s = meta->config.token_leeway_ns / DFS_SECONDS,
                                          .cache_max = meta->config.token_cache};
 
@@ -46,11 +85,7 @@ void meta_hello_init(struct dfs_meta *meta)
     meta->hello = dfs_alloc_zero(sizeof *meta->hello);
     meta->hello->verifier = dfs_verifier_new(&config);
     meta->hello->keys_due = DFS_NEVER;
-    begin_anew(meta);
-    dfs_trouble_init(&meta->hello->trouble, trouble, meta->config.auth_name, &meta->config.auth);
-    for (uint32_t i = 0; i < meta->config.auth_others.count; i++)
-        dfs_trouble_init(&meta->hello->others_trouble[i], trouble, meta->config.auth_others.at[i].name,
-                         &meta->config.auth_others.at[i].addr);
+    name_servers(meta);
 }
 
 void meta_hello_close(struct dfs_meta *meta)
@@ -105,6 +140,7 @@ dfs_time_ns meta_hello_step(struct dfs_meta *meta)
 {
     if (meta_token_clock_moved(meta))
         tell_clock(meta);
+    follow_hosts(meta);
     if (meta->hello->keys_due <= meta->now)
         keys_ask(meta);
     meta_auth_probe_step(meta, &meta->hello->probe);
@@ -173,6 +209,7 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     }
     meta->hello->keys_due = dfs_time_add(meta->now, KEYS_EVERY_NS);
     meta->hello->keys_came = true;
+    meta->discovery->auth[meta->hello->finder.at] = peer->from;
     meta->hello->away[0] = '\0';
     if (meta->hello->finder.at == 0) {
         meta->hello->failed[0] = '\0';
@@ -415,7 +452,8 @@ void meta_on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         return;
     }
     peer->version = version;
-    if (peer->kind == META_PEER_DATA)
+    meta_discovery_send(meta, peer);
+    if (peer->kind != META_PEER_CLIENT)
         welcome(meta, peer, request); /* its certificate says it all */
     else
         check(meta, peer, request, body->token, true, "hello");
@@ -508,7 +546,8 @@ void meta_audit(struct dfs_meta *meta, const struct meta_peer *peer, const char 
     char text[DFS_PATH_BYTES_MAX + 1];
 
     (void)snprintf(text, sizeof text, "%.*s", (int)object_bytes, object);
-    dfs_trace_audit(&meta->env, DFS_OK, what, peer->claims.subject, dfs_addr_text(&peer->from, from), text);
+    dfs_trace_audit(&meta->env, DFS_OK, what, peer->kind == META_PEER_CLIENT ? peer->claims.subject : "(control host)",
+                    dfs_addr_text(&peer->from, from), text);
 }
 
 void meta_audit_node(struct dfs_meta *meta, const struct meta_peer *peer, const char *what, const struct dfs_id *node)

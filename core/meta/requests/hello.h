@@ -13,6 +13,7 @@ struct meta_hello {
     struct meta_peer *auth;   /* while keys are being asked for */
     struct dfs_finder finder; /* of auth; each question begins with the first server */
     struct meta_auth_probe probe;
+    uint64_t hosts_revision; /* of the control hosts from which the auth servers were last taken */
     dfs_time_ns keys_asked_at;
     dfs_time_ns keys_due;       /* mono: auth is asked again */
     bool keys_came;             /* on this connection */

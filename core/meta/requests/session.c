@@ -296,7 +296,7 @@ void meta_on_session_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_
         .session = dfs_hash64(0, &body->operation, sizeof body->operation) >> 11 | 1,
         .features = meta->records->features,
         .block_bytes =
-            meta->config.seals ? dfs_seal_plain_bytes(meta->config.block_max_bytes) : meta->config.block_max_bytes};
+            dfs_seal_plain_bytes(meta->config.block_max_bytes)}; /* sealing may be enabled during the session */
 
     if (meta_outcomes_find(meta->outcomes, &body->operation) == NULL &&
         meta_sessions_find(meta->sessions, opened.session) == NULL) {

@@ -1,7 +1,6 @@
 #include "core/meta/server/conn.h"
 
 #include "core/base/mem.h"
-#include "core/meta/journal/lead.h"
 #include "core/meta/state/blockmap.h"
 
 /* Phases of a peer --------------------------------------------------------------------------------------- */
@@ -177,6 +176,7 @@ static void peer_end(struct dfs_meta *meta, struct meta_peer *peer, bool gone, c
     case META_PEER_AUTH:
         meta->reports->auth_closed(meta, peer);
         return;
+    case META_PEER_INVITED:
     case META_PEER_STANDBY:
         return;
     case META_PEER_LEADER:
@@ -235,7 +235,7 @@ void meta_conns_close(struct dfs_meta *meta)
 
 /* Coming ------------------------------------------------------------------------------------------------- */
 
-static bool kind_of(const struct dfs_meta *meta, const struct dfs_peer *peer, enum meta_peer_kind *ret_kind)
+static bool kind_of(const struct dfs_peer *peer, enum meta_peer_kind *ret_kind)
 {
     switch (peer->kind) {
     case DFS_PEER_NONE:
@@ -244,8 +244,7 @@ static bool kind_of(const struct dfs_meta *meta, const struct dfs_peer *peer, en
         return true;
     case DFS_PEER_NODE:
         *ret_kind = peer->role == DFS_ROLE_META ? META_PEER_STANDBY : META_PEER_DATA;
-        /* Auth has nothing to ask, and with a local journal there is no other metadata server. */
-        return peer->role == DFS_ROLE_DATA || (peer->role == DFS_ROLE_META && !meta_lead_is_alone(meta->lead));
+        return peer->role != DFS_ROLE_AUTH; /* which has nothing to ask */
     }
     return false;
 }
@@ -264,7 +263,7 @@ void meta_conns_accept(struct dfs_meta *meta, const struct dfs_event *event)
     enum meta_peer_kind kind;
     struct meta_peer *peer;
 
-    if (!kind_of(meta, event->net.peer, &kind) || !has_room(meta, kind)) {
+    if (!kind_of(event->net.peer, &kind) || !has_room(meta, kind)) {
         meta->counters.conns_refused++;
         meta->env.net->close(meta->env.ctx, event->net.conn);
         return;
@@ -281,7 +280,8 @@ struct meta_peer *meta_peer_connect(struct dfs_meta *meta, const struct dfs_addr
 {
     struct meta_peer *peer = peer_new(meta, kind);
 
-    DFS_ASSERT(kind == META_PEER_AUTH || kind == META_PEER_LEADER);
+    DFS_ASSERT(kind == META_PEER_AUTH || kind == META_PEER_LEADER || kind == META_PEER_INVITED);
+    peer->from = *to;
     dfs_link_connect(&peer->link, &meta->env, NULL, &meta->conns->links, to, role, NULL, peer);
     dfs_heap_set(&meta->conns->timers, &peer->timer, dfs_time_add(meta->fair, timeout_ns));
     return peer;
@@ -303,6 +303,7 @@ static const char *peer_overdue(const struct dfs_meta *meta, const struct meta_p
         return silence >= META_IDLE_TIMEOUTS * meta->config.request_timeout_ns ? "idle" : NULL;
     case META_PEER_DATA:
         return peer->node == META_NODE_NONE ? "stranger" : NULL; /* heartbeats judge a member */
+    case META_PEER_INVITED:
     case META_PEER_AUTH:
         return "timeout";
     case META_PEER_STANDBY:

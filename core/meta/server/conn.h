@@ -25,7 +25,8 @@ enum meta_peer_kind {
     META_PEER_CLIENT,  /* any certificate that is no server's: speaks after a token */
     META_PEER_DATA,    /* a certificate of a data server */
     META_PEER_AUTH,    /* metadata's own connection to auth */
-    META_PEER_STANDBY, /* a certificate of another metadata server, which follows this one */
+    META_PEER_STANDBY, /* a certificate of a metadata server: a standby, or a control host's agent */
+    META_PEER_INVITED, /* metadata's own connection to an absent data server */
     META_PEER_LEADER   /* metadata's own connection to the server that leads */
 };
 
@@ -59,7 +60,7 @@ struct meta_peer {
     dfs_duration_ns paused_ns;  /* the sum of its earlier pauses */
     bool halfway;               /* half a message lay there when the timer expired last */
     struct dfs_claims claims;   /* CLIENT in KNOWN */
-    struct dfs_addr from;       /* accepted connections */
+    struct dfs_addr from;       /* the other end */
 
     uint64_t order; /* of EV_ACCEPT */
     uint16_t node; /* DATA: index of the member that this connection speaks for; META_NODE_NONE before JOIN or RESUME */

@@ -23,7 +23,7 @@
 #define META_QUIET 8u /* only the handler sets meta->nodes_stirred, if it changes something for data servers */
 /* clang-format off */
 #define META_HANDLER_MAP(X) \
-    X(HELLO, hello, META_FROM_CLIENT | META_FROM_DATA) X(KEYS, keys, META_FROM_AUTH) \
+    X(HELLO, hello, META_FROM_CLIENT | META_FROM_DATA | META_FROM_STANDBY) X(KEYS, keys, META_FROM_AUTH) \
     X(PUT_OPEN, put_open, META_FROM_CLIENT | META_QUIET) X(PUT_PLACE, put_place, META_FROM_CLIENT | META_QUIET) \
     X(PUT_COMMIT, put_commit, META_FROM_CLIENT | META_QUIET) X(PUT_ABORT, put_abort, META_FROM_CLIENT) \
     X(GET_OPEN, get_open, META_FROM_CLIENT | META_QUIET) X(BLOCK_BAD, block_bad, META_FROM_CLIENT) \

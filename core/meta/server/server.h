@@ -52,6 +52,7 @@ struct meta_reports {
     void (*leader_closed)(struct dfs_meta *meta);                        /* the one to the leading server has ended */
     void (*node_added)(struct meta_node *node);                          /* a data server is new in the table */
     void (*node_removed)(struct dfs_meta *meta, struct meta_node *node); /* it is freed right after */
+    void (*settings_changed)(struct dfs_meta *meta);                     /* meta->config has other values */
 };
 
 struct dfs_meta {
@@ -119,6 +120,10 @@ struct dfs_meta {
     struct meta_standby *standby;
     struct meta_recovery *recovery;
     struct meta_servers *servers;
+    struct meta_settings *settings;
+    struct meta_hosts *hosts;
+    struct meta_discovery *discovery;
+    struct meta_handover *handover;
     struct meta_export *export;
     struct meta_fetch *fetch;
     struct meta_copymap *copymap;

@@ -1,0 +1,37 @@
+/*
+ * settings.h - the settings that are stored in the cluster. They override the configuration file, in meta->config.
+ *
+ * Values are the numbers of core/conf/settings.h.
+ */
+#ifndef DFS_CORE_META_PERSIST_SETTINGS_H
+#define DFS_CORE_META_PERSIST_SETTINGS_H
+
+#include "core/env/cluster_map.h"
+#include "core/meta/journal/record.h"
+#include "core/meta/server/server.h"
+
+struct meta_settings {
+    struct meta_setting {
+        bool is_set;
+        uint64_t value; /* in effect */
+        uint64_t file_value;
+    } at[DFS_META_SETTING_COUNT];
+    dfs_time_ns changed_at; /* while this server was running; 0: never */
+};
+
+void meta_settings_init(struct dfs_meta *meta);
+void meta_settings_close(struct dfs_meta *meta);
+
+const char *meta_setting_name(enum dfs_meta_setting setting);
+/* DFS_META_SETTING_COUNT: there is none. */
+enum dfs_meta_setting meta_setting_find(struct dfs_text name);
+
+/* REFUSED: it has a setting of a newer build. BAD_REQUEST: a value is out of range. */
+enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_settings *record) DFS_MUST_CHECK;
+/* The record refers to `room`. */
+struct meta_r_settings meta_settings_record(const struct meta_settings *settings,
+                                            struct dfs_w_value room[DFS_META_SETTING_COUNT]);
+
+enum dfs_transport meta_settings_transport(const struct meta_settings *settings);
+
+#endif
