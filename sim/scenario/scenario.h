@@ -264,6 +264,7 @@ struct sim_operator_words {
     int64_t accounts_ns;
     int64_t features_ns;
     int64_t commands;
+    int64_t quotas;
     bool shutdown;
 };
 
