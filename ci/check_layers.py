@@ -18,7 +18,8 @@ ROLES = ("core/auth", "core/meta", "core/data", "core/client")
 PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copies/repair_inside", "copies/repair_moves", "copies/repair_nodes",
         "copies/repair_queues",
         "journal/epochs", "nodes/keyring", "nodes/lateness", "nodes/placement", "nodes/room", "state/blockmap", "state/folders", "state/index", "state/layouts", "state/namespace",
-        "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/walk")  # decision files of core/meta
+        "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/tally",
+        "state/usage", "state/walk")  # decision files of core/meta
 META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "requests", "names")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",

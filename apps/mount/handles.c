@@ -51,7 +51,7 @@ static void reply_create(struct mount_call *call, const struct dfs_files_result 
     if (result->status == DFS_EXISTS && (call->file.flags & O_EXCL) == 0) {
         (void)fuse_reply_err(call->request,
                              ESTALE); /* made elsewhere a moment ago: the kernel looks again, and opens it */
-    } else if (result->status == DFS_QUOTA_EXCEEDED) { /* too many new files are open */
+    } else if (result->status == DFS_TOO_MANY_LINKS) { /* too many new files are open */
         (void)fuse_reply_err(call->request, ENFILE);
     } else if (result->status != DFS_OK) {
         mount_reply_name_status(call, result);

@@ -12,6 +12,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/versions.h"
 #include "core/meta/state/sessions.h"
 #include "core/meta/state/trees.h"
 #include "sim/checkers/checkers.h"
@@ -71,7 +72,7 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
 
 /* A replay marks an older version in the trash as the newest one if that has been freed, and the leader does not. No
  * session has such a file open. */
-#define UNSHARED_MARKS (META_VERSION_SEEN | META_VERSION_NEWEST)
+#define UNSHARED_MARKS (META_VERSION_SEEN | META_VERSION_NEWEST | META_VERSION_CHARGED)
 
 static uint64_t page_digest(const struct dfs_meta *meta, const struct meta_page *page)
 {
@@ -113,6 +114,7 @@ static uint64_t file_digest(const struct dfs_meta *meta, const struct meta_versi
                                dfs_hash64(0, attributes.xattrs, attributes.xattrs_bytes),
                                version->file.flags & (META_FILE_SLICED | META_FILE_ALIAS),
                                meta_version_aliases(meta->ns, version),
+                               hash_text(meta_version_account_name(meta, version)),
                                meta_version_is_sliced(version) ? page_digest(meta, meta_version_root(meta, version))
                                                                : 0};
     struct dfs_w_property properties[DFS_PROPERTIES_MAX];

@@ -46,9 +46,10 @@
     X(22, REBALANCE, rebalance) X(23, FOLDER, folder) X(24, FILE_2, file_2) X(25, PLACE_2, place_2) \
     X(26, ATTRIBUTES, attributes) X(27, RUNS, runs) X(28, NAMELESS, nameless) X(29, PROPERTIES, properties) \
     X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
-    X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts)
+    X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts) \
+    X(40, QUOTA, quota)
 
-#define META_RECORD_NUMBER_MAX 39
+#define META_RECORD_NUMBER_MAX 40
 #define META_RECORD_OPEN_FIRST 11
 
 /* The format that this build writes and the newest that it reads. 1: journals without FORMAT. 2: without folders; FILE and PLACE name whole paths. 3: without
@@ -154,13 +155,15 @@
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
     DFS_U64(NUM, S, changed_ns) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, newest) DFS_U64(NUM, S, from) \
     DFS_U64(NUM, S, entry) \
-    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
+    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
+    DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
 
 /* As FILE, with a name in a folder, and what programs see of the file. entry: its number for them. changed_s 0: nothing since it was made. touched_ns: as in
  * FOLDER. target: of a symbolic link; others have none. runs: of its layout, which RUNS before it have; `blocks` are those that were uploaded for it. 0: these
  * are the file. secret: the name of the data secret from which the keys of its blocks come (core/meta/persist/seal.h); 0: they are not sealed.
  * generation: counts the replacements of the entry. is_reserved, is_spilled, is_alias: as in state/namespace.h.
- * is_sliced: its content is the tree below the PAGE `root`; 0: one hole. special: FIFO, SOCKET or 0. */
+ * is_sliced: its content is the tree below the PAGE `root`; 0: one hole. special: FIFO, SOCKET or 0.
+ * account: that is charged for it and its blocks; empty: none. */
 #define META_FIELDS_R_FILE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, folder) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, current) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, serial) DFS_U64(NUM, S, created_ms) DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, size_bytes) \
@@ -172,7 +175,8 @@
     NUM(S, runs, uint32_t, 4, 0, DFS_BLOCKS_PER_FILE_MAX) DFS_U32(NUM, S, secret) \
     DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_spilled) \
     DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, root) DFS_BOOL(NUM, S, is_alias) \
-    NUM(S, special, uint8_t, 1, 0, DFS_KIND_LAST) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
+    NUM(S, special, uint8_t, 1, 0, DFS_KIND_LAST) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
+    TEXT(S, account, DFS_USER_BYTES_MAX)
 
 /* As PLACE, with a name in a folder. touched_ns and from: as in FOLDER. entry, generation: as in FILE_2; 0: as before. */
 #define META_FIELDS_R_PLACE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -189,7 +193,7 @@
 #define META_FIELDS_R_NAMELESS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) NUM(S, blocks, uint32_t, 4, 1, DFS_BLOCKS_PER_FILE_MAX) NUM(S, copies_wanted, uint8_t, 1, 1, DFS_REPLICAS_MAX) \
     NUM(S, ack, uint8_t, 1, 1, DFS_ACK_LAST) NUM(S, durability, uint8_t, 1, 1, DFS_DURABILITY_LAST) \
-    LIST(S, left, left, META_RUNS_PAGE_MAX) DFS_U32(NUM, S, secret)
+    LIST(S, left, left, META_RUNS_PAGE_MAX) DFS_U32(NUM, S, secret) TEXT(S, account, DFS_USER_BYTES_MAX)
 
 /* What programs have set of a known file. */
 #define META_FIELDS_R_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -227,6 +231,10 @@
 /* All settings that are stored in the cluster. */
 #define META_FIELDS_R_SETTINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, values, value, DFS_SETTINGS_PAGE_MAX)
+
+/* The limits of an account; each may be DFS_UNLIMITED. Those of a directory are in its FOLDER record. */
+#define META_FIELDS_R_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
 
 /* As HOSTS_DONE. */
 #define META_FIELDS_R_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

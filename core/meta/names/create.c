@@ -11,6 +11,7 @@
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/put.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
@@ -33,7 +34,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_se
         return DFS_NO_SPACE;
     *ret_words = "too many new files are open in this mount; close some";
     if (session->reservations >= META_SESSION_RESERVATIONS_MAX)
-        return DFS_QUOTA_EXCEEDED;
+        return DFS_TOO_MANY_LINKS; /* the mount reports ENFILE */
     *ret_words = NULL;
     if (!meta_found_is_any(found))
         return meta_folder_around(meta, body->path, &around);
@@ -41,13 +42,15 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_se
                                                                                                      : DFS_OK;
 }
 
-static void reserve(struct dfs_meta *meta, const struct dfs_m_create *body, const struct dfs_id *file)
+static void reserve(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_create *body,
+                    const struct dfs_id *file)
 {
     struct meta_r_file_2 record = meta_blockless_record(meta, file, body->path, &body->attributes);
 
     record.durability = DFS_DURABILITY_SYNC;
     record.touched_ns = record.created_ms * DFS_MILLISECONDS;
     record.is_reserved = 1;
+    record.account = dfs_text_of(peer->claims.subject);
     meta_folder_keep(meta, meta_folders_find(&meta->ns->folders, record.folder));
     meta_append(meta, META_RECORD_FILE_2, &record);
 }
@@ -117,6 +120,8 @@ void meta_on_create(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
     enum dfs_status status = refusal(meta, session, body, &found, &words);
 
+    if (status == DFS_OK && found.version == NULL)
+        status = meta_quota_new_file(meta, peer, body->path, &words);
     if (status == DFS_OK && found.version == NULL && !meta_file_id_draw(meta, &file))
         status = DFS_INTERNAL;
     if (status != DFS_OK) {
@@ -130,7 +135,7 @@ void meta_on_create(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
 
     meta_append_group(meta);
     if (found.version == NULL)
-        reserve(meta, body, &file);
+        reserve(meta, peer, body, &file);
     if (found.version == NULL || meta_version_is_reserved(found.version))
         hold_reservation(meta, body->session, outcome.version);
     meta_append(meta, META_RECORD_OUTCOME, &outcome);

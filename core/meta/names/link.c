@@ -8,6 +8,7 @@
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/links.h"
 #include "core/meta/requests/put.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
@@ -55,6 +56,8 @@ void meta_on_link(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     const struct meta_version *version = found.version;
     enum dfs_status status = refusal(meta, body, &found, &words);
 
+    if (status == DFS_OK)
+        status = meta_quota_new_name(meta, peer, body->to_path, version, &words);
     if (status == DFS_OK && !meta_file_id_draw(meta, &alias))
         status = DFS_INTERNAL;
     if (status != DFS_OK) {

@@ -7,6 +7,7 @@
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/read.h"
 #include "core/meta/requests/recall.h"
+#include "core/meta/requests/usage.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/order.h"
@@ -139,7 +140,7 @@ void meta_on_space(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         .trash_bytes = meta->ns->trash_bytes,
     };
 
-    (void)body;
+    meta_quotas_for_space(meta, peer, body, &done);
     /* What is stored has its copies already. */
     done.capacity_bytes = done.usable_bytes + meta_blockmap_stored(meta->map) / meta->config.replication;
     meta_reply(meta, peer, request, DFS_MSG_SPACE_DONE, &done);

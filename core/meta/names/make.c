@@ -8,6 +8,7 @@
 #include "core/meta/requests/features.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/put.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
@@ -65,7 +66,8 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
     meta_append(meta, META_RECORD_FOLDER, &record);
 }
 
-static void make_blockless(struct dfs_meta *meta, const struct dfs_m_make *body, const struct dfs_id *file)
+static void make_blockless(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_make *body,
+                           const struct dfs_id *file)
 {
     struct meta_r_file_2 record = meta_blockless_record(meta, file, body->path, &body->attributes);
 
@@ -77,6 +79,7 @@ static void make_blockless(struct dfs_meta *meta, const struct dfs_m_make *body,
         record.special = body->kind;
     }
     record.target = body->target;
+    record.account = dfs_text_of(peer->claims.subject);
     meta_append(meta, META_RECORD_FILE_2, &record);
     meta_trace_committed(meta, file, body->path, body->target.count, record.version);
 }
@@ -95,6 +98,8 @@ void meta_on_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         meta_touch_must_wait(meta, peer, request, (struct meta_touch){.session = body->session, .path = body->path}))
         return;
     status = refusal(meta, body, &words);
+    if (status == DFS_OK && body->kind != DFS_KIND_FOLDER)
+        status = meta_quota_new_file(meta, peer, body->path, &words);
     if (status == DFS_OK && body->kind != DFS_KIND_FOLDER && !meta_file_id_draw(meta, &file))
         status = DFS_INTERNAL;
     if (status != DFS_OK) {
@@ -102,7 +107,7 @@ void meta_on_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         return;
     }
     if (body->kind != DFS_KIND_FOLDER)
-        make_blockless(meta, body, &file);
+        make_blockless(meta, peer, body, &file);
     else
         make_folder(meta, body);
     meta_audit(meta, peer, audited[body->kind], body->path.at, body->path.count);

@@ -4,6 +4,7 @@
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/links.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 
@@ -42,9 +43,11 @@ void meta_on_move(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         return;
     }
     const char *forbidden = meta_claims_forbid_move(meta, peer, body->path, body->to_path, false);
+    const struct meta_renaming move = {body->path, body->to_path, {.version = source}, {.version = target}, false};
+    const enum dfs_status status = forbidden != NULL ? DFS_DENIED : meta_quota_move(meta, peer, &move, &forbidden);
 
-    if (forbidden != NULL) {
-        meta_change_refused(meta, peer, request, &body->operation, DFS_DENIED, 0, forbidden);
+    if (status != DFS_OK) {
+        meta_change_refused(meta, peer, request, &body->operation, status, 0, forbidden);
         return;
     }
     meta_audit(meta, peer, "file renamed", body->path.at, body->path.count);

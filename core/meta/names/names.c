@@ -110,6 +110,7 @@ static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, cons
 
     meta_folder_record(meta->ns, folder, &record);
     record.made = 0;
+    record.has_quota = 0;
     /* Its trash may keep it, and a new directory of that name then takes it over, but not its inode number. */
     if (folder->first == 0 && folder->names > 0)
         record.entry = ++record.newest;

@@ -7,6 +7,7 @@
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/links.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 
@@ -111,6 +112,9 @@ void meta_on_rename(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         words = meta_claims_forbid_move(meta, peer, body->path, body->to_path, source.folder != NULL);
         status = words != NULL ? DFS_DENIED : DFS_OK;
     }
+    if (status == DFS_OK)
+        status =
+            meta_quota_move(meta, peer, &(struct meta_renaming){body->path, body->to_path, source, target, false}, &words);
     if (status != DFS_OK) {
         meta_made_refused(meta, peer, request, &body->operation, status, words);
         return;
@@ -216,6 +220,9 @@ void meta_on_exchange(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     }
     for (size_t i = 0; i < 2 && status == DFS_OK; i++)
         status = half_refusal(meta, peer, &halves[i], &halves[1 - i], &words);
+    if (status == DFS_OK)
+        status = meta_quota_move(
+            meta, peer, &(struct meta_renaming){body->path, body->to_path, halves[0].found, halves[1].found, true}, &words);
     if (status != DFS_OK ||
         (halves[0].found.folder == halves[1].found.folder && halves[0].found.version == halves[1].found.version)) {
         meta_made_refused(meta, peer, request, &body->operation, status, words);
@@ -230,7 +237,8 @@ void meta_on_exchange(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
 void meta_on_unlink(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_unlink *body)
 {
     struct meta_folder *around;
-    enum dfs_status status = DFS_OK;
+    const char *words = NULL;
+    enum dfs_status status;
 
     /* No file has an empty path, so the answer to a repeated UNLINK shows nothing, like the first one. */
     if (meta_made_before(meta, peer, request, &body->operation, (struct dfs_text){.count = 0}, DFS_KIND_FILE) ||
@@ -245,8 +253,10 @@ void meta_on_unlink(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         status = DFS_NOT_EMPTY;
     else if (found.version != NULL && body->if_version != 0 && body->if_version != found.version->version)
         status = DFS_PRECONDITION_FAILED;
+    else
+        status = meta_quota_remove(peer, body->path, found.folder, &words);
     if (status != DFS_OK) {
-        meta_made_refused(meta, peer, request, &body->operation, status, NULL);
+        meta_made_refused(meta, peer, request, &body->operation, status, words);
         return;
     }
     meta_append_group(meta);

@@ -3,6 +3,7 @@
  * instead.
  */
 #include "core/meta/requests/links.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/read.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
@@ -27,6 +28,7 @@ void meta_on_restore(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
 {
     struct meta_version *version;
     struct meta_version *current;
+    const char *words;
     uint64_t number;
 
     if (meta_change_answered(meta, peer, request, &body->operation) ||
@@ -55,6 +57,10 @@ void meta_on_restore(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
     if (!is_whole && meta_nodes_are_all_here(meta)) {
         meta_change_refused(meta, peer, request, &body->operation, DFS_DATA_LOST, 0,
                             "not restored: a block of this version has no replica left; see dfs versions for others");
+        return;
+    }
+    if (meta_quota_new_name(meta, peer, body->path, version, &words) != DFS_OK) {
+        meta_change_refused(meta, peer, request, &body->operation, DFS_QUOTA_EXCEEDED, 0, words);
         return;
     }
     current = meta_namespace_current(meta->ns, body->path.at, body->path.count);

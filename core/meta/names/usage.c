@@ -1,24 +1,184 @@
 /*
- * usage.c - USAGE, SET_QUOTA and QUOTAS are not supported yet.
+ * usage.c - USAGE, SET_QUOTA and QUOTAS.
  */
+#include "core/meta/requests/usage.h"
+
+#include "core/meta/persist/append.h"
+#include "core/meta/requests/change.h"
+#include "core/meta/requests/features.h"
+#include "core/meta/requests/hello.h"
+#include "core/meta/requests/item.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/tally.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define INVALID_ACCOUNT "invalid account name"
+
+static bool is_account_name(struct dfs_text name)
+{
+    return name.count <= DFS_USER_BYTES_MAX && meta_path_is_valid(name.at, name.count);
+}
+
+static struct dfs_w_quota usage_of_account(const struct dfs_meta *meta, struct dfs_text name)
+{
+    const struct meta_account *account = meta_accounts_find(&meta->ns->accounts, name.at, name.count);
+    struct dfs_w_quota quota = {.is_account = 1, .name = name, .files_max = DFS_UNLIMITED, .bytes_max = DFS_UNLIMITED};
+
+    if (account != NULL) {
+        quota = meta_quota_of_account(account);
+        quota.pending_bytes = meta_account_pending(meta, account);
+    }
+    return quota;
+}
+
+static void send_account(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct dfs_text wanted)
+{
+    if (!meta_claims_hold(meta, peer, request))
+        return;
+    if (wanted.count > 0 && !is_account_name(wanted)) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, INVALID_ACCOUNT);
+        return;
+    }
+    const struct dfs_m_usage_done done = {
+        usage_of_account(meta, wanted.count > 0 ? wanted : dfs_text_of(peer->claims.subject))};
+
+    if (meta_quota_is_visible(peer, &done.usage) || meta_claims_allow(meta, peer, request, 'a', "", 0))
+        meta_reply(meta, peer, request, DFS_MSG_USAGE_DONE, &done);
+}
+
+/* A directory that holds only trash is not listed, but has a usage. */
+static void send_path(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct dfs_text path)
+{
+    const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
+    const struct meta_usage file = meta_usage_of_name(meta_find(meta, path, DFS_KIND_ANY).version);
+    struct dfs_m_usage_done done = {{.name = path,
+                                     .files = 1,
+                                     .bytes = (uint64_t)file.bytes,
+                                     .files_max = DFS_UNLIMITED,
+                                     .bytes_max = DFS_UNLIMITED}};
+    char text[DFS_PATH_BYTES_MAX];
+
+    if (file.files == 0 && folder == NULL) {
+        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
+        return;
+    }
+    if (file.files == 0)
+        done.usage = meta_quota_of_folder(meta, folder, text);
+    meta_reply(meta, peer, request, DFS_MSG_USAGE_DONE, &done);
+}
 
 void meta_on_usage(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_usage *body)
 {
-    (void)body;
-    meta_reply_status(meta, peer, request, DFS_REFUSED, NULL);
+    if (body->is_account != 0)
+        send_account(meta, peer, request, body->path);
+    else if (meta_claims_allow(meta, peer, request, 'r', body->path.at, body->path.count))
+        send_path(meta, peer, request, body->path);
+}
+
+static enum dfs_status refusal(const struct dfs_m_set_quota *body, const struct meta_found *found,
+                               const char **ret_words)
+{
+    *ret_words = "a limit must be less than 2^63";
+    if ((body->sets_files != 0 && body->files_max > INT64_MAX && body->files_max != DFS_UNLIMITED) ||
+        (body->sets_bytes != 0 && body->bytes_max > INT64_MAX && body->bytes_max != DFS_UNLIMITED))
+        return DFS_BAD_REQUEST;
+    *ret_words = INVALID_ACCOUNT;
+    if (body->is_account != 0)
+        return is_account_name(body->path) ? DFS_OK : DFS_BAD_REQUEST;
+    *ret_words = "only a directory can have a quota";
+    if (found->version != NULL)
+        return DFS_NOT_A_FOLDER;
+    *ret_words = "no such directory; create it with dfs mkdir";
+    return found->folder != NULL ? DFS_OK : DFS_NOT_FOUND;
+}
+
+/* `folder` NULL: of the account. Returns the new limits. */
+static struct meta_limits append_limits(struct dfs_meta *meta, const struct dfs_m_set_quota *body,
+                                        const struct meta_folder *folder)
+{
+    struct meta_limits limits = folder != NULL
+                                    ? meta_folder_limits(folder)
+                                    : meta_accounts_take(&meta->ns->accounts, body->path.at, body->path.count)->limits;
+    struct meta_r_folder record;
+
+    limits.files = body->sets_files != 0 ? body->files_max : limits.files;
+    limits.bytes = body->sets_bytes != 0 ? body->bytes_max : limits.bytes;
+    meta_append_group(meta);
+    meta_append_format(meta);
+    if (folder == NULL) {
+        meta_append(meta, META_RECORD_QUOTA, &(struct meta_r_quota){body->path, limits.files, limits.bytes});
+        return limits;
+    }
+    meta_folder_record(meta->ns, folder, &record);
+    record.has_quota = meta_is_limited(limits);
+    record.files_max = limits.files;
+    record.bytes_max = limits.bytes;
+    record.made |= record.has_quota;
+    meta_append(meta, META_RECORD_FOLDER, &record);
+    return limits;
+}
+
+static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_set_quota *body,
+                  struct meta_limits limits)
+{
+    char text[DFS_PATH_BYTES_MAX + 96];
+    char bytes[32] = "";
+    char files[32] = "";
+
+    if (limits.bytes != META_UNLIMITED)
+        (void)snprintf(bytes, sizeof bytes, ", %" PRIu64 " bytes", limits.bytes);
+    if (limits.files != META_UNLIMITED)
+        (void)snprintf(files, sizeof files, ", %" PRIu64 " files", limits.files);
+    (void)snprintf(text, sizeof text, "%s%.*s%s%s", body->is_account != 0 ? "account " : "/", (int)body->path.count,
+                   body->path.at, bytes, files);
+    meta_audit(meta, peer, meta_is_limited(limits) ? "quota set" : "quota removed", text, strlen(text));
 }
 
 void meta_on_set_quota(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                        const struct dfs_m_set_quota *body)
 {
-    (void)body;
-    meta_reply_status(meta, peer, request, DFS_REFUSED, NULL);
+    const struct dfs_text path = body->is_account != 0 ? dfs_text_of("") : body->path;
+    const struct meta_found found = meta_find(meta, path, DFS_KIND_ANY);
+    const char *words;
+
+    if (!meta_claims_allow(meta, peer, request, 'a', path.at, path.count) ||
+        meta_change_answered(meta, peer, request, &body->operation) || !meta_format_admits(meta, peer, request))
+        return;
+    const enum dfs_status status = refusal(body, &found, &words);
+
+    if (status != DFS_OK) {
+        meta_change_refused(meta, peer, request, &body->operation, status, 0, words);
+        return;
+    }
+    audit(meta, peer, body, append_limits(meta, body, body->is_account != 0 ? NULL : found.folder));
+    meta_change_outcome(meta, &body->operation, 0);
+    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
 }
 
 void meta_on_quotas(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_quotas *body)
 {
-    (void)body;
-    meta_reply_status(meta, peer, request, DFS_REFUSED, NULL);
+    struct dfs_w_quota quotas[DFS_QUOTAS_PAGE_MAX];
+    struct dfs_m_quotas_page page = {.next = body->after, .quotas = quotas};
+    char *paths = dfs_arena_take(&meta->scratch, DFS_QUOTAS_PAGE_MAX, DFS_PATH_BYTES_MAX);
+
+    DFS_ASSERT(paths != NULL);
+    for (uint32_t looks = 0; looks < meta->config.bounds.list_looks && page.quotas_count < DFS_QUOTAS_PAGE_MAX;
+         looks++) {
+        struct dfs_w_quota *quota = &quotas[page.quotas_count];
+
+        if (!meta_quota_next(meta, &page.next, paths + (size_t)page.quotas_count * DFS_PATH_BYTES_MAX, quota)) {
+            page.next = 0;
+            break;
+        }
+        if (!meta_quota_is_visible(peer, quota))
+            continue;
+        if (quota->is_account != 0)
+            *quota = usage_of_account(meta, quota->name);
+        page.quotas_count++;
+    }
+    meta_reply(meta, peer, request, DFS_MSG_QUOTAS_PAGE, &page);
 }

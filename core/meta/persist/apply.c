@@ -217,6 +217,7 @@ static struct meta_version *version_make(struct dfs_meta *meta, const struct met
     if (record->blocks > 0 && (staged->count != record->blocks || !dfs_id_equal(&staged->file, &record->file)))
         return NULL;
     version = meta_namespace_add(meta->ns, &record->file, record->serial);
+    meta_version_account_set(meta->ns, version, record->account.at, record->account.count);
     version->size_bytes = record->size_bytes;
     version->created_ms = record->created_ms;
     version->entry = record->entry;
@@ -233,6 +234,8 @@ static struct meta_version *version_make(struct dfs_meta *meta, const struct met
     version->file.flags = (record->even != 0 ? META_FILE_EVEN : 0) | (record->is_alias != 0 ? META_FILE_ALIAS : 0);
     meta_seal_note(meta, version, record->secret);
     meta_blockmap_add(meta->map, &version->file, staged->extents, record->blocks);
+    for (uint32_t i = 0; i < record->blocks; i++)
+        meta_block_charge(meta, meta_file_at(&version->file, i), 1);
     return version;
 }
 
@@ -274,6 +277,7 @@ static enum dfs_status apply_nameless(struct dfs_meta *meta, const struct meta_r
 
     if (version == NULL) {
         version = meta_namespace_add(meta->ns, &record->file, 0);
+        meta_version_account_set(meta->ns, version, record->account.at, record->account.count);
         version->file.copies_wanted = record->copies_wanted;
         version->file.ack = record->ack;
         version->file.durability = record->durability;
@@ -292,6 +296,7 @@ static enum dfs_status apply_nameless(struct dfs_meta *meta, const struct meta_r
         if (left->index >= record->blocks || meta_file_at(&version->file, left->index) != 0)
             return DFS_BAD_REQUEST;
         meta_blockmap_add_one(meta->map, &version->file, left->index, &extent);
+        meta_block_charge(meta, meta_file_at(&version->file, left->index), 1);
     }
     return DFS_OK;
 }
@@ -481,6 +486,9 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
                                                           .xattrs = record->xattrs.at,
                                                           .xattrs_bytes = record->xattrs.count});
     folder->changed_ns = record->changed_ns;
+    meta_folders_set_limits(folders, folder,
+                            record->has_quota != 0 ? (struct meta_limits){record->files_max, record->bytes_max}
+                                                   : META_NO_LIMITS);
     meta_folders_set_entry(folders, folder, record->entry != 0 ? record->entry : record->number);
     if (record->newest > folders->newest)
         folders->newest = record->newest;
@@ -489,6 +497,15 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
             meta->ns, folder,
             (struct meta_place){.folder = parent->no, .name = record->name.at, .name_bytes = record->name.count},
             record->made != 0);
+    return DFS_OK;
+}
+
+static enum dfs_status apply_quota(struct dfs_meta *meta, const struct meta_r_quota *record)
+{
+    if (record->account.count == 0)
+        return DFS_BAD_REQUEST;
+    meta_accounts_take(&meta->ns->accounts, record->account.at, record->account.count)->limits =
+        (struct meta_limits){record->files_max, record->bytes_max};
     return DFS_OK;
 }
 
@@ -584,6 +601,8 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
     case META_RECORD_HOSTS:
         meta_hosts_apply(meta->hosts, &record->hosts);
         return DFS_OK;
+    case META_RECORD_QUOTA:
+        return apply_quota(meta, &record->quota);
     case META_RECORD_FEATURES:
         meta->records->features = record->features.features;
         return DFS_OK;

@@ -31,6 +31,7 @@ enum checkpoint_stage {
     STAGE_EPOCHS,
     STAGE_NODES,
     STAGE_KEY,
+    STAGE_QUOTAS,
     STAGE_FOLDERS,
     STAGE_PAGES,
     STAGE_VERSIONS,
@@ -67,6 +68,7 @@ struct meta_checkpoint {
     enum checkpoint_stage stage;
     uint64_t epoch; /* as it was at the beginning; another server may take over while the state is written */
     uint64_t mark;  /* the same: it is in the tag of the first batch behind the checkpoint */
+    const struct meta_account *account; /* the next one to write */
     size_t epoch_cursor;
     uint32_t node_cursor;
     meta_folder_no folder;        /* the last one that was written */

@@ -181,7 +181,22 @@ static void write_node(struct dfs_meta *meta)
 static void write_key(struct dfs_meta *meta)
 {
     piece_put(meta, META_RECORD_KEY, &(struct meta_r_key){.key_id = meta->keys->newest});
-    meta->checkpoint->stage = STAGE_FOLDERS;
+    meta->checkpoint->account = meta_accounts_from(&meta->ns->accounts, 0);
+    meta->checkpoint->stage = STAGE_QUOTAS;
+}
+
+static void write_quota(struct dfs_meta *meta)
+{
+    const struct meta_account *account = meta->checkpoint->account;
+
+    if (account == NULL) {
+        meta->checkpoint->stage = STAGE_FOLDERS;
+        return;
+    }
+    if (meta_is_limited(account->limits))
+        piece_put(meta, META_RECORD_QUOTA,
+                  &(struct meta_r_quota){dfs_text_of(account->name), account->limits.files, account->limits.bytes});
+    meta->checkpoint->account = meta_account_next(account);
 }
 
 /* A folder that is made after this one was passed is in the journal. */
@@ -267,6 +282,7 @@ static void put_left(struct dfs_meta *meta, const struct meta_version *version)
                                      .ack = version->file.ack,
                                      .durability = version->file.durability,
                                      .secret = meta_seal_name(meta, version->secret),
+                                     .account = meta_version_account_name(meta, version),
                                      .left = left};
 
     while (record.left_count < meta->config.bounds.checkpoint_extents &&
@@ -421,6 +437,9 @@ void meta_checkpoint_write_piece(struct dfs_meta *meta)
             break;
         case STAGE_KEY:
             write_key(meta);
+            break;
+        case STAGE_QUOTAS:
+            write_quota(meta);
             break;
         case STAGE_FOLDERS:
             write_folder(meta);

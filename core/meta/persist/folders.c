@@ -16,6 +16,9 @@ void meta_folder_record(const struct meta_namespace *ns, const struct meta_folde
                                          .modified_ns = folder->attributes.modified_ns,
                                          .changed_ns = folder->changed_ns,
                                          .newest = ns->folders.newest,
+                                         .has_quota = folder->quota != NULL,
+                                         .files_max = meta_folder_limits(folder).files,
+                                         .bytes_max = meta_folder_limits(folder).bytes,
                                          .entry = folder->entry != folder->number ? folder->entry : 0};
     if (folder->path != 0) {
         const struct meta_spot spot = meta_spot_of(ns, meta_path_at(&ns->paths, folder->path));

@@ -49,6 +49,15 @@ static struct meta_version *version_of(const struct meta_block *block)
     return dfs_container_of(block->file, struct meta_version, file);
 }
 
+void meta_block_charge(struct dfs_meta *meta, meta_block_no number, int sign)
+{
+    const struct meta_block *block = meta_blockmap_block(meta->map, number);
+    struct meta_account *account = meta_version_account(meta->ns, version_of(block));
+
+    if (account != NULL)
+        account->usage.bytes += sign * (meta_total)meta_block_bytes(block);
+}
+
 static bool is_free(const struct dfs_meta *meta, meta_block_no number)
 {
     return meta_layouts_holders(meta->layouts, number) == 0;
@@ -125,6 +134,7 @@ void meta_blocks_drop(struct dfs_meta *meta, struct meta_version *version, const
         struct meta_version *owner = version_of(meta_blockmap_block(meta->map, blocks[i]));
 
         DFS_ASSERT((owner->file.flags & META_FILE_NAMELESS) != 0 && owner->size_bytes > 0);
+        meta_block_charge(meta, blocks[i], -1);
         meta_blockmap_drop_one(meta->map, blocks[i]);
         owner->size_bytes--;
         if (owner != version)

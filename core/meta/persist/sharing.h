@@ -33,4 +33,7 @@ bool meta_layout_resolve(struct dfs_meta *meta, const struct meta_version *versi
 /* The replay is over: layouts get their blocks, and blocks that no version needs go. false: a layout has a block that is not there. */
 bool meta_sharing_replayed(struct dfs_meta *meta);
 
+/* A block counts for the account that uploaded it from its commit (1) until it leaves the map (-1). */
+void meta_block_charge(struct dfs_meta *meta, meta_block_no number, int sign);
+
 #endif

@@ -12,6 +12,13 @@ enum dfs_kind meta_version_kind(const struct meta_version *version)
     return (version->marks & META_VERSION_SOCKET) != 0 ? DFS_KIND_SOCKET : DFS_KIND_FILE;
 }
 
+struct dfs_text meta_version_account_name(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_account *account = meta_version_account(meta->ns, version);
+
+    return dfs_text_of(account != NULL ? account->name : "");
+}
+
 void meta_version_record(const struct dfs_meta *meta, const struct meta_version *version,
                          struct meta_r_file_2 *ret_record)
 {
@@ -50,6 +57,7 @@ void meta_version_record(const struct dfs_meta *meta, const struct meta_version 
         .is_alias = (version->file.flags & META_FILE_ALIAS) != 0,
         .special = meta_version_kind(version) >= DFS_KIND_FIFO ? (uint8_t)meta_version_kind(version) : 0,
         .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
+        .account = meta_version_account_name(meta, version),
     };
     if ((version->file.flags & META_FILE_LINK) != 0)
         ret_record->target =

@@ -95,6 +95,7 @@ static void clone_to_trash(struct dfs_meta *meta, const struct meta_version *ver
     record.removed_ms = meta->wall / DFS_MILLISECONDS;
     record.touched_ns = meta->wall;
     record.blocks = 0;
+    record.account = dfs_text_of(""); /* removing a name must not raise any usage */
     record.runs = clone_runs(meta, version, clone);
     meta_append_group(meta);
     meta_append(meta, META_RECORD_FILE_2, &record);

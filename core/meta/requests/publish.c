@@ -105,6 +105,13 @@ static enum meta_ends how_it_ends(const struct dfs_meta *meta, const struct meta
                                                                                            : META_ENDS_EDITED;
 }
 
+bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                const struct meta_commit *commit)
+{
+    return !meta_version_is_public(commit->previous) ||
+           (commit->previous->trash == 0 && how_it_ends(meta, upload, commit) == META_ENDS_EDITED);
+}
+
 /* A writer has shown its own ctime to programs, and it must not change when the file is closed. */
 static uint64_t created_ms(const struct dfs_meta *meta, const struct meta_commit *commit)
 {
@@ -154,6 +161,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
         .is_spilled = meta_edit_is_hidden(&body->edit),
         .is_sliced = commit->composition->tree != NULL,
         .root = commit->composition->root,
+        .account = dfs_text_of(commit->peer->claims.subject),
         .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
         .mode = attributes.mode,
         .uid = attributes.uid,

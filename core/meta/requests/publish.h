@@ -21,6 +21,10 @@ static inline bool meta_edit_is_hidden(const struct dfs_w_edit *edit)
     return edit->kind == DFS_EDIT_SPILL || edit->kind == DFS_EDIT_COMPACT;
 }
 
+/* Whether the previous version, which must exist, will be hidden instead of staying in the trash. */
+bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                const struct meta_commit *commit);
+
 /* Appends the records as one group, with the outcome, and returns the number of the version. */
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit);
 

@@ -25,6 +25,7 @@
 #include "core/meta/requests/patch.h"
 #include "core/meta/requests/publish.h"
 #include "core/meta/requests/put.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
@@ -511,23 +512,25 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         status = meta_edit_patch(meta, asker->peer, upload, &body->edit, wanted->previous, &composition, &words);
     else if (status == DFS_OK && fault == NULL && upload->entry != 0)
         status = meta_edit_apply(meta, upload, &body->edit, wanted->previous, &composition, &words);
+    wanted->composition = &composition;
+    if (status == DFS_OK && fault == NULL)
+        status = meta_quota_commit(meta, upload, wanted, &words);
     if (status != DFS_OK) {
         refuse(meta, asker, upload, status, words);
     } else if (fault != NULL) {
         meta_reply_status(meta, asker->peer, asker->request, DFS_BAD_REQUEST, fault);
     } else {
-        wanted->composition = &composition;
         wanted->durable = composition.has_async ? 0 : wanted->durable;
         if (upload->entry != 0)
             done.previous = wanted->previous->file.id;
         done.version = commit(meta, upload, wanted);
-        wanted->composition = NULL;
         done.blocks = composition.blocks;
         done.replicas_durable = wanted->durable;
         done.may_compact = may_compact(meta, upload, wanted);
         done_send(meta, asker, &done);
         meta_upload_end(meta, upload, true);
     }
+    wanted->composition = NULL;
     meta_composition_close(&composition);
 }
 

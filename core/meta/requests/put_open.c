@@ -17,6 +17,7 @@
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/item.h"
 #include "core/meta/requests/put.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
@@ -354,13 +355,16 @@ void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         return;
     }
     upload = upload_new(meta, peer, body, &file);
+    words = NULL;
     if (upload->blocks > DFS_BLOCKS_PER_FILE_MAX)
         status = DFS_TOO_LARGE; /* --block-size was too small for it */
     else
+        status = meta_quota_open(meta, peer, upload, &words);
+    if (status == DFS_OK)
         status = place_first(meta, upload);
     if (status != DFS_OK) {
         meta_uploads_end(meta->uploads, upload); /* no client has learned of any block */
-        meta_reply_status(meta, peer, request, status, NULL);
+        meta_reply_status(meta, peer, request, status, words);
         return;
     }
     plan_send(meta, peer, request, upload);

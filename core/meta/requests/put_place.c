@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/requests/put.h"
+#include "core/meta/requests/quota.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 
@@ -44,6 +45,16 @@ static enum dfs_status place_page(struct dfs_meta *meta, struct meta_upload *upl
     }
     *ret_count = done;
     return DFS_OK;
+}
+
+/* Quotas apply only to new blocks, not to a keepalive or a retry. */
+static enum dfs_status place_next(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
+                                  uint32_t first, uint32_t *count, const char **ret_words)
+{
+    const enum dfs_status status =
+        first + *count > upload->placed_count ? meta_quota_place(meta, peer, upload, count, ret_words) : DFS_OK;
+
+    return status != DFS_OK ? status : place_page(meta, upload, first, count);
 }
 
 static void exclude(const struct dfs_meta *meta, const struct dfs_w_failure *failure, struct meta_excluded *excluded)
@@ -93,6 +104,7 @@ void meta_on_put_place(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
 {
     struct meta_upload *upload = meta_upload_of(meta, peer, request, &body->file, body->epoch);
     uint32_t count = body->count < meta_page_of(meta) ? body->count : meta_page_of(meta);
+    const char *words = NULL;
     uint32_t end;
     enum dfs_status status;
 
@@ -113,11 +125,11 @@ void meta_on_put_place(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     else if (body->generation == 1 && was_placed_before(upload, body->first))
         status = DFS_BAD_REQUEST; /* data servers may have it under this very name */
     else if (body->generation == 1)
-        status = place_page(meta, upload, body->first, &count);
+        status = place_next(meta, peer, upload, body->first, &count, &words);
     else
         status = place_again(meta, upload, body);
     if (status == DFS_OK)
         placed_send(meta, peer, request, upload, body->first, count);
     else
-        meta_reply_status(meta, peer, request, status, NULL);
+        meta_reply_status(meta, peer, request, status, words);
 }

@@ -1,11 +1,12 @@
 #include "core/meta/state/folders.h"
 
 #include "core/base/assert.h"
+#include "core/base/list.h"
 #include "core/base/mem.h"
 
 #include <string.h>
 
-_Static_assert(sizeof(struct meta_folder) == 96,
+_Static_assert(sizeof(struct meta_folder) == 144,
                "the size of struct meta_folder has changed; update the documented memory use");
 
 static uint64_t hash_of(const void *owner, uint32_t no)
@@ -28,12 +29,23 @@ static uint32_t *entry_chain_of(const void *owner, uint32_t no)
     return &meta_folder_at(owner, no)->entry_chain;
 }
 
+static uint64_t number_of_quota(const struct dfs_avl_node *node)
+{
+    return dfs_container_of_const(node, struct meta_folder_quota, node)->number;
+}
+
+static int compare_quotas(const struct dfs_avl_node *a, const struct dfs_avl_node *b)
+{
+    return (number_of_quota(a) > number_of_quota(b)) - (number_of_quota(a) < number_of_quota(b));
+}
+
 void meta_folders_init(struct meta_folders *folders)
 {
     *folders = (struct meta_folders){.newest = META_FOLDERS_FIRST};
     meta_pool_init(&folders->pool, sizeof(struct meta_folder));
     meta_index_init(&folders->index, folders, hash_of, chain_of);
     meta_index_init(&folders->by_entry, folders, entry_hash_of, entry_chain_of);
+    dfs_avl_init(&folders->quotas, compare_quotas);
     struct meta_folder *root = meta_folders_add(folders, META_ROOT);
 
     DFS_ASSERT(root->no == META_ROOT);
@@ -107,11 +119,33 @@ void meta_folders_set_attributes(struct meta_folders *folders, struct meta_folde
     folder->attributes.xattrs = folder->xattrs = xattrs;
 }
 
+void meta_folders_set_limits(struct meta_folders *folders, struct meta_folder *folder, struct meta_limits limits)
+{
+    if (folder->quota != NULL)
+        dfs_avl_remove(&folders->quotas, &folder->quota->node);
+    dfs_free(folder->quota);
+    folder->quota = NULL;
+    if (!meta_is_limited(limits))
+        return;
+    folder->quota = dfs_alloc(sizeof *folder->quota);
+    *folder->quota = (struct meta_folder_quota){.number = folder->number, .limits = limits};
+    (void)dfs_avl_insert(&folders->quotas, &folder->quota->node);
+}
+
+struct meta_folder *meta_folders_limited_from(const struct meta_folders *folders, uint64_t number)
+{
+    const struct meta_folder_quota probe = {.number = number};
+    const struct dfs_avl_node *node = dfs_avl_at_least(&folders->quotas, &probe.node);
+
+    return node == NULL ? NULL : meta_folders_find(folders, number_of_quota(node));
+}
+
 void meta_folders_remove(struct meta_folders *folders, struct meta_folder *folder)
 {
     DFS_ASSERT(folder->names == 0 && folder->first == 0);
     meta_folders_set_attributes(folders, folder, &(struct meta_attributes){.xattrs = NULL});
     meta_folders_set_entry(folders, folder, folder->number);
+    meta_folders_set_limits(folders, folder, META_NO_LIMITS);
     meta_index_remove(&folders->index, meta_index_hash(folder->number), folder->no);
     meta_pool_give(&folders->pool, folder->no);
 }
@@ -130,5 +164,6 @@ struct meta_folder *meta_folders_each(const struct meta_folders *folders, meta_f
 uint64_t meta_folders_bytes(const struct meta_folders *folders)
 {
     return meta_pool_bytes(&folders->pool) + folders->xattrs_bytes +
+           folders->quotas.count * sizeof(struct meta_folder_quota) +
            ((uint64_t)folders->index.room + folders->by_entry.room) * sizeof folders->index.heads[0];
 }

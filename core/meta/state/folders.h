@@ -15,10 +15,18 @@
 #define META_FOLDERS_FIRST (UINT64_C(1) << 52)   /* numbers of folders; those of files are below */
 #define META_FOLDERS_IMPLIED (UINT64_C(1) << 63) /* of folders in journals of format 2 and older: a hash of the path */
 
+struct meta_folder_quota {
+    struct dfs_avl_node node;
+    uint64_t number; /* of its folder */
+    struct meta_limits limits;
+};
+
 struct meta_folder {
-    uint64_t number;     /* what the journal calls it; 0: this slot of the pool is free */
-    uint64_t entry;      /* its inode number: `number`, until it is removed while its trash keeps it */
-    uint64_t changed_ns; /* wall, for programs */
+    uint64_t number;                 /* what the journal calls it; 0: this slot of the pool is free */
+    uint64_t entry;                  /* its inode number: `number`, until it is removed while its trash keeps it */
+    uint64_t changed_ns;             /* wall, for programs */
+    struct meta_usage usage;         /* of everything below it (tally.h) */
+    struct meta_folder_quota *quota; /* NULL: none */
     struct meta_attributes attributes;
     char *xattrs;         /* the memory of attributes.xattrs */
     meta_folder_no no;    /* its own */
@@ -35,6 +43,7 @@ struct meta_folders {
     struct meta_pool pool;
     struct meta_index index;
     struct meta_index by_entry; /* only those whose entry is not their number */
+    struct dfs_avl quotas;
     uint64_t xattrs_bytes;
     uint64_t newest; /* number that was given; the next one is higher */
 };
@@ -54,6 +63,16 @@ void meta_folders_set_entry(struct meta_folders *folders, struct meta_folder *fo
 void meta_folders_set_attributes(struct meta_folders *folders, struct meta_folder *folder,
                                  const struct meta_attributes *attributes); /* copied */
 void meta_folders_remove(struct meta_folders *folders, struct meta_folder *folder);
+
+void meta_folders_set_limits(struct meta_folders *folders, struct meta_folder *folder, struct meta_limits limits);
+
+/* The first folder with a quota whose number is at least this; or NULL. */
+struct meta_folder *meta_folders_limited_from(const struct meta_folders *folders, uint64_t number);
+
+static inline struct meta_limits meta_folder_limits(const struct meta_folder *folder)
+{
+    return folder->quota != NULL ? folder->quota->limits : META_NO_LIMITS;
+}
 
 static inline bool meta_folder_is_shown(const struct meta_folder *folder)
 {

@@ -6,6 +6,7 @@
 #include "core/base/list.h"
 #include "core/base/mem.h"
 #include "core/meta/state/order.h"
+#include "core/meta/state/tally.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -80,6 +81,7 @@ void meta_namespace_init(struct meta_namespace *ns, uint64_t seed)
     meta_paths_init(&ns->paths, seed);
     meta_folders_init(&ns->folders);
     meta_owners_init(&ns->owners, seed);
+    meta_accounts_init(&ns->accounts);
     meta_pool_init(&ns->versions, sizeof(struct meta_version));
     meta_pool_init(&ns->trash, sizeof(struct meta_trash));
     meta_index_init(&ns->files, ns, hash_of_version, chain_of_version);
@@ -92,6 +94,7 @@ uint64_t meta_namespace_bytes(const struct meta_namespace *ns)
 {
     return meta_paths_bytes(&ns->paths) + meta_folders_bytes(&ns->folders) + meta_owners_bytes(&ns->owners) +
            meta_pool_bytes(&ns->versions) + meta_pool_bytes(&ns->trash) +
+           ns->accounts.count * sizeof(struct meta_account) +
            ((uint64_t)ns->files.room + ns->entries.room + ns->aliases.room) * sizeof ns->files.heads[0] +
            ns->due.capacity * sizeof ns->due.entries[0];
 }
@@ -479,6 +482,7 @@ static void entry_leave(struct meta_namespace *ns, struct meta_version *version)
         meta_index_remove(is_alias(version) ? &ns->aliases : &ns->entries, meta_index_hash(version->entry),
                           version->number);
     version->marks &= ~META_VERSION_NEWEST & 0xffu;
+    meta_tally_charge(ns, version);
 }
 
 /* The version has got a place. It stands for its entry if it is current, or newer than the others in the trash. */
@@ -495,14 +499,36 @@ static void entry_enter(struct meta_namespace *ns, struct meta_version *version)
     meta_index_add(is_alias(version) ? &ns->aliases : &ns->entries, meta_index_hash(version->entry), version->number);
 }
 
+/* Counts a version that has got a place. */
+static void usage_enter(struct meta_namespace *ns, struct meta_version *version)
+{
+    if (is_alias(version))
+        version->size_bytes = (uint64_t)meta_usage_of_name(meta_namespace_entry(ns, version->entry)).bytes;
+    meta_tally_version(ns, version, 1);
+    meta_tally_charge(ns, version);
+}
+
+/* The other names of the file count with the size of its new current version. */
+static void aliases_resize(struct meta_namespace *ns, const struct meta_version *version)
+{
+    struct meta_version *alias = NULL;
+
+    while (!is_alias(version) && (alias = meta_namespace_alias(ns, version->entry, alias)) != NULL) {
+        meta_tally_version(ns, alias, -1);
+        usage_enter(ns, alias);
+    }
+}
+
 /* Takes the version from where it is; its name, and implied folders around it, may be gone after. */
 static void leave(struct meta_namespace *ns, struct meta_version *version)
 {
     const meta_path_no from = version->path;
     struct meta_path *path;
 
+    meta_tally_version(ns, version, -1);
     trash_leave(ns, version);
     version->path = 0;
+    meta_tally_charge(ns, version);
     if (from == 0)
         return;
     path = meta_path_at(&ns->paths, from);
@@ -536,6 +562,16 @@ static void number_set(struct meta_namespace *ns, struct meta_version *version, 
         ns->sequence = number;
 }
 
+void meta_version_account_set(struct meta_namespace *ns, struct meta_version *version, const char *name,
+                              size_t name_bytes)
+{
+    const struct meta_attributes usual = meta_version_attributes(ns, version);
+
+    DFS_ASSERT(version->owner == 0);
+    if (name_bytes > 0)
+        version->owner = meta_owners_take(&ns->owners, &usual, meta_accounts_take(&ns->accounts, name, name_bytes));
+}
+
 void meta_version_entry_set(struct meta_namespace *ns, struct meta_version *version, uint64_t entry)
 {
     if (version->entry != entry)
@@ -548,7 +584,7 @@ void meta_version_attributes_set(struct meta_namespace *ns, struct meta_version 
 {
     const uint32_t before = version->owner;
 
-    version->owner = meta_owners_take(&ns->owners, attributes);
+    version->owner = meta_owners_take(&ns->owners, attributes, meta_version_account(ns, version));
     version->modified_ns = attributes->modified_ns;
     if (before != 0)
         meta_owners_give(&ns->owners, before);
@@ -599,6 +635,8 @@ void meta_namespace_place(struct meta_namespace *ns, struct meta_version *versio
     version->path = path;
     number_set(ns, version, number);
     entry_enter(ns, version);
+    usage_enter(ns, version);
+    aliases_resize(ns, version);
     path_settle(ns, path);
     if (!ns->replaying)
         folders_stretch(ns, to.folder, meta_path_at(&ns->paths, path)->text_bytes);
@@ -625,6 +663,7 @@ void meta_namespace_trash(struct meta_namespace *ns, struct meta_version *versio
     version->path = path;
     trash_enter(ns, version, path, removed_ms, due);
     entry_enter(ns, version);
+    usage_enter(ns, version);
     if (!ns->replaying)
         folders_stretch(ns, at.folder, meta_path_at(&ns->paths, path)->text_bytes);
 }
@@ -638,11 +677,13 @@ void meta_namespace_folder_place(struct meta_namespace *ns, struct meta_folder *
     DFS_ASSERT(folder->no != META_ROOT);
     if (!ns->replaying && there->current != 0 && there->current != folder->no)
         folder_drop(ns, meta_folder_at(&ns->folders, there->current));
+    meta_tally_folder(ns, folder, -1);
     if (from != 0)
         folder_leave(ns, folder);
     there->current = folder->no;
     folder->path = path;
     folder->made = made;
+    meta_tally_folder(ns, folder, 1);
     if (from != 0 && from != path)
         path_settle(ns, from);
     if (from != 0 && !made && folder->names == 0 && !ns->replaying)
@@ -692,7 +733,9 @@ void meta_namespace_expiring(struct meta_namespace *ns, struct meta_version *ver
 void meta_namespace_hide(struct meta_namespace *ns, struct meta_version *version)
 {
     ns->trash_bytes -= content_bytes(version);
+    meta_tally_version(ns, version, -1);
     version->marks |= META_VERSION_HIDDEN;
+    usage_enter(ns, version);
     ns->trash_bytes += content_bytes(version);
 }
 
@@ -800,6 +843,16 @@ static void entries_build(struct meta_namespace *ns)
     }
 }
 
+static void usage_build(struct meta_namespace *ns)
+{
+    struct meta_version *version;
+    meta_version_no number = 1;
+
+    meta_tally_reset(ns);
+    while ((version = meta_namespace_each(ns, &number)) != NULL)
+        usage_enter(ns, version);
+}
+
 bool meta_namespace_replayed(struct meta_namespace *ns)
 {
     const struct meta_folder *folder;
@@ -811,6 +864,7 @@ bool meta_namespace_replayed(struct meta_namespace *ns)
         return false;
     ns->replaying = false;
     entries_build(ns);
+    usage_build(ns);
     leftovers_drop(ns);
     while ((folder = meta_folders_each(&ns->folders, &no)) != NULL) {
         if (folder->no != META_ROOT && !is_at_its_path(ns, folder))
@@ -879,6 +933,7 @@ void meta_namespace_close(struct meta_namespace *ns)
     meta_paths_close(&ns->paths);
     meta_folders_close(&ns->folders);
     meta_owners_close(&ns->owners);
+    meta_accounts_close(&ns->accounts);
 }
 
 /* Soundness ---------------------------------------------------------------------------------------------- */
@@ -958,7 +1013,7 @@ bool meta_namespace_is_sound(const struct meta_namespace *ns)
     const struct meta_version *version;
 
     if (!meta_paths_is_sound(&ns->paths) || !meta_index_is_sound(&ns->files) || !meta_index_is_sound(&ns->entries) ||
-        !meta_index_is_sound(&ns->aliases) || !folders_are_sound(ns))
+        !meta_index_is_sound(&ns->aliases) || !folders_are_sound(ns) || !meta_tally_is_sound(ns))
         return false;
     while ((version = meta_namespace_each(ns, &number)) != NULL) {
         const struct meta_path *path = meta_version_path(ns, version);

@@ -66,7 +66,7 @@ typedef uint32_t meta_trash_no;   /* 0: none */
 
 struct meta_version {
     struct meta_file file; /* first */
-    uint64_t size_bytes;
+    uint64_t size_bytes;   /* of an alias: what its directories count for it */
     /* what clients see; given anew by commit, move and restore, so a path's versions only grow */
     uint64_t version;
     uint64_t serial;     /* the version it was committed as; never changes */
@@ -96,6 +96,7 @@ struct meta_version {
 #define META_VERSION_SEEN 16u    /* a client that cannot pin it has looked it up; not journaled */
 #define META_VERSION_FIFO 32u
 #define META_VERSION_SOCKET 64u
+#define META_VERSION_CHARGED 128u /* it counts as a file of its account (tally.h); not journaled */
 
 /* Not a symbolic link, FIFO or socket. */
 static inline bool meta_version_is_regular(const struct meta_version *version)
@@ -145,6 +146,7 @@ struct meta_namespace {
     struct meta_paths paths;
     struct meta_folders folders;
     struct meta_owners owners;
+    struct dfs_avl accounts;
     struct meta_pool versions;
     struct meta_pool trash;
     struct meta_index files;   /* file id -> version */
@@ -220,6 +222,19 @@ static inline struct meta_path *meta_version_path(const struct meta_namespace *n
     return version->path == 0 ? NULL : meta_path_at(&ns->paths, version->path);
 }
 
+/* NULL: it is older than quotas, or is an alias or a clone. */
+static inline struct meta_account *meta_version_account(const struct meta_namespace *ns,
+                                                        const struct meta_version *version)
+{
+    return version->owner == 0 ? NULL : meta_owner_at(&ns->owners, version->owner)->account;
+}
+
+/* NULL: it is the root. */
+static inline struct meta_folder *meta_folder_parent(const struct meta_namespace *ns, const struct meta_folder *folder)
+{
+    return folder->path == 0 ? NULL : meta_folder_at(&ns->folders, meta_path_at(&ns->paths, folder->path)->folder);
+}
+
 /* When a version was removed; 0: it is current. */
 static inline uint64_t meta_version_removed_ms(const struct meta_namespace *ns, const struct meta_version *version)
 {
@@ -255,6 +270,10 @@ uint64_t meta_namespace_bytes(const struct meta_namespace *ns); /* allocated, th
 /* A version for `file` (new to the namespace: asserted), nowhere yet; meta_namespace_place follows. blocks
  * stay NULL. */
 struct meta_version *meta_namespace_add(struct meta_namespace *ns, const struct dfs_id *file, uint64_t serial);
+
+/* Once, before the new version gets attributes or blocks. An empty name means no account. */
+void meta_version_account_set(struct meta_namespace *ns, struct meta_version *version, const char *name,
+                              size_t name_bytes);
 
 /* The version belongs to another file from now on; meta_namespace_place follows. */
 void meta_version_entry_set(struct meta_namespace *ns, struct meta_version *version, uint64_t entry);

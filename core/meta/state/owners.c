@@ -8,9 +8,9 @@
 
 static uint64_t hash_of_fields(const struct meta_owners *owners, const struct meta_owner *at, const char *xattrs)
 {
-    const uint32_t three[3] = {at->mode, at->uid, at->gid};
+    const uint32_t fields[4] = {at->mode, at->uid, at->gid, at->account != NULL ? (uint32_t)at->account->key : 0};
 
-    return dfs_hash64(dfs_hash64(owners->seed, three, sizeof three), xattrs, at->xattrs_bytes);
+    return dfs_hash64(dfs_hash64(owners->seed, fields, sizeof fields), xattrs, at->xattrs_bytes);
 }
 
 static uint64_t hash_of(const void *owner, uint32_t number)
@@ -42,11 +42,16 @@ void meta_owners_close(struct meta_owners *owners)
     meta_pool_close(&owners->pool);
 }
 
-uint32_t meta_owners_take(struct meta_owners *owners, const struct meta_attributes *attributes)
+uint32_t meta_owners_take(struct meta_owners *owners, const struct meta_attributes *attributes,
+                          struct meta_account *account)
 {
     const uint32_t bytes = attributes->xattrs_bytes;
-    const struct meta_owner wanted = {
-        .xattrs_bytes = bytes, .mode = attributes->mode, .uid = attributes->uid, .gid = attributes->gid, .holders = 1};
+    const struct meta_owner wanted = {.account = account,
+                                      .xattrs_bytes = bytes,
+                                      .mode = attributes->mode,
+                                      .uid = attributes->uid,
+                                      .gid = attributes->gid,
+                                      .holders = 1};
     const uint64_t hash = hash_of_fields(owners, &wanted, attributes->xattrs);
     uint32_t number = meta_index_first(&owners->index, hash);
     struct meta_owner *at;
@@ -55,7 +60,7 @@ uint32_t meta_owners_take(struct meta_owners *owners, const struct meta_attribut
     while (number != 0) {
         at = meta_pool_at(&owners->pool, number);
         if (at->mode == wanted.mode && at->uid == wanted.uid && at->gid == wanted.gid && at->xattrs_bytes == bytes &&
-            (bytes == 0 || memcmp(at->xattrs, attributes->xattrs, bytes) == 0)) {
+            at->account == account && (bytes == 0 || memcmp(at->xattrs, attributes->xattrs, bytes) == 0)) {
             at->holders++;
             return number;
         }

@@ -1,11 +1,12 @@
 /*
- * owners.h - mode, owner and extended attributes of files. Many files have the same, so each version has the number of an entry here.
+ * owners.h - mode, owner, account and extended attributes of files. Many files have the same, so each version has the number of an entry here.
  */
 #ifndef DFS_CORE_META_STATE_OWNERS_H
 #define DFS_CORE_META_STATE_OWNERS_H
 
 #include "core/meta/state/index.h"
 #include "core/meta/state/pool.h"
+#include "core/meta/state/usage.h"
 
 /* No program has set the user or the group (DFS_NOBODY). */
 #define META_NOBODY UINT32_MAX
@@ -25,6 +26,7 @@ struct meta_attributes {
 };
 
 struct meta_owner {
+    struct meta_account *account; /* that committed the version; NULL: none */
     char *xattrs;
     uint32_t xattrs_bytes;
     uint32_t mode;
@@ -45,7 +47,8 @@ void meta_owners_init(struct meta_owners *owners, uint64_t seed); /* a secret fr
 void meta_owners_close(struct meta_owners *owners);               /* all were given back */
 
 /* The number of a copy of all but the time, held once more. Give it back. */
-uint32_t meta_owners_take(struct meta_owners *owners, const struct meta_attributes *attributes);
+uint32_t meta_owners_take(struct meta_owners *owners, const struct meta_attributes *attributes,
+                          struct meta_account *account);
 void meta_owners_give(struct meta_owners *owners, uint32_t number);
 
 static inline const struct meta_owner *meta_owner_at(const struct meta_owners *owners, uint32_t number)

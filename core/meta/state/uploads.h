@@ -58,6 +58,7 @@ struct meta_vain_copy {
 };
 
 struct dfs_w_patch;
+struct meta_account;
 
 struct meta_upload {
     struct dfs_id file;
@@ -99,6 +100,11 @@ struct meta_upload {
     struct meta_vain_copy *vain;
     uint32_t vain_count;
     uint32_t vain_room;
+
+    /* For requests/quota.h. */
+    const struct meta_account *account;
+    uint64_t pending_bytes; /* its size, or that of its first pending_blocks */
+    uint32_t pending_blocks;
 };
 
 struct meta_uploads {

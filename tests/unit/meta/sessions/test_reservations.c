@@ -189,7 +189,7 @@ static void invalid_reservations_are_refused(void **state)
     assert_ok(mount_open_session(&program, false));
     assert_status(mount_create(&program, "new", false).status, DFS_BAD_REQUEST);
     meta_sessions_find(r.n.meta->sessions, one.session)->reservations = META_SESSION_RESERVATIONS_MAX;
-    assert_status(mount_create(&one, "new", false).status, DFS_QUOTA_EXCEEDED);
+    assert_status(mount_create(&one, "new", false).status, DFS_TOO_MANY_LINKS);
     assert_null(current("new"));
 }
 
