@@ -99,14 +99,15 @@ static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted,
 static void reply_space(struct mount_call *call, const struct dfs_files_result *result)
 {
     const fsblkcnt_t free = result->usable_bytes / SPACE_UNIT_BYTES;
+    const fsfilcnt_t free_files = result->count != DFS_UNLIMITED ? result->count : free;
     const struct statvfs space = {.f_bsize = SPACE_UNIT_BYTES,
                                   .f_frsize = SPACE_UNIT_BYTES,
                                   .f_blocks = result->capacity_bytes / SPACE_UNIT_BYTES,
                                   .f_bfree = free,
                                   .f_bavail = free,
-                                  .f_files = result->files + free,
-                                  .f_ffree = free,
-                                  .f_favail = free,
+                                  .f_files = result->files + free_files,
+                                  .f_ffree = free_files,
+                                  .f_favail = free_files,
                                   .f_namemax = NAME_MAX};
 
     if (result->status != DFS_OK)
@@ -117,8 +118,7 @@ static void reply_space(struct mount_call *call, const struct dfs_files_result *
 
 static void on_statfs(fuse_req_t request, fuse_ino_t node)
 {
-    (void)node;
-    mount_call_start(mount_call_of(request, reply_space), DFS_FILES_SPACE, NULL);
+    mount_call_start(mount_call_of(request, reply_space), DFS_FILES_SPACE, &(struct dfs_files_node){node});
 }
 
 void mount_attributes_register(struct fuse_lowlevel_ops *ops)

@@ -33,6 +33,26 @@ static bool is_coming(struct dfs_files *files)
     return comes;
 }
 
+/* As a last resort, the largest file that a quota has refused loses its changes, so that it cannot fail other files. */
+static bool reclaim(struct dfs_files *files)
+{
+    struct files_dirty *largest = NULL;
+
+    dfs_list_each(at, &files->dirty_files)
+    {
+        struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
+
+        if (dirty->is_over_quota && dirty->phase == FILES_DIRTY_IDLE && dfs_files_has_changes(dirty->node) &&
+            dirty->extents.bytes > (largest != NULL ? largest->extents.bytes : 0))
+            largest = dirty;
+    }
+    if (largest == NULL || !files->config.is_mount)
+        return false;
+    largest->must_yield = true;
+    dfs_files_dirty_due(largest);
+    return true;
+}
+
 void dfs_files_backpressure_advance(struct dfs_files *files)
 {
     if (dfs_list_empty(&files->blocked))
@@ -41,7 +61,7 @@ void dfs_files_backpressure_advance(struct dfs_files *files)
 
     if (files->stages.bytes < files->blocked_bytes)
         dfs_files_wake(&files->blocked, DFS_OK, NULL);
-    else if (!will_have_room)
+    else if (!will_have_room && !reclaim(files))
         dfs_files_wake(&files->blocked, DFS_NO_SPACE,
                        files->config.is_mount ? "the cache is full and its data cannot be uploaded; "
                                                 "check the mount's log and run dfs status"

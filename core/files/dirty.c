@@ -100,6 +100,8 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
     dirty->lost = DFS_OK;
     dirty->sent_to = 0;
     dirty->has_refused_write = false;
+    dirty->is_over_quota = false;
+    dirty->refuses_until = 0;
     dirty->is_commit_due = false;
     dfs_client_timer_stop(&dirty->commit_timer);
 }
@@ -332,6 +334,7 @@ void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes)
     edits->append_from = size_bytes;
     edits->replaces = edits->replaces || size_bytes == 0;
     content_changed(dirty);
+    dirty->refuses_until = 0; /* the file may fit now */
 }
 
 void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to)

@@ -72,6 +72,10 @@ struct files_dirty {
     bool was_created_empty; /* with O_TRUNC: the first write at an offset makes it a replacement */
     bool has_refused_write; /* the last write found no room, so the file is incomplete and must not be committed */
 
+    bool is_over_quota;        /* a quota has refused the last upload */
+    bool must_yield;           /* and other writes need its space in the stage */
+    dfs_time_ns refuses_until; /* writes fail with QUOTA_EXCEEDED before this time */
+
     /* Bytes that were to be written, and are not in the stage. Until they are written again, nothing is committed. */
     uint64_t lost_from;
     uint64_t lost_to;

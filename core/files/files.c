@@ -273,7 +273,7 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         dfs_files_on_set_xattr(files, id, argument);
         return;
     case DFS_FILES_SPACE:
-        dfs_files_on_space(files, id);
+        dfs_files_on_space(files, id, argument);
         return;
     case DFS_FILES_LEAVE:
         dfs_files_on_leave(files, id);

@@ -83,8 +83,10 @@ enum dfs_files_command {
     DFS_FILES_RELEASE,     /* dfs_files_handle: after the last close. Drops the locks taken through it; no answer */
     DFS_FILES_OPEN_FOLDER, /* dfs_files_node -> handle */
     DFS_FILES_READ_FOLDER, /* dfs_files_read_folder -> entries; none: the end */
-    DFS_FILES_SPACE,       /* no argument -> space. After 2 s without an answer: the last known figures, or TIMEOUT */
-    DFS_FILES_INTERRUPT,   /* dfs_files_interrupt: that command ends soon, with ABORTED or as it would; no answer */
+    /* dfs_files_node, or NULL for the root -> space within its quotas, and count: how many more files they allow, or
+     * DFS_UNLIMITED. After 2 s without an answer: the last known figures, or TIMEOUT. */
+    DFS_FILES_SPACE,
+    DFS_FILES_INTERRUPT, /* dfs_files_interrupt: that command ends soon, with ABORTED or as it would; no answer */
     /* dfs_files_lock. LOCKED: a conflict, without `waits`. REFUSED: waiting would deadlock on this host.
      * QUOTA_EXCEEDED: too many locks or waits. An INTERRUPT ends a wait at once. */
     DFS_FILES_LOCK,

@@ -37,10 +37,13 @@
 struct files_space {
     struct files_call call;
     dfs_time_ns asked_at; /* 0: never */
+    uint64_t asked_entry;
     bool is_known;
+    uint64_t entry; /* whose quotas the figures include */
     uint64_t capacity_bytes;
     uint64_t usable_bytes;
     uint64_t files;
+    uint64_t usable_files;
     struct dfs_list waiting; /* requests, for the answer to `call` */
 };
 

@@ -7,6 +7,6 @@
 #include "core/files/request.h"
 
 void dfs_files_space_init(struct files_space *space);
-void dfs_files_on_space(struct dfs_files *files, uint64_t id);
+void dfs_files_on_space(struct dfs_files *files, uint64_t id, const struct dfs_files_node *wanted);
 
 #endif

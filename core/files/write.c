@@ -16,6 +16,9 @@
 /* A commit waits this long for the rest of an append that the kernel may have split. */
 #define SPLIT_NS DFS_SECONDS
 
+/* The kernel turns the failure of a later part of a write into a short count, so one refusal is not enough. */
+#define REFUSE_NS DFS_SECONDS
+
 /* S_ISUID, S_ISGID and S_IXGRP. */
 #define SET_USER 04000u
 #define SET_GROUP 02000u
@@ -169,6 +172,20 @@ static void note_written(struct write *write, bool overwrites)
     }
 }
 
+/* Tells the writer that a quota has refused an upload in the background. Appends are refused until their timed commit
+ * succeeds. Pages that the kernel writes back are accepted, because no program would repeat them. */
+static bool is_refused_by_quota(const struct write *write, struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+
+    if (files->clock.now >= dirty->refuses_until || write->wanted.is_mapped || files->config.has_writeback_cache ||
+        dirty->split_handle != 0)
+        return false;
+    if (dirty->edits.has_offsets || !files->config.is_mount)
+        dirty->refuses_until = dfs_time_min(dirty->refuses_until, files->clock.now + REFUSE_NS);
+    return true;
+}
+
 static void write_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct write *write = dfs_container_of(request, struct write, base);
@@ -187,7 +204,9 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     struct dfs_files_write placed = write->wanted;
 
     placed.offset = write->offset = write->wanted.appends ? dirty->size_bytes : write->wanted.offset;
-    if (status == DFS_NO_SPACE && files->config.is_mount && dirty->edits.has_offsets)
+    if (status == DFS_OK && is_refused_by_quota(write, dirty))
+        status = DFS_QUOTA_EXCEEDED;
+    if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && files->config.is_mount && dirty->edits.has_offsets)
         dirty->has_refused_write = true;
     if (status == DFS_OK &&
         (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))

@@ -22,6 +22,8 @@
 
 #define LOST_WORDS "cannot store written data in the local cache: the cache is full, or its disk has failed"
 
+#define QUOTA_WORDS "the file is incomplete because it exceeded a quota; see dfs quota list"
+
 /* What a commit waits for while it is PREPARING. */
 struct files_preparation {
     struct files_request base;
@@ -123,6 +125,11 @@ static enum dfs_edit kind_of(const struct files_dirty *dirty)
 
 /* Failures --------------------------------------------------------------------------------------------------------- */
 
+static enum dfs_status lack_of(const struct files_dirty *dirty)
+{
+    return dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_NO_SPACE;
+}
+
 /* Ends the upload, if there is one, without success. What a stream had dropped from the stage is lost. */
 static void upload_abort(struct files_dirty *dirty)
 {
@@ -131,7 +138,7 @@ static void upload_abort(struct files_dirty *dirty)
     if (dirty->phase == FILES_DIRTY_STREAMING) /* the next one is worthwhile only when much more is there */
         dirty->stream_from = 2 * dirty->size_bytes;
     dfs_files_upload_free(dirty->upload);
-    dfs_files_dirty_lose(dirty, 0, dirty->sent_to, DFS_NO_SPACE);
+    dfs_files_dirty_lose(dirty, 0, dirty->sent_to, lack_of(dirty));
     dirty->sent_to = 0;
     dirty->wants_sent = false;
 }
@@ -141,9 +148,13 @@ static void fail(struct files_dirty *dirty, enum dfs_status status, const char *
 {
     dirty->failed = dirty->change;
     dirty->is_commit_due = false;
+    if (dfs_list_empty(&dirty->flushes) && status == DFS_QUOTA_EXCEEDED)
+        dirty->refuses_until = DFS_NEVER; /* the next write reports it */
     if (dfs_list_empty(&dirty->flushes) && words != NULL)
         dfs_trace_note(&dirty->files->env, status, words); /* no program would hear of it */
     dfs_files_wake(&dirty->flushes, status, words);
+    if (status == DFS_QUOTA_EXCEEDED) /* that write may be waiting for room already */
+        dfs_files_wake(&dirty->files->blocked, DFS_OK, NULL);
 }
 
 void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status status, const char *words)
@@ -274,6 +285,10 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.is_mount);
         return dirty->is_behind;
     }
+    if (status == DFS_QUOTA_EXCEEDED && dirty->is_compacting && !dirty->skips_compaction) {
+        dirty->skips_compaction = true; /* the appended bytes alone may fit */
+        return true;
+    }
     if (upload->is_patch && status == DFS_REFUSED) {
         files->lacks_extents = true;
         return true;
@@ -342,9 +357,13 @@ static void on_uploaded(struct files_upload *upload, const struct dfs_client_res
     struct files_dirty *dirty = upload->dirty;
 
     dfs_files_session_check(dirty->files, upload->session, result->status);
+    dirty->is_over_quota = result->status == DFS_QUOTA_EXCEEDED;
+    dirty->refuses_until = 0;
     if (dirty->phase == FILES_DIRTY_STREAMING) { /* nobody waits for it; the close tries once more */
         upload_abort(dirty);
         enter(dirty, FILES_DIRTY_IDLE, "failed");
+        if (dirty->is_over_quota)
+            fail(dirty, result->status, result->words);
         return;
     }
     if (result->status != DFS_OK) {
@@ -529,7 +548,8 @@ static bool preparation_has_failed(struct files_dirty *dirty)
         dfs_files_dirty_schedule_commit(dirty); /* as after a failed upload: the servers may come back */
         fail(dirty, fetch_status == DFS_NOT_FOUND ? DFS_IO : fetch_status, dirty->fill_words);
     } else {
-        fail(dirty, dirty->lost != DFS_OK ? dirty->lost : DFS_NO_SPACE, LOST_WORDS);
+        fail(dirty, dirty->lost != DFS_OK ? dirty->lost : lack_of(dirty),
+             dirty->is_over_quota ? QUOTA_WORDS : LOST_WORDS);
     }
     return true;
 }
@@ -618,7 +638,7 @@ void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to)
 
 /* IDLE ------------------------------------------------------------------------------------------------------------- */
 
-/* Nobody has the file open for writing any more, and its last changes could not be committed. */
+/* The last changes could not be committed, and no writer is left or they block the stage. */
 static void give_up(struct files_dirty *dirty)
 {
     struct dfs_files *files = dirty->files;
@@ -633,7 +653,7 @@ static void give_up(struct files_dirty *dirty)
         files->stop_status = DFS_IO;
         (void)snprintf(files->stop_words, sizeof files->stop_words, "%.255s", words);
     }
-    dfs_files_writeback_discard(dirty, DFS_IO, words);
+    dfs_files_writeback_discard(dirty, dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_IO, words);
 }
 
 static void end(struct files_dirty *dirty)
@@ -688,6 +708,9 @@ void dfs_files_writeback_advance(struct files_dirty *dirty)
         dfs_files_wake(&dirty->idle, DFS_OK, NULL);
         return;
     }
+    if (dirty->must_yield && dirty->phase == FILES_DIRTY_IDLE)
+        give_up(dirty);
+    dirty->must_yield = false;
     switch (dirty->phase) {
     case FILES_DIRTY_IDLE:
         advance_idle(dirty);
