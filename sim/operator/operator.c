@@ -3,11 +3,13 @@
 #include "core/base/mem.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
+#include "sim/operator/quotas.h"
 #include "sim/replicas/copies.h"
 
 struct sim_operator {
     struct sim_console console;
     struct sim_accounts *accounts;
+    struct sim_quota_race *race;
     struct sim_node joiner;
 };
 
@@ -61,7 +63,7 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
 
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
-        words->shutdown)
+        words->quotas > 0 || words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->accounts_ns > 0)
         admin->accounts = sim_accounts_new(run);
@@ -72,6 +74,7 @@ void sim_operator_free(struct sim_operator *admin)
 {
     if (admin->accounts != NULL)
         sim_accounts_free(admin->accounts);
+    sim_quota_race_free(admin->race);
     sim_console_close(&admin->console);
     dfs_free(admin);
 }
@@ -110,6 +113,10 @@ void sim_operator_finish(struct sim_operator *admin)
     (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
     if (words->status_ns > 0)
         sim_reports_check(console);
+    if (words->quotas > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication) {
+        sim_quotas_check(console, (uint32_t)words->quotas);
+        admin->race = sim_quota_race_run(console);
+    }
     if (words->commands > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
         sim_commands_check(console, (uint32_t)words->commands);
     if (admin->accounts != NULL) {

@@ -118,6 +118,13 @@ static const struct dfs_conf_key operator_rows[] = {
      SIM_DRAWN(25, 20, 100),
      .help = "Number of random commands that the simulated operator issues at the end of the run to test file "
              "versions, the trash and file properties."},
+    {.name = "quotas",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_operator_words, quotas),
+     .max = 500,
+     SIM_DRAWN(15, 20, 100),
+     .help = "Number of random commands that the simulated operator issues under changing quotas at the end of the "
+             "run. Three mounts then fill one quota concurrently."},
     {.name = "shutdown",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_operator_words, shutdown),

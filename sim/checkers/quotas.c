@@ -1,0 +1,115 @@
+/*
+ * quotas: the usage of each directory and account equals a recount from versions and blocks, on standbys too.
+ *
+ * The operator reports excess and unjust refusals under this name (sim/operator/quotas.h).
+ */
+#include "core/base/mem.h"
+#include "core/meta/server/server.h"
+#include "core/meta/state/blockmap.h"
+#include "sim/checkers/checkers.h"
+
+struct state {
+    uint64_t steps; /* of metadata servers */
+    uint64_t check_at;
+};
+
+static bool is_equal(struct meta_usage a, struct meta_usage b)
+{
+    return a.files == b.files && a.bytes == b.bytes && a.trash_bytes == b.trash_bytes;
+}
+
+/* What a listing, or one of the trash, shows of it. */
+static struct meta_usage listed(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    if (version->path == 0 || (version->marks & (META_VERSION_HIDDEN | META_VERSION_RESERVED)) != 0)
+        return (struct meta_usage){.files = 0};
+    const struct meta_version *file =
+        (version->file.flags & META_FILE_ALIAS) != 0 ? meta_namespace_entry(ns, version->entry) : version;
+    const uint64_t bytes = file == NULL || (file->file.flags & META_FILE_LINK) != 0 ? 0 : file->size_bytes;
+
+    return version->trash != 0 ? (struct meta_usage){.trash_bytes = bytes}
+                               : (struct meta_usage){.files = 1, .bytes = bytes};
+}
+
+static bool directories_are_right(const struct meta_namespace *ns)
+{
+    struct meta_usage *sums = dfs_alloc_zero_array((size_t)ns->folders.pool.used + 1, sizeof *sums);
+    const struct meta_version *version;
+    const struct meta_folder *folder;
+    bool is_right = true;
+
+    for (meta_version_no number = 1; (version = meta_namespace_each(ns, &number)) != NULL;) {
+        for (meta_path_no path = version->path; path != 0; path = folder->path) {
+            folder = meta_folder_at(&ns->folders, meta_path_at(&ns->paths, path)->folder);
+            meta_usage_add(&sums[folder->no], listed(ns, version), 1);
+        }
+    }
+    for (meta_folder_no no = 0; is_right && (folder = meta_folders_each(&ns->folders, &no)) != NULL;)
+        is_right = is_equal(sums[no], folder->usage) && (folder->quota == NULL || folder->made);
+    dfs_free(sums);
+    return is_right;
+}
+
+/* Each term is weighted by its account, so that one pass suffices and two errors do not cancel. */
+static bool accounts_are_right(const struct dfs_meta *meta)
+{
+    const struct meta_namespace *ns = meta->ns;
+    struct meta_usage balance = {.files = 0};
+    const struct meta_account *account;
+    const struct meta_version *version;
+
+    for (meta_version_no number = 1; (version = meta_namespace_each(ns, &number)) != NULL;) {
+        struct meta_usage usage = {.trash_bytes = listed(ns, version).trash_bytes};
+
+        account = meta_version_account(ns, version);
+        if (account == NULL)
+            continue;
+        usage.files = version->path != 0 &&
+                      (!meta_version_is_hidden(version) || meta_namespace_entry(ns, version->entry) == version);
+        for (uint32_t i = 0; i < version->file.blocks_count; i++) {
+            const meta_block_no block = meta_file_at(&version->file, i);
+
+            usage.bytes += block != 0 ? meta_block_bytes(meta_blockmap_block(meta->map, block)) : 0;
+        }
+        meta_usage_add(&balance, usage, (int)(account->key % INT32_MAX));
+    }
+    for (account = meta_accounts_from(&ns->accounts, 0); account != NULL; account = meta_account_next(account))
+        meta_usage_add(&balance, account->usage, -(int)(account->key % INT32_MAX));
+    return is_equal(balance, (struct meta_usage){.files = 0});
+}
+
+static void check(struct sim_run *run, struct sim_host *host)
+{
+    const struct dfs_meta *meta = sim_host_is_up(host) ? sim_host_machine(host) : NULL;
+
+    if (meta == NULL || (meta->phase != META_SERVING && meta->phase != META_FOLLOWING) || meta->ns->replaying)
+        return;
+    if (!directories_are_right(meta->ns))
+        sim_run_violation(run, "quotas", host, "the usage of a directory differs from the sum of its files");
+    if (!accounts_are_right(meta))
+        sim_run_violation(run, "quotas", host, "the usage of an account differs from its versions and blocks");
+}
+
+/* A recount takes time in proportion to the state, so it is done ever more rarely. */
+static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
+                       dfs_time_ns deadline)
+{
+    struct state *state = arg;
+
+    (void)event, (void)deadline;
+    if (++state->steps < state->check_at)
+        return;
+    state->check_at = state->steps + state->steps / 4 + run->files_held + 100;
+    check(run, host);
+}
+
+static void finish(struct sim_run *run, void *arg)
+{
+    (void)arg;
+    check(run, sim_cluster_meta_host(run->cluster));
+}
+
+const struct sim_checker sim_checker_quotas = {
+    .name = "quotas",
+    .state_bytes = sizeof(struct state),
+    .hooks = {.steps = 1u << DFS_ROLE_META, .after_step = after_step, .finish = finish}};
