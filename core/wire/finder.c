@@ -89,6 +89,7 @@ void dfs_finder_found(struct dfs_finder *finder)
     finder->failed = 0;
     finder->asked = 0;
     finder->rounds = 0;
+    finder->hint.port = 0;
 }
 
 /* "HOST (REASON)", cut to this server's part of the text. */
@@ -117,8 +118,8 @@ static bool go_on(struct dfs_finder *finder)
     const uint32_t end = end_of(finder);
     const uint32_t hinted = finder->hint.port != 0 ? number_of(finder, &finder->hint) : end;
 
-    finder->hint.port = 0;
     if (hinted < end && is_due(finder, hinted)) {
+        finder->hint.port = 0;
         go_to(finder, hinted);
         return true;
     }

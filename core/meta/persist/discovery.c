@@ -5,6 +5,7 @@
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/settings.h"
+#include "core/meta/server/reply.h"
 
 #include <string.h>
 
@@ -46,7 +47,8 @@ static void build(const struct dfs_meta *meta, struct dfs_cluster_map *map)
         dfs_addrs_add(&map->auth, &hosts[i]->auth);
     }
     for (uint32_t i = 0; i < meta->servers->count && meta->servers->count > 1; i++)
-        dfs_addrs_add(&map->meta, &meta->servers->at[i].told.addr);
+        if (!meta_hosts_revokes(meta->hosts, &meta->servers->at[i].id))
+            dfs_addrs_add(&map->meta, &meta->servers->at[i].told.addr);
     if (count == 0)
         add_configured_auth(meta, &map->auth);
     for (uint32_t i = 0; i < map->revoked_count; i++)
@@ -66,36 +68,35 @@ static struct dfs_addr leader_of(const struct dfs_meta *meta)
     return term->released != 0 || dfs_id_equal(&term->node, &meta->config.node) ? (struct dfs_addr){0} : term->addr;
 }
 
-/* The map is a hint, so it need not wait for the journal. */
 static void send_map(const struct dfs_meta *meta, struct meta_peer *peer)
 {
     const struct dfs_cluster_map *map = &meta->discovery->map;
     struct dfs_w_address metas[DFS_METADATA_MAX];
     struct dfs_w_address auths[DFS_METADATA_MAX];
-    /* A new leader that has not read the reports of the others must not make its peers forget them. */
-    const struct dfs_m_cluster_map message = {
-        .from_leader = meta_is_serving(meta) && (meta_lead_is_alone(meta->lead) || meta->servers->count > 0),
-        .leader = leader_of(meta),
-        .meta = metas,
-        .meta_count = map->meta.count,
-        .auth = auths,
-        .auth_count = map->auth.count,
-        .transport = (uint8_t)map->transport,
-        .revoked = meta->hosts->revoked,
-        .revoked_count = meta->hosts->record.revoked_count};
+    struct dfs_w_member revoked[DFS_REVOKED_MAX];
+    const struct dfs_m_cluster_map message = {.from_leader = meta_is_serving(meta) && meta->discovery->is_authoritative,
+                                              .leader = leader_of(meta),
+                                              .meta = metas,
+                                              .meta_count = map->meta.count,
+                                              .auth = auths,
+                                              .auth_count = map->auth.count,
+                                              .transport = (uint8_t)map->transport,
+                                              .revoked = revoked,
+                                              .revoked_count = map->revoked_count};
 
     for (uint32_t i = 0; i < DFS_METADATA_MAX; i++) {
         metas[i].addr = map->meta.at[i];
         auths[i].addr = map->auth.at[i];
     }
+    for (uint32_t i = 0; i < map->revoked_count; i++)
+        revoked[i].node = map->revoked[i];
     dfs_link_send(&peer->link, 0, DFS_MSG_CLUSTER_MAP, &message);
 }
 
 void meta_discovery_send(const struct dfs_meta *meta, struct meta_peer *peer)
 {
-    static const struct dfs_cluster_map empty;
     const bool is_known_empty =
-        meta_is_serving(meta) && meta_lead_is_alone(meta->lead) && dfs_cluster_map_equal(&meta->discovery->map, &empty);
+        meta_is_serving(meta) && meta_lead_is_alone(meta->lead) && !meta->discovery->has_changed;
 
     if (peer->version >= DFS_PROTOCOL_6 && !is_known_empty)
         send_map(meta, peer);
@@ -121,21 +122,40 @@ static void invite(struct dfs_meta *meta)
     }
 }
 
+static void on_synced(struct dfs_meta *meta, const struct meta_after *after)
+{
+    (void)after;
+    meta->discovery->unsynced--;
+    meta->discovery->check_at = 0;
+}
+
+void meta_discovery_on_append(struct dfs_meta *meta)
+{
+    meta->discovery->unsynced++;
+    meta_after_sync(meta, on_synced, &(struct meta_after){0});
+}
+
 void meta_discovery_step(struct dfs_meta *meta)
 {
     struct meta_discovery *discovery = meta->discovery;
+    /* A new leader that has not read the reports of the others must not make its peers forget them. */
+    const bool takes_over = !discovery->is_authoritative && meta_is_serving(meta) &&
+                            (meta_lead_is_alone(meta->lead) || meta->servers->count > 0);
     struct dfs_cluster_map next;
 
-    if (meta->now < discovery->check_at || (!meta_is_serving(meta) && meta->phase != META_FOLLOWING))
+    if ((meta->now < discovery->check_at && !takes_over) || discovery->unsynced > 0 ||
+        (!meta_is_serving(meta) && meta->phase != META_FOLLOWING))
         return;
     discovery->check_at = dfs_time_add(meta->now, CHECK_EVERY_NS);
     build(meta, &next);
     const bool has_changed = dfs_cluster_map_set(&discovery->map, &next, &meta->env);
 
+    discovery->has_changed |= has_changed;
+    discovery->is_authoritative |= takes_over;
     if (!meta_is_serving(meta))
         return;
     invite(meta);
-    if (!has_changed)
+    if (!has_changed && !takes_over)
         return;
     dfs_list_each(at, &meta->conns->all)
     {

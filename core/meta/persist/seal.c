@@ -113,21 +113,24 @@ uint32_t meta_seal_highest(const struct dfs_meta *meta)
     return newest_up_to(meta, DFS_DATA_SECRET_MAX);
 }
 
-/* The highest number that all other servers have. Those of older releases do not report theirs. */
+/* The number of a secret that all servers have, or 0. They report only their newest one, which says nothing about
+ * the others. Those of older releases report none. */
 static uint32_t number_shared(const struct dfs_meta *meta)
 {
-    uint32_t shared = meta->env.log != NULL && meta->servers->count == 0 ? 0 : DFS_DATA_SECRET_MAX;
+    uint32_t name = 0;
 
+    if (meta->env.log != NULL && meta->servers->count == 0)
+        return 0;
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const struct meta_server *server = &meta->servers->at[i];
-        uint32_t number = server->told.secret & DFS_DATA_SECRET_MAX;
 
-        if (number > 0 && !meta_seal_has(meta, server->told.secret))
-            number--;
-        if (number < shared && server->told.format != 0 && !dfs_id_equal(&server->id, &meta->config.node))
-            shared = number;
+        if (server->told.format == 0 || dfs_id_equal(&server->id, &meta->config.node))
+            continue;
+        if (!meta_seal_has(meta, server->told.secret) || (name != 0 && name != server->told.secret))
+            return 0;
+        name = server->told.secret;
     }
-    return shared;
+    return name != 0 ? name & DFS_DATA_SECRET_MAX : DFS_DATA_SECRET_MAX;
 }
 
 uint32_t meta_seal_newest(const struct dfs_meta *meta)

@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #define TELL_EVERY_NS (2 * DFS_SECONDS)
+#define TELL_SOON_NS (500 * DFS_MILLISECONDS)
 /* Fewer reports of another process may be this server's previous one: its last, and a delayed write. */
 #define TWIN_REPORTS 3
 /* In the token of a TELL that deletes another server's report. */
@@ -71,12 +72,13 @@ static void tell(struct dfs_meta *meta)
                                .format = META_FORMAT,
                                .boot = servers->boot,
                                .secret = meta_seal_highest(meta),
-                               .is_called = servers->is_called,
+                               .is_called = servers->is_called && meta->phase == META_FOLLOWING,
                                .name = dfs_text_of(meta->config.name)};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
     servers->is_called = false;
+    servers->told_at = meta->now;
     if (servers->foreign_count >= TWIN_REPORTS)
         told.twin = servers->foreign;
     meta_agreement_print(&meta->config, told.settings);
@@ -98,6 +100,11 @@ const struct meta_server *meta_servers_find(const struct meta_servers *servers, 
             return &servers->at[i];
     }
     return NULL;
+}
+
+void meta_servers_hurry(struct dfs_meta *meta)
+{
+    meta->servers->tell_at = dfs_time_min(meta->servers->tell_at, meta->servers->told_at + TELL_SOON_NS);
 }
 
 void meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id)
@@ -361,6 +368,8 @@ dfs_time_ns meta_servers_step(struct dfs_meta *meta)
         servers->begun_at = meta->now;
         servers->boot = meta->wall;
     }
+    if (servers->is_called)
+        meta_servers_hurry(meta);
     if (meta->now >= servers->tell_at) {
         tell(meta);
         return DFS_NEVER;

@@ -46,6 +46,7 @@ struct meta_servers {
     uint64_t tells;
     dfs_time_ns begun_at; /* when this server said something first */
 
+    dfs_time_ns told_at;
     uint64_t boot;
     bool is_called;         /* by a data server, since the last report */
     dfs_time_ns foreign_at; /* when a report of this server last replaced that of another process */
@@ -94,6 +95,9 @@ void meta_servers_trimmed(struct meta_servers *servers, uint64_t first);
 
 /* NULL: no metadata server has this ID. */
 const struct meta_server *meta_servers_find(const struct meta_servers *servers, const struct dfs_id *id);
+
+/* Shortens the interval before the next report, which also reads those of the others. */
+void meta_servers_hurry(struct dfs_meta *meta);
 
 /* Deletes the server's report, so that trimming no longer waits for it. */
 void meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id);

@@ -2,6 +2,7 @@
 
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/requests/hello.h"
@@ -13,10 +14,18 @@
 
 /* A standby's report must be this recent, which is two of its intervals. */
 #define REPORT_FRESH_NS (5 * DFS_SECONDS)
+/* The report of a call takes two short intervals. If it arrives sooner than this after the leader's last contact, the
+ * caller may have reached both servers. */
+#define SILENCE_NS (2 * DFS_SECONDS)
+/* The time that the caller has to follow the standby's hint. */
+#define FOLLOW_NS DFS_SECONDS
+/* For this long, a leader without data servers reads the reports more often. */
+#define HURRY_NS (6 * DFS_SECONDS)
 
 static bool can_lead(const struct dfs_meta *meta, const struct meta_server *server)
 {
     return meta->now - server->heard_at < REPORT_FRESH_NS && server->told.ahead == 0 &&
+           !meta->servers->is_engine_full && !meta_hosts_revokes(meta->hosts, &server->id) &&
            !dfs_id_equal(&server->id, &meta->config.node);
 }
 
@@ -52,27 +61,42 @@ void meta_on_hand_over(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     }
 }
 
-/* Longer than a data server needs to ask all metadata servers, with its longest back-off. */
-static dfs_duration_ns isolation_ns(const struct dfs_meta *meta)
+static void look_for_calls(struct dfs_meta *meta)
 {
-    return DFS_REJOIN_INTERVALS_MAX * meta->config.heartbeat_interval_ns + REPORT_FRESH_NS;
+    struct meta_handover *handover = meta->handover;
+
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (server->told.is_called != 0 && can_lead(meta, server) &&
+            meta->fair - handover->reached_at >= SILENCE_NS + (meta->now - server->heard_at)) {
+            handover->called_at = meta->fair;
+            handover->called = server->id;
+        }
+    }
 }
 
 static void check_isolation(struct dfs_meta *meta)
 {
     struct meta_handover *handover = meta->handover;
+    const struct meta_nodes *nodes = meta->nodes;
 
-    if (handover->reached_at == 0 || meta->nodes->states[DFS_NODE_ACTIVE] + meta->nodes->states[DFS_NODE_DRAINING] > 0)
+    if (handover->reached_at == 0) /* data servers may be in their longest back-off */
+        handover->reached_at = meta->fair + DFS_REJOIN_INTERVALS_MAX * meta->config.heartbeat_interval_ns;
+    if (nodes->states[DFS_NODE_ACTIVE] + nodes->states[DFS_NODE_DRAINING] + nodes->states[DFS_NODE_JOINING] > 0)
         handover->reached_at = meta->fair;
-    if (meta->fair - handover->reached_at < isolation_ns(meta))
+    if (meta->fair <= handover->reached_at || meta->servers->count < 2)
         return;
-    for (uint32_t i = 0; i < meta->servers->count; i++) {
-        const struct meta_server *server = &meta->servers->at[i];
+    if (meta->fair - handover->reached_at < HURRY_NS && nodes->states[DFS_NODE_MAINTENANCE] < nodes->count)
+        meta_servers_hurry(meta);
+    if (handover->called_at <= handover->reached_at) {
+        look_for_calls(meta);
+    } else if (meta->fair - handover->called_at >= FOLLOW_NS) {
+        const struct meta_server *server = meta_servers_find(meta->servers, &handover->called);
 
-        if (server->told.is_called != 0 && can_lead(meta, server)) {
+        handover->called_at = 0;
+        if (server != NULL && can_lead(meta, server))
             begin(meta, server, "data servers can reach it, but not this server");
-            return;
-        }
     }
 }
 

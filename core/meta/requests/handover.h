@@ -10,7 +10,10 @@
 #include "core/meta/server/server.h"
 
 struct meta_handover {
-    dfs_time_ns reached_at; /* fair time: a data server was last in contact; 0: this server is not yet the leader */
+    /* In fair time. */
+    dfs_time_ns reached_at; /* a data server was last in contact; 0: this server is not yet the leader */
+    dfs_time_ns called_at;  /* `called` was seen to be in contact with one; void unless after reached_at */
+    struct dfs_id called;
 };
 
 /* In each step, while the server is the leader or is stopping without a command. */

@@ -43,6 +43,8 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_r_ho
         for (uint32_t j = 0; j < i; j++)
             if (dfs_text_equal(host->name, next->hosts[j].name))
                 return "another control host has this name; choose a different one";
+        if (!dfs_id_is_zero(&host->meta_node) && meta_hosts_find(next, &host->meta_node) != host)
+            return "another control host has this certificate; join each host with its own token";
         if (meta_hosts_revokes(meta->hosts, &host->meta_node) || meta_hosts_revokes(meta->hosts, &host->auth_node))
             return "this host was removed and its certificates are revoked; join it with a new token";
         primaries += (host->flags & DFS_HOST_PRIMARY) != 0;
@@ -108,6 +110,6 @@ void meta_on_set_hosts(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     meta_append_format(meta);
     meta_append(meta, META_RECORD_HOSTS, &next);
     meta_change_outcome(meta, &body->operation, next.revision);
-    meta->discovery->check_at = 0;
+    meta_discovery_on_append(meta);
     meta_changed_send(meta, peer, request, DFS_OK, next.revision, NULL);
 }

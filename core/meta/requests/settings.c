@@ -4,6 +4,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/discovery.h"
+#include "core/meta/persist/seal.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/requests/change.h"
@@ -31,12 +32,33 @@ void meta_on_settings(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
                &(struct dfs_m_settings_done){.settings = listed, .settings_count = DFS_META_SETTING_COUNT});
 }
 
-static bool all_have_a_secret(const struct dfs_meta *meta)
+/* NULL: all metadata servers could read sealed files. */
+static const char *objection_to_sealing(const struct dfs_meta *meta)
 {
-    for (uint32_t i = 0; i < meta->servers->count; i++)
-        if (meta->servers->at[i].told.secret == 0)
-            return false;
-    return meta->config.data_secrets_count > 0;
+    static const char none[] = "a metadata server has no data secret; add one with dfs cluster secret";
+
+    if (meta->config.data_secrets_count == 0)
+        return none;
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (dfs_id_equal(&server->id, &meta->config.node))
+            continue;
+        if (server->told.secret == 0)
+            return none;
+        if (!meta_seal_has(meta, server->told.secret))
+            return "a standby has a data secret that the leader lacks; use the same secrets on all metadata servers";
+    }
+    return NULL;
+}
+
+static uint32_t count_data_servers(const struct dfs_meta *meta)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        count += !meta_node_at(meta, (uint16_t)i)->forgotten;
+    return count;
 }
 
 /* NULL: the value is acceptable. */
@@ -49,11 +71,10 @@ static const char *objection(const struct dfs_meta *meta, enum dfs_meta_setting 
         return NULL;
     if (body->value < meta->config.ranges[setting].min || body->value > meta->config.ranges[setting].max)
         return "the value is out of range; see dfs-meta --help-config";
-    if (setting == DFS_META_SETTING_data_transport && DFS_TRANSPORT_TLS + body->value == DFS_TRANSPORT_SEALED &&
-        !all_have_a_secret(meta))
-        return "a metadata server has no data secret; add one with dfs cluster secret";
+    if (setting == DFS_META_SETTING_data_transport && DFS_TRANSPORT_TLS + body->value == DFS_TRANSPORT_SEALED)
+        return objection_to_sealing(meta);
     if (setting == DFS_META_SETTING_replication && body->value > meta->config.replication &&
-        body->value > meta->nodes->count)
+        body->value > count_data_servers(meta))
         return "the cluster has fewer data servers than that, so writes would fail; add data servers first";
     return NULL;
 }
@@ -94,7 +115,7 @@ void meta_on_set_setting(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     meta_append_format(meta);
     meta_append(meta, META_RECORD_SETTINGS, &record);
     meta_change_outcome(meta, &body->operation, 0);
-    meta->discovery->check_at = 0;
+    meta_discovery_on_append(meta);
     audit(meta, peer, setting, before);
     meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
 }
