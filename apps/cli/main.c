@@ -1,5 +1,6 @@
 /* dfs: the command line of clients, and `dfs local`, a cluster for trying. */
 #include "apps/cli/cli.h"
+#include "apps/cli/files/usage.h"
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
 #include "core/conf/words.h"
@@ -28,6 +29,7 @@ static const struct cli_command commands[] = {
     {"chown", "USER[:GROUP] PATH...", "Change the owner and group.", cli_chown},
     {"set", "PATH NAME=VALUE...", "Set properties on a file (shown by dfs stat). NAME= removes one.", cli_set},
     {"df", "", "Show used and available space.", cli_df},
+    {"du", "[-d N] [PATH...]", "Show the size and file count of directories or accounts.", cli_du},
     {"mount", "[DIRECTORY] MOUNTPOINT", "Mount the cluster, or one of its directories, with FUSE.", cli_mount},
     {"umount", "MOUNTPOINT", "Unmount the cluster.", cli_umount},
     {"", "", "Authentication", NULL},
@@ -45,6 +47,7 @@ static const struct cli_command commands[] = {
     {"explain", "PATH", "Show why a file is under-replicated, and the state of its repair.", cli_explain},
     {"sessions", "[end ID [--yes]]", "List the clients that have open files or locks, or end a client's session.",
      cli_sessions},
+    {"quota", "list|set|unset [NAME]", "Limit the size and file count of a directory or an account.", cli_quota},
     {"features", "[enable [--yes]]", "List or enable the features that old clients do not support.", cli_features},
     {"lost", "ls|rm MARK [--yes]", "List or remove orphaned blocks, which belong to no file.", cli_lost},
     {"meta", "backup|restore FILE [--dir DIR]", "Back up the metadata, or restore a backup into a directory.",

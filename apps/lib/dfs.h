@@ -570,6 +570,46 @@ struct dfs_space {
 /* Returns the cluster's capacity and available space, as shown by `df`. */
 enum dfs_status dfs_space(struct dfs *dfs, struct dfs_space *ret_space, struct dfs_fault *ret_fault);
 
+enum dfs_usage_of { DFS_OF_PATH, DFS_OF_ACCOUNT };
+
+#define DFS_UNLIMITED UINT64_MAX
+#define DFS_UNCHANGED (UINT64_MAX - 1)
+
+/* What a directory with everything below it, or an account, uses and may use. */
+struct dfs_usage {
+    uint64_t files; /* `files` and `bytes` include the trash only for an account */
+    uint64_t bytes;
+    uint64_t trash_bytes;
+    uint64_t uploading_bytes; /* of an account's uploads in progress */
+    uint64_t max_files;       /* or DFS_UNLIMITED */
+    uint64_t max_bytes;
+    uint64_t reserved[4];
+    enum dfs_usage_of of;
+    char name[DFS_PATH_BYTES + 1];
+};
+
+#define DFS_QUOTA_PAGE 32
+
+struct dfs_quota_page {
+    uint64_t next; /* pass it as `after` for the next page, even if this one is empty; 0: there is none */
+    size_t count;
+    struct dfs_usage quotas[DFS_QUOTA_PAGE];
+};
+
+/*
+ * dfs_get_usage    takes constant time. The name "" means the root directory, or your own account.
+ * dfs_set_quota    is for administrators. Each limit may be DFS_UNLIMITED or DFS_UNCHANGED.
+ * dfs_list_quotas  lists the quotas that apply to you, or all for an administrator. Begin with `after` 0.
+ *
+ * For the asynchronous versions, `ret_usage` and `ret_page` must stay valid until `done` is called.
+ */
+enum dfs_status dfs_get_usage(struct dfs *dfs, enum dfs_usage_of of, const char *name, struct dfs_usage *ret_usage,
+                              struct dfs_fault *ret_fault);
+enum dfs_status dfs_set_quota(struct dfs *dfs, enum dfs_usage_of of, const char *name, uint64_t max_bytes,
+                              uint64_t max_files, struct dfs_fault *ret_fault);
+enum dfs_status dfs_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page,
+                                struct dfs_fault *ret_fault);
+
 /* Asynchronous calls ----------------------------------------------------------------------------------------------- */
 
 /* Valid only until `done` returns. */
@@ -649,6 +689,12 @@ uint64_t dfs_start_set_xattr(struct dfs *dfs, const char *path, const char *name
 uint64_t dfs_start_punch_hole(struct dfs_file *file, uint64_t offset, uint64_t length, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_seek(struct dfs_file *file, uint64_t offset, enum dfs_seek_to to, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_space(struct dfs *dfs, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_get_usage(struct dfs *dfs, enum dfs_usage_of of, const char *name, struct dfs_usage *ret_usage,
+                             dfs_done *done, void *done_ctx);
+uint64_t dfs_start_set_quota(struct dfs *dfs, enum dfs_usage_of of, const char *name, uint64_t max_bytes,
+                             uint64_t max_files, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page, dfs_done *done,
+                               void *done_ctx);
 
 /* Aborts a call with DFS_ABORTED, unless it completes first. Its change may already have been applied. IDs of completed
  * calls are ignored. */

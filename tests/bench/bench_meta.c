@@ -1,5 +1,5 @@
 /*
- * bench_meta.c - what metadata holds for a block, and what it costs to find a path and to rename a folder.
+ * bench_meta.c - what metadata holds for a block, and what it costs to find a path, sum a directory and rename one.
  *
  *   bench_meta [FILES]     one-block files (default 1,000,000); the other rows have as many blocks
  *
@@ -14,11 +14,13 @@
 #include <time.h>
 
 #include "core/base/mem.h"
+#include "core/meta/requests/usage.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/namespace.h"
 
 /* Bytes a block with three copies, of files of one block with paths of PATH_BYTES. */
 #define META_BENCH_LIMIT 290
+#define USAGE_LIMIT_NS 10e6
 #define PATH_BYTES 40
 #define NODES 100
 #define COPIES 3
@@ -69,6 +71,8 @@ static void file_add(uint64_t file, uint32_t blocks)
     memcpy(id.bytes, (const uint64_t[2]){mix(2 * file), mix(2 * file + 1)}, sizeof id.bytes);
     path_of(file, path);
     version = meta_namespace_add(&ns, &id, file + 1);
+    version->size_bytes = UINT64_C(4096) * blocks;
+    meta_version_account_set(&ns, version, path + strlen("home/"), strlen("user000"));
     for (uint32_t i = 0; i < blocks; i++)
         extents[i] = (struct meta_extent){.generation = 1, .length_bytes = 4096, .crc32c = i};
     meta_blockmap_add(&map, &version->file, extents, blocks);
@@ -113,6 +117,22 @@ static double find_ns(uint64_t files)
     return (all - (now_ns() - made)) / (double)count;
 }
 
+/* What the server does for dfs du of all files, once and with cold caches. */
+static void usage_measure(uint64_t files)
+{
+    static struct dfs_meta meta = {.ns = &ns};
+    char path[DFS_PATH_BYTES_MAX];
+    const double begin = now_ns();
+    const struct dfs_w_quota usage = meta_quota_of_folder(&meta, meta_namespace_folder(&ns, "home", 4), path);
+    const double time_ns = now_ns() - begin;
+
+    printf("%10" PRIu64 " files below a directory: %.1f us for its usage\n", usage.files, time_ns / 1e3);
+    if (usage.files != files || usage.bytes != files * 4096 || time_ns >= USAGE_LIMIT_NS) {
+        fprintf(stderr, "bench_meta: the usage is wrong, or took 10 ms or more\n");
+        exit(1);
+    }
+}
+
 /* Returns bytes for each block. */
 static double measure(uint64_t blocks, uint32_t blocks_a_file)
 {
@@ -133,6 +153,8 @@ static double measure(uint64_t blocks, uint32_t blocks_a_file)
         "%10" PRIu64
         " files of %2u: %7.1f bytes a block (%.1f by our own account), %6.0f ns to add a file, %4.0f ns to find its path\n",
         files, blocks_a_file, bytes, own, build_ns, find_ns(files));
+    if (blocks_a_file == 1)
+        usage_measure(files);
     all_drop();
     return bytes;
 }

@@ -237,8 +237,6 @@ static bool has_moved(const struct meta_namespace *ns, const struct meta_upload 
 {
     struct meta_place place;
 
-    if (upload->folder == 0)
-        return false;
     meta_namespace_follow(ns, upload->path, upload->path_bytes, &place);
     return meta_folder_at(&ns->folders, place.folder)->number != upload->folder ||
            memchr(place.name, '/', place.name_bytes) != NULL;
@@ -250,7 +248,7 @@ static enum dfs_status decide_early(struct change *change, const struct meta_upl
     change->charged.bytes = upload->pending_bytes;
     if (upload->account->limits.bytes != META_UNLIMITED)
         change->pending_bytes = meta_account_pending(change->meta, upload->account) - upload->pending_bytes;
-    if (!has_moved(change->meta->ns, upload))
+    if (upload->folder == 0 || !has_moved(change->meta->ns, upload))
         add_upload(change, upload, upload->pending_bytes);
     return decide(change, ret_words);
 }

@@ -367,6 +367,28 @@ static void use_properties(const char *folder)
     CHECK(dfs_get_properties(dfs, folder, 0, &found, &fault) == DFS_NOT_FOUND && found == NULL);
 }
 
+static void use_quotas(const char *folder)
+{
+    struct dfs_quota_page page;
+    struct dfs_usage usage;
+    struct dfs_fault fault;
+    struct dfs_file *file;
+    char path[DFS_PATH_BYTES];
+
+    snprintf(path, sizeof path, "%s/limited", folder);
+    GOOD(dfs_get_usage(dfs, DFS_OF_PATH, folder, &usage, &fault));
+    CHECK(usage.files > 0 && usage.max_bytes == DFS_UNLIMITED && strcmp(usage.name, folder) == 0);
+    GOOD(dfs_set_quota(dfs, DFS_OF_PATH, folder, usage.bytes + 1, DFS_UNCHANGED, &fault));
+    CHECK(dfs_list_quotas(dfs, 0, &page, NULL) == DFS_OK && page.count > 0);
+    GOOD(dfs_put_buffer(dfs, "x", 1, path, NULL, NULL, &fault));
+    GOOD(dfs_open(dfs, path, DFS_OPEN_WRITE, 0, &file, &fault));
+    GOOD(dfs_write_at(file, "y", 1, 1, &fault));
+    CHECK(dfs_errno(dfs_sync(file, NULL)) == EDQUOT);
+    GOOD(dfs_set_quota(dfs, DFS_OF_PATH, folder, DFS_UNLIMITED, DFS_UNLIMITED, &fault));
+    GOOD(dfs_close(file, &fault));
+    CHECK(dfs_get_usage(dfs, DFS_OF_PATH, path, &usage, NULL) == DFS_OK && usage.bytes == 2);
+}
+
 static void use_hard_links(const char *folder)
 {
     const struct dfs_attributes early = {.size = sizeof early, .sets = DFS_SETS_MODIFIED, .modified_ns = (uint64_t)-5};
@@ -482,6 +504,7 @@ static void *use_all(void *ctx)
     use_folders(folder);
     use_attributes(folder);
     use_properties(folder);
+    use_quotas(folder);
     use_hard_links(folder);
     use_xattrs(folder);
     use_holes(folder, bytes);

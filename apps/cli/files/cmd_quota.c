@@ -1,0 +1,158 @@
+/* dfs quota: sets, removes and lists the quotas of directories and accounts. */
+#include "apps/cli/files/usage.h"
+
+#include "core/base/mem.h"
+#include "core/conf/units.h"
+#include "core/conf/words.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { QUOTA_SIZE, QUOTA_FILES, QUOTA_ACCOUNT };
+
+static const struct dfs_option quota_list[] = {
+    [QUOTA_SIZE] = {"size", 0, "SIZE", "with set: the most data, such as 10GB, or \"unlimited\""},
+    [QUOTA_FILES] = {"files", 0, "N", "with set: the most files, or \"unlimited\""},
+    [QUOTA_ACCOUNT] = {"account", 0, NULL, "NAME is an account instead of a directory; with list: show only accounts"},
+    CLI_OPTIONS,
+};
+
+struct quota {
+    enum dfs_usage_of of;
+    const char *name; /* NULL: list them */
+    char path[DFS_PATH_BYTES_MAX + 1];
+    uint64_t max_bytes;
+    uint64_t max_files;
+};
+
+static int compare(const void *a, const void *b)
+{
+    const struct dfs_usage *left = a;
+    const struct dfs_usage *right = b;
+
+    return left->of != right->of ? (int)left->of - (int)right->of : strcmp(left->name, right->name);
+}
+
+static int list(struct cli_session *session, const struct quota *quota, struct cli_usage_table *table)
+{
+    struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
+    struct dfs_usage *all = NULL;
+    size_t count = 0;
+    int rc;
+
+    do {
+        struct cli_job job = {.is_done = false};
+
+        job.id = dfs_start_list_quotas(session->dfs, page->next, page, cli_job_done, &job);
+        rc = cli_session_end(session, &job, "quota");
+        for (size_t i = 0; rc == 0 && i < page->count; i++) {
+            if (quota->of == DFS_OF_ACCOUNT && page->quotas[i].of != DFS_OF_ACCOUNT)
+                continue;
+            all = dfs_grow_array(all, count, sizeof *all);
+            all[count++] = page->quotas[i];
+        }
+    } while (rc == 0 && page->next != 0);
+    if (count > 1)
+        qsort(all, count, sizeof *all, compare);
+    for (size_t i = 0; rc == 0 && i < count; i++)
+        cli_usage_print(table, &all[i]);
+    if (rc == 0 && count == 0 && !table->is_json)
+        (void)puts("No quotas.");
+    dfs_free(all);
+    dfs_free(page);
+    return rc;
+}
+
+static int set(struct cli_session *session, const struct quota *quota, struct cli_usage_table *table)
+{
+    struct cli_job job = {.is_done = false};
+    struct dfs_usage usage;
+
+    job.id = dfs_start_set_quota(session->dfs, quota->of, quota->name, quota->max_bytes, quota->max_files, cli_job_done,
+                                 &job);
+    int rc = cli_session_end(session, &job, "quota");
+
+    if (rc != 0)
+        return rc;
+    job = (struct cli_job){.is_done = false};
+    job.id = dfs_start_get_usage(session->dfs, quota->of, quota->name, &usage, cli_job_done, &job);
+    rc = cli_session_end(session, &job, "quota");
+    if (rc != 0)
+        return rc;
+    cli_usage_print(table, &usage);
+    if (usage.bytes > usage.max_bytes || usage.files > usage.max_files)
+        (void)fputs("dfs: quota: the usage already exceeds this quota; existing files stay, but it cannot grow\n",
+                    stderr);
+    return 0;
+}
+
+/* These return -1, or the exit code. */
+static int read_limit(const struct cli_options *cli, int option, uint64_t *ret_limit)
+{
+    struct dfs_why why;
+    int64_t value;
+
+    *ret_limit = DFS_UNLIMITED;
+    if (strcmp(cli->options.value, "unlimited") == 0)
+        return -1;
+    if ((option == QUOTA_SIZE ? dfs_size_parse : dfs_count_parse)(cli->options.value, &value, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--%s: %s", quota_list[option].name, why.text);
+    if (value < 0)
+        return cli_bad_usage(cli, "--%s must not be negative", quota_list[option].name);
+    *ret_limit = (uint64_t)value;
+    return -1;
+}
+
+static int read_arguments(const struct cli_options *cli, struct quota *quota)
+{
+    static const char *const verbs[] = {"list", "set", "unset"};
+    const char *verb = cli->options.arguments_count > 0 ? cli->options.arguments[0] : "list";
+    const bool lists = strcmp(verb, "list") == 0 || strcmp(verb, "ls") == 0;
+    const bool sets = strcmp(verb, "set") == 0;
+
+    if (!lists && !sets && strcmp(verb, "unset") != 0)
+        return cli_bad_usage(cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
+                             dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
+    if (sets != (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED))
+        return cli_bad_usage(cli, sets ? "set needs --size, --files or both" : "--size and --files apply only to set");
+    if (lists)
+        return cli_check_arguments(cli, 0, 1, "list");
+    if (cli->options.arguments_count != 2 || cli->options.arguments[1][0] == '\0')
+        return cli_bad_usage(cli, "%s needs one directory (/ for the whole cluster), or --account NAME", verb);
+    if (!sets)
+        quota->max_bytes = quota->max_files = DFS_UNLIMITED;
+    quota->name = quota->of == DFS_OF_ACCOUNT ? cli->options.arguments[1] : quota->path;
+    return quota->of == DFS_OF_ACCOUNT ? -1 : cli_take_folder(cli, cli->options.arguments[1], quota->path);
+}
+
+int cli_quota(int argc, char **argv)
+{
+    struct quota quota = {.of = DFS_OF_PATH, .max_bytes = DFS_UNCHANGED, .max_files = DFS_UNCHANGED};
+    struct cli_session session;
+    struct cli_options cli;
+    int rc = -1;
+    int at = 0;
+
+    cli_options_init(&cli, "quota", quota_list, sizeof quota_list / sizeof quota_list[0]);
+    while (rc < 0 && (at = cli_options_next(&cli, argc, argv)) >= 0) {
+        if (at == QUOTA_ACCOUNT)
+            quota.of = DFS_OF_ACCOUNT;
+        else
+            rc = read_limit(&cli, at, at == QUOTA_SIZE ? &quota.max_bytes : &quota.max_files);
+    }
+    if (rc < 0)
+        rc = at == DFS_OPTIONS_BAD ? dfs_status_exit_code(DFS_BAD_USAGE) : read_arguments(&cli, &quota);
+    if (rc >= 0)
+        return rc;
+    struct cli_usage_table table = {.is_json = cli.json, .has_limits = true};
+
+    rc = cli_session_open(&session, &cli, true, "quota");
+    if (rc != 0)
+        return rc;
+    rc = quota.name != NULL ? set(&session, &quota, &table) : list(&session, &quota, &table);
+    if (rc == 0)
+        cli_usage_end(&table);
+    cli_session_close(&session);
+    return rc;
+}

@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""Quotas through three mounts."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import errno
+import os
+import sys
+
+import harness
+from harness import Cluster, expect
+from mount_rig import Mount, Place, expect_content, expect_error, run_cases, skip_without_fuse, write
+
+COVERS = ["core/meta/requests/quota.c", "core/files/space.c", "core/files/write*.c", "apps/mount/attributes.c"]
+
+RECORD = 40_960
+FITTING = 60
+
+
+def fill(place: Place, appends: bool) -> None:
+    """Each mount writes until it is refused. One unjust refusal would show in the usage that it then sees."""
+    def work(number: int) -> int:
+        for count in range(FITTING + 1):
+            path = place.mounts[number].file(place.name("log" if appends else f"{number}-{count}"))
+            try:
+                write(path, bytes([number]) * RECORD, "ab" if appends else "wb")
+            except OSError as error:
+                used = place.cluster.json("du", place.name())[0]["size"]
+                expect(error.errno == errno.EDQUOT and used > (FITTING - len(place.mounts)) * RECORD, (error, used))
+                return count
+        raise harness.Failed("no write was refused")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        counts = list(pool.map(work, range(len(place.mounts))))
+    stored = sum(row["size"] for row in place.cluster.json("ls", place.name("")))
+    expect(sum(counts) == FITTING and stored == FITTING * RECORD, f"{counts} writes succeeded; {stored} bytes")
+
+
+def writers_fill_an_account(place: Place) -> None:
+    place.cluster.good("quota", "set", "--account", "admin", "--size", f"{FITTING * RECORD}B")
+    fill(place, appends=False)
+    expect(os.statvfs(place.a()).f_bavail == 0, "df ignores the account's quota")
+    place.cluster.good("quota", "unset", "--account", "admin")
+
+
+def writers_fill_a_directory(place: Place) -> None:
+    place.cluster.good("quota", "set", place.name(), "--size", f"{FITTING * RECORD}B")
+    fill(place, appends=False)
+
+
+def appenders_fill_a_directory(place: Place) -> None:
+    place.cluster.good("quota", "set", place.name(), "--size", f"{FITTING * RECORD}B")
+    fill(place, appends=True)
+
+
+def df_shows_the_tightest(place: Place) -> None:
+    os.mkdir(place.a("in"))
+    place.cluster.good("quota", "set", place.name(), "--size", "400KiB", "--files", 9)
+    place.cluster.good("quota", "set", place.name("in"), "--size", "1MB", "--files", 1)
+    write(place.a("in", "f"), bytes(4096))
+    for path, files in ((place.b("in"), 1), (place.b(), 9), (place.b("in", "f"), 1)):
+        df = os.statvfs(path)
+        expect((df.f_blocks, df.f_bavail, df.f_files, df.f_ffree) == (100, 99, files, files - 1), (path, df))
+    expect(os.statvfs(place.mounts[1].path).f_blocks > 1000, "the root shows a subdirectory's quota")
+    expect_error(errno.EDQUOT, lambda: os.open(place.a("in", "g"), os.O_CREAT), "create")
+    expect_error(errno.EDQUOT, lambda: os.link(place.a("in", "f"), place.a("in", "g")), "link")
+    expect_error(errno.EDQUOT, lambda: os.truncate(place.a("in", "f"), 500_000), "truncate")
+    expect_content(place.a("in", "f"), bytes(4096))
+
+
+def endless_writer_is_stopped(place: Place) -> None:
+    """It keeps its file open, and the mount must go on storing others."""
+    write(place.a("f"), b"old")
+    place.cluster.good("quota", "set", place.name(), "--size", "25MB")
+    file = os.open(place.a("f"), os.O_WRONLY | os.O_TRUNC)
+    expect_error(errno.EDQUOT, lambda: [os.write(file, b"x" * 1_000_000) for _ in range(150)], "write")
+    write(place.mounts[0].file("other"), b"y" * 35_000_000)
+    expect_error(errno.EDQUOT, lambda: os.close(file), "close")
+    expect_content(place.b("f"), b"old")
+    expect_content(place.mounts[1].file("other"), b"y" * 35_000_000)
+    write(place.a("f"), b"z" * 25_000_000)
+
+
+def test_three_mounts() -> None:
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, \
+            Mount(cluster, "--cache-size", "32MB", name="a") as a, Mount(cluster, name="b") as b, \
+            Mount(cluster, name="c") as c:
+        run_cases(cluster, [a, b, c], writers_fill_an_account, writers_fill_a_directory, appenders_fill_a_directory,
+                  df_shows_the_tightest, endless_writer_is_stopped)
+
+
+if __name__ == "__main__":
+    skip_without_fuse()
+    sys.exit(harness.main(sys.modules[__name__]))
