@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
+#include <arpa/inet.h>
 #include <openssl/bio.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
@@ -221,24 +222,33 @@ static bool sign_node(X509 *x509, X509 *issuer, EVP_PKEY *issuer_key, const char
     return finish(x509, issuer, issuer_key, extensions, sizeof extensions / sizeof extensions[0]);
 }
 
-/* Makes the certificate of a node for `key`. NULL: OpenSSL failed. */
-static X509 *make_node(X509 *issuer, EVP_PKEY *issuer_key, EVP_PKEY *key, enum dfs_role role,
-                       const struct dfs_id *cluster, const struct dfs_id *node)
+struct subject {
+    char name[COMMON_NAME_BYTES];
+    char alt_names[256];
+};
+
+static struct subject node_subject(enum dfs_role role, const struct dfs_id *cluster, const struct dfs_id *node)
 {
     char cluster_text[DFS_ID_TEXT_BYTES];
     char node_text[DFS_ID_TEXT_BYTES];
-    char names[256];
-    char name[COMMON_NAME_BYTES];
-    X509 *x509;
+    struct subject subject;
 
     DFS_ASSERT(role == DFS_ROLE_AUTH || role == DFS_ROLE_META || role == DFS_ROLE_DATA);
     dfs_id_print(cluster, cluster_text);
     dfs_id_print(node, node_text);
-    (void)snprintf(name, sizeof name, "%s %s", dfs_role_name(role), node_text);
-    (void)snprintf(names, sizeof names, "URI:urn:dfs:%s:%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1", cluster_text,
-                   dfs_role_name(role), node_text);
-    x509 = draft(name, key, DFS_CERT_DAYS);
-    if (x509 != NULL && sign_node(x509, issuer, issuer_key, names))
+    (void)snprintf(subject.name, sizeof subject.name, "%s %s", dfs_role_name(role), node_text);
+    (void)snprintf(subject.alt_names, sizeof subject.alt_names,
+                   "URI:urn:dfs:%s:%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1", cluster_text, dfs_role_name(role),
+                   node_text);
+    return subject;
+}
+
+/* Makes the certificate of a node for `key`. NULL: OpenSSL failed. */
+static X509 *make_node(X509 *issuer, EVP_PKEY *issuer_key, EVP_PKEY *key, struct subject subject)
+{
+    X509 *x509 = draft(subject.name, key, DFS_CERT_DAYS);
+
+    if (x509 != NULL && sign_node(x509, issuer, issuer_key, subject.alt_names))
         return x509;
     X509_free(x509);
     return NULL;
@@ -273,7 +283,7 @@ enum dfs_status dfs_ca_issue(const struct dfs_cert *ca, enum dfs_role role, cons
     forget_reason();
     if (issuer_open(ca, &issuer)) {
         EVP_PKEY *key = EVP_EC_gen("P-256");
-        X509 *x509 = key == NULL ? NULL : make_node(issuer.x509, issuer.key, key, role, cluster, node);
+        X509 *x509 = key == NULL ? NULL : make_node(issuer.x509, issuer.key, key, node_subject(role, cluster, node));
 
         status = x509 != NULL && to_text(x509, key, ret_cert) ? DFS_OK : DFS_INTERNAL;
         X509_free(x509);
@@ -300,8 +310,7 @@ static bool add_chain(BIO *out, const char *ca_text)
     return good;
 }
 
-enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, enum dfs_role role,
-                            const struct dfs_id *cluster, const struct dfs_id *node, uint64_t life_s,
+static enum dfs_status sign(const struct dfs_cert *ca, const char *public_key, struct subject subject, uint64_t life_s,
                             char **ret_certificate)
 {
     forget_reason();
@@ -316,7 +325,7 @@ enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, e
     if (key != NULL && EVP_PKEY_get_group_name(key, group, sizeof group, NULL) == 1 && strcmp(group, "prime256v1") == 0)
         status = issuer_open(ca, &issuer) ? DFS_OK : DFS_BAD_CONFIG;
     if (status == DFS_OK) {
-        X509 *x509 = make_node(issuer.x509, issuer.key, key, role, cluster, node);
+        X509 *x509 = make_node(issuer.x509, issuer.key, key, subject);
         BIO *out = BIO_new(BIO_s_mem());
 
         status = DFS_INTERNAL;
@@ -335,6 +344,27 @@ enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, e
     EVP_PKEY_free(key);
     keep_reason();
     return status;
+}
+
+enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, enum dfs_role role,
+                            const struct dfs_id *cluster, const struct dfs_id *node, uint64_t life_s,
+                            char **ret_certificate)
+{
+    return sign(ca, public_key, node_subject(role, cluster, node), life_s, ret_certificate);
+}
+
+enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
+                                 const struct dfs_addr *addr, uint64_t life_s, char **ret_certificate)
+{
+    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+    const bool is_v4 = memcmp(addr->ip, mapped, sizeof mapped) == 0;
+    char ip[INET6_ADDRSTRLEN] = "";
+    struct subject subject;
+
+    (void)inet_ntop(is_v4 ? AF_INET : AF_INET6, addr->ip + (is_v4 ? sizeof mapped : 0), ip, sizeof ip);
+    (void)snprintf(subject.name, sizeof subject.name, "%s", name);
+    (void)snprintf(subject.alt_names, sizeof subject.alt_names, "IP:%s", ip);
+    return sign(ca, public_key, subject, life_s, ret_certificate);
 }
 
 char *dfs_cert_public_key(const char *private_key)

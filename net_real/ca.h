@@ -54,6 +54,10 @@ enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, e
                             const struct dfs_id *cluster, const struct dfs_id *node, uint64_t life_s,
                             char **ret_certificate) DFS_MUST_CHECK;
 
+/* The same for a server that its peers know by IP address, such as an etcd member. It has no identity in dfs. */
+enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
+                                 const struct dfs_addr *addr, uint64_t life_s, char **ret_certificate) DFS_MUST_CHECK;
+
 /* The public half of a private key, both PEM, to be freed with dfs_free. NULL: it is no private key. */
 char *dfs_cert_public_key(const char *private_key);
 

@@ -8,6 +8,7 @@
 #include "apps/common/daemon/line_socket.h"
 #include "apps/common/log_writer.h"
 #include "apps/common/daemon/notify.h"
+#include "apps/common/daemon/orders.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/auth/renewal.h"
 #include "apps/options/options.h"
@@ -51,6 +52,8 @@ struct daemon {
     struct dfs_line_socket *control_line;
     struct dfs_renewal *renewal;
 
+    struct dfs_orders_timer *orders;
+    bool restarts; /* after a clean stop, by order of the control agent */
     bool stopping;
     dfs_time_ns stop_until;
     enum dfs_status failure;
@@ -107,7 +110,8 @@ static void on_answer(void *ctx, uint64_t command, const void *result)
 
 static void begin_stop(struct daemon *daemon)
 {
-    dfs_notify("STOPPING=1");
+    if (!daemon->restarts)
+        dfs_notify("STOPPING=1");
     daemon->stopping = true;
     daemon->stop_until = daemon->move_journal != NULL
                              ? DFS_NEVER /* a journal may be long */
@@ -117,6 +121,7 @@ static void begin_stop(struct daemon *daemon)
 
 static void stop(struct daemon *daemon, int number)
 {
+    daemon->restarts = false;
     if (daemon->stopping) {
         dfs_log(DFS_LOG_WARNING, "signal", "%s received again: exiting immediately", strsignal(number));
         dfs_real_stop(daemon->real);
@@ -167,6 +172,24 @@ static void on_signal(void *ctx, int number)
         reload(ctx);
     else
         stop(ctx, number);
+}
+
+static void check_orders(void *ctx)
+{
+    struct daemon *daemon = ctx;
+
+    if (daemon->stopping)
+        return;
+    if (dfs_order_exists(daemon->config_file, DFS_ORDER_REMOVED)) {
+        dfs_log(DFS_LOG_WARNING, "control", "this control host was removed from the cluster: stopping");
+        begin_stop(daemon);
+    } else if (dfs_order_take(daemon->config_file, DFS_ORDER_NEXT)) {
+        dfs_log(DFS_LOG_INFO, "control", "restarting with a new configuration");
+        daemon->restarts = true;
+        begin_stop(daemon);
+    } else if (dfs_order_take(daemon->config_file, DFS_ORDER_RELOAD)) {
+        reload(daemon);
+    }
 }
 
 /* Another server has taken over. Whoever shares a journal goes on as its standby. */
@@ -511,6 +534,8 @@ static int open_beside(struct daemon *daemon)
     if (!daemon->rehearses)
         daemon->renewal =
             dfs_renewal_new(daemon->real, daemon->config.certificate, daemon->config_file, on_renewed, daemon);
+    if (!daemon->rehearses && daemon->move_journal == NULL && daemon->role->role != DFS_ROLE_DATA)
+        daemon->orders = dfs_orders_timer_new(daemon->real, check_orders, daemon);
     if (daemon->fault_socket != NULL && !daemon->rehearses) {
         daemon->faults = dfs_faults_new(daemon->real);
         if (dfs_line_socket_open(daemon->fault_socket, daemon->real, dfs_faults_line, daemon->faults,
@@ -537,6 +562,7 @@ static void close_beside(struct daemon *daemon)
     dfs_http_close(daemon->http);
     dfs_renewal_free(daemon->renewal);
     dfs_faults_free(daemon->faults);
+    dfs_orders_timer_free(daemon->orders);
     if (daemon->control != NULL)
         daemon->role->control_free(daemon->control);
 }
@@ -903,6 +929,35 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
     return take_recovery(daemon, recovers);
 }
 
+/* A restart replaces the program in this process, so that the supervisor sees no exit. */
+static int serve_as_ordered(struct daemon *daemon, char **argv)
+{
+    const bool moves = has_shared_journal(daemon) && !daemon->rehearses && !daemon->make_store &&
+                       daemon->move_journal == NULL && dfs_order_exists(daemon->config_file, DFS_ORDER_MOVE);
+
+    if (dfs_order_exists(daemon->config_file, DFS_ORDER_REMOVED))
+        return cannot_open(daemon, DFS_BAD_CONFIG,
+                           "this control host was removed from the cluster; to add it again, run dfs control join");
+    /* Force only repeats an interrupted move: no standby can lead before it has fetched a snapshot from this server. */
+    if (moves) {
+        daemon->move_journal = "etcd";
+        daemon->force = daemon->restarts = true;
+    }
+    const int rc = serve(daemon);
+
+    if (rc != 0 || !daemon->restarts)
+        return rc;
+    if (moves && !dfs_order_take(daemon->config_file, DFS_ORDER_MOVE))
+        return cannot_open(daemon, DFS_IO, "cannot delete the " DFS_ORDER_MOVE " file beside it");
+    char *program = dfs_program_path(daemon->role->program);
+
+    (void)closefrom(3);
+    (void)execv(program, argv);
+    perror(program);
+    dfs_free(program);
+    return dfs_status_exit_code(DFS_IO);
+}
+
 int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)
 {
     struct daemon *daemon = dfs_alloc_zero(sizeof *daemon);
@@ -920,7 +975,7 @@ int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv)
             (void)fprintf(stderr, "%s\n", error.text);
             rc = dfs_status_exit_code(DFS_BAD_CONFIG);
         } else {
-            rc = serve(daemon);
+            rc = serve_as_ordered(daemon, argv);
         }
         if (rc == 0 && daemon->rehearses)
             (void)printf("%s: configuration is valid%s\n", daemon->config_file,

@@ -1,0 +1,80 @@
+#include "apps/common/daemon/orders.h"
+
+#include "apps/common/os/file.h"
+#include "core/base/mem.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#define CHECK_EVERY_NS 500000000L
+
+struct dfs_orders_timer {
+    int fd;
+    struct dfs_real_watch *watch;
+    void (*check)(void *ctx);
+    void *ctx;
+};
+
+static char *path_of(const char *config_file, const char *order)
+{
+    struct dfs_conf_text path = {0};
+
+    dfs_conf_text_add(&path, "%s%s", config_file, order);
+    return dfs_conf_text_take(&path);
+}
+
+bool dfs_order_exists(const char *config_file, const char *order)
+{
+    char *path = path_of(config_file, order);
+    const bool exists = dfs_file_exists(path);
+
+    dfs_free(path);
+    return exists;
+}
+
+bool dfs_order_take(const char *config_file, const char *order)
+{
+    char *path = path_of(config_file, order);
+    const bool is_taken =
+        dfs_file_exists(path) && (strcmp(order, DFS_ORDER_NEXT) == 0 ? rename(path, config_file) : unlink(path)) == 0;
+
+    dfs_free(path);
+    return is_taken;
+}
+
+static void on_timer(void *ctx)
+{
+    const struct dfs_orders_timer *timer = ctx;
+    uint64_t times;
+
+    if (read(timer->fd, &times, sizeof times) == (ssize_t)sizeof times)
+        timer->check(timer->ctx);
+}
+
+struct dfs_orders_timer *dfs_orders_timer_new(struct dfs_real *real, void (*check)(void *ctx), void *ctx)
+{
+    const struct itimerspec times = {.it_value.tv_nsec = CHECK_EVERY_NS, .it_interval.tv_nsec = CHECK_EVERY_NS};
+    struct dfs_orders_timer *timer = dfs_alloc_zero(sizeof *timer);
+
+    timer->check = check;
+    timer->ctx = ctx;
+    timer->fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+    if (timer->fd >= 0 && timerfd_settime(timer->fd, 0, &times, NULL) == 0)
+        timer->watch = dfs_real_watch(real, timer->fd, on_timer, timer);
+    if (timer->watch != NULL)
+        return timer;
+    dfs_orders_timer_free(timer);
+    return NULL;
+}
+
+void dfs_orders_timer_free(struct dfs_orders_timer *timer)
+{
+    if (timer == NULL)
+        return;
+    dfs_real_unwatch(timer->watch);
+    if (timer->fd >= 0)
+        (void)close(timer->fd);
+    dfs_free(timer);
+}

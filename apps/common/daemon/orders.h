@@ -1,0 +1,27 @@
+/*
+ * orders.h - how the control agent directs the auth and metadata servers of its host.
+ *
+ * An order is a file named after the server's configuration file. It needs no privileges or process IDs, and survives a
+ * crash of either side.
+ */
+#ifndef DFS_APPS_COMMON_ORDERS_H
+#define DFS_APPS_COMMON_ORDERS_H
+
+#include "net_real/real.h"
+
+#define DFS_ORDER_RELOAD ".reload"   /* as SIGHUP */
+#define DFS_ORDER_NEXT ".next"       /* restart with this file as the configuration */
+#define DFS_ORDER_MOVE ".move"       /* once configured for etcd, move the journal there before serving */
+#define DFS_ORDER_REMOVED ".removed" /* stop, and do not start again */
+
+bool dfs_order_exists(const char *config_file, const char *order);
+/* Deletes the order, or for DFS_ORDER_NEXT renames it. false: there is none, or that failed. */
+bool dfs_order_take(const char *config_file, const char *order);
+
+struct dfs_orders_timer;
+
+/* Calls check(ctx) regularly on the loop's thread. NULL: the system refuses a timer. */
+struct dfs_orders_timer *dfs_orders_timer_new(struct dfs_real *real, void (*check)(void *ctx), void *ctx);
+void dfs_orders_timer_free(struct dfs_orders_timer *timer); /* NULL is fine */
+
+#endif
