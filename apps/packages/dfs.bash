@@ -9,7 +9,9 @@ _dfs() {
         COMPREPLY=($(compgen -W "$(dfs "$command" --help 2>/dev/null | grep -o -- '--[a-z-]*' | sort -u)" -- "$word"))
     elif [ "$command" = features ]; then
         COMPREPLY=($(compgen -W enable -- "$word"))
-    elif [[ " ls stat get mkdir rmdir mv ln rm restore versions touch chmod chown set fsck explain " == *" $command "* ]]; then
+    elif [ "$command" = quota ] && [ "$COMP_CWORD" -eq 2 ]; then
+        COMPREPLY=($(compgen -W "list set unset" -- "$word"))
+    elif [[ " du quota ls stat get mkdir rmdir mv ln rm restore versions touch chmod chown set fsck explain " == *" $command "* ]]; then
         _dfs_paths "$word"
     fi
 }

@@ -8,6 +8,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/requests/checks.h"
+#include "core/meta/requests/usage.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/properties.h"
@@ -57,6 +58,18 @@ static void emit_etcd(const struct dfs_meta *meta,
     if (servers->certificate_s != 0)
         emit(ctx, "dfs_meta_etcd_certificate_end_seconds",
              "Expiry time of the etcd client certificate, in Unix seconds.", servers->certificate_s);
+}
+
+/* Without names, because metrics need no login. */
+static void emit_quotas(const struct dfs_meta *meta,
+                        void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    const struct meta_quota_census census = meta_quota_census(meta);
+
+    emit(ctx, "dfs_meta_quotas_nearly_full", "Directory and account quotas that are at least 90% full.",
+         census.nearly_full);
+    emit(ctx, "dfs_meta_quota_fullest_percent", "Usage of the fullest directory or account quota, up to 100.",
+         census.percent);
 }
 
 static void emit_checks(const struct dfs_meta *meta,
@@ -231,6 +244,7 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
     emit_nodes(meta, emit, ctx);
     emit(ctx, "dfs_meta_usable_bytes", "Bytes of file data that can still be stored, allowing for replication.",
          meta_rooms_usable(&meta->nodes->rooms, meta->config.replication));
+    emit_quotas(meta, emit, ctx);
     emit_etcd(meta, emit, ctx);
     emit_checks(meta, emit, ctx);
 }

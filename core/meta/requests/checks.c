@@ -14,6 +14,7 @@
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/put.h"
 #include "core/meta/requests/session.h"
+#include "core/meta/requests/usage.h"
 #include "core/meta/state/layouts.h"
 
 #include <stdarg.h>
@@ -454,6 +455,18 @@ static void check_clients(const struct saying *saying)
             clients->old_mount_user);
 }
 
+/* The text names a directory or an account, so it is only for administrators. */
+static void check_quotas(const struct saying *saying)
+{
+    const struct meta_quota_census census = meta_quota_census(saying->meta);
+
+    if (census.nearly_full == 1)
+        say(saying, META_CHECK_QUOTA_NEARLY_FULL, NULL, "a quota is %u%% full: %s", census.percent, census.fullest);
+    else if (census.nearly_full > 1)
+        say(saying, META_CHECK_QUOTA_NEARLY_FULL, NULL, "%u quotas are at least %d%% full (see dfs quota list): %s",
+            census.nearly_full, META_QUOTA_NEARLY_FULL_PERCENT, census.fullest);
+}
+
 void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
 {
     const struct saying saying = {.meta = meta, .say = say_one, .ctx = ctx, .usual = meta_answers_usual(meta)};
@@ -466,6 +479,7 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     check_shared(&saying);
     check_auth(&saying);
     check_clients(&saying);
+    check_quotas(&saying);
     /* After those: an answer has room for a limited number of checks. */
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);

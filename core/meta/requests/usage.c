@@ -133,6 +133,24 @@ const char *meta_quota_words(const struct dfs_w_quota *quota, bool of_files, cha
     return ret_words;
 }
 
+struct meta_quota_census meta_quota_census(const struct dfs_meta *meta)
+{
+    struct meta_quota_census census = {.nearly_full = 0};
+    struct dfs_w_quota quota;
+    char path[DFS_PATH_BYTES_MAX];
+
+    for (uint64_t after = 0; meta_quota_next(meta, &after, path, &quota);) {
+        const uint32_t used = meta_quota_percent(&quota);
+
+        census.nearly_full += used >= META_QUOTA_NEARLY_FULL_PERCENT;
+        if (used > census.percent) {
+            census.percent = used;
+            (void)meta_quota_words(&quota, percent(quota.bytes, quota.bytes_max) < used, census.fullest);
+        }
+    }
+    return census;
+}
+
 /* The directory itself, or the closest one above. A removed entry is not an error for df. */
 static const struct meta_folder *folder_for_space(const struct meta_namespace *ns, const struct dfs_m_space *body)
 {

@@ -32,6 +32,14 @@ bool meta_quota_is_visible(const struct meta_peer *peer, const struct dfs_w_quot
 #define META_QUOTA_WORDS_BYTES 160
 const char *meta_quota_words(const struct dfs_w_quota *quota, bool of_files, char ret_words[META_QUOTA_WORDS_BYTES]);
 
+struct meta_quota_census {
+    uint32_t nearly_full;
+    uint32_t percent; /* of the fullest one */
+    char fullest[META_QUOTA_WORDS_BYTES];
+};
+
+struct meta_quota_census meta_quota_census(const struct dfs_meta *meta); /* O(quotas + accounts) */
+
 /* "9.5 MB" */
 #define META_SIZE_WORDS_BYTES 16
 const char *meta_size_words(uint64_t bytes, char ret_words[META_SIZE_WORDS_BYTES]);
