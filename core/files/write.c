@@ -181,7 +181,7 @@ static bool is_refused_by_quota(const struct write *write, struct files_dirty *d
     if (files->clock.now >= dirty->refuses_until || write->wanted.is_mapped || files->config.has_writeback_cache ||
         dirty->split_handle != 0)
         return false;
-    if (dirty->edits.has_offsets || !files->config.is_mount)
+    if (dirty->edits.has_offsets || dirty->node->is_scratch || !files->config.is_mount)
         dirty->refuses_until = dfs_time_min(dirty->refuses_until, files->clock.now + REFUSE_NS);
     return true;
 }

@@ -13,6 +13,8 @@
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/trees.h"
 
+#include <string.h>
+
 /* Between two questions for the free room; and when metadata wrote nothing meanwhile, since others may fill its disk. */
 #define LOOK_EVERY_NS DFS_SECONDS
 #define LOOK_IDLE_NS (7 * DFS_SECONDS)
@@ -23,6 +25,16 @@
 /* Checkpoints that are made to free room while the disk is short: the second removes the segments that the first one still needed. */
 #define CHECKPOINTS_WHILE_SHORT 2
 
+/* Each version's record repeats the name of its account, which is in memory only once. */
+static uint64_t account_names_bytes(const struct meta_namespace *ns)
+{
+    uint64_t bytes = 0;
+
+    for (const struct meta_account *at = meta_accounts_from(&ns->accounts, 0); at != NULL; at = meta_account_next(at))
+        bytes += (uint64_t)at->usage.files * strlen(at->name);
+    return bytes;
+}
+
 /* Room for one more checkpoint. Its records take less than nine tenths of the state's memory. */
 static uint64_t room_needed(const struct dfs_meta *meta)
 {
@@ -30,7 +42,7 @@ static uint64_t room_needed(const struct dfs_meta *meta)
                                  meta_trees_bytes(meta->trees) + meta_properties_bytes(meta->properties) +
                                  meta_namespace_bytes(meta->ns);
 
-    return ROOM_LEAST_BYTES + state_bytes / 10 * 9;
+    return ROOM_LEAST_BYTES + state_bytes / 10 * 9 + account_names_bytes(meta->ns);
 }
 
 static void set_short(struct dfs_meta *meta)

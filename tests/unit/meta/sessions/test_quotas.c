@@ -16,7 +16,10 @@ static struct dfs_m_set_quota limit(const char *name, bool is_account, uint64_t 
 
 static void set(struct dfs_m_set_quota message)
 {
-    assert_ok(crig_ask(&r, mount_start(&r, 4, "a:/").conn, DFS_MSG_SET_QUOTA, &message).body->changed.status);
+    const struct fake_mount admin = mount_start(&r, 4, "a:/");
+
+    assert_ok(crig_ask(&r, admin.conn, DFS_MSG_SET_QUOTA, &message).body->changed.status);
+    assert_ok(mount_close_session(&admin, admin.session));
 }
 
 static void each_writer_pays_for_its_own_blocks(void **state)
@@ -34,7 +37,7 @@ static void each_writer_pays_for_its_own_blocks(void **state)
     assert_int_equal(usage_of(&one).files, 0);
     assert_int_equal(usage_of(&one).bytes, MOUNT_BLOCK_BYTES);
     assert_int_equal(usage_of(&two).bytes, MOUNT_BLOCK_BYTES);
-    assert_status(mount_upload(&one, entry, DFS_EDIT_APPEND, 1), DFS_QUOTA_EXCEEDED);
+    assert_status(mount_edit(&one, entry, DFS_EDIT_APPEND), DFS_QUOTA_EXCEEDED);
 }
 
 static void a_spill_counts_only_for_the_bytes_of_its_account(void **state)
