@@ -46,6 +46,7 @@ add_executable(reference-facts EXCLUDE_FROM_ALL reference/facts.c $<TARGET_OBJEC
 target_link_libraries(reference-facts PRIVATE dfs_apps_common)
 set_target_properties(reference-facts PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
+add_subdirectory(control)
 add_subdirectory(lib)
 add_subdirectory(mount)
 

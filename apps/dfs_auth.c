@@ -1,6 +1,7 @@
 /* dfs-auth: the authorization server, and the commands that manage its accounts and keys. */
 #include "apps/common/auth/auth_control.h"
 #include "apps/common/auth/authority.h"
+#include "apps/common/control/local.h"
 #include "apps/common/daemon/daemon.h"
 #include "apps/common/os/file.h"
 #include "apps/common/daemon/line_socket.h"
@@ -267,6 +268,15 @@ static void help(void)
                  "default: \"rw:/\".\n");
 }
 
+static bool is_control_host(const char *config_file)
+{
+    char *directory = dfs_path_beside(config_file, ".");
+    const bool has_peers = control_has_peers(directory);
+
+    dfs_free(directory);
+    return has_peers;
+}
+
 /* Returns -1 to go on, otherwise the exit code. */
 static int check_order(struct order *order, const struct dfs_options *options)
 {
@@ -279,6 +289,10 @@ static int check_order(struct order *order, const struct dfs_options *options)
         order->verb = PROMOTE;
         if (options->arguments_count > 1 || order->scope != NULL || order->life_ns != 0 || order->now)
             return bad_usage(PROMOTE ": accepts only --config");
+        if (is_control_host(order->config))
+            return bad_usage(
+                PROMOTE
+                ": this is a control host; to replace the primary, remove its host with: dfs control remove NAME");
         return -1;
     }
     if (options->arguments_count < 2)

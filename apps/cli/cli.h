@@ -67,6 +67,7 @@ int cli_features(int argc, char **argv);
 int cli_local(int argc, char **argv);
 int cli_ca(int argc, char **argv);
 int cli_cluster(int argc, char **argv);
+int cli_control(int argc, char **argv);
 int cli_node_join(int argc, char **argv);
 int cli_mount(int argc, char **argv);
 int cli_umount(int argc, char **argv);

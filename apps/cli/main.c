@@ -55,6 +55,8 @@ static const struct cli_command commands[] = {
     {"bench", "[--size SIZE] [--files N]", "Measure upload and download speed with temporary files.", cli_bench},
     {"cluster", "init|token|secret|metadata|auth [HOST]",
      "Create a cluster, a join token, an encryption secret or another server.", cli_cluster},
+    {"control", "token|join|list|remove [HOST...]", "Add, list and remove control hosts, for high availability.",
+     cli_control},
     {"ca", "list|renew|issue|revoke|show [NAME]", "Manage server certificates.", cli_ca},
     {"local", "up|down|status [--data N] [--dir DIR]", "Run a complete cluster on this machine.", cli_local},
 };

@@ -17,7 +17,7 @@ if [ "$name" = dfs ]; then
         "$program" "$command" --help | escaped
         printf '.fi\n'
     done
-elif [ "$name" != mount.dfs ]; then
+elif [ "$name" != mount.dfs ] && [ "$name" != dfs-control ]; then
     printf '.SH CONFIGURATION\n.nf\n'
     "$program" --help-config | escaped
     printf '.fi\n'

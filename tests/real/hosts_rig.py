@@ -5,6 +5,7 @@ All hosts share one installed system, over which each has a layer of its own. Th
 
 from __future__ import annotations
 
+import contextlib
 import glob
 import os
 import platform
@@ -15,19 +16,20 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
-from harness import COMMAND_S, Failed, expect
+from harness import COMMAND_S, Failed, expect, wait_until
 
 RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")  # the packages need the libraries of this one
 
 # Takes the place of systemd, which cannot run here: starts what ExecStart says, as the user of the unit, and waits until the daemon says READY=1 (Type=notify).
 SYSTEMCTL = r"""#!/bin/sh
-start() { # LOG COMMAND
+start() { # LOG COMMAND PIDFILE
     perl -MSocket -e '
-        my ($log, $command) = @ARGV;
+        my ($log, $command, $pidfile) = @ARGV;
         my $path = "/run/notify-$$";
         my $socket;
         socket($socket, AF_UNIX, SOCK_DGRAM, 0) && bind($socket, pack_sockaddr_un($path)) && chmod(0777, $path) or die "$path: $!";
         if (!fork) {
+            open my $pid, ">", $pidfile; print $pid $$; close $pid;
             $ENV{NOTIFY_SOCKET} = $path;
             open STDIN, "<", "/dev/null"; open STDOUT, ">>", $log; open STDERR, ">&", \*STDOUT;
             exec "setsid", "setpriv", "--reuid", "dfs", "--regid", "dfs", "--init-groups", "sh", "-c", "exec $command";
@@ -36,17 +38,20 @@ start() { # LOG COMMAND
 " };
         my $news = "";
         recv($socket, $news, 4096, 0) until $news =~ /^READY=1/m;
-        unlink $path;' "$1" "$2"
+        unlink $path;' "$@"
 }
 verb=$1; shift; [ "$1" = --now ] && shift
-here="--ns $$ --nslist net" # the process table is that of the whole machine
+runs() { [ -n "$pid" ] && [ "$(readlink /proc/$pid/ns/net)" = "$(readlink /proc/$$/ns/net)" ]; }
 for unit; do
     file=/usr/lib/systemd/system/$(echo "$unit" | sed 's/@.*/@/').service
     command=$(sed -n 's/^ExecStart=//p' "$file" | sed "s/%i/${unit#*@}/")
+    pid=$(cat "/run/$unit.pid" 2>/dev/null)
     case $verb in
-    enable|start) start "/var/log/$unit.log" "$command" || exit 1 ;;
-    reload) pkill $here -HUP -xf "$command" ;;
-    stop) pkill $here -TERM -xf "$command"; while pgrep $here -xf "$command" >/dev/null; do sleep 0.1; done ;;
+    enable|start)
+        "$0" start $(sed -n 's/^Wants=.* \(dfs-.*\)\.service/\1/p' "$file") || exit 1
+        runs || start "/var/log/$unit.log" "$command" "/run/$unit.pid" || exit 1 ;;
+    reload) runs && kill -HUP "$pid" ;;
+    stop) runs && kill "$pid"; while runs; do sleep 0.1; done ;;
     esac
 done
 """
@@ -101,11 +106,29 @@ class Host:
         with open(os.path.join(self.root, "var/log", unit + ".log"), encoding="utf-8", errors="replace") as file:
             return file.read()
 
+    def pids(self) -> list[int]:
+        listed = subprocess.run(["ip", "netns", "pids", self.space], capture_output=True, text=True, check=False)
+        return sorted(map(int, listed.stdout.split()))
+
+    def signal(self, number: int) -> bool:
+        """Signals each process of this host. Returns whether there was one."""
+        pids = self.pids()
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+        return bool(pids)
+
+    def kill(self) -> None:
+        """Repeats, because a shell may start something while the others are killed."""
+        wait_until(lambda: not self.signal(signal.SIGKILL), 10, f"the processes of {self.name} end")
+
+    def plug(self, is_connected: bool) -> None:
+        """The switch drops its packets silently."""
+        master = ("master", "switch") if is_connected else ("nomaster",)
+        sh("ip", "-n", self.site.switch, "link", "set", f"port{self.number}", *master)
+
     def close(self) -> None:
-        for _ in range(3):  # a shell may start something while the others are killed
-            pids = subprocess.run(["ip", "netns", "pids", self.space], capture_output=True, text=True, check=False).stdout.split()
-            for pid in pids:
-                os.kill(int(pid), signal.SIGKILL)
+        self.kill()
         subprocess.run(["ip", "netns", "delete", self.space], stderr=subprocess.DEVNULL, check=False)
         subprocess.run(["umount", "--recursive", "--lazy", self.root], stderr=subprocess.DEVNULL, check=False)
 
@@ -113,7 +136,9 @@ class Host:
 class Site:
     """A switch, and hosts that are made when somebody asks for them by name."""
 
-    def __init__(self, packages: str) -> None:
+    def __init__(self, packages: str, with_etcd: bool = False) -> None:
+        """`with_etcd`: the hosts also get etcd and the mount."""
+        self.with_etcd = with_etcd
         self.top = tempfile.mkdtemp(prefix="dfs-hosts-")
         os.chmod(self.top, 0o755)
         self.tag = "dfs" + self.top[-4:].replace("_", "x")
@@ -137,8 +162,11 @@ class Site:
         """A Debian with nothing but apt, and in it the packages, by the command of the page."""
         debs = sorted(glob.glob(os.path.join(self.packages, "dfs-server_*.deb")) + glob.glob(os.path.join(self.packages, "dfs-client_*.deb")))
         expect(len(debs) == 2, f"{self.packages} has the packages dfs-server and dfs-client")
-        copies = [f"--customize-hook=copy-in {deb} /root" for deb in debs]
         command = next(line for host, line in page_commands() if host == "every")
+        if self.with_etcd:
+            debs += glob.glob(os.path.join(self.packages, "dfs-mount_*.deb"))
+            command += " ./dfs-mount_*.deb etcd-server"
+        copies = [f"--customize-hook=copy-in {deb} /root" for deb in debs]
         sh("mmdebstrap", "--quiet", "--variant=apt", "--include=procps", *copies,
            f"--customize-hook=chroot \"$1\" sh -c 'cd /root && DEBIAN_FRONTEND=noninteractive {command} -y'", RELEASE, self.system)
         with open(os.path.join(self.system, "usr/local/bin/systemctl"), "w", encoding="utf-8") as file:
@@ -164,13 +192,19 @@ class Site:
                 file.write("127.0.0.1 localhost\n" + "".join(f"{other.address} {other.name}\n" for other in self.hosts.values()))
 
 
+def page_lines(page: str, heading: str) -> list[str]:
+    """The first block of shell commands under a heading of the manual."""
+    top = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+    with open(os.path.join(top, "docs", page), encoding="utf-8") as file:
+        text = file.read().partition(f"# {heading}\n")[2].partition("```sh\n")[2].partition("```")[0]
+    expect(text, f"{page} has commands under {heading!r}")
+    return list(filter(None, text.splitlines()))
+
+
 def page_commands() -> Iterator[tuple[str, str]]:
     """The setup commands in docs/deploy.md, each with the host that runs it: every, first, data or client."""
-    top = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-    with open(os.path.join(top, "docs/deploy.md"), encoding="utf-8") as file:
-        text = file.read().partition("\n## Set up a cluster\n")[2].partition("```sh\n")[2].partition("```")[0]
     host = ""
-    for line in filter(None, text.splitlines()):
+    for line in page_lines("deploy.md", "Set up a cluster"):
         found = re.match(r"# on (?:the |each |a )?(every|first|data|client)", line)
         if found:
             host = found[1]

@@ -2,6 +2,8 @@
 
 #include "apps/cli/setup/cluster_files.h"
 #include "apps/cli/setup/join_token.h"
+#include "apps/common/auth/stored_rank.h"
+#include "apps/common/control/local.h"
 #include "apps/common/os/file.h"
 
 #include <errno.h>
@@ -9,13 +11,22 @@
 #include <string.h>
 #include <sys/stat.h>
 
+static bool is_secondary(const char *config_dir)
+{
+    struct dfs_daemon_config config;
+    struct dfs_conf_error error;
+
+    return dfs_config_read(control_path(config_dir, "auth.json").text, DFS_ROLE_AUTH, &config, &error) == DFS_OK &&
+           dfs_stored_rank(&config).place != DFS_AUTH_FIRST;
+}
+
 static enum dfs_status make_all(struct cluster_files *files, const char *first, const char *address,
                                 struct dfs_why *ret_why)
 {
     enum dfs_status status = cluster_files_read(files, ret_why);
     char listen[32];
 
-    if (status == DFS_OK && json_object_get(files->config, "follow") != NULL) {
+    if (status == DFS_OK && is_secondary(files->config_dir)) {
         dfs_why_set(ret_why,
                     "this host's auth server is a secondary; run this command on the host of the primary auth server");
         status = DFS_BAD_CONFIG;

@@ -1,7 +1,8 @@
 #include "apps/cli/setup/cluster_secret.h"
 
 #include "apps/cli/setup/making.h"
-#include "apps/common/daemon/config.h"
+#include "apps/common/control/local.h"
+#include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
 #include "core/base/mem.h"
@@ -76,6 +77,29 @@ static enum dfs_status check_lost(const char *file, const struct dfs_data_secret
     return DFS_BAD_CONFIG;
 }
 
+/* Two hosts could give different secrets the same number. */
+static enum dfs_status check_primary(const char *config_dir, struct dfs_why *ret_why)
+{
+    json_t *own = control_read_json(config_dir, CONTROL_HOST_FILE);
+    struct control_hosts hosts;
+
+    control_cached_hosts(config_dir, &hosts);
+    const int primary = control_find_flag(&hosts, DFS_HOST_PRIMARY);
+    const bool is_elsewhere = primary >= 0 && primary != control_find_name(&hosts, control_text(own, "name"));
+
+    json_decref(own);
+    if (is_elsewhere)
+        dfs_why_set(ret_why, "run this command on %s, the host of the primary auth server", hosts.at[primary].name);
+    return is_elsewhere ? DFS_REFUSED : DFS_OK;
+}
+
+static const char *next_step(const char *config_dir)
+{
+    if (control_has_external_etcd(config_dir))
+        return "Next: copy the file to the other metadata servers, and reload dfs-meta there.\n";
+    return control_has_peers(config_dir) ? "The other control hosts fetch it automatically.\n" : "";
+}
+
 /* *number: the secret to declare lost; 0: a new one is generated, and its number is returned. */
 static enum dfs_status add(const char *config_dir, struct dfs_daemon_config *config, uint32_t *number,
                            struct dfs_why *ret_why)
@@ -92,6 +116,8 @@ static enum dfs_status add(const char *config_dir, struct dfs_daemon_config *con
         return status;
     }
     status = dfs_become_owner(config->root_secret, config->key, ret_why);
+    if (status == DFS_OK && !is_lost)
+        status = check_primary(config_dir, ret_why);
     if (status == DFS_OK)
         status = dfs_data_secrets_read(config->data_secrets, &secrets, ret_why);
     if (status != DFS_OK)
@@ -99,7 +125,12 @@ static enum dfs_status add(const char *config_dir, struct dfs_daemon_config *con
     status = is_lost ? check_lost(config->data_secrets, &secrets, *number, ret_why)
                      : choose_number(config->data_secrets, &secrets, number, ret_why);
     dfs_wipe(&secrets, sizeof secrets);
-    return status == DFS_OK ? add_line(config->data_secrets, *number, is_lost, ret_why) : status;
+    if (status == DFS_OK)
+        status = add_line(config->data_secrets, *number, is_lost, ret_why);
+    if (status == DFS_OK && !is_lost &&
+        control_write_text(config_dir, "meta.json" DFS_ORDER_RELOAD, "", ret_why) != DFS_OK)
+        (void)fprintf(stderr, "dfs: warning: %s; reload dfs-meta yourself\n", ret_why->text);
+    return status;
 }
 
 static void print_lost(const char *file, uint32_t number)
@@ -133,10 +164,9 @@ int cluster_secret(const struct cli_options *cli, const char *config_dir, const 
         (void)printf(
             "%s now contains the new data secret %u. Back up this file: "
             "encrypted files cannot be read without it.\n\n"
-            "Next: copy the file to any other metadata servers. Then restart dfs-meta on one server "
-            "at a time, the leader last.\n"
+            "%s"
             "New files will use the new secret. Existing files still need the old secrets, so keep all lines.\n",
-            config->data_secrets, number);
+            config->data_secrets, number, next_step(config_dir));
     dfs_free(config);
     return status == DFS_OK ? 0 : cli_fail("cluster secret", status, why.text);
 }

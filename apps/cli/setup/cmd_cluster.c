@@ -5,6 +5,7 @@
 #include "apps/cli/setup/cluster_secret.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/cli/setup/service.h"
+#include "apps/common/control/local.h"
 #include "apps/common/os/file.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -401,6 +402,9 @@ int cli_cluster(int argc, char **argv)
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {
         if (cli.options.arguments_count != 2 || plan.given[CLUSTER_OUT] == NULL)
             return cli_bad_usage(&cli, "%s: requires the argument HOST and the option --out DIR", verb);
+        if (control_has_peers(plan.config_dir))
+            return cli_bad_usage(&cli, "%s: this cluster has control hosts; add one with: dfs control token NAME",
+                                 verb);
         if (verb[0] == 'a') {
             rc = check_plan(&plan);
             return rc >= 0 ? rc

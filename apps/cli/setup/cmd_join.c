@@ -3,6 +3,7 @@
 #include "apps/cli/setup/join_token.h"
 #include "apps/cli/setup/service.h"
 #include "apps/common/auth/ask_auth.h"
+#include "apps/common/control/local.h"
 #include "apps/common/os/file.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -304,6 +305,9 @@ static int take(struct join *join)
         return cli_bad_usage(cli, "missing option --disk (the directory in which to store blocks)");
     if (join_token_parse(join->given[JOIN_TOKEN], &join->token, &why) != DFS_OK)
         return cli_bad_usage(cli, "--token: %s", why.text);
+    if (strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) == 0)
+        return cli_bad_usage(
+            cli, "--token: this token is for a control host; create one for data servers with: dfs cluster token");
     if (cluster_addresses(cluster, 0, join->auth, &why) != DFS_OK ||
         cluster_addresses(cluster, 1, join->metadata, &why) != DFS_OK)
         return cli_bad_usage(cli, "\"%s\": %s", dfs_quote_text(cluster).text, why.text);
@@ -314,7 +318,7 @@ static int take(struct join *join)
     join->disk = dfs_path_absolute(join->given[JOIN_DISK]);
     join->name = dfs_path_base(join->given[JOIN_NAME] != NULL ? join->given[JOIN_NAME] : join->disk);
     if (join->name[0] == '\0' || strcmp(join->name, "auth") == 0 || strcmp(join->name, "meta") == 0 ||
-        strcmp(join->name, "ca") == 0 ||
+        strcmp(join->name, "ca") == 0 || strcmp(join->name, "restored") == 0 ||
         (join->given[JOIN_NAME] != NULL && strchr(join->given[JOIN_NAME], '/') != NULL))
         return cli_bad_usage(cli, "invalid data server name \"%s\"; use another --name",
                              dfs_quote_text(join->name).text);

@@ -1,0 +1,19 @@
+/* control_join.h - dfs control join: redeems a control token, and sets this host up. */
+#ifndef DFS_APPS_CLI_CONTROL_JOIN_H
+#define DFS_APPS_CLI_CONTROL_JOIN_H
+
+#include "apps/cli/cli.h"
+
+struct control_join_options {
+    const char *host; /* that created the token */
+    const char *token;
+    const char *address; /* NULL: the local address of the connection */
+    const char *config_dir;
+    const char *data_dir;
+    bool is_witness;
+};
+
+/* Returns the exit code. */
+int control_join(const struct cli_options *cli, const struct control_join_options *options);
+
+#endif

@@ -1,0 +1,261 @@
+#include "apps/common/control/call.h"
+
+#include "core/wire/link.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct call {
+    const struct control_route *route;
+    uint32_t number;
+    const void *body;
+    json_t **ret_json;               /* for CONTROL */
+    struct control_hosts *ret_hosts; /* for HOSTS */
+    struct dfs_why *why;
+
+    struct dfs_real *real;
+    struct dfs_env env;
+    struct dfs_links links;
+    struct dfs_link link;
+    uint32_t request;
+    dfs_time_ns deadline;
+    bool is_done;
+    enum dfs_status status;
+};
+
+static void finish(struct call *call, enum dfs_status status, struct dfs_text words)
+{
+    if (words.count == 0)
+        words = dfs_text_of(dfs_status_words(status));
+    if (status != DFS_OK)
+        dfs_why_set(call->why, "%.*s", (int)words.count, words.at);
+    call->status = status;
+    call->is_done = true;
+    dfs_link_close(&call->link);
+    dfs_real_stop(call->real);
+}
+
+static void fail(struct call *call, enum dfs_status status, const char *reason)
+{
+    char address[DFS_ADDRESS_TEXT_BYTES];
+    struct dfs_why why;
+
+    dfs_address_print(&call->route->to, address);
+    dfs_why_set(&why, "%s at %s: %s", call->number == DFS_MSG_CONTROL ? "dfs-control" : "dfs-meta", address, reason);
+    finish(call, status, dfs_text_of(why.text));
+}
+
+static void start(struct call *call, dfs_time_ns now)
+{
+    const bool is_agent = call->number == DFS_MSG_CONTROL;
+    const struct dfs_m_hello hello = {
+        .is_extended = true, .least = DFS_PROTOCOL_6, .most = DFS_PROTOCOL_6, .token = dfs_text_of("")};
+    struct dfs_id operation;
+    struct dfs_m_set_hosts change;
+    const void *body = call->body;
+
+    call->deadline = dfs_time_add(now, call->route->timeout_ns);
+    dfs_link_connect(&call->link, &call->env, NULL, &call->links, &call->route->to,
+                     is_agent ? DFS_ROLE_AUTH : DFS_ROLE_META, call->route->node, call);
+    if (!is_agent)
+        dfs_link_send(&call->link, dfs_link_request(&call->link), DFS_MSG_HELLO, &hello);
+    if (call->number == DFS_MSG_SET_HOSTS) {
+        call->env.rng->random(call->env.ctx, DFS_RNG_ID, operation.bytes, sizeof operation.bytes);
+        change = *(const struct dfs_m_set_hosts *)body;
+        change.operation = operation;
+        body = &change;
+    }
+    call->request = dfs_link_request(&call->link);
+    dfs_link_send(&call->link, call->request, call->number, body);
+}
+
+static void on_message(struct call *call, const struct dfs_incoming *in)
+{
+    const union dfs_any_message *m = in->body;
+    const struct dfs_text none = dfs_text_of("");
+
+    if (in->number == DFS_MSG_STATUS && m->status.status != DFS_OK) {
+        finish(call, (enum dfs_status)m->status.status, m->status.words);
+    } else if (in->request != call->request) {
+        return; /* the welcome, or a cluster map */
+    } else if (in->number == DFS_MSG_CONTROL_DONE && call->ret_json != NULL) {
+        *call->ret_json = json_loadb(m->control_done.json.at, m->control_done.json.count, 0, NULL);
+        finish(call, *call->ret_json != NULL ? DFS_OK : DFS_BAD_REQUEST, none);
+    } else if (in->number == DFS_MSG_HOSTS_DONE && call->ret_hosts != NULL) {
+        control_hosts_from_wire(&m->hosts_done, call->ret_hosts);
+        finish(call, DFS_OK, none);
+    } else if (in->number == DFS_MSG_CHANGED && call->number == DFS_MSG_SET_HOSTS) {
+        finish(call, (enum dfs_status)m->changed.status, m->changed.words);
+    } else if (in->number == DFS_MSG_STATUS && call->number == DFS_MSG_HAND_OVER) {
+        finish(call, DFS_OK, none);
+    } else {
+        fail(call, DFS_BAD_REQUEST, "unexpected response");
+    }
+}
+
+static void on_recv(struct call *call)
+{
+    struct dfs_incoming in;
+    enum dfs_status status;
+
+    while (!call->is_done && (status = dfs_link_take(&call->link, &in)) != DFS_UNAVAILABLE) {
+        if (status == DFS_OK)
+            on_message(call, &in);
+        else
+            fail(call, status, "invalid response");
+    }
+}
+
+static dfs_time_ns step(void *machine, const struct dfs_event *event)
+{
+    struct call *call = machine;
+
+    if (call->is_done)
+        return DFS_NEVER;
+    if (event->kind == DFS_EV_START) {
+        start(call, event->mono);
+    } else if (event->kind == DFS_EV_OPEN) {
+        dfs_link_opened(&call->link, event->net.peer);
+    } else if (event->kind == DFS_EV_RECV) {
+        on_recv(call);
+    } else if (event->kind == DFS_EV_CLOSED) {
+        dfs_link_closed(&call->link);
+        fail(call, DFS_UNREACHABLE,
+             event->net.status != DFS_OK && event->net.words != NULL ? event->net.words : "connection closed");
+    } else if (event->mono >= call->deadline) {
+        fail(call, DFS_TIMEOUT, "no response");
+    }
+    dfs_links_resume_due(&call->links);
+    return call->is_done ? DFS_NEVER : call->deadline;
+}
+
+static enum dfs_status run(struct call *call)
+{
+    char words[DFS_WORDS_BYTES_MAX] = "";
+    struct dfs_real_config config;
+
+    dfs_real_config_init(&config);
+    config.role = DFS_ROLE_CLIENT;
+    config.ca = call->route->ca;
+    config.certificate = call->route->certificate;
+    config.key = call->route->key;
+    config.disk_threads = 1;
+    call->status = dfs_real_new(&config, words, &call->real);
+    if (call->status != DFS_OK) {
+        dfs_why_set(call->why, "%s", words);
+        return call->status;
+    }
+    call->env = dfs_real_env(call->real);
+    dfs_links_init(&call->links);
+    dfs_real_run(call->real, step, call);
+    dfs_links_close(&call->links);
+    dfs_real_free(call->real);
+    return call->status;
+}
+
+/* Where this host reaches one of its own listeners. */
+static struct dfs_addr own_address(struct dfs_addr listen)
+{
+    static const uint8_t any_v6[16];
+    static const uint8_t any_v4[16] = {[10] = 0xff, [11] = 0xff};
+
+    if (memcmp(listen.ip, any_v4, sizeof any_v4) != 0 && memcmp(listen.ip, any_v6, sizeof any_v6) != 0)
+        return listen;
+    return (struct dfs_addr){.ip = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}, .port = listen.port};
+}
+
+struct control_route control_route_to(const struct control_local *local, const struct control_host *host)
+{
+    const struct control_host own = control_local_entry(local, own_address(local->auth_listen));
+
+    return (struct control_route){.ca.path = local->ca.text,
+                                  .certificate.path = local->certificate.text,
+                                  .key.path = local->key.text,
+                                  .to = control_address(host != NULL ? host : &own, CONTROL_PORT_AGENT),
+                                  .node = host != NULL ? &host->auth_node : &local->auth.node,
+                                  .timeout_ns = host != NULL ? CONTROL_CALL_NS : CONTROL_COMMAND_NS};
+}
+
+enum dfs_status control_ask(const struct control_route *route, json_t *take_request, json_t **ret_reply,
+                            struct dfs_why *ret_why)
+{
+    char *text = json_dumps(take_request, JSON_COMPACT);
+    const struct dfs_m_control message = {.user = dfs_text_of(route->token != NULL ? route->token : ""),
+                                          .secret = dfs_text_of(route->token != NULL ? route->secret : ""),
+                                          .json = dfs_text_of(text != NULL ? text : "{}")};
+    struct call call = {
+        .route = route, .number = DFS_MSG_CONTROL, .body = &message, .ret_json = ret_reply, .why = ret_why};
+    const enum dfs_status status = run(&call);
+
+    free(text);
+    json_decref(take_request);
+    return status;
+}
+
+/* Calls the metadata server of a host; -1: this host's. */
+static enum dfs_status call_meta(const struct control_local *local, const struct control_hosts *hosts, int host,
+                                 struct call call)
+{
+    const struct dfs_id node = host >= 0 ? hosts->at[host].meta_node : local->node;
+    struct control_route route = control_route_to(local, NULL);
+
+    route.to = host < 0 || dfs_id_equal(&node, &local->node) ? own_address(local->meta_listen) : hosts->at[host].meta;
+    route.node = &node;
+    route.timeout_ns = CONTROL_CALL_NS;
+    call.route = &route;
+    return run(&call);
+}
+
+enum dfs_status control_fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
+                                    struct dfs_why *ret_why)
+{
+    static const struct dfs_m_hosts message;
+    struct dfs_why why;
+    struct call call = {.number = DFS_MSG_HOSTS, .body = &message, .ret_hosts = hosts, .why = &why};
+    const int last = control_find_node(hosts, &hosts->leader);
+
+    if (call_meta(local, hosts, last, call) == DFS_OK)
+        return DFS_OK;
+    call.why = NULL;
+    for (int i = 0; i < hosts->count; i++)
+        if (i != last && !control_is(&hosts->at[i], DFS_HOST_WITNESS) && call_meta(local, hosts, i, call) == DFS_OK)
+            return DFS_OK;
+    dfs_why_set(ret_why, "no metadata leader responds (%s)", why.text);
+    return DFS_UNAVAILABLE;
+}
+
+enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,
+                                    struct dfs_why *ret_why)
+{
+    struct dfs_w_host list[DFS_METADATA_MAX];
+    const struct dfs_m_set_hosts message = {
+        .revision = hosts->revision, .flags = hosts->flags, .hosts = list, .hosts_count = (uint32_t)hosts->count};
+
+    for (int i = 0; i < hosts->count; i++) {
+        const struct control_host *host = &hosts->at[i];
+
+        list[i] = (struct dfs_w_host){.name = dfs_text_of(host->name),
+                                      .flags = host->flags,
+                                      .meta_node = host->meta_node,
+                                      .meta = host->meta,
+                                      .auth_node = host->auth_node,
+                                      .auth = host->auth,
+                                      .etcd = host->etcd,
+                                      .etcd_member = host->member};
+    }
+    const enum dfs_status status =
+        call_meta(local, hosts, control_find_node(hosts, &hosts->leader),
+                  (struct call){.number = DFS_MSG_SET_HOSTS, .body = &message, .why = ret_why});
+
+    hosts->revision += status == DFS_OK;
+    return status;
+}
+
+enum dfs_status control_hand_over(const struct control_local *local, const struct control_hosts *hosts, int to,
+                                  struct dfs_why *ret_why)
+{
+    const struct dfs_m_hand_over message = {.node = hosts->at[to].meta_node};
+
+    return call_meta(local, hosts, control_find_node(hosts, &hosts->leader),
+                     (struct call){.number = DFS_MSG_HAND_OVER, .body = &message, .why = ret_why});
+}

@@ -1,0 +1,39 @@
+/* call.h - blocking requests to a control agent or to the metadata leader, each on a connection of its own. */
+#ifndef DFS_APPS_COMMON_CONTROL_CALL_H
+#define DFS_APPS_COMMON_CONTROL_CALL_H
+
+#include "apps/common/control/local.h"
+#include "net_real/real.h"
+
+/* An agent's own requests give up soon, because it repeats them. A command's request may cause several of those. */
+#define CONTROL_CALL_NS (2 * DFS_SECONDS)
+#define CONTROL_COMMAND_NS (60 * DFS_SECONDS)
+
+struct control_route {
+    struct dfs_real_pem ca;
+    struct dfs_real_pem certificate;
+    struct dfs_real_pem key;
+    struct dfs_addr to;
+    const struct dfs_id *node; /* the server's identity; NULL: any with the right role */
+    dfs_duration_ns timeout_ns;
+    const char *token; /* NULL: the certificate authorizes the request */
+    const char *secret;
+};
+
+/* To the agent of `host`, or with NULL to this host's. The result points into both arguments. */
+struct control_route control_route_to(const struct control_local *local, const struct control_host *host);
+
+/* After OK, the caller releases *ret_reply. UNREACHABLE, TIMEOUT: the outcome is unknown. */
+enum dfs_status control_ask(const struct control_route *route, json_t *take_request, json_t **ret_reply,
+                            struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Looks for the leader among `hosts`, and replaces them with its list. */
+enum dfs_status control_fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
+                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched. */
+enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,
+                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_hand_over(const struct control_local *local, const struct control_hosts *hosts, int to,
+                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+#endif

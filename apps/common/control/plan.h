@@ -1,0 +1,61 @@
+/*
+ * plan.h - the control agent's decisions, as pure functions of what it observes.
+ *
+ * Each step changes one thing, and no decision depends on an earlier one. So an agent may crash, or another host may
+ * take over, between any two steps.
+ */
+#ifndef DFS_APPS_COMMON_CONTROL_PLAN_H
+#define DFS_APPS_COMMON_CONTROL_PLAN_H
+
+#include "apps/common/control/hosts.h"
+
+struct control_member {
+    uint64_t id; /* 0: this host has no member */
+    bool is_learner;
+    bool is_healthy; /* it responds, and has a leader */
+    bool is_leader;
+    uint64_t size_bytes;
+    uint64_t used_bytes;
+};
+
+struct control_members {
+    bool is_known;                              /* etcd's leader has listed them */
+    struct control_member at[DFS_METADATA_MAX]; /* in the order of the hosts */
+    uint64_t stray_learner;                     /* belongs to no host; 0: none */
+};
+
+enum control_action {
+    CONTROL_REST,
+    CONTROL_WAIT,
+    CONTROL_HAND_OVER, /* away from the host */
+    CONTROL_LEAD_ETCD, /* the host becomes etcd's leader */
+    CONTROL_REMOVE_MEMBER,
+    CONTROL_REMOVE_STRAY,
+    CONTROL_DROP_HOST,
+    CONTROL_ADD_LEARNER,
+    CONTROL_RECORD_MEMBER,
+    CONTROL_PROMOTE_LEARNER,
+    CONTROL_COMMIT,
+    CONTROL_MOVE_JOURNAL,
+    CONTROL_RECORD_MOVE,
+    CONTROL_DEFRAGMENT
+};
+
+struct control_step {
+    enum control_action action;
+    int host; /* 0 if the action concerns none */
+};
+
+/* The next step of the agent on the metadata leader's host. */
+struct control_step control_plan(const struct control_hosts *hosts, const struct control_members *members);
+
+/* Why this host must not be removed now; NULL: it may. */
+const char *control_removal_obstacle(const struct control_hosts *hosts, const struct control_members *members,
+                                     int host);
+
+/* LOST: the member has voted and lost its data, so it must never run again. */
+enum control_etcd_mode { CONTROL_ETCD_OFF, CONTROL_ETCD_NEW, CONTROL_ETCD_EXISTING, CONTROL_ETCD_LOST };
+
+enum control_etcd_mode control_etcd_mode(const struct control_hosts *hosts, int host, bool has_data);
+
+#endif

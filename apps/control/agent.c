@@ -1,0 +1,285 @@
+#include "apps/control/agent.h"
+
+#include "apps/common/auth/stored_rank.h"
+#include "apps/common/control/call.h"
+#include "apps/common/daemon/orders.h"
+#include "apps/control/certificates.h"
+#include "apps/control/coordinator.h"
+#include "apps/control/data_secrets.h"
+#include "apps/control/etcd_admin.h"
+#include "apps/control/etcd_process.h"
+#include "apps/control/listener.h"
+#include "apps/control/restored.h"
+#include "apps/control/servers.h"
+#include "core/base/mem.h"
+
+#define NEXT_STEP_MS 50
+#define BUSY_MS 500
+#define QUIET_MS 3000
+/* Rounds are frequent for so long after a change of the list. */
+#define BUSY_NS (10 * DFS_SECONDS)
+#define PEERS_EVERY_NS (5 * DFS_SECONDS)
+#define RENEW_EVERY_NS (3600 * DFS_SECONDS)
+/* Most failures are part of a normal change: etcd, for example, accepts a new member only every five seconds. */
+#define WARN_AFTER_NS (10 * DFS_SECONDS)
+#define WARN_EVERY_NS (60 * DFS_SECONDS)
+
+enum task { START, LIST, PEERS, CERTIFICATE, ETCD, JOIN, AUTH, META, PLAN, TASKS };
+
+struct agent {
+    const char *directory;
+    bool is_active; /* this is a control host, and `local` describes it */
+    struct control_local local;
+    struct listener *listener;
+    struct etcd_process etcd;
+    struct control_hosts hosts;
+    int own; /* this host in `hosts`, or -1 */
+    bool is_removed;
+    dfs_time_ns busy_until;
+    dfs_time_ns peers_at;
+    dfs_time_ns renew_at;
+    dfs_time_ns warn_at[TASKS]; /* 0: the task succeeded last time */
+    struct dfs_why why;
+};
+
+/* Logs a task that keeps failing. Returns whether it has succeeded. */
+static bool report(struct agent *agent, enum task task, enum dfs_status status)
+{
+    static const char *const names[TASKS] = {"start", "hosts", "peers",    "certificate", "etcd",
+                                             "join",  "auth",  "metadata", "step"};
+    const dfs_time_ns now = dfs_real_mono();
+
+    if (status == DFS_OK) {
+        agent->warn_at[task] = 0;
+    } else if (agent->warn_at[task] == 0) {
+        agent->warn_at[task] = dfs_time_add(now, WARN_AFTER_NS);
+    } else if (now >= agent->warn_at[task]) {
+        agent->warn_at[task] = dfs_time_add(now, WARN_EVERY_NS);
+        dfs_log(DFS_LOG_WARNING, names[task], "%s (retrying)", agent->why.text);
+    }
+    return status == DFS_OK;
+}
+
+static enum dfs_status reload_meta(struct agent *agent)
+{
+    return agent->local.is_witness
+               ? DFS_OK
+               : control_write_text(agent->directory, "meta.json" DFS_ORDER_RELOAD, "", &agent->why);
+}
+
+static enum dfs_status activate(struct agent *agent)
+{
+    enum dfs_status status = control_local_read(agent->directory, &agent->local, &agent->why);
+
+    if (status == DFS_OK)
+        status = etcd_admin_load(&agent->why);
+    /* The previous agent may have crashed just after it wrote a secret or a certificate. */
+    if (status == DFS_OK)
+        status = reload_meta(agent);
+    if (status == DFS_OK && !agent->local.is_witness)
+        status = listener_open(&agent->local, &agent->listener, &agent->why);
+    if (status != DFS_OK)
+        return status;
+    control_cached_hosts(agent->directory, &agent->hosts);
+    agent->own = control_find_node(&agent->hosts, &agent->local.node);
+    agent->is_active = true;
+    agent->is_removed = false;
+    agent->busy_until = dfs_time_add(dfs_real_mono(), BUSY_NS);
+    dfs_log(DFS_LOG_INFO, "active", "this is the %s %s", agent->local.is_witness ? "witness" : "control host",
+            agent->local.name);
+    return DFS_OK;
+}
+
+static void deactivate(struct agent *agent)
+{
+    etcd_process_stop(&agent->etcd);
+    listener_close(agent->listener);
+    agent->listener = NULL;
+    agent->is_active = false;
+}
+
+/* Learning the list ------------------------------------------------------------------------------------------------ */
+
+static enum dfs_status adopt(struct agent *agent, const struct control_hosts *hosts)
+{
+    if (hosts->revision != agent->hosts.revision)
+        agent->busy_until = dfs_time_add(dfs_real_mono(), BUSY_NS);
+    agent->hosts = *hosts;
+    agent->own = control_find_node(hosts, &agent->local.node);
+    return control_write_json(agent->directory, CONTROL_HOSTS_FILE, control_hosts_to_json(hosts), &agent->why);
+}
+
+/* Older metadata was restored, but the hosts are still there. Each call advances the revision, until it has caught up. */
+static enum dfs_status reinstate(struct agent *agent, const struct control_hosts *older)
+{
+    struct control_hosts known = agent->hosts;
+
+    known.revision = older->revision;
+    known.leader = older->leader;
+    agent->busy_until = dfs_time_add(dfs_real_mono(), BUSY_NS);
+    dfs_why_set(&agent->why, "the metadata has an outdated list of control hosts");
+    if (dfs_id_equal(&older->leader, &agent->local.node) &&
+        control_store_hosts(&agent->local, &known, &agent->why) == DFS_OK)
+        dfs_log(DFS_LOG_INFO, "hosts", "replaced an outdated list of control hosts");
+    return DFS_OLDER_JOURNAL;
+}
+
+static enum dfs_status ask_leader(struct agent *agent)
+{
+    struct control_hosts hosts = agent->hosts;
+    const enum dfs_status status = control_fetch_hosts(&agent->local, &hosts, &agent->why);
+
+    if (status != DFS_OK)
+        return status;
+    return hosts.revision < agent->hosts.revision ? reinstate(agent, &hosts) : adopt(agent, &hosts);
+}
+
+static enum dfs_status ask_peer(struct agent *agent, const struct control_host *peer)
+{
+    const struct control_route route = control_route_to(&agent->local, peer);
+    struct control_hosts hosts;
+    json_t *reply = NULL;
+    uint32_t highest = 0;
+    enum dfs_status status =
+        agent->local.is_witness ? DFS_OK : data_secrets_highest(&agent->local, &highest, &agent->why);
+
+    if (status == DFS_OK)
+        status = control_ask(&route, json_pack("{s:s, s:i}", "verb", "state", "highest_secret", (int)highest), &reply,
+                             &agent->why);
+    agent->is_removed |= status == DFS_FENCED;
+    if (status == DFS_OK && control_hosts_from_json(json_object_get(reply, "list"), &hosts) &&
+        hosts.revision > agent->hosts.revision)
+        status = adopt(agent, &hosts);
+    if (status == DFS_OK && !agent->local.is_witness && json_object_get(reply, "secrets") != NULL)
+        status = data_secrets_append(&agent->local, control_text(reply, "secrets"), &agent->why);
+    json_decref(reply);
+    return status;
+}
+
+/* The other agents have new data secrets. They also inform hosts that cannot ask the leader: witnesses, and removed ones. */
+static enum dfs_status ask_peers(struct agent *agent)
+{
+    const struct control_hosts known = agent->hosts;
+    const int own = agent->own;
+    enum dfs_status result = DFS_OK;
+
+    for (int i = 0; i < known.count && !agent->is_removed; i++) {
+        const enum dfs_status status =
+            i != own && control_serves(&known.at[i]) ? ask_peer(agent, &known.at[i]) : DFS_OK;
+
+        if (status != DFS_OK)
+            result = status;
+    }
+    agent->peers_at = dfs_time_add(dfs_real_mono(), PEERS_EVERY_NS);
+    return result;
+}
+
+/* This host -------------------------------------------------------------------------------------------------------- */
+
+static enum dfs_status renew(struct agent *agent)
+{
+    if (dfs_real_mono() < agent->renew_at || !control_has(agent->directory, CONTROL_ETCD_CA) ||
+        !certificates_are_due(&agent->local))
+        return DFS_OK;
+    const enum dfs_status status = certificates_renew(&agent->local, &agent->hosts, agent->own, &agent->why);
+
+    if (status != DFS_OK)
+        return status;
+    agent->renew_at = dfs_time_add(dfs_real_mono(), RENEW_EVERY_NS);
+    dfs_log(DFS_LOG_INFO, "certificate", "renewed the certificate for etcd");
+    return reload_meta(agent); /* etcd reads the file for each connection */
+}
+
+static void tend_etcd(struct agent *agent)
+{
+    if (agent->own < 0)
+        return;
+    (void)report(agent, CERTIFICATE, renew(agent));
+    (void)report(agent, ETCD, etcd_process_tend(&agent->etcd, &agent->local, &agent->hosts, agent->own, &agent->why));
+}
+
+static enum dfs_status announce_start(struct agent *agent)
+{
+    enum dfs_status status = DFS_UNAVAILABLE;
+    json_t *reply = NULL;
+
+    if (!agent->local.is_witness && dfs_stored_rank(&agent->local.auth).heard_s == 0) {
+        dfs_why_set(&agent->why,
+                    "dfs-auth has not copied the accounts yet; check that it runs here and on the primary");
+        return status;
+    }
+    for (int i = 0; i < agent->hosts.count && status != DFS_OK; i++) {
+        const struct control_route route = control_route_to(&agent->local, &agent->hosts.at[i]);
+
+        if (control_serves(&agent->hosts.at[i]))
+            status = control_ask(&route, json_pack("{s:s}", "verb", "started"), &reply, &agent->why);
+    }
+    json_decref(reply);
+    return status;
+}
+
+static void retire(struct agent *agent)
+{
+    etcd_process_stop(&agent->etcd);
+    if (!report(agent, START, servers_retire(&agent->local, &agent->why)))
+        return;
+    deactivate(agent);
+    dfs_log(DFS_LOG_WARNING, "removed", "this control host was removed from the cluster; stopping its servers");
+}
+
+static unsigned reconcile(struct agent *agent)
+{
+    const struct control_local *local = &agent->local;
+    const struct control_hosts *hosts = &agent->hosts;
+    bool has_acted = false;
+
+    tend_etcd(agent); /* there may be no leader without it */
+    const bool is_current = !local->is_witness && report(agent, LIST, ask_leader(agent));
+
+    if (!is_current || dfs_real_mono() >= agent->peers_at)
+        (void)report(agent, PEERS, ask_peers(agent));
+    if (agent->is_removed)
+        retire(agent);
+    if (agent->is_removed || agent->own < 0)
+        return QUIET_MS;
+    tend_etcd(agent);
+    if (control_is(&hosts->at[agent->own], DFS_HOST_JOINING))
+        (void)report(agent, JOIN, announce_start(agent));
+    if (is_current)
+        (void)report(agent, AUTH, servers_tend_auth(local, hosts, agent->own, &agent->why));
+    if (!local->is_witness)
+        (void)report(agent, META, servers_tend_meta(local, hosts, &agent->why));
+    if (is_current && dfs_id_equal(&hosts->leader, &local->node))
+        (void)report(agent, PLAN, coordinator_step(local, hosts, &has_acted, &agent->why));
+    return has_acted ? NEXT_STEP_MS : dfs_real_mono() < agent->busy_until ? BUSY_MS : QUIET_MS;
+}
+
+unsigned agent_round(struct agent *agent)
+{
+    const char *directory = agent->directory;
+
+    if (control_has(directory, RESTORED_FILE) && !control_has_external_etcd(directory)) {
+        deactivate(agent);
+        (void)report(agent, START, restored_complete(directory, &agent->why));
+    } else if (!control_has(directory, CONTROL_HOST_FILE) || control_has(directory, CONTROL_REMOVED_FILE) ||
+               control_has_external_etcd(directory)) {
+        deactivate(agent);
+    } else if (agent->is_active || report(agent, START, activate(agent))) {
+        return reconcile(agent);
+    }
+    return BUSY_MS;
+}
+
+struct agent *agent_new(const char *directory)
+{
+    struct agent *agent = dfs_alloc_zero(sizeof *agent);
+
+    agent->directory = directory;
+    return agent;
+}
+
+void agent_free(struct agent *agent)
+{
+    deactivate(agent);
+    dfs_free(agent);
+}

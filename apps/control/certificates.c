@@ -1,0 +1,114 @@
+#include "apps/control/certificates.h"
+
+#include "apps/common/control/call.h"
+#include "apps/common/os/file.h"
+#include "core/base/mem.h"
+#include "net_real/ca.h"
+
+static enum dfs_status read_pem(const struct control_local *local, const char *name, char **ret_text,
+                                struct dfs_why *ret_why)
+{
+    return dfs_file_read(control_path(local->directory, name).text, DFS_TLS_FILE_BYTES_MAX, ret_text, NULL, ret_why);
+}
+
+enum dfs_status certificates_sign(const struct control_local *local, const struct control_host *host,
+                                  const char *public_key, json_t *reply, struct dfs_why *ret_why)
+{
+    const uint64_t life_s = (uint64_t)local->auth.settings.certificate_lifetime_ns / DFS_SECONDS;
+    struct dfs_cert ca = {0};
+    char *certificate = NULL;
+    enum dfs_status status = read_pem(local, CONTROL_ETCD_CA, &ca.certificate, ret_why);
+
+    if (status == DFS_OK)
+        status = read_pem(local, CONTROL_ETCD_CA_KEY, &ca.key, ret_why);
+    if (status == DFS_OK &&
+        (status = dfs_ca_sign_host(&ca, public_key, host->name, &host->etcd, life_s, &certificate)) != DFS_OK)
+        dfs_why_set(ret_why, "cannot issue a certificate for etcd: %s", dfs_ca_reason());
+    if (status == DFS_OK)
+        (void)json_object_set_new(reply, "certificate", json_string(certificate));
+    dfs_free(certificate);
+    dfs_cert_close(&ca);
+    return status;
+}
+
+bool certificates_are_due(const struct control_local *local)
+{
+    char *pem = NULL;
+    uint64_t begin_s = 0;
+    uint64_t end_s = 0;
+    const bool is_read = read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK &&
+                         dfs_cert_dates(pem, &begin_s, &end_s) == DFS_OK;
+
+    dfs_free(pem);
+    return !is_read || dfs_real_wall() / DFS_SECONDS > begin_s + (end_s - begin_s) / 3 * 2;
+}
+
+static enum dfs_status obtain(const struct control_local *local, const struct control_hosts *hosts, int own,
+                              const char *public_key, json_t **ret_reply, struct dfs_why *ret_why)
+{
+    enum dfs_status status = DFS_UNREACHABLE;
+
+    if (!local->is_witness) {
+        *ret_reply = json_object();
+        return certificates_sign(local, &hosts->at[own], public_key, *ret_reply, ret_why);
+    }
+    for (int i = 0; i < hosts->count && status != DFS_OK; i++) {
+        const struct control_route route = control_route_to(local, &hosts->at[i]);
+
+        if (control_serves(&hosts->at[i]))
+            status = control_ask(&route, json_pack("{s:s, s:s}", "verb", "renew", "public_key", public_key), ret_reply,
+                                 ret_why);
+    }
+    return status;
+}
+
+enum dfs_status certificates_renew(const struct control_local *local, const struct control_hosts *hosts, int own,
+                                   struct dfs_why *ret_why)
+{
+    struct dfs_cert pair = {0};
+    json_t *reply = NULL;
+    enum dfs_status status = read_pem(local, CONTROL_ETCD_KEY, &pair.key, ret_why);
+
+    if (status != DFS_OK)
+        return status;
+    char *public_key = dfs_cert_public_key(pair.key);
+
+    status = obtain(local, hosts, own, public_key != NULL ? public_key : "", &reply, ret_why);
+    if (status == DFS_OK)
+        status =
+            control_write_text(local->directory, CONTROL_ETCD_CERTIFICATE, control_text(reply, "certificate"), ret_why);
+    json_decref(reply);
+    dfs_free(public_key);
+    dfs_cert_close(&pair);
+    return status;
+}
+
+/* The CA's certificate is written last, and marks the set as complete. */
+static enum dfs_status create_keys(const char *directory, struct dfs_why *ret_why)
+{
+    struct dfs_cert ca = {0};
+    struct dfs_cert own = {0};
+    enum dfs_status status = DFS_INTERNAL;
+
+    if (dfs_ca_make("dfs etcd", &ca) != DFS_OK || dfs_cert_self_signed("etcd", &own) != DFS_OK)
+        dfs_why_set(ret_why, "cannot create etcd's CA: %s", dfs_ca_reason());
+    else
+        status = control_write_text(directory, CONTROL_ETCD_KEY, own.key, ret_why);
+    if (status == DFS_OK)
+        status = control_write_text(directory, CONTROL_ETCD_CA_KEY, ca.key, ret_why);
+    if (status == DFS_OK)
+        status = control_write_text(directory, CONTROL_ETCD_CA, ca.certificate, ret_why);
+    dfs_cert_close(&ca);
+    dfs_cert_close(&own);
+    return status;
+}
+
+enum dfs_status certificates_create(const struct control_local *local, const struct control_host *own,
+                                    struct dfs_why *ret_why)
+{
+    const struct control_hosts alone = {.count = 1, .at = {*own}};
+    const enum dfs_status status =
+        control_has(local->directory, CONTROL_ETCD_CA) ? DFS_OK : create_keys(local->directory, ret_why);
+
+    return status == DFS_OK ? certificates_renew(local, &alone, 0, ret_why) : status;
+}

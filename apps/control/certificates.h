@@ -1,0 +1,22 @@
+/* certificates.h - etcd's CA. Each host has one certificate from it, for its member and its metadata server. */
+#ifndef DFS_APPS_CONTROL_CERTIFICATES_H
+#define DFS_APPS_CONTROL_CERTIFICATES_H
+
+#include "apps/common/control/local.h"
+
+/* For the first host: creates the CA if there is none, and a key and certificate for `own`. */
+enum dfs_status certificates_create(const struct control_local *local, const struct control_host *own,
+                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Sets "certificate" in `reply`. */
+enum dfs_status certificates_sign(const struct control_local *local, const struct control_host *host,
+                                  const char *public_key, json_t *reply, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Whether this host's certificate is unreadable, or past two thirds of its lifetime. */
+bool certificates_are_due(const struct control_local *local);
+
+/* A witness asks the other hosts. The key stays the same, so that one rename replaces the pair. */
+enum dfs_status certificates_renew(const struct control_local *local, const struct control_hosts *hosts, int own,
+                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,20 @@
+/* etcd_admin.h - observes and changes etcd's membership. All calls block, and may come from any thread. */
+#ifndef DFS_APPS_CONTROL_ETCD_ADMIN_H
+#define DFS_APPS_CONTROL_ETCD_ADMIN_H
+
+#include "apps/common/control/local.h"
+#include "apps/common/control/plan.h"
+
+/* Loads libcurl. Call it before the others, and before a second thread uses them. */
+enum dfs_status etcd_admin_load(struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* ret_why, which may be NULL, is set if a member does not respond. */
+void etcd_admin_observe(const struct control_local *local, const struct control_hosts *hosts,
+                        struct control_members *ret_members, struct dfs_why *ret_why);
+
+/* Carries out one of the plan's steps that change etcd. */
+enum dfs_status etcd_admin_change(const struct control_local *local, const struct control_hosts *hosts,
+                                  const struct control_members *members, struct control_step step,
+                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+#endif

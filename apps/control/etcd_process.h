@@ -1,0 +1,20 @@
+/* etcd_process.h - configures and supervises this host's etcd member, a child of the agent's main thread. */
+#ifndef DFS_APPS_CONTROL_ETCD_PROCESS_H
+#define DFS_APPS_CONTROL_ETCD_PROCESS_H
+
+#include "apps/common/control/local.h"
+
+#include <sys/types.h>
+
+struct etcd_process {
+    pid_t pid; /* 0: not running */
+    uint32_t generation;
+    dfs_time_ns start_at; /* the earliest time for the next start */
+};
+
+/* Starts, restarts or stops the member, as the list requires of host `own`. */
+enum dfs_status etcd_process_tend(struct etcd_process *process, const struct control_local *local,
+                                  const struct control_hosts *hosts, int own, struct dfs_why *ret_why) DFS_MUST_CHECK;
+void etcd_process_stop(struct etcd_process *process);
+
+#endif

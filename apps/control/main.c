@@ -1,0 +1,116 @@
+/* dfs-control: the agent of a control host. */
+#include "apps/cli/setup/service.h"
+#include "apps/common/daemon/notify.h"
+#include "apps/common/log.h"
+#include "apps/common/os/file.h"
+#include "apps/common/os/output.h"
+#include "apps/common/os/owner.h"
+#include "apps/common/os/program.h"
+#include "apps/control/agent.h"
+#include "apps/options/options.h"
+#include "core/base/mem.h"
+
+#include <commit.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/file.h>
+
+#define PROGRAM "dfs-control"
+
+enum { OPTION_CONFIG_DIR, OPTION_HELP, OPTION_VERSION, OPTION_COUNT };
+
+static const struct dfs_option option_list[] = {
+    [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
+    [OPTION_HELP] = {"help", 'h', NULL, "show this help"},
+    [OPTION_VERSION] = {"version", 0, NULL, "show the version"},
+};
+
+/* The lock lasts until the process ends. */
+static enum dfs_status take_directory(const char *directory, struct dfs_why *ret_why)
+{
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0)
+        return dfs_file_failed(directory, errno, ret_why);
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        dfs_why_set(ret_why, "%s: in use by another " PROGRAM, directory);
+        return DFS_IO;
+    }
+    char *ca = dfs_path_join(directory, "ca.pem");
+    const enum dfs_status status = dfs_become_owner(ca, ca, ret_why);
+
+    dfs_free(ca);
+    return status;
+}
+
+static void serve(const char *directory)
+{
+    struct agent *agent = agent_new(directory);
+    sigset_t signals;
+    int received;
+
+    /* Before the first thread starts, so that all inherit the mask. */
+    (void)sigemptyset(&signals);
+    (void)sigaddset(&signals, SIGTERM);
+    (void)sigaddset(&signals, SIGINT);
+    (void)sigaddset(&signals, SIGHUP);
+    (void)sigprocmask(SIG_BLOCK, &signals, NULL);
+    (void)signal(SIGPIPE, SIG_IGN);
+    dfs_log_open(PROGRAM, DFS_LOG_INFO, DFS_LOG_TEXT);
+    dfs_log(DFS_LOG_INFO, "started", "version " DFS_VERSION DFS_COMMIT);
+    dfs_notify("READY=1");
+    do {
+        const unsigned ms = agent_round(agent);
+        const struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
+
+        received = sigtimedwait(&signals, NULL, &pause);
+    } while (received != SIGTERM && received != SIGINT);
+    dfs_notify("STOPPING=1");
+    agent_free(agent);
+    dfs_log_flush();
+}
+
+static int run(int argc, char **argv)
+{
+    struct dfs_options options = {.program = PROGRAM, .list = option_list, .count = OPTION_COUNT};
+    const char *directory = SERVICE_CONFIG_DIR;
+    struct dfs_why why;
+    int at;
+
+    while ((at = dfs_options_next(&options, argc, argv)) == OPTION_CONFIG_DIR)
+        directory = options.value;
+    if (at == OPTION_HELP) {
+        (void)printf("usage: " PROGRAM " [OPTION...]\n"
+                     "The control agent runs this host's etcd member, and carries out the dfs control commands.\n"
+                     "It is idle until this host creates or uses a control token.\n\n");
+        dfs_options_help(option_list, OPTION_COUNT);
+        return 0;
+    }
+    if (at == OPTION_VERSION) {
+        (void)printf(PROGRAM " " DFS_VERSION DFS_COMMIT "\n");
+        return 0;
+    }
+    if (at == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (options.arguments_count > 0) {
+        (void)fprintf(stderr, PROGRAM ": unexpected argument \"%s\"; see --help\n",
+                      dfs_quote_text(options.arguments[0]).text);
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    }
+    const enum dfs_status status = take_directory(directory, &why);
+
+    if (status == DFS_OK)
+        serve(directory);
+    else
+        (void)fprintf(stderr, PROGRAM ": %s\n", why.text);
+    return dfs_status_exit_code(status);
+}
+
+int main(int argc, char **argv)
+{
+    dfs_output_begin();
+    dfs_program_hide_memory();
+    return dfs_output_end(PROGRAM, run(argc, argv));
+}

@@ -1,0 +1,54 @@
+#include "apps/control/restored.h"
+
+#include "apps/common/control/call.h"
+
+#include <stdio.h>
+
+static enum dfs_status replace_hosts(struct control_local *local, json_t *note, struct dfs_why *ret_why)
+{
+    struct control_hosts hosts = {0};
+    struct dfs_addr addr;
+    enum dfs_status status = dfs_address_resolve(control_text(note, "address"), &addr, ret_why);
+
+    if (status == DFS_OK)
+        status = control_fetch_hosts(local, &hosts, ret_why);
+    if (status != DFS_OK)
+        return status;
+    if (hosts.is_shared) {
+        dfs_why_set(ret_why, "%s/" RESTORED_FILE " is outdated, because the journal is in etcd; delete the file",
+                    local->directory);
+        return DFS_REFUSED;
+    }
+    if (control_name_is_valid(control_text(note, "name")))
+        (void)snprintf(local->name, sizeof local->name, "%s", control_text(note, "name"));
+    hosts.flags = (hosts.flags / CONTROL_GENERATION + 1) * CONTROL_GENERATION;
+    hosts.count = 1;
+    hosts.at[0] = control_local_entry(local, addr);
+    return control_store_hosts(local, &hosts, ret_why);
+}
+
+enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why)
+{
+    json_t *note = control_read_json(directory, RESTORED_FILE);
+    struct control_local local;
+    enum dfs_status status = control_local_read(directory, &local, ret_why);
+
+    if (status == DFS_OK)
+        status = replace_hosts(&local, note, ret_why);
+    json_decref(note);
+    /* The host may have been a control host before. */
+    if (status == DFS_OK)
+        status = control_set_aside(local.etcd_dir.text, ret_why);
+    if (status != DFS_OK)
+        return status;
+    control_remove(directory, CONTROL_HOSTS_FILE);
+    control_remove(directory, CONTROL_TOKENS_FILE);
+    control_remove(directory, CONTROL_REMOVED_FILE);
+    control_remove(directory, CONTROL_ETCD_CA);
+    status = control_local_write(&local, ret_why);
+    if (status == DFS_OK) {
+        control_remove(directory, RESTORED_FILE);
+        dfs_log(DFS_LOG_INFO, "restored", "%s is now the only control host", local.name);
+    }
+    return status;
+}

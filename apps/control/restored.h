@@ -1,0 +1,12 @@
+/* restored.h - completes `dfs cluster restore`: this host replaces all control hosts of the backup. */
+#ifndef DFS_APPS_CONTROL_RESTORED_H
+#define DFS_APPS_CONTROL_RESTORED_H
+
+#include "apps/common/control/local.h"
+
+#define RESTORED_FILE "restored.json"
+
+/* Deletes RESTORED_FILE when it has succeeded. */
+enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+#endif

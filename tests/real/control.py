@@ -1,0 +1,238 @@
+#!/usr/bin/env python3
+"""Control hosts on the loopback interface: joining, the journal's move, removal, and all that is refused."""
+
+from __future__ import annotations
+
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Any
+
+import harness
+import ports
+from etcd_rig import is_installed
+from harness import expect, program, run, wait_until
+
+COVERS = ["apps/control/*", "apps/common/control/*", "apps/cli/setup/*control*", "apps/common/daemon/orders.*"]
+
+
+class Host:
+    def __init__(self, top: pathlib.Path, name: str) -> None:
+        self.name, self.top = name, top / name
+        self.etc = self.top / "etc"
+        self.address = f"127.0.0.1:{ports.reserve()[10]}"
+        self.layout = ("--address", self.address, "--data-dir", self.top / "var")
+        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.top.mkdir()
+
+    def good(self, *words: object) -> Any:
+        code, out, err = run(program("dfs"), *words, "--config-dir", self.etc, "--json")
+        expect(code == 0, f"{self.name}: dfs {words}: exit {code}: {err.decode()}")
+        return json.loads(out)
+
+    def bad(self, reason: str, *words: object, env: dict[str, str] | None = None) -> None:
+        before = None if self.processes else harness.tree(self.top)
+        code, _, err = run(program("dfs"), *words, "--config-dir", self.etc, env=env)
+        expect(code in (2, 3) and reason in err.decode() and err.count(b"\n") == 1,
+               f"{self.name}: dfs {words}: expected {reason!r}, got exit {code}: {err.decode()}")
+        expect(before in (None, harness.tree(self.top)), f"dfs {words} changed files")
+
+    def token(self, name: str, *options: str) -> str:
+        return str(self.good("control", "token", name, *options)[name])
+
+    def join_words(self, via: Host, token: str) -> tuple[object, ...]:
+        return ("control", "join", via.address, "--token", token, *self.layout)
+
+    def join(self, via: Host, *options: str) -> Host:
+        self.good(*self.join_words(via, via.token(self.name)), *options)
+        self.start()
+        return self
+
+    def start(self, *roles: str) -> None:
+        for role in roles or ("auth", "meta", "control"):
+            option, path = ("--config-dir", self.etc) if role == "control" else ("--config", self.etc / f"{role}.json")
+            if path.exists():
+                with open(self.top / f"{role}.log", "ab") as log:
+                    self.processes[role] = subprocess.Popen([program(f"dfs-{role}"), option, path], stderr=log)
+
+    def kill(self, *roles: str) -> None:
+        for role in roles or list(self.processes):
+            self.processes[role].kill()
+            self.processes.pop(role).wait()
+
+    def log(self, role: str) -> str:
+        return (self.top / f"{role}.log").read_text()
+
+    def config(self, role: str) -> Any:
+        return json.loads((self.etc / f"{role}.json").read_text())
+
+    def configure(self, role: str, **keys: str) -> None:
+        (self.etc / f"{role}.json").write_text(json.dumps(self.config(role) | keys))
+
+    def hosts(self) -> dict[str, Any]:
+        return {host["name"]: host for host in self.good("control", "list")["hosts"]}
+
+    def wait_for_voters(self, count: int) -> None:
+        def is_ready() -> bool:
+            time.sleep(0.5)
+            listed = self.good("control", "list")
+            return (listed["journal"] == "etcd" and any(host["metadata"] == "leader" for host in listed["hosts"])
+                    and [(host["etcd"], host["state"]) for host in listed["hosts"]] == [("voter", "up")] * count)
+        wait_until(is_ready, 30, f"{count} voters")
+
+
+class Site:
+    def __enter__(self) -> Site:
+        self.top = pathlib.Path(tempfile.mkdtemp(prefix="dfs-control-"))
+        self.top.chmod(0o755)
+        self.all: list[Host] = []
+        self.first = self.host("h1")
+        self.made = self.first.good("cluster", "init", *self.first.layout)
+        self.first.configure("meta", name="h1")
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        agents = [host.processes["control"] for host in self.all if "control" in host.processes]
+        for agent in agents:
+            agent.terminate()
+        codes = [agent.wait() for agent in agents]
+        for host in self.all:
+            host.kill()
+        for log in sorted(self.top.glob("*/*.log")) if kind is not None or any(codes) else []:
+            print(f"--- {log}\n{log.read_text()[-1500:]}")
+        shutil.rmtree(self.top, ignore_errors=True)
+        expect(kind is not None or not any(codes), f"the agents exit with {codes}")
+
+    def host(self, name: str) -> Host:
+        self.all.append(Host(self.top, name))
+        return self.all[-1]
+
+    def client(self, *words: str) -> str:
+        code, out, err = run(program("dfs"), *words, "--profile", self.top / "profile.json",
+                             stdin=self.made["password"].encode())
+        expect(code == 0, f"dfs {words}: exit {code}: {err.decode()}")
+        return str(out.decode())
+
+    def start(self) -> Host:
+        self.first.start()
+        wait_until(lambda: harness.http_status(self.first.config("auth")["http"], "/readyz") == 200, 10, "auth serves")
+        self.client("login", "admin", "--cluster", self.first.address, "--fingerprint", self.made["fingerprint"])
+        self.client("mkdir", "before")
+        return self.first
+
+
+def test_refusals() -> None:
+    with Site() as site:
+        h1, h2, h3, foreign = site.start(), site.host("h2"), site.host("h3"), site.host("foreign")
+        h1.bad("etcd is not installed", "control", "token", "h2", env={"PATH": str(site.top)})
+        h1.bad("invalid host name", "control", "token", "a,b")
+        h1.bad("listed twice", "control", "token", "a", "a")
+        h1.bad("1s to 24h", "control", "token", "a", "--expires", "25h")
+        h1.bad("does not apply", "control", "list", "--witness")
+        h2.bad("as root on a control host", "control", "token", "h3")
+        expect(h1.hosts() == {} and not (h1.etc / "control").exists(), "the agent is idle")
+
+        expired, token = h1.token("late", "--expires", "1s"), h1.token("h2")
+        name, secret, fingerprint = token.split(".")
+        other = foreign.good("cluster", "init", *foreign.layout)["fingerprint"]
+        h1.bad("already a control host", "control", "token", "h1")
+        h2.bad("for data servers", *h2.join_words(h1, site.made["token"]))
+        h2.bad("for a control host", "node", "join", h1.address, "--token", token, "--disk", h2.top / "disk")
+        h2.bad("malformed", *h2.join_words(h1, token[:-1]))
+        h2.bad("unknown", *h2.join_words(h1, f"{name}.{secret[::-1]}.{fingerprint}"))
+        h2.bad("another cluster", *h2.join_words(h1, f"{name}.{secret}.{other}"))
+        h2.bad("cannot listen", *h2.join_words(h1, token), "--address", h1.address)
+        foreign.bad("another cluster", *foreign.join_words(h1, token))
+        foreign.configure("meta", journal="etcd", journal_servers=f"http://{foreign.address}")
+        foreign.bad("external etcd", "control", "token", "h2")
+        for_witness = h1.token("w", "--witness")
+        h2.bad("only for a witness", *h2.join_words(h1, for_witness))
+        expect(h1.good("control", "remove", "w") == {"cancelled": "w"}, "an unused token can be cancelled")
+        h2.bad("unknown", *h2.join_words(h1, for_witness), "--witness")
+        time.sleep(1)
+        h2.bad("expired", *h2.join_words(h1, expired))
+        h1.bad("not a control host", "control", "remove", "nobody")
+        expect(h1.hosts() == {}, "no refused command has changed the list")
+
+        (h2.etc / "meta.key").mkdir(parents=True)  # interrupts the join after it has spent the token
+        expect(run(program("dfs"), *h2.join_words(h1, token), "--config-dir", h2.etc)[0] == 3, "the join fails")
+        (h2.etc / "meta.key").rmdir()
+        h3.bad("already used", *h3.join_words(h1, token))
+        (site.top / "token").write_text(f"h2  {token}\n")
+        for _ in range(2):
+            h2.good("control", "join", h1.address, "--token-file", site.top / "token", *h2.layout)
+        expect([host["state"] for host in h1.hosts().values()] == ["up", "not started"], f"{h1.hosts()}")
+        expect(f"{name} created" in h1.log("control") and f"{name} used" in h1.log("control"), "tokens are audited")
+        expect(not any(secret.encode() in text for text in [h1.log("control").encode(), *harness.tree(h1.etc).values()]),
+               "the token's secret is neither stored nor logged")
+
+        h2.start()
+        wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "h2 starts")
+        h2.bad("only copy", "control", "remove", "h1")
+        h2.bad("it is this host", "control", "remove", "h2")
+        h2.bad("run this command on h1", "cluster", "secret")
+        expect("add 1 more" in site.client("control", "list") and not (h1.top / "var/etcd").exists(),
+               "two hosts run no etcd")
+        h2.kill()
+        h1.good("control", "remove", "h2")
+        h2.join(h1)
+        wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "a host that missed its removal joins again")
+
+
+def test_witness_and_secrets() -> None:
+    with Site() as site:
+        site.first.configure("auth", certificate_lifetime="2h")  # certificates are backdated by a day, so it is due
+        h1 = site.start()
+        h2, witness = site.host("h2").join(h1), site.host("w").join(h1, "--witness")
+        h1.wait_for_voters(3)
+        expect(all("renewed the certificate" in host.log("control") for host in site.all), "certificates are renewed")
+        h1.good("cluster", "secret")
+        secrets = (h1.etc / "data.secrets").read_text()
+        wait_until(lambda: (h2.etc / "data.secrets").read_text() == secrets, 10, "h2 fetches the new secret")
+        site.client("mkdir", "after")
+        witness.kill()
+        h1.bad("no majority", "control", "remove", "h2")
+        expect([host["state"] for host in h1.hosts().values()] == ["up", "up", "down"], f"{h1.hosts()}")
+        texts = re.findall("[0-9a-f]{64}", secrets + (h1.etc / "root.secret").read_text())
+        hidden = [*map(bytes.fromhex, texts), *map(str.encode, texts),
+                  *((h1.etc / name).read_bytes() for name in ("ca.key", "control/etcd-ca.key"))]
+        expect(not any(secret in content for content in harness.tree(witness.top).values() for secret in hidden),
+               "neither the witness nor its etcd has a secret")
+
+        for host in site.all:
+            host.kill()
+        for host in site.all:
+            host.start()
+        h2.wait_for_voters(3)
+        expect(site.client("ls").split() == ["after/", "before/"], "the cluster starts after a power failure")
+
+
+def test_crashes_and_removal_of_the_leader() -> None:
+    """The first host loses power while etcd grows, and during the move."""
+    with Site() as site:
+        h1 = site.start()
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        for role, line in (("control", "add an etcd learner for h2"), ("control", "promote the etcd learner of h3"),
+                           ("meta", "restarting with")):
+            wait_until(lambda: line in h1.log(role), 20, line)
+            h1.kill()
+            h1.start()
+        h2.wait_for_voters(3)
+        site.client("mkdir", "after")
+        expect("data secret 1" in h2.good("control", "remove", "h1")["secrets"], "the removal names the secrets")
+        wait_until(lambda: [h1.processes[role].poll() for role in ("auth", "meta")].count(None) == 0, 10, "h1 stops")
+        expect(list(h3.hosts()) == ["h2", "h3"] and h3.hosts()["h2"]["auth"] == "primary", f"{h3.hosts()}")
+        h2.good("cluster", "token")
+        wait_until(lambda: h3.config("auth")["follow"] == h2.address
+                   and h3.config("meta")["auth"] == f"{h2.address},{h3.address}"
+                   and h3.config("meta")["journal_servers"].count("https") == 2, 10, "h3's files are current")
+        expect(site.client("ls").split() == ["after/", "before/"], "nothing is lost")
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]) if is_installed() else harness.SKIPPED)
