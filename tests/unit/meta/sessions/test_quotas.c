@@ -34,6 +34,7 @@ static void each_writer_pays_for_its_own_blocks(void **state)
     mount_live(&one, 5);
     assert_false(is_kept(&version));
     restart(true);
+    mount_live(&one, 3); /* changes wait for the leases from before the restart */
     assert_int_equal(usage_of(&one).files, 0);
     assert_int_equal(usage_of(&one).bytes, MOUNT_BLOCK_BYTES);
     assert_int_equal(usage_of(&two).bytes, MOUNT_BLOCK_BYTES);
