@@ -1,9 +1,11 @@
 /*
  * metrics.c - figures of the metadata server, for metrics and for the checkers of the simulator.
  */
+#include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
+#include "core/meta/copies/transfers.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/persist/servers.h"
@@ -87,11 +89,32 @@ static void emit_checks(const struct dfs_meta *meta,
     }
 }
 
-static void emit_nodes(const struct dfs_meta *meta,
-                       void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+/* Repair and rebalancing share their transfers, and so their rate. An estimate is left out if nothing is moving. */
+static void emit_estimates(const struct dfs_meta *meta,
+                           void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    const struct meta_repair *repair = meta->repair;
+    const uint64_t rate = meta->transfers->rate_per_s;
+    const uint64_t stuck = repair->lost + repair->queues[META_QUEUE_UNPLACED].count;
+
+    if (rate == 0 || meta->map->copies_count == 0)
+        return;
+    const uint64_t block_bytes = meta_blockmap_stored(meta->map) / meta->map->copies_count;
+
+    if (repair->under > stuck)
+        emit(ctx, "dfs_meta_repair_left_seconds", "Estimated time until repair ends; present only while it progresses.",
+             (repair->under - stuck) * block_bytes / rate + 1);
+    if (meta_rebalance_runs(meta))
+        emit(ctx, "dfs_meta_rebalance_left_seconds",
+             "Estimated time until rebalancing ends; present only while it progresses.",
+             meta_rebalance_look(meta) / rate + 1);
+}
+
+/* Data servers report only to the leader. Zeros from a standby would describe an empty cluster. */
+static void emit_cluster(const struct dfs_meta *meta,
+                         void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
 {
     const struct meta_nodes *nodes = meta->nodes;
-    const struct meta_counters *c = &meta->counters;
 
     emit(ctx, "dfs_meta_nodes_joining", "Data servers that are in the process of joining the cluster.",
          nodes->states[DFS_NODE_JOINING]);
@@ -109,11 +132,37 @@ static void emit_nodes(const struct dfs_meta *meta,
          nodes->warm);
     emit(ctx, "dfs_meta_brake", "1 in safe mode, which pauses repair because too many data servers failed at once.",
          meta->safety->safe_mode);
-    emit(ctx, "dfs_meta_brakes_total",
-         "Times that repair was paused (safe mode) because too many data servers failed at once.", c->safe_modes);
+    emit(ctx, "dfs_meta_block_copies", "Block replicas that the metadata server knows of.", meta->map->copies_count);
+    emit(ctx, "dfs_meta_blocks_under", "Under-replicated blocks.", meta->repair->under);
     emit(ctx, "dfs_meta_blocks_one_copy", "Under-replicated blocks with only one live replica.",
          meta->repair->one_copy);
     emit(ctx, "dfs_meta_blocks_lost", "Blocks without a live replica.", meta->repair->lost);
+    emit(ctx, "dfs_meta_blocks_misplaced", "Blocks whose replicas could be spread over more hosts or zones.",
+         meta->repair->census.misplaced);
+    emit(ctx, "dfs_meta_usable_bytes", "Bytes of file data that can still be stored, allowing for replication.",
+         meta_rooms_usable(&meta->nodes->rooms, meta->config.replication));
+    emit(ctx, "dfs_meta_trash_bytes", "Total size of the versions in the trash.", meta->ns->trash_bytes);
+    emit(ctx, "dfs_meta_files_current", "Files, without older versions and the trash.",
+         meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless);
+    emit_estimates(meta, emit, ctx);
+    emit_checks(meta, emit, ctx);
+}
+
+static void emit_files(const struct dfs_meta *meta,
+                       void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    emit(ctx, "dfs_meta_files", "File versions, including those in the trash.", meta->ns->versions.count);
+    emit(ctx, "dfs_meta_files_in_trash", "Deleted and replaced versions in the trash.", meta->ns->trash.count);
+    emit(ctx, "dfs_meta_blocks", "Blocks of completely uploaded files.", meta->map->blocks.count);
+}
+
+static void emit_nodes(const struct dfs_meta *meta,
+                       void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    const struct meta_counters *c = &meta->counters;
+
+    emit(ctx, "dfs_meta_brakes_total",
+         "Times that repair was paused (safe mode) because too many data servers failed at once.", c->safe_modes);
     emit(ctx, "dfs_meta_copies_running", "Repair transfers in progress.", meta->repair->running);
     emit(ctx, "dfs_meta_copies_total", "Repair transfers completed.", c->copies_done);
     emit(ctx, "dfs_meta_copies_failed_total", "Repair transfers that failed.", c->copies_failed);
@@ -193,6 +242,9 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
     dfs_times_emit(&meta->answers->change_times, "dfs_meta_answer_ms", "change", ANSWER_HELP, emit, ctx);
     dfs_times_emit(&meta->answers->read_times, "dfs_meta_answer_ms", "read", ANSWER_HELP, emit, ctx);
     emit(ctx, "dfs_meta_ready", "1 once the journal is replayed and requests are served.", meta_is_serving(meta));
+    emit(ctx, "dfs_meta_standby",
+         "1 on a standby, which omits the checks and the gauges of data servers, replicas and space.",
+         meta->phase == META_FOLLOWING);
     emit(ctx, "dfs_meta_epoch", "Number of metadata server starts and failovers since the cluster was created.",
          meta->epoch);
     emit(ctx, "dfs_meta_clients", "Open client connections.", meta->conns->clients_count);
@@ -205,6 +257,7 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_tokens_refused_total", "Tokens rejected.", c->tokens_refused);
     emit(ctx, "dfs_meta_denied_total", "Requests denied because the user lacks permission.", c->denied);
     emit(ctx, "dfs_meta_commits_total", "Uploads completed.", c->commits);
+    emit(ctx, "dfs_meta_committed_bytes_total", "Bytes of completed uploads, before replication.", c->committed_bytes);
     emit(ctx, "dfs_meta_commits_block_lost_total",
          "Times that a client had to resend blocks because their replicas were lost before the upload completed.",
          c->commits_lost);
@@ -212,18 +265,13 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
          "Invalid receipts sent by clients. A receipt is a data server's signed proof that it stored a block.",
          c->receipts_bad);
     emit(ctx, "dfs_meta_reads_total", "Files opened for reading.", c->reads);
+    emit(ctx, "dfs_meta_granted_bytes_total",
+         "Bytes for which clients received read grants; they may read only a part.", c->granted_bytes);
     emit(ctx, "dfs_meta_changes_total", "Renames, deletions and restores.", c->changes);
     emit(ctx, "dfs_meta_expired_total", "Versions permanently removed from the trash.", c->expired);
     emit(ctx, "dfs_meta_uploads_open", "Uploads in progress.", meta->uploads->count);
     emit(ctx, "dfs_meta_uploads_expired_total", "Uploads aborted because they were idle for longer than upload_lease.",
          c->uploads_expired);
-    emit(ctx, "dfs_meta_files", "File versions, including those in the trash.", meta->ns->versions.count);
-    emit(ctx, "dfs_meta_files_in_trash", "Deleted and replaced versions in the trash.", meta->ns->trash.count);
-    emit(ctx, "dfs_meta_blocks", "Blocks of completely uploaded files.", accounting.blocks);
-    emit(ctx, "dfs_meta_block_copies", "Block replicas that the metadata server knows of.", meta->map->copies_count);
-    emit(ctx, "dfs_meta_blocks_under", "Under-replicated blocks.", accounting.blocks_under);
-    emit(ctx, "dfs_meta_blocks_misplaced", "Blocks whose replicas could be spread over more hosts or zones.",
-         meta->repair->census.misplaced);
     emit(ctx, "dfs_meta_map_bytes", "Memory used by the directory tree and the block locations.",
          accounting.bytes_of_memory);
     emit(ctx, "dfs_meta_disk_full", "1 while changes are rejected because the metadata disk is full.",
@@ -242,9 +290,10 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
          "Total time for which this process was unable to run, for example because it was suspended.",
          meta->stall.total_ns);
     emit_nodes(meta, emit, ctx);
-    emit(ctx, "dfs_meta_usable_bytes", "Bytes of file data that can still be stored, allowing for replication.",
-         meta_rooms_usable(&meta->nodes->rooms, meta->config.replication));
     emit_quotas(meta, emit, ctx);
     emit_etcd(meta, emit, ctx);
-    emit_checks(meta, emit, ctx);
+    if (meta->phase > META_BOOTING)
+        emit_files(meta, emit, ctx);
+    if (meta->phase >= META_SERVING)
+        emit_cluster(meta, emit, ctx);
 }

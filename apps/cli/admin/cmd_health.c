@@ -4,6 +4,9 @@
 #include "apps/cli/deadline.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/common/os/output.h"
+#include "apps/common/status/json.h"
+#include "apps/common/status/token.h"
+#include "apps/lib/lib.h"
 #include "core/conf/units.h"
 
 #include <stdio.h>
@@ -233,103 +236,12 @@ int cli_explain(int argc, char **argv)
 
 /* dfs status ------------------------------------------------------------------------------------------------------- */
 
-/* Facts that only the newer answer, HEALTH_2, contains. */
-static void add_notes(json_t *health, const struct dfs_m_health_done *done)
-{
-    json_t *notes = json_array();
-
-    for (uint32_t i = 0; i < done->notes_count; i++)
-        (void)json_array_append_new(notes, cli_json_text(&done->notes[i].words));
-    (void)json_object_set_new(health, "last_backup_ms", cli_json_number(done->backup_ms));
-    (void)json_object_set_new(health, "notes", notes);
-    if (done->checked == 0)
-        return;
-    json_t *checks = json_array();
-
-    for (uint32_t i = 0; i < done->checks_count; i++) {
-        const struct dfs_w_check *check = &done->checks[i];
-        json_t *one = json_pack("{s:o, s:o, s:o}", "name", cli_json_text(&check->name), "text",
-                                cli_json_text(&check->words), "remedy", cli_json_text(&check->remedy));
-
-        if (!dfs_id_is_zero(&check->node))
-            (void)json_object_set_new(one, "node", cli_json_id(&check->node));
-        (void)json_array_append_new(checks, one);
-    }
-    /* The server's summary knows only blocks and data servers. */
-    if (done->checks_count > 0 && strcmp(cli_text_of(health, "health"), "well") == 0)
-        (void)json_object_set_new(health, "health", cli_json_text(&done->checks[0].words));
-    (void)json_object_set_new(health, "checks", checks);
-    (void)json_object_set_new(health, "room",
-                              json_pack("{s:o, s:o, s:o, s:o}", "capacity_bytes", cli_json_number(done->capacity_bytes),
-                                        "own_bytes", cli_json_number(done->own_bytes), "free_bytes",
-                                        cli_json_number(done->free_bytes), "usable_bytes",
-                                        cli_json_number(done->usable_bytes)));
-    (void)json_object_set_new(
-        health, "rebalance",
-        json_pack("{s:b, s:o}", "runs", (int)done->rebalances, "left_bytes", cli_json_number(done->rebalance_bytes)));
-}
-
-static void add_domains(json_t *health, const struct dfs_m_health_done *done)
-{
-    if (done->hosts == 0) /* no data server, or an older metadata server */
-        return;
-    (void)json_object_set_new(health, "domains",
-                              json_pack("{s:o, s:o, s:o, s:o, s:o}", "hosts", cli_json_number(done->hosts), "zones",
-                                        cli_json_number(done->zones), "host_losses_survivable",
-                                        cli_json_number(done->host_losses), "zone_losses_survivable",
-                                        cli_json_number(done->zone_losses), "misplaced_blocks",
-                                        cli_json_number(done->misplaced)));
-}
-
-/* Of several metadata servers that share a journal. */
-static void add_metadata(json_t *health, const struct dfs_m_health_done *done)
-{
-    json_t *servers = json_array();
-
-    for (uint32_t i = 0; i < done->metadata_count; i++) {
-        const struct dfs_w_metadata_server *server = &done->metadata[i];
-        char address[DFS_HOST_TEXT_BYTES];
-        json_t *one = json_pack("{s:o, s:s, s:b, s:o, s:o, s:o}", "node", cli_json_id(&server->node), "address",
-                                dfs_addr_text(&server->addr, address), "leads", (int)server->leads, "behind",
-                                cli_json_number(server->behind), "silent_ms", cli_json_number(server->silent_ms),
-                                "data_servers", cli_json_number(server->nodes));
-
-        (void)json_object_set_new(one, "unsaved",
-                                  server->unsaved == UINT64_MAX ? json_null() : cli_json_number(server->unsaved));
-        (void)json_array_append_new(servers, one);
-    }
-    (void)json_object_set_new(health, "metadata", servers);
-    (void)json_object_set_new(health, "journal",
-                              json_pack("{s:o, s:o, s:o, s:o}", "bytes", cli_json_number(done->journal_bytes),
-                                        "room_bytes", cli_json_number(done->journal_room_bytes), "members",
-                                        cli_json_number(done->engine_members), "members_present",
-                                        cli_json_number(done->engine_present)));
-}
-
 static void take_health(void *ctx, const struct dfs_client_result *result)
 {
     json_t **health = ctx;
-    const struct dfs_m_health_done *done = result->message;
-    json_t *nodes;
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
-        return;
-    nodes = json_object();
-    for (uint32_t i = 0; i < done->nodes_count && i < DFS_NODE_STATE_COUNT; i++)
-        (void)json_object_set_new(nodes, dfs_node_state_name((enum dfs_node_state)i),
-                                  cli_json_number(done->nodes[i].value));
-    *health = json_pack(
-        "{s:o, s:o, s:o, s:o, s:o, s:{s:o, s:o, s:o}, s:o, s:o}", "health", cli_json_text(&done->health), "nodes",
-        nodes, "under", cli_json_number(done->under), "one_copy", cli_json_number(done->one_copy), "losses_survivable",
-        cli_json_number(done->losses_survivable), "repair", "queued", cli_json_number(done->repair_queued), "running",
-        cli_json_number(done->repair_running), "bytes_per_s", cli_json_number(done->repair_bytes_per_s),
-        "scrub_oldest_ms", cli_json_number(done->scrub_oldest_ms), "epoch", cli_json_number(done->epoch));
-    if (!done->is_extended)
-        return;
-    add_notes(*health, done);
-    add_domains(*health, done);
-    if (done->metadata_count > 0)
-        add_metadata(*health, done);
+    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
+        *health = dfs_health_json(result->message);
 }
 
 static unsigned long long number_of(json_t *object, const char *key)
@@ -338,7 +250,7 @@ static unsigned long long number_of(json_t *object, const char *key)
 }
 
 /* "3 days ago", in the largest unit that fits. */
-static void print_backup_age(uint64_t backup_ms)
+static void print_backup_age(uint64_t backup_ms, bool has_control_hosts)
 {
     static const struct {
         const char *name;
@@ -350,7 +262,8 @@ static void print_backup_age(uint64_t backup_ms)
     size_t unit = 0;
 
     if (backup_ms == 0) {
-        (void)printf("backup   none since the cluster was created or restored; run dfs meta backup FILE\n");
+        (void)printf("backup   none since the cluster was created or restored; run %s\n",
+                     has_control_hosts ? "dfs cluster backup" : "dfs meta backup FILE");
         return;
     }
     while (unit < 3 && age_s < units[unit].seconds)
@@ -406,9 +319,9 @@ static void print_checks(json_t *checks)
 }
 
 /*
- * metadata 10.0.0.1:7401 leader
- *          10.0.0.2:7401 standby, 0 batches behind
- *          10.0.0.3:7401 not responding for 240 s
+ * metadata ctl1 10.0.0.1:7401 leader
+ *          ctl2 10.0.0.2:7401 standby, 0 batches behind
+ *          ctl3 10.0.0.3:7401 not responding for 240 s
  */
 static void print_metadata(json_t *servers, json_t *journal)
 {
@@ -419,11 +332,13 @@ static void print_metadata(json_t *servers, json_t *journal)
     json_array_foreach(servers, i, server)
     {
         const uint64_t silent_s = cli_number_of(server, "silent_ms") / 1000;
+        const char *name = cli_text_of(server, "name");
 
-        (void)printf("%s %s ", i == 0 ? "metadata" : "        ", cli_text_of(server, "address"));
+        (void)printf("%-8s %s%s%s ", i == 0 ? "metadata" : "", dfs_quote_text(name).text, name[0] != '\0' ? " " : "",
+                     cli_text_of(server, "address"));
         if (json_is_true(json_object_get(server, "leads")))
             (void)printf("leader\n");
-        else if (silent_s >= 10)
+        else if (json_is_false(json_object_get(server, "responding")))
             (void)printf("not responding for %llu s\n", (unsigned long long)silent_s);
         else
             (void)printf("standby, %llu journal writes behind the leader%s\n", number_of(server, "behind"),
@@ -434,6 +349,35 @@ static void print_metadata(json_t *servers, json_t *journal)
                  cli_size(cli_number_of(journal, "bytes"), sizes[0]),
                  cli_size(cli_number_of(journal, "room_bytes"), sizes[1]), number_of(journal, "members_present"),
                  number_of(journal, "members"));
+}
+
+/* Auth servers or etcd members. */
+static void print_services(json_t *health, const char *key)
+{
+    json_t *services = json_object_get(health, key);
+
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        json_t *service = json_array_get(services, i);
+        const char *failure = cli_text_of(service, "failure");
+        char shown[CLI_SHOWN_BYTES];
+
+        (void)printf("%-8s %s %s%s%s\n", i == 0 ? key : "", dfs_quote_text(cli_text_of(service, "name")).text,
+                     cli_text_of(service, "role"), failure[0] != '\0' ? ", unavailable: " : "",
+                     cli_shown(failure, shown));
+    }
+}
+
+/* control  ctl1, ctl2 (joining), ctl3 (witness) */
+static void print_control_hosts(json_t *hosts)
+{
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        json_t *host = json_array_get(hosts, i);
+
+        (void)printf("%s%s%s%s%s", i == 0 ? "control  " : "", dfs_quote_text(cli_text_of(host, "name")).text,
+                     json_is_true(json_object_get(host, "witness")) ? " (witness)" : "",
+                     json_is_true(json_object_get(host, "joining")) ? " (joining)" : "",
+                     i + 1 < json_array_size(hosts) ? ", " : "\n");
+    }
 }
 
 static bool is_said(json_t *checks, const char *words)
@@ -460,6 +404,7 @@ static void print_health(json_t *health)
     const char *condition = tolerance_condition(health);
     json_t *repair = json_object_get(health, "repair");
     json_t *checks = json_object_get(health, "checks");
+    json_t *hosts = json_object_get(health, "control_hosts");
     const char *state;
     json_t *count;
     json_t *note;
@@ -480,8 +425,12 @@ static void print_health(json_t *health)
                  condition, number_of(repair, "queued"), number_of(repair, "running"));
     if (json_object_get(health, "domains") != NULL)
         print_domains(json_object_get(health, "domains"), condition);
+    print_control_hosts(hosts);
     if (json_object_get(health, "metadata") != NULL)
         print_metadata(json_object_get(health, "metadata"), json_object_get(health, "journal"));
+    print_services(health, "etcd");
+    if (json_array_size(json_object_get(health, "auth")) > 1)
+        print_services(health, "auth");
     if (json_object_get(health, "room") != NULL)
         print_room(json_object_get(health, "room"));
     if (json_is_true(json_object_get(json_object_get(health, "rebalance"), "runs"))) {
@@ -491,7 +440,7 @@ static void print_health(json_t *health)
                      cli_size(cli_number_of(json_object_get(health, "rebalance"), "left_bytes"), size));
     }
     if (json_object_get(health, "last_backup_ms") != NULL)
-        print_backup_age(number_of(health, "last_backup_ms"));
+        print_backup_age(number_of(health, "last_backup_ms"), json_array_size(hosts) > 0);
     json_array_foreach(json_object_get(health, "notes"), i, note) if (!is_said(checks, json_string_value(note)))(void)
         printf("note     %s\n", json_string_value(note));
 }
@@ -510,13 +459,38 @@ static bool is_well(json_t *health)
 /* Closing the session may wait for auth or for a name lookup. It gets this long beyond the timeout. */
 #define STATUS_CLOSE_NS DFS_SECONDS
 
+/* The session has just used its access token as an administrator. */
+static int print_page_token(const struct cli_session *session, bool as_json)
+{
+    const struct dfs_profile *profile = &session->profile;
+    struct dfs_conf_text token = {0};
+    uint64_t expires_s = 0;
+    const char *access_token = dfs_client_token(session->dfs->client, &expires_s);
+
+    if (!dfs_page_token_make(access_token, dfs_profile_pem(profile->certificate), dfs_profile_pem(profile->key),
+                             &token))
+        return cli_fail("STATUS", DFS_BAD_CONFIG,
+                        "the profile has no certificate and key to sign a page token with; run dfs login USER");
+    if (as_json)
+        cli_print_json(json_pack("{s:s, s:o}", "token", token.bytes, "expires_ms",
+                                 cli_json_number((expires_s + DFS_PAGE_TOKEN_LATE_S) * 1000)));
+    else
+        (void)printf("%s\n", token.bytes);
+    dfs_conf_text_close(&token);
+    return 0;
+}
+
+enum { STATUS_OPTION_TIMEOUT, STATUS_OPTION_PAGE_TOKEN };
 static const struct dfs_option status_list[] = {
-    {"timeout", 0, "TIME", "time to wait for the servers to respond; default: " STATUS_TIMEOUT},
+    [STATUS_OPTION_TIMEOUT] = {"timeout", 0, "TIME",
+                               "time to wait for the servers to respond; default: " STATUS_TIMEOUT},
+    [STATUS_OPTION_PAGE_TOKEN] = {"page-token", 0, NULL,
+                                  "print a token with which the status page shows paths and account names"},
     CLI_OPTIONS,
 };
 
 /* Sets cli->deadline. Returns an exit code, or -1 to continue. */
-static int take_status_options(struct cli_options *cli, int argc, char **argv)
+static int take_status_options(struct cli_options *cli, int argc, char **argv, bool *ret_wants_token)
 {
     const char *timeout = STATUS_TIMEOUT;
     int64_t timeout_ns = 0;
@@ -524,8 +498,12 @@ static int take_status_options(struct cli_options *cli, int argc, char **argv)
     int at;
 
     cli_options_init(cli, "status", status_list, sizeof status_list / sizeof status_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0)
-        timeout = cli->options.value;
+    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
+        if (at == STATUS_OPTION_TIMEOUT)
+            timeout = cli->options.value;
+        else
+            *ret_wants_token = true;
+    }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     if (dfs_duration_parse(timeout, &timeout_ns, &why) != DFS_OK)
@@ -541,7 +519,8 @@ int cli_status(int argc, char **argv)
     struct cli_session session;
     struct cli_options cli;
     json_t *health = NULL;
-    int rc = take_status_options(&cli, argc, argv);
+    bool wants_token = false;
+    int rc = take_status_options(&cli, argc, argv, &wants_token);
 
     if (rc >= 0)
         return rc;
@@ -554,11 +533,13 @@ int cli_status(int argc, char **argv)
     if (rc != 0)
         return rc;
     rc = cli_session_do(&session, "STATUS", DFS_CLIENT_HEALTH, NULL, take_health, &health);
-    if (rc == 0 && cli.json)
+    if (rc == 0 && wants_token)
+        rc = print_page_token(&session, cli.json);
+    else if (rc == 0 && cli.json)
         cli_print_json(json_incref(health));
     else if (rc == 0)
         print_health(health);
-    if (rc == 0 && !is_well(health))
+    if (rc == 0 && !wants_token && !is_well(health))
         rc = 1; /* the command worked, but the answer is no */
     json_decref(health);
     if (dfs_output_flush()) /* otherwise main reports the lost output */

@@ -2,6 +2,7 @@
  * dfs node: what an operator does with data servers. Each subcommand is a row of `subcommands`. dfs nodes, drain and undrain are older names of three of them.
  */
 #include "apps/cli/admin/servers.h"
+#include "apps/common/status/json.h"
 #include "core/conf/words.h"
 
 #include <stdio.h>
@@ -358,13 +359,54 @@ static const struct dfs_option forget_list[] = {
     CLI_OPTIONS,
 };
 
+static void take_control(void *ctx, const struct dfs_client_result *result)
+{
+    json_t **control = ctx;
+
+    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
+        *control = dfs_control_json(result->message);
+}
+
+static bool has_name(json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(cli_text_of(json_array_get(list, i), "name"), name) == 0)
+            return true;
+    return false;
+}
+
+/* Both kinds of server are named after their host by default. The data server then has precedence. */
+static int find_to_forget(struct cli_session *session, const char *what, const char *typed, struct dfs_id *ret_node)
+{
+    json_t *servers = NULL;
+    json_t *control = NULL;
+    json_t *server = NULL;
+
+    if (dfs_id_parse(typed, ret_node))
+        return 0;
+    int rc = cli_servers_read(session, what, &servers);
+
+    if (rc == 0 && typed[0] != '\0' && !has_name(servers, typed))
+        rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_control, &control);
+    if (has_name(json_object_get(control, "control_hosts"), typed))
+        rc = cli_fail(what, DFS_REFUSED, "this is a control host; remove it with dfs control remove");
+    (void)json_array_extend(servers, json_object_get(control, "metadata"));
+    if (rc == 0)
+        rc = cli_server_find(session, servers, what, typed, &server);
+    if (rc == 0 && !dfs_id_parse(cli_text_of(server, "node"), ret_node))
+        rc =
+            cli_fail(what, DFS_BAD_REQUEST,
+                     "the metadata server did not report this server's ID; check that the dfs versions are compatible");
+    json_decref(control);
+    json_decref(servers);
+    return rc;
+}
+
 static int node_forget(int argc, char **argv)
 {
     struct dfs_m_forget order = {.force = false};
     struct cli_session session;
     struct cli_options cli;
-    json_t *servers = NULL;
-    json_t *server = NULL;
     char what[96];
     int at;
     int rc;
@@ -381,16 +423,7 @@ static int node_forget(int argc, char **argv)
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != 0)
         return rc;
-    /* A whole id may be that of a metadata server, which is not in the list. */
-    if (!dfs_id_parse(cli.options.arguments[0], &order.node)) {
-        rc = cli_servers_read(&session, what, &servers);
-        if (rc == 0)
-            rc = cli_server_find(&session, servers, what, cli.options.arguments[0], &server);
-        if (rc == 0 && !dfs_id_parse(cli_text_of(server, "node"), &order.node))
-            rc = cli_fail(
-                what, DFS_BAD_REQUEST,
-                "the metadata server did not report this data server's ID; check that the dfs versions are compatible");
-    }
+    rc = find_to_forget(&session, what, cli.options.arguments[0], &order.node);
     if (rc == 0)
         rc = cli_session_do(&session, what, DFS_CLIENT_FORGET, &order, NULL, NULL);
     if (rc == 0 && cli.json)
@@ -398,7 +431,6 @@ static int node_forget(int argc, char **argv)
     else if (rc == 0)
         (void)printf("%s was removed from the cluster%s\n", dfs_quote_text(cli.options.arguments[0]).text,
                      order.revoke ? " and cannot rejoin" : "");
-    json_decref(servers);
     cli_session_close(&session);
     return rc;
 }
@@ -428,8 +460,7 @@ static const struct cli_command subcommands[] = {
     {"undrain", "NAME", "Cancel a drain, so that the data server accepts blocks again.", node_undrain},
     {"safe-to-stop", "NAME...", "Check whether these data servers can be stopped now; exit with 1 if not.",
      node_safe_to_stop},
-    {"forget", "NAME [--yes] [--revoke]", "Permanently remove a data server, or a metadata server (give its ID).",
-     node_forget},
+    {"forget", "NAME [--yes] [--revoke]", "Permanently remove a data server or a metadata server.", node_forget},
 };
 
 #define SUBCOMMANDS (sizeof subcommands / sizeof subcommands[0])

@@ -1,5 +1,6 @@
 /* dfs sessions: the clients that have files open, with their locks and reserved names. */
 #include "apps/cli/cli.h"
+#include "apps/common/status/json.h"
 #include "core/conf/words.h"
 
 #include <errno.h>
@@ -21,15 +22,6 @@ static unsigned long long number_of(json_t *row, const char *key)
 static const char *text_of(json_t *row, const char *key)
 {
     return json_string_value(json_object_get(row, key));
-}
-
-static json_t *session_json(const struct dfs_w_session *session)
-{
-    return json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id", cli_json_number(session->id), "account",
-                     cli_json_text(&session->user), "host", cli_json_text(&session->host), "kind",
-                     session->is_mount != 0 ? "mount" : "libdfs", "silent_ms", cli_json_number(session->silent_ms),
-                     "open_files", cli_json_number(session->pins), "locked_files", cli_json_number(session->locks),
-                     "reserved_names", cli_json_number(session->reservations));
 }
 
 static json_t *hold_json(const struct dfs_w_hold *hold)
@@ -55,7 +47,7 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_SESSIONS_PAGE)
         return;
     for (uint32_t i = 0; i < page->sessions_count; i++) {
-        (void)json_array_append_new(listing->rows, session_json(&page->sessions[i]));
+        (void)json_array_append_new(listing->rows, dfs_session_json(&page->sessions[i]));
         listing->after = page->sessions[i].id;
     }
     for (uint32_t i = 0; i < page->holds_count; i++) {
@@ -65,18 +57,35 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     listing->more = page->more != 0 && page->sessions_count + page->holds_count > 0;
 }
 
-/* Appends all sessions to `rows`, or what the session `id` holds. Returns 0 or the exit code. */
-static int read_rows(struct cli_session *cluster, uint64_t id, json_t *rows)
+/* Appends all sessions to `rows`, or what the session `id` holds or has open. Returns 0 or the exit code. */
+static int read_rows(struct cli_session *cluster, uint64_t id, bool open_files, json_t *rows)
 {
     struct listing listing = {.rows = rows};
     int rc;
 
     do {
-        const struct dfs_m_sessions from = {.session = id, .after = listing.after};
+        const struct dfs_m_sessions from = {.session = id, .after = listing.after, .open_files = open_files};
 
         listing.more = false;
         rc = cli_session_do(cluster, "SESSIONS", DFS_CLIENT_SESSIONS, &from, take_page, &listing);
     } while (rc == 0 && listing.more && cluster->interrupts == 0);
+    return rc;
+}
+
+static int add_open_files(struct cli_session *cluster, json_t *session)
+{
+    json_t *rows = json_array();
+    json_t *files = json_array();
+    const int rc = read_rows(cluster, number_of(session, "id"), true, rows);
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+
+        (void)json_array_append_new(files, json_pack("{s:O, s:O}", "entry", json_object_get(row, "entry"), "path",
+                                                     json_object_get(row, "path")));
+    }
+    (void)json_object_set_new(session, "files", files);
+    json_decref(rows);
     return rc;
 }
 
@@ -112,6 +121,7 @@ static void print_sessions(json_t *sessions)
     for (size_t i = 0; i < json_array_size(sessions); i++) {
         json_t *session = json_array_get(sessions, i);
         json_t *holds = json_object_get(session, "holds");
+        json_t *files = json_object_get(session, "files");
 
         (void)printf("%-16llu  %-16s  %-20s  %-6s  %4llu s ago  %10llu\n", number_of(session, "id"),
                      cli_shown(text_of(session, "account"), shown[0]), cli_shown(text_of(session, "host"), shown[1]),
@@ -119,10 +129,15 @@ static void print_sessions(json_t *sessions)
                      number_of(session, "open_files"));
         for (size_t k = 0; k < json_array_size(holds); k++)
             print_hold(json_array_get(holds, k));
+        for (size_t k = 0; k < json_array_size(files); k++) {
+            const char *path = text_of(json_array_get(files, k), "path");
+
+            (void)printf("    %s: open\n", path[0] != '\0' ? cli_shown(path, shown[0]) : "(deleted file)");
+        }
     }
 }
 
-static int list(const struct cli_options *cli)
+static int list(const struct cli_options *cli, bool open_files)
 {
     struct cli_session cluster;
     int rc = cli_session_open(&cluster, cli, true, "SESSIONS");
@@ -131,14 +146,16 @@ static int list(const struct cli_options *cli)
         return rc;
     json_t *sessions = json_array();
 
-    rc = read_rows(&cluster, 0, sessions);
+    rc = read_rows(&cluster, 0, false, sessions);
     for (size_t i = 0; rc == 0 && i < json_array_size(sessions); i++) {
         json_t *session = json_array_get(sessions, i);
         json_t *holds = json_array();
 
         if (number_of(session, "locked_files") + number_of(session, "reserved_names") > 0)
-            rc = read_rows(&cluster, number_of(session, "id"), holds);
+            rc = read_rows(&cluster, number_of(session, "id"), false, holds);
         (void)json_object_set_new(session, "holds", holds);
+        if (rc == 0 && open_files)
+            rc = add_open_files(&cluster, session);
     }
     cli_session_close(&cluster);
     if (rc == 0 && cli->json)
@@ -183,8 +200,10 @@ static int end(const struct cli_options *cli, const char *typed, bool yes)
     return rc;
 }
 
+enum { OPTION_FILES, OPTION_YES };
 static const struct dfs_option sessions_list[] = {
-    {"yes", 0, NULL, "with end: do not ask for confirmation"},
+    [OPTION_FILES] = {"files", 0, NULL, "also list the files that each client last reported as open"},
+    [OPTION_YES] = {"yes", 0, NULL, "with end: do not ask for confirmation"},
     CLI_OPTIONS,
 };
 
@@ -192,12 +211,13 @@ int cli_sessions(int argc, char **argv)
 {
     static const char *const verbs[] = {"ls", "end"};
     struct cli_options cli;
+    bool open_files = false;
     bool yes = false;
     int at;
 
     cli_options_init(&cli, "sessions", sessions_list, sizeof sessions_list / sizeof sessions_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        yes = true;
+        *(at == OPTION_YES ? &yes : &open_files) = true;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     const char *verb = cli.options.arguments_count > 0 ? cli.options.arguments[0] : "ls";
@@ -205,7 +225,7 @@ int cli_sessions(int argc, char **argv)
 
     if (strcmp(verb, "ls") == 0) {
         rc = cli_check_arguments(&cli, 0, 1, "ls");
-        return rc >= 0 ? rc : list(&cli);
+        return rc >= 0 ? rc : list(&cli, open_files);
     }
     if (strcmp(verb, "end") != 0)
         return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,

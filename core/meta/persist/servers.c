@@ -210,6 +210,15 @@ static void see_engine(struct dfs_meta *meta, const struct dfs_log_done *done)
     servers->quota_bytes = done->engine.quota_bytes;
     (void)snprintf(servers->absent_words, sizeof servers->absent_words, "%s",
                    done->absent_words != NULL ? done->absent_words : "");
+    servers->engine_count = 0;
+    for (uint32_t i = 0; done->members != NULL && i < servers->members && i < DFS_METADATA_MAX; i++) {
+        const struct dfs_log_member *member = &done->members[i];
+        struct meta_engine_member *kept = &servers->engine[servers->engine_count++];
+
+        (void)snprintf(kept->name, sizeof kept->name, "%s", member->name);
+        (void)snprintf(kept->failure, sizeof kept->failure, "%s", member->failure != NULL ? member->failure : "");
+        kept->is_leader = member->is_leader;
+    }
 }
 
 /* Room --------------------------------------------------------------------------------------------------- */

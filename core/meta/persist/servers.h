@@ -37,6 +37,12 @@ struct meta_server_mark {
 };
 #define META_SERVER_MARKS 64
 
+struct meta_engine_member {
+    char name[DFS_WORDS_BYTES_MAX];
+    char failure[DFS_WORDS_BYTES_MAX]; /* "": it responds */
+    bool is_leader;
+};
+
 struct meta_servers {
     struct meta_server at[DFS_METADATA_MAX]; /* by id, this one too */
     uint32_t count;
@@ -62,6 +68,8 @@ struct meta_servers {
     uint32_t members;
     uint32_t members_present;
     char absent_words[DFS_WORDS_BYTES_MAX]; /* which member is not present, and why */
+    struct meta_engine_member engine[DFS_METADATA_MAX];
+    uint32_t engine_count;
     uint64_t engine_bytes;
     uint64_t quota_bytes;
     uint64_t certificate_s; /* when this server's certificate for the engine expires */

@@ -7,6 +7,7 @@
 #include "core/meta/persist/agreement.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/following.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/settings.h"
@@ -19,6 +20,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 /* Lost blocks that one answer looks at, to leave out those of removed files. Further ones count. */
 #define LOST_LOOKS_MAX 16384
@@ -51,6 +53,38 @@ static const struct {
 #undef X
 };
 
+#define REMOVE_HOST "if that host is permanently lost, run dfs control remove NAME"
+#define BACK_UP "back up the cluster nightly with dfs cluster backup"
+#define MANAGED_ETCD \
+    "the control hosts compact and defragment etcd themselves; check that dfs control list shows all of them running, and read their logs"
+
+/* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
+static const char *const control_remedies[META_CHECK_COUNT] = {
+    [META_CHECK_OTHER_JOURNAL] = "put the newest metadata directory back, or restore a backup with dfs cluster restore",
+    [META_CHECK_STANDBY_GONE] = "restart dfs-meta there and check its log; " REMOVE_HOST,
+    [META_CHECK_DUPLICATE_SERVER] =
+        "stop one of the two processes; add hosts with dfs control join, not by copying one",
+    [META_CHECK_JOURNAL_AWAY] =
+        "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs cluster restore on a new host",
+    [META_CHECK_JOURNAL_MEMBERS] =
+        "start the control host that is down, because dfs stops if etcd loses its majority; " REMOVE_HOST,
+    [META_CHECK_JOURNAL_FULL] =
+        "start the metadata server that is down, so that old journal entries can be deleted; " REMOVE_HOST,
+    [META_CHECK_ETCD_NEARLY_FULL] = MANAGED_ETCD,
+    [META_CHECK_ETCD_NOT_COMPACTED] = MANAGED_ETCD,
+    [META_CHECK_ETCD_CERTIFICATE] =
+        "control hosts renew this certificate themselves; check dfs control list and that host's logs",
+    [META_CHECK_FIRST_AUTH_AWAY] = "start dfs-auth there; " REMOVE_HOST,
+    [META_CHECK_SECOND_AUTH_AWAY] = "start dfs-auth there; if it is running, check its log; " REMOVE_HOST,
+    [META_CHECK_NO_BACKUP] = BACK_UP,
+    [META_CHECK_OLD_BACKUP] = BACK_UP,
+};
+
+bool meta_has_control_hosts(const struct dfs_meta *meta)
+{
+    return meta_hosts_find(&meta->hosts->record, &meta->config.node) != NULL;
+}
+
 const char *meta_check_name(enum meta_check_name check)
 {
     return checks[check].name;
@@ -66,7 +100,18 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_LOST_BLOCKS && (servers_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
+    if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
+        return control_remedies[check];
     return checks[check].remedy;
+}
+
+const char *meta_check_public_words(enum meta_check_name check, const char *words)
+{
+    if (check == META_CHECK_OLD_CLIENT)
+        return "mounts are using file locks, but an account writes files with an older client that ignores locks";
+    if (strstr(checks[check].name, "QUOTA") != NULL)
+        return "a directory or an account has used most or all of its quota";
+    return words;
 }
 
 struct saying {
@@ -295,20 +340,20 @@ static void check_metadata(const struct saying *saying)
             "nothing is deleted");
 }
 
-static void check_etcd_certificate(const struct saying *saying, const struct dfs_addr *addr, uint64_t end_s)
+static void check_etcd_certificate(const struct saying *saying, const struct meta_server *server, uint64_t end_s)
 {
     const uint64_t wall_s = saying->meta->wall / DFS_SECONDS;
-    char text[DFS_HOST_TEXT_BYTES];
+    char text[META_SERVER_LABEL_BYTES];
 
     if (end_s == 0 || end_s > wall_s + CERTIFICATE_LEFT_S)
         return;
     if (end_s <= wall_s)
         say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
-            "the metadata server at %s cannot reconnect to etcd because its etcd client certificate has expired",
-            dfs_addr_text(addr, text));
+            "the metadata server %s cannot reconnect to etcd because its etcd client certificate has expired",
+            meta_server_label(server, text));
     else
         say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
-            "the metadata server at %s: its etcd client certificate expires in %llu days", dfs_addr_text(addr, text),
+            "the metadata server %s: its etcd client certificate expires in %llu days", meta_server_label(server, text),
             (unsigned long long)((end_s - wall_s) / (24 * 3600)));
 }
 
@@ -327,13 +372,15 @@ static void check_standby(const struct saying *saying, const struct meta_server 
     if (is_settled && meta_agreement_differs(&meta->config, server->told.settings, names))
         say(saying, META_CHECK_SETTINGS_DIFFER, NULL,
             "the metadata server %s has different settings than the leader: %s", text, names);
-    check_etcd_certificate(saying, &server->told.addr, server->told.certificate_s);
+    check_etcd_certificate(saying, server, server->told.certificate_s);
 }
 
 static void check_etcd(const struct saying *saying)
 {
     const struct dfs_meta *meta = saying->meta;
     const struct meta_servers *servers = meta->servers;
+    const struct meta_server *own = meta_servers_find(servers, &meta->config.node);
+    const struct meta_server unreported = {.told.addr = meta->config.addr};
     const dfs_duration_ns refused_ns = meta_history_refused_for(&servers->history, meta->now);
 
     if (meta_lead_is_cut_off(meta->lead))
@@ -353,18 +400,18 @@ static void check_etcd(const struct saying *saying)
             "etcd has not compacted its history for %llu hours, and dfs is not permitted to do so; the etcd database "
             "will fill up",
             (unsigned long long)(refused_ns / (3600 * DFS_SECONDS)));
-    check_etcd_certificate(saying, &meta->config.addr, servers->certificate_s);
+    check_etcd_certificate(saying, own != NULL ? own : &unreported, servers->certificate_s);
 }
 
 /* A report from before a recovery is far behind this leader's first batch. */
 static void check_lost_data(const struct saying *saying, const struct meta_server *server)
 {
-    char host[DFS_HOST_TEXT_BYTES];
+    char label[META_SERVER_LABEL_BYTES];
 
     if (server->told.ahead != 0 && server->told.applied >= saying->meta->journal->own &&
         meta_server_is_heard(saying->meta, server))
-        say(saying, META_CHECK_ETCD_LOST_DATA, NULL, "etcd has lost changes that the metadata server at %s has",
-            dfs_addr_text(&server->told.addr, host));
+        say(saying, META_CHECK_ETCD_LOST_DATA, NULL, "etcd has lost changes that the metadata server %s has",
+            meta_server_label(server, label));
 }
 
 static void check_twin(const struct saying *saying, const struct meta_server *server)
@@ -416,12 +463,15 @@ static void check_auth(const struct saying *saying)
     const char *host = saying->meta->hello->trouble.host;
     const char *why = meta_hello_auth_away(saying->meta);
     const char *first = meta_hello_first_auth_away(saying->meta);
+    char whose[DFS_HOST_TEXT_BYTES + 16] = "auth server: ";
 
+    if (saying->meta->config.auth_others.count > 0 || meta_has_control_hosts(saying->meta))
+        (void)snprintf(whose, sizeof whose, "auth server %s: ", host);
     if (why != NULL)
         say(saying, META_CHECK_AUTH_AWAY, NULL, "logins are unavailable: auth server %s: %s", host, why);
     else if (first != NULL)
         say(saying, META_CHECK_FIRST_AUTH_AWAY, NULL, "primary auth server %s: %s", host, first);
-    check_certificate(saying, NULL, "auth server: ", saying->meta->hello->certificate_s);
+    check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
     for (uint32_t i = 0; i < saying->meta->config.auth_others.count; i++)
         check_other_auth(saying, i, why == NULL && first == NULL);
 }

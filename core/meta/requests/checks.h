@@ -77,6 +77,11 @@ enum meta_check_name {
 /* "LOST_BLOCKS" */
 const char *meta_check_name(enum meta_check_name check);
 const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check);
+/* The check's text without paths and account names. A check that names either needs a case here. */
+const char *meta_check_public_words(enum meta_check_name check, const char *words);
+
+/* A list of hosts that lacks this server comes from a backup, and does not count. */
+bool meta_has_control_hosts(const struct dfs_meta *meta);
 
 /* Calls `say` for everything that is wrong. `node`: the data server that it is about, or NULL. `words` are valid during the call only. */
 typedef void (*meta_check_say)(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words);

@@ -197,6 +197,9 @@ void meta_on_get_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     if (!grants_make(meta, peer, request, blocks, body->version == 0 && !has_id, &plan))
         return;
     meta->counters.reads += plan.first_offset == 0;
+    for (uint32_t i = 0; i < plan.plan_count; i++)
+        meta->counters.granted_bytes +=
+            plan.is_sliced != 0 ? slices[i].length : meta_blockmap_block(meta->map, blocks[i])->length_bytes;
     meta_item_of_version(meta, peer, version, NULL, &plan.item);
     meta_reply(meta, peer, request, DFS_MSG_GET_PLAN, &plan);
 }

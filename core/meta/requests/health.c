@@ -1,7 +1,7 @@
-/*
- * health.c - HEALTH and HEALTH_2: how the cluster is, in one answer.
- */
+#include "core/meta/requests/health.h"
+
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
@@ -9,6 +9,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/following.h"
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/requests/checks.h"
@@ -19,6 +20,24 @@
 
 #include <stdio.h>
 #include <string.h>
+
+/* The smallest etcd cluster that survives the loss of a member. */
+#define CONTROL_HOSTS_WANTED 3
+
+static void *take(struct dfs_arena *arena, size_t count, size_t size)
+{
+    void *memory = dfs_arena_take(arena, count, size);
+
+    DFS_ASSERT(memory != NULL);
+    return memory;
+}
+
+static struct dfs_text keep(struct dfs_arena *arena, const char *words)
+{
+    const size_t bytes = strlen(words) + 1;
+
+    return dfs_text_of(memcpy(take(arena, bytes, 1), words, bytes));
+}
 
 static const char *words_of(const struct dfs_meta *meta, uint64_t lost)
 {
@@ -152,9 +171,43 @@ static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS
     return misplaced > 0;
 }
 
+static bool note_joining(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    for (uint32_t i = 0; meta_has_control_hosts(meta) && i < meta->hosts->record.hosts_count; i++) {
+        if ((meta->hosts->at[i].flags & DFS_HOST_JOINING) == 0)
+            continue;
+        (void)snprintf(
+            ret_words, DFS_WORDS_BYTES_MAX,
+            "the control host %s has not finished joining; if dfs control join was interrupted, run it there again, or cancel with dfs control remove",
+            meta->hosts->names[i]);
+        return true;
+    }
+    return false;
+}
+
+/* A note and not a check, because a single control host is a valid choice. */
+static bool note_availability(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint32_t count = meta->hosts->record.hosts_count;
+
+    if (!meta_has_control_hosts(meta))
+        return false;
+    if (count < CONTROL_HOSTS_WANTED) {
+        (void)snprintf(
+            ret_words, DFS_WORDS_BYTES_MAX,
+            "no failover: the cluster has %u of the %d control hosts that it needs to survive the loss of one; add %u more with dfs control token NAME and dfs control join",
+            count, CONTROL_HOSTS_WANTED, CONTROL_HOSTS_WANTED - count);
+        return true;
+    }
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "no failover yet: %s; see dfs control list",
+                   meta_lead_is_alone(meta->lead) ? "the journal has not moved to etcd"
+                                                  : "there is no standby metadata server");
+    return meta_lead_is_alone(meta->lead) || meta->servers->count == 1;
+}
+
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals,  note_history,   note_stopped,
-    note_unreadable, note_few_hosts, note_misplaced, note_plain};
+    note_no_changes, note_refusals,  note_history, note_stopped, note_unreadable,
+    note_few_hosts,  note_misplaced, note_plain,   note_joining, note_availability};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */
@@ -162,25 +215,24 @@ static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WOR
 #define CHECKS_MAX 48 /* the message's own limit */
 
 struct found {
-    struct dfs_meta *meta;
-    struct dfs_w_check at[CHECKS_MAX];
+    const struct dfs_meta *meta;
+    struct dfs_arena *arena;
+    bool is_public;
+    struct dfs_w_check *at;
     uint32_t count;
 };
 
 static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
 {
     struct found *found = ctx;
-    const size_t count = strlen(words);
-    char *kept;
 
     if (found->count == CHECKS_MAX)
         return;
-    kept = dfs_arena_take(&found->meta->scratch, count + 1, 1);
-    DFS_ASSERT(kept != NULL);
-    memcpy(kept, words, count + 1);
+    if (found->is_public)
+        words = meta_check_public_words(check, words);
     found->at[found->count++] = (struct dfs_w_check){.name = dfs_text_of(meta_check_name(check)),
                                                      .node = node != NULL ? *node : (struct dfs_id){{0}},
-                                                     .words = dfs_text_of(kept),
+                                                     .words = keep(found->arena, words),
                                                      .remedy = dfs_text_of(meta_check_remedy(found->meta, check))};
 }
 
@@ -208,23 +260,26 @@ static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done
 }
 
 /* The metadata servers, if several share a journal. */
-static void add_metadata(const struct dfs_meta *meta, struct dfs_w_metadata_server at[DFS_METADATA_MAX],
-                         struct dfs_m_health_done *done)
+static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
 {
     const struct meta_servers *servers = meta->servers;
     const uint64_t newest = meta->journal->synced;
 
     if (meta_lead_is_alone(meta->lead))
         return;
+    done->metadata = take(arena, DFS_METADATA_MAX, sizeof *done->metadata);
+    done->metadata_names = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_names);
     for (uint32_t i = 0; i < servers->count; i++) {
         const struct meta_server *server = &servers->at[i];
         const struct meta_r_told *told = &server->told;
         const bool is_own = dfs_id_equal(&server->id, &meta->config.node);
+        const bool has_term = dfs_id_equal(&server->id, &meta->lead->term.node) && meta->lead->term.released == 0;
 
-        at[i] =
+        done->metadata_names[i].words = dfs_text_of(server->name);
+        done->metadata[i] =
             (struct dfs_w_metadata_server){.node = server->id,
                                            .addr = told->addr,
-                                           .leads = is_own,
+                                           .leads = meta_is_serving(meta) ? is_own : has_term && !is_own,
                                            .behind = is_own || told->applied >= newest ? 0 : newest - told->applied,
                                            .unsaved = told->checkpoint == 0       ? UINT64_MAX
                                                       : told->checkpoint > newest ? 0
@@ -232,7 +287,7 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_w_metadata_serv
                                            .silent_ms = is_own ? 0 : (meta->now - server->heard_at) / DFS_MILLISECONDS,
                                            .nodes = told->nodes};
     }
-    done->metadata = at;
+    done->metadata_names_count = servers->count;
     done->metadata_count = servers->count;
     done->journal_bytes = meta_servers_room_used(meta);
     done->journal_room_bytes = meta_servers_room(meta);
@@ -240,18 +295,52 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_w_metadata_serv
     done->engine_present = servers->members_present;
 }
 
-/* -------------------------------------------------------------------------------------------------------- */
-
-void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_health *ask)
+void meta_health_add_control(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
 {
-    struct dfs_w_number states[DFS_NODE_STATE_COUNT];
-    char words[NOTES][DFS_WORDS_BYTES_MAX];
-    struct dfs_w_note said[NOTES];
-    struct found found = {.meta = meta};
-    struct dfs_w_metadata_server metadata[DFS_METADATA_MAX];
+    add_metadata(meta, arena, done);
+    done->engine = take(arena, DFS_METADATA_MAX, sizeof *done->engine);
+    done->engine_count = meta->servers->engine_count;
+    for (uint32_t i = 0; i < done->engine_count; i++) {
+        const struct meta_engine_member *member = &meta->servers->engine[i];
+
+        done->engine[i] = (struct dfs_w_service){
+            .name = dfs_text_of(member->name), .is_first = member->is_leader, .failure = dfs_text_of(member->failure)};
+    }
+    done->control_hosts = meta->hosts->at;
+    done->control_hosts_count = meta_has_control_hosts(meta) ? meta->hosts->record.hosts_count : 0;
+}
+
+static struct dfs_w_service auth_server(const char *name, bool is_primary, const char *failure)
+{
+    return (struct dfs_w_service){.name = {name, (uint32_t)dfs_min(strlen(name), DFS_WORDS_BYTES_MAX)},
+                                  .is_first = is_primary,
+                                  .failure = dfs_text_of(failure)};
+}
+
+static void add_auth(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
+{
+    const struct meta_hello *hello = meta->hello;
+    const char *away = meta_hello_auth_away(meta);
+
+    done->auth = take(arena, DFS_METADATA_MAX, sizeof *done->auth);
+    done->auth[done->auth_count++] = auth_server(hello->trouble.host, true, away != NULL ? away : hello->failed);
+    for (uint32_t i = 0; i < meta->config.auth_others.count; i++)
+        done->auth[done->auth_count++] =
+            auth_server(hello->others_trouble[i].host, false,
+                        hello->away[0] != '\0' ? "not responding" : hello->probe.others[i].failure);
+}
+
+void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_public,
+                 struct dfs_m_health_done *ret_done)
+{
+    struct dfs_w_number *states = take(arena, DFS_NODE_STATE_COUNT, sizeof *states);
+    struct dfs_w_note *said = take(arena, NOTES, sizeof *said);
+    struct found found = {
+        .meta = meta, .arena = arena, .is_public = is_public, .at = take(arena, CHECKS_MAX, sizeof *found.at)};
+    char words[DFS_WORDS_BYTES_MAX];
     const uint64_t lost = meta_lost_blocks(meta);
     struct dfs_m_health_done done = {
-        .is_extended = ask->is_extended,
+        .is_extended = true,
         .health = dfs_text_of(words_of(meta, lost)),
         .nodes = states,
         .nodes_count = DFS_NODE_STATE_COUNT,
@@ -270,13 +359,23 @@ void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     for (uint32_t i = 0; i < DFS_NODE_STATE_COUNT; i++)
         states[i].value = meta_nodes_reported(meta, (enum dfs_node_state)i);
     for (size_t i = 0; i < NOTES; i++)
-        if (notes[i](meta, words[i]))
-            said[done.notes_count++].words = dfs_text_of(words[i]);
+        if (notes[i](meta, words))
+            said[done.notes_count++].words = keep(arena, words);
     meta_checks(meta, add_check, &found);
     done.checks_count = found.count;
     add_room(meta, &done);
     add_domains(meta, lost, &done);
-    add_metadata(meta, metadata, &done);
+    add_auth(meta, arena, &done);
+    meta_health_add_control(meta, arena, &done);
+    *ret_done = done;
+}
+
+void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_health *ask)
+{
+    struct dfs_m_health_done done;
+
+    meta_health(meta, &meta->scratch, false, &done);
+    done.is_extended = ask->is_extended;
     /* It does not wait for the journal: a disk that takes nothing is what an operator has to hear of, and so is a shared journal that does not answer.
      * HEALTH_DONE has no checks that could say the latter, so it waits for that. */
     if (done.is_extended && (meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full))

@@ -1,6 +1,8 @@
 /*
  * nodes_page.c - NODES and NODES_2: present and former members, in order of id, a page at a time.
  */
+#include "core/meta/requests/nodes_page.h"
+
 #include "core/meta/nodes/table.h"
 #include "core/meta/requests/checks.h"
 #include "core/meta/requests/hello.h"
@@ -81,6 +83,15 @@ static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node
         return;
     server->gone = dfs_text_of(node->gone);
     server->gone_ms = node->gone_ms;
+}
+
+struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual)
+{
+    struct dfs_w_server server;
+
+    fill_server(node, &server);
+    fill_facts(meta, node, usual, &server);
+    return server;
 }
 
 void meta_on_nodes_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_nodes_2 *ask)

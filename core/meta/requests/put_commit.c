@@ -389,6 +389,8 @@ static uint64_t commit(struct dfs_meta *meta, const struct meta_upload *upload, 
     if (upload->entry != 0 && !meta_edit_is_hidden(&wanted->body->edit))
         meta_edit_note_commit(meta, upload);
     meta->counters.commits++;
+    for (uint32_t i = 0; i < own; i++)
+        meta->counters.committed_bytes += upload->placed[i].length_bytes;
     return number;
 }
 

@@ -14,10 +14,12 @@ struct meta_counters {
     uint64_t conns_refused;
     uint64_t conns_timed_out;
     uint64_t commits;
+    uint64_t committed_bytes;
     uint64_t commits_lost;
     uint64_t receipts_bad;
     uint64_t denied;
     uint64_t reads;
+    uint64_t granted_bytes; /* for reading */
     uint64_t changes;
     uint64_t expired;
     uint64_t uploads_expired;

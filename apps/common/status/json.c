@@ -1,0 +1,177 @@
+#include "apps/common/status/json.h"
+
+#include "core/conf/text.h"
+#include "core/conf/words.h"
+#include "core/env/trouble.h"
+#include "core/meta/persist/servers.h"
+
+#include <string.h>
+
+/* Files are in danger, or cannot be stored. */
+static const char critical_checks[] = "LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|"
+                                      "CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|ETCD_LOST_DATA|JOURNAL_AWAY";
+
+json_t *dfs_json_id(const struct dfs_id *id)
+{
+    char text[DFS_ID_TEXT_BYTES];
+
+    dfs_id_print(id, text);
+    return json_string(text);
+}
+
+json_t *dfs_json_number(uint64_t value)
+{
+    return json_integer((json_int_t)value);
+}
+
+json_t *dfs_json_text(const struct dfs_text *text)
+{
+    json_t *value = json_stringn(text->count > 0 ? text->at : "", text->count);
+    char quoted[2 * DFS_WORDS_BYTES_MAX];
+
+    if (value != NULL)
+        return value;
+    dfs_quote_into(quoted, sizeof quoted, text->at, text->count);
+    return json_string(quoted);
+}
+
+/* Facts that only the newer answer, HEALTH_2, contains. */
+static void add_notes(json_t *health, const struct dfs_m_health_done *done)
+{
+    json_t *notes = json_array();
+
+    for (uint32_t i = 0; i < done->notes_count; i++)
+        (void)json_array_append_new(notes, dfs_json_text(&done->notes[i].words));
+    (void)json_object_set_new(health, "last_backup_ms", dfs_json_number(done->backup_ms));
+    (void)json_object_set_new(health, "notes", notes);
+    if (done->checked == 0)
+        return;
+    json_t *checks = json_array();
+
+    for (uint32_t i = 0; i < done->checks_count; i++) {
+        const struct dfs_w_check *check = &done->checks[i];
+        json_t *one = json_pack("{s:o, s:o, s:o}", "name", dfs_json_text(&check->name), "text",
+                                dfs_json_text(&check->words), "remedy", dfs_json_text(&check->remedy));
+        const bool is_critical = dfs_words_find(critical_checks, json_string_value(json_object_get(one, "name"))) >= 0;
+
+        (void)json_object_set_new(one, "severity", json_string(is_critical ? "critical" : "warning"));
+        if (!dfs_id_is_zero(&check->node))
+            (void)json_object_set_new(one, "node", dfs_json_id(&check->node));
+        (void)json_array_append_new(checks, one);
+    }
+    /* The server's summary knows only blocks and data servers. */
+    if (done->checks_count > 0 && strcmp(json_string_value(json_object_get(health, "health")), "well") == 0)
+        (void)json_object_set_new(health, "health", dfs_json_text(&done->checks[0].words));
+    (void)json_object_set_new(health, "checks", checks);
+    (void)json_object_set_new(health, "room",
+                              json_pack("{s:o, s:o, s:o, s:o}", "capacity_bytes", dfs_json_number(done->capacity_bytes),
+                                        "own_bytes", dfs_json_number(done->own_bytes), "free_bytes",
+                                        dfs_json_number(done->free_bytes), "usable_bytes",
+                                        dfs_json_number(done->usable_bytes)));
+    (void)json_object_set_new(
+        health, "rebalance",
+        json_pack("{s:b, s:o}", "runs", (int)done->rebalances, "left_bytes", dfs_json_number(done->rebalance_bytes)));
+}
+
+static void add_domains(json_t *health, const struct dfs_m_health_done *done)
+{
+    if (done->hosts == 0) /* no data server, or an older metadata server */
+        return;
+    (void)json_object_set_new(health, "domains",
+                              json_pack("{s:o, s:o, s:o, s:o, s:o}", "hosts", dfs_json_number(done->hosts), "zones",
+                                        dfs_json_number(done->zones), "host_losses_survivable",
+                                        dfs_json_number(done->host_losses), "zone_losses_survivable",
+                                        dfs_json_number(done->zone_losses), "misplaced_blocks",
+                                        dfs_json_number(done->misplaced)));
+}
+
+/* Of several metadata servers that share a journal. */
+static void add_metadata(json_t *health, const struct dfs_m_health_done *done)
+{
+    json_t *servers = json_array();
+
+    for (uint32_t i = 0; i < done->metadata_count; i++) {
+        const struct dfs_w_metadata_server *server = &done->metadata[i];
+        char address[DFS_HOST_TEXT_BYTES];
+        json_t *one = json_pack("{s:o, s:s, s:b, s:o, s:o, s:o}", "node", dfs_json_id(&server->node), "address",
+                                dfs_addr_text(&server->addr, address), "leads", (int)server->leads, "behind",
+                                dfs_json_number(server->behind), "silent_ms", dfs_json_number(server->silent_ms),
+                                "data_servers", dfs_json_number(server->nodes));
+
+        (void)json_object_set_new(one, "name",
+                                  i < done->metadata_names_count ? dfs_json_text(&done->metadata_names[i].words)
+                                                                 : json_string(""));
+        (void)json_object_set_new(one, "responding",
+                                  json_boolean(server->silent_ms < META_SERVER_SILENCE_NS / DFS_MILLISECONDS));
+        (void)json_object_set_new(one, "unsaved",
+                                  server->unsaved == UINT64_MAX ? json_null() : dfs_json_number(server->unsaved));
+        (void)json_array_append_new(servers, one);
+    }
+    (void)json_object_set_new(health, "metadata", servers);
+    (void)json_object_set_new(health, "journal",
+                              json_pack("{s:o, s:o, s:o, s:o}", "bytes", dfs_json_number(done->journal_bytes),
+                                        "room_bytes", dfs_json_number(done->journal_room_bytes), "members",
+                                        dfs_json_number(done->engine_members), "members_present",
+                                        dfs_json_number(done->engine_present)));
+}
+
+static json_t *services_json(const struct dfs_w_service *services, uint32_t count, const char *first, const char *other)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < count; i++)
+        (void)json_array_append_new(
+            list, json_pack("{s:o, s:s, s:o}", "name", dfs_json_text(&services[i].name), "role",
+                            services[i].is_first != 0 ? first : other, "failure",
+                            services[i].failure.count > 0 ? dfs_json_text(&services[i].failure) : json_null()));
+    return list;
+}
+
+json_t *dfs_control_json(const struct dfs_m_health_done *done)
+{
+    json_t *hosts = json_array();
+    json_t *control = json_pack("{s:o, s:o, s:o}", "control_hosts", hosts, "auth",
+                                services_json(done->auth, done->auth_count, "primary", "secondary"), "etcd",
+                                services_json(done->engine, done->engine_count, "leader", "follower"));
+
+    for (uint32_t i = 0; i < done->control_hosts_count; i++) {
+        const struct dfs_w_host *host = &done->control_hosts[i];
+
+        (void)json_array_append_new(hosts, json_pack("{s:o, s:b, s:b}", "name", dfs_json_text(&host->name), "witness",
+                                                     (host->flags & DFS_HOST_WITNESS) != 0, "joining",
+                                                     (host->flags & DFS_HOST_JOINING) != 0));
+    }
+    if (done->metadata_count > 0)
+        add_metadata(control, done);
+    return control;
+}
+
+json_t *dfs_health_json(const struct dfs_m_health_done *done)
+{
+    json_t *nodes = json_object();
+
+    for (uint32_t i = 0; i < done->nodes_count && i < DFS_NODE_STATE_COUNT; i++)
+        (void)json_object_set_new(nodes, dfs_node_state_name((enum dfs_node_state)i),
+                                  dfs_json_number(done->nodes[i].value));
+    json_t *health = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:{s:o, s:o, s:o}, s:o, s:o}", "health", dfs_json_text(&done->health), "nodes",
+        nodes, "under", dfs_json_number(done->under), "one_copy", dfs_json_number(done->one_copy), "losses_survivable",
+        dfs_json_number(done->losses_survivable), "repair", "queued", dfs_json_number(done->repair_queued), "running",
+        dfs_json_number(done->repair_running), "bytes_per_s", dfs_json_number(done->repair_bytes_per_s),
+        "scrub_oldest_ms", dfs_json_number(done->scrub_oldest_ms), "epoch", dfs_json_number(done->epoch));
+    if (!done->is_extended)
+        return health;
+    add_notes(health, done);
+    add_domains(health, done);
+    (void)json_object_update_new(health, dfs_control_json(done));
+    return health;
+}
+
+json_t *dfs_session_json(const struct dfs_w_session *session)
+{
+    return json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id", dfs_json_number(session->id), "account",
+                     dfs_json_text(&session->user), "host", dfs_json_text(&session->host), "kind",
+                     session->is_mount != 0 ? "mount" : "libdfs", "silent_ms", dfs_json_number(session->silent_ms),
+                     "open_files", dfs_json_number(session->pins), "locked_files", dfs_json_number(session->locks),
+                     "reserved_names", dfs_json_number(session->reservations));
+}
