@@ -1,5 +1,6 @@
 /* dfs-meta: the metadata server. */
 #include "apps/common/daemon/daemon.h"
+#include "apps/common/status/page.h"
 #include "core/setup/setup.h"
 #include "net_real/etcd/log_etcd.h"
 
@@ -85,6 +86,7 @@ int main(int argc, char **argv)
         .about = "The metadata server stores the directory tree, places blocks and directs repairs.\n",
         .metric_prefix = "dfs_meta_",
         .journal = &dfs_log_etcd,
+        .site = &dfs_status_site,
         .stop_command = DFS_META_STOP,
         .make = make,
         .free = meta_free,

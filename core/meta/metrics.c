@@ -145,6 +145,7 @@ static void emit_cluster(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_files_current", "Files, without older versions and the trash.",
          meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless);
     emit_estimates(meta, emit, ctx);
+    emit_quotas(meta, emit, ctx);
     emit_checks(meta, emit, ctx);
 }
 
@@ -290,7 +291,6 @@ void dfs_meta_metrics(const struct dfs_meta *meta,
          "Total time for which this process was unable to run, for example because it was suspended.",
          meta->stall.total_ns);
     emit_nodes(meta, emit, ctx);
-    emit_quotas(meta, emit, ctx);
     emit_etcd(meta, emit, ctx);
     if (meta->phase > META_BOOTING)
         emit_files(meta, emit, ctx);

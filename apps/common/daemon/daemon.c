@@ -416,7 +416,8 @@ static int open_beside(struct daemon *daemon)
         enum dfs_status status = resolve_own(daemon, daemon->config.http, &http, &why);
 
         if (status == DFS_OK)
-            status = dfs_http_open(&http, daemon->real, answer_http, daemon, &daemon->http, &why);
+            status = dfs_http_open(&http, daemon->real, answer_http, daemon, daemon->role->site, &daemon->machine,
+                                   &daemon->http, &why);
         if (status == DFS_UNAVAILABLE) {
             char words[DFS_WORDS_BYTES_MAX + 128];
 
@@ -426,7 +427,8 @@ static int open_beside(struct daemon *daemon)
         if (status != DFS_OK)
             return refuse(daemon, "http", why.text);
         if (!dfs_address_is_loopback(&http))
-            dfs_log(DFS_LOG_WARNING, "http", "/metrics is served without authentication to anyone who can reach %s",
+            dfs_log(DFS_LOG_WARNING, "http", "%s served without authentication to anyone who can reach %s",
+                    daemon->role->site != NULL ? "/metrics and the status page are" : "/metrics is",
                     daemon->config.http);
     }
     if (!daemon->rehearses)

@@ -21,6 +21,7 @@
 
 struct dfs_ask;
 struct dfs_control;
+struct dfs_http_site;
 struct dfs_log_engine;
 struct dfs_real;
 struct dfs_real_config;
@@ -56,6 +57,7 @@ struct dfs_daemon_role {
     const char *about;
     const char *metric_prefix;            /* put in front of metrics that do not begin with "dfs_" */
     const struct dfs_log_engine *journal; /* for the key "journal": "etcd"; NULL: the role has no such key */
+    const struct dfs_http_site *site;     /* further pages of the HTTP port, or NULL */
     uint32_t stop_command;
     uint32_t reload_command; /* 0: none */
     void *(*make)(const struct dfs_daemon_start *start, const struct dfs_env *env);

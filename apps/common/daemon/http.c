@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -17,7 +18,17 @@ struct dfs_http {
     struct dfs_real *real;
     dfs_ask_start make_answer;
     void *ctx;
+    const struct dfs_http_site *site;
     struct MHD_Daemon *daemon;
+};
+
+static const char *const common_headers[][2] = {
+    {"Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+                                "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+                                "require-trusted-types-for 'script'; trusted-types 'none'"},
+    {"X-Content-Type-Options", "nosniff"},
+    {"Referrer-Policy", "no-referrer"},
+    {"Cache-Control", "no-store"},
 };
 
 static enum MHD_Result answer(struct MHD_Connection *connection, unsigned code, const char *type, const char *text)
@@ -32,6 +43,8 @@ static enum MHD_Result answer(struct MHD_Connection *connection, unsigned code, 
     if (response == NULL)
         return MHD_NO;
     (void)MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+    for (size_t i = 0; i < sizeof common_headers / sizeof common_headers[0]; i++)
+        (void)MHD_add_response_header(response, common_headers[i][0], common_headers[i][1]);
     if (code == MHD_HTTP_METHOD_NOT_ALLOWED)
         (void)MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "GET, HEAD");
     result = MHD_queue_response(connection, code, response);
@@ -49,12 +62,40 @@ static bool is_known(const char *path)
     return false;
 }
 
+static const struct dfs_http_route *find_route(const struct dfs_http_site *site, const char *path)
+{
+    for (size_t i = 0; site != NULL && site->routes[i].path != NULL; i++)
+        if (strcmp(path, site->routes[i].path) == 0)
+            return &site->routes[i];
+    return NULL;
+}
+
+/* Never from the URL, which proxies and browsers record. */
+static const char *bearer_token(struct MHD_Connection *connection)
+{
+    static const char scheme[] = "Bearer ";
+    const char *value = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
+
+    return value != NULL && strncasecmp(value, scheme, strlen(scheme)) == 0 ? value + strlen(scheme) : "";
+}
+
+static enum MHD_Result ask_loop(const struct dfs_http *http, struct MHD_Connection *connection, dfs_ask_start start,
+                                const char *line, const char *type)
+{
+    struct dfs_conf_text text = {0};
+    const bool has_answer = dfs_ask_run(http->real, start, http->ctx, line, ANSWER_MS, &text) && text.count >= 4;
+    const unsigned code = has_answer ? (unsigned)strtoul(text.bytes, NULL, 10) : MHD_HTTP_SERVICE_UNAVAILABLE;
+    const enum MHD_Result result = answer(connection, code, code == MHD_HTTP_OK ? type : "text/plain",
+                                          has_answer ? text.bytes + 4 : "the event loop is not responding\n");
+
+    dfs_conf_text_close(&text);
+    return result;
+}
+
 static enum MHD_Result on_request(void *ctx, struct MHD_Connection *connection, const char *url, const char *method,
                                   const char *version, const char *upload, size_t *upload_bytes, void **state)
 {
     struct dfs_http *http = ctx;
-    struct dfs_conf_text text = {0};
-    enum MHD_Result result;
 
     (void)version;
     (void)upload;
@@ -65,16 +106,18 @@ static enum MHD_Result on_request(void *ctx, struct MHD_Connection *connection, 
     *upload_bytes = 0;
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
         return answer(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "text/plain", "method not allowed; use GET or HEAD\n");
+    const struct dfs_http_route *route = find_route(http->site, url);
+
+    if (route != NULL && route->text != NULL)
+        return answer(connection, MHD_HTTP_OK, route->type, route->text);
+    if (route != NULL)
+        return ask_loop(http, connection, route->answer, bearer_token(connection), route->type);
     if (!is_known(url))
         return answer(connection, MHD_HTTP_NOT_FOUND, "text/plain",
-                      "not found; the endpoints are /livez, /readyz, /healthz and /metrics\n");
-    if (!dfs_ask_run(http->real, http->make_answer, http->ctx, url, ANSWER_MS, &text) || text.count < 4)
-        result = answer(connection, MHD_HTTP_SERVICE_UNAVAILABLE, "text/plain", "the event loop is not responding\n");
-    else
-        result = answer(connection, (unsigned)strtoul(text.bytes, NULL, 10),
-                        strcmp(url, "/metrics") == 0 ? "text/plain; version=0.0.4" : "text/plain", text.bytes + 4);
-    dfs_conf_text_close(&text);
-    return result;
+                      "not found; the endpoints are /livez, /readyz, /healthz and /metrics; "
+                      "metadata servers have a status page at /\n");
+    return ask_loop(http, connection, http->make_answer, url,
+                    strcmp(url, "/metrics") == 0 ? "text/plain; version=0.0.4" : "text/plain");
 }
 
 /* Returns a listening socket, or -1 with errno. libmicrohttpd could open it, but does not keep errno. */
@@ -104,7 +147,8 @@ static int listen_at(const struct dfs_addr *addr)
 }
 
 enum dfs_status dfs_http_open(const struct dfs_addr *addr, struct dfs_real *real, dfs_ask_start make_answer, void *ctx,
-                              struct dfs_http **ret_http, struct dfs_why *ret_why)
+                              const struct dfs_http_site *site, void *const *machine, struct dfs_http **ret_http,
+                              struct dfs_why *ret_why)
 {
     const int fd = listen_at(addr);
 
@@ -120,6 +164,7 @@ enum dfs_status dfs_http_open(const struct dfs_addr *addr, struct dfs_real *real
     http->real = real;
     http->make_answer = make_answer;
     http->ctx = ctx;
+    http->site = site;
     /* "Auto" takes epoll or poll: select() knows no descriptor above 1,023. The daemon owns the socket. */
     http->daemon =
         MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD, 0, NULL, NULL, on_request, http, MHD_OPTION_LISTEN_SOCKET, fd,
@@ -131,6 +176,8 @@ enum dfs_status dfs_http_open(const struct dfs_addr *addr, struct dfs_real *real
         dfs_free(http);
         return DFS_UNAVAILABLE;
     }
+    if (site != NULL)
+        site->open(real, machine);
     *ret_http = http;
     return DFS_OK;
 }
@@ -140,5 +187,7 @@ void dfs_http_close(struct dfs_http *http)
     if (http == NULL)
         return;
     MHD_stop_daemon(http->daemon);
+    if (http->site != NULL)
+        http->site->close();
     dfs_free(http);
 }

@@ -12,22 +12,37 @@
 /* Connections at a time. A monitor needs one or two; the others are for clients that connect and say nothing. */
 #define DFS_HTTP_CONNECTIONS_MAX 512
 
-/* Memory for each: a request line and its headers. */
-#define DFS_HTTP_MEMORY_BYTES 8192
+/* Memory for each: a request line and its headers, which may include a page token. */
+#define DFS_HTTP_MEMORY_BYTES 16384
 
 /* An idle or slow client is dropped after this. */
 #define DFS_HTTP_TIMEOUT_S 10
 
 struct dfs_http;
 
+struct dfs_http_route {
+    const char *path;
+    const char *type;
+    const char *text;     /* a constant body, or NULL */
+    dfs_ask_start answer; /* otherwise: like make_answer, but the line is the request's bearer token, or "" */
+};
+
+/* Further pages of a role. `open` and `close` run on the loop's thread. *machine is NULL after the daemon has stopped. */
+struct dfs_http_site {
+    const struct dfs_http_route *routes; /* up to one without a path */
+    void (*open)(struct dfs_real *real, void *const *machine);
+    void (*close)(void);
+};
+
 /*
  * `make_answer` runs on the loop's thread. The line is the path; its text begins with the three digits of
- * the HTTP status and a blank.
+ * the HTTP status and a blank. `site` may be NULL.
  *
  * BAD_CONFIG: the address cannot be bound.
  */
 enum dfs_status dfs_http_open(const struct dfs_addr *addr, struct dfs_real *real, dfs_ask_start make_answer, void *ctx,
-                              struct dfs_http **ret_http, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                              const struct dfs_http_site *site, void *const *machine, struct dfs_http **ret_http,
+                              struct dfs_why *ret_why) DFS_MUST_CHECK;
 void dfs_http_close(struct dfs_http *http); /* NULL is fine; call it after dfs_real_end */
 
 #endif

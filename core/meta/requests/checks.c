@@ -20,7 +20,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 /* Lost blocks that one answer looks at, to leave out those of removed files. Further ones count. */
 #define LOST_LOOKS_MAX 16384
@@ -55,8 +54,7 @@ static const struct {
 
 #define REMOVE_HOST "if that host is permanently lost, run dfs control remove NAME"
 #define BACK_UP "back up the cluster nightly with dfs cluster backup"
-#define MANAGED_ETCD \
-    "the control hosts compact and defragment etcd themselves; check that dfs control list shows all of them running, and read their logs"
+#define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
 
 /* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
 static const char *const control_remedies[META_CHECK_COUNT] = {
@@ -67,13 +65,12 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_JOURNAL_AWAY] =
         "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs cluster restore on a new host",
     [META_CHECK_JOURNAL_MEMBERS] =
-        "start the control host that is down, because dfs stops if etcd loses its majority; " REMOVE_HOST,
+        "start dfs-control on that host, because dfs stops if etcd loses its majority; " REMOVE_HOST,
     [META_CHECK_JOURNAL_FULL] =
         "start the metadata server that is down, so that old journal entries can be deleted; " REMOVE_HOST,
     [META_CHECK_ETCD_NEARLY_FULL] = MANAGED_ETCD,
     [META_CHECK_ETCD_NOT_COMPACTED] = MANAGED_ETCD,
-    [META_CHECK_ETCD_CERTIFICATE] =
-        "control hosts renew this certificate themselves; check dfs control list and that host's logs",
+    [META_CHECK_ETCD_CERTIFICATE] = "dfs-control renews this certificate; check journalctl -u dfs-control on that host",
     [META_CHECK_FIRST_AUTH_AWAY] = "start dfs-auth there; " REMOVE_HOST,
     [META_CHECK_SECOND_AUTH_AWAY] = "start dfs-auth there; if it is running, check its log; " REMOVE_HOST,
     [META_CHECK_NO_BACKUP] = BACK_UP,
@@ -109,7 +106,7 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
 {
     if (check == META_CHECK_OLD_CLIENT)
         return "mounts are using file locks, but an account writes files with an older client that ignores locks";
-    if (strstr(checks[check].name, "QUOTA") != NULL)
+    if (check == META_CHECK_QUOTA_NEARLY_FULL)
         return "a directory or an account has used most or all of its quota";
     return words;
 }

@@ -1,0 +1,16 @@
+/*
+ * page.h - the metadata server's status page, and the /status.json that it displays.
+ */
+#ifndef DFS_APPS_COMMON_STATUS_PAGE_H
+#define DFS_APPS_COMMON_STATUS_PAGE_H
+
+#include "apps/common/daemon/http.h"
+
+extern const struct dfs_http_site dfs_status_site;
+
+/* The build embeds the files of these names. */
+extern const char dfs_page_html[];
+extern const char dfs_page_css[];
+extern const char dfs_page_js[];
+
+#endif

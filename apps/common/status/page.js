@@ -1,0 +1,313 @@
+// Displays /status.json. The server judges the cluster; this file only formats. Strings enter the page as text nodes,
+// and the content security policy rejects every API that would parse them as HTML.
+"use strict";
+
+const REFRESH_MS = 3000;
+const TIMEOUT_MS = 8000;
+const TEXTS_SHOWN = 5;
+const STATE_TONES = {ACTIVE: "good", SUSPECT: "warning", EVICTED: "critical"};
+
+// Formatting
+
+const count = number => number.toLocaleString("en-US");
+const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
+const rounded = number => count(Number(number.toPrecision(number < 1 ? 2 : 3)));
+const compare = new Intl.Collator("en", {numeric: true}).compare;
+
+function size(bytes) {
+  let unit = 0;
+  for (; bytes >= 999.5; unit++) bytes /= 1000;
+  return `${rounded(bytes)} ${["B", "KB", "MB", "GB", "TB", "PB", "EB"][unit]}`;
+}
+
+function duration(seconds) {
+  const [length, unit] = [[86400, "days"], [3600, "h"], [60, "min"]].find(([each]) => seconds >= 2 * each) ?? [1, "s"];
+  return `${Math.max(0, Math.round(seconds / length))} ${unit}`;
+}
+
+function groups(items, key) {
+  const found = new Map(items.map(item => [item[key], []]));
+  for (const item of items) found.get(item[key]).push(item);
+  return [...found];
+}
+
+// Elements
+
+const byId = id => document.getElementById(id);
+
+// el("p.muted", ...). Children may be nested in arrays; empty ones are skipped.
+function el(selector, ...children) {
+  const [tag, ...classes] = selector.split(".");
+  const element = document.createElement(tag || "div");
+  element.classList.add(...classes);
+  element.append(...children.flat(Infinity).filter(Boolean));
+  return element;
+}
+
+function svg(tag, attributes) {
+  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
+  return element;
+}
+
+const badge = (tone, text) => el(`span.badge.${tone}`, text);
+const pair = (left, right) => el(".pair", el("span", left), el("span", right));
+const card = (title, ...children) => el(".card", el("h3", title), children);
+const heading = (title, remark) => el("h2", title, " ", el("small", remark));
+const figure = (value, remark) => el("p.figure", value, " ", el("small", remark));
+const key = (tone, text) => el(`span.key.${tone}`, text);
+const row = (name, state, ...details) => el(".row", pair(name, state), details);
+const muted = text => el("p.muted", text);
+const otherBytes = disk => Math.max(0, disk.capacity_bytes - disk.own_bytes - disk.free_bytes);
+
+function bar(total, ...parts) {
+  return el(".bar", parts.map(([tone, value]) => {
+    const part = el(`span.${tone}`);
+    part.style.width = `${total > 0 ? (100 * value / total).toFixed(1) : 0}%`;
+    return part;
+  }));
+}
+
+const diskBar = (disk, tone) => bar(disk.capacity_bytes, [tone, disk.own_bytes], ["other", otherBytes(disk)]);
+
+// Sections
+
+function verdict({role, status}) {
+  if (role !== "leader") return ["neutral", role[0].toUpperCase() + role.slice(1)];
+  if (status.checks.length === 0) return ["good", "Healthy"];
+  const isCritical = status.checks.some(check => check.severity === "critical");
+  return [isCritical ? "critical" : "warning", plural(status.checks.length, "problem")];
+}
+
+function summary({role, status}) {
+  if (role === "leader") {
+    if (status.checks.length > 0) return "";
+    return status.health === "well" ? "All checks pass." : `All checks pass, but ${status.health}.`;
+  }
+  if (role !== "standby") return `This metadata server is ${role}, and does not know the state of the cluster.`;
+  const leader = status.metadata?.find(server => server.leads && server.responding);
+  if (!leader) return "This server sees no leader. If that lasts, check etcd and run dfs status.";
+  return `The leader is ${leader.name || "the server"} at ${leader.address}, with ` +
+    `${plural(leader.data_servers, "active data server")}. Only the leader knows the cluster's health and capacity: ` +
+    "open this page on its host, or run dfs status.";
+}
+
+function health(data) {
+  const [tone, title] = verdict(data);
+  const {checks = [], notes = []} = data.status;
+  const criticalFirst = [...checks].sort((a, b) => compare(a.severity, b.severity) || compare(a.text, b.text));
+  return el(`.card.verdict.${tone}`, el("h1", title), el("p", summary(data)),
+    groups(criticalFirst, "name").map(([name, found]) => el(".check", badge(found[0].severity, name), el("",
+      found.slice(0, TEXTS_SHOWN).map(check => el("p", check.text)),
+      found.length > TEXTS_SHOWN && el("p", `and ${found.length - TEXTS_SHOWN} more`),
+      el("p.remedy", el("b", "Remedy: "), found[0].remedy)))),
+    notes.filter(note => !checks.some(check => check.text.includes(note)))
+      .map(note => el(".check", badge("neutral", "Note"), el("p", note))));
+}
+
+function figures({status, metrics, now_ms}) {
+  const {room, repair, rebalance, domains} = status;
+  const left = seconds => seconds ? `about ${duration(seconds)}` : "no estimate";
+  const tone = status.checks.find(check => check.name.startsWith("CLUSTER_"))?.severity ?? "s0";
+  return el(".grid",
+    card("Capacity", figure(size(room.usable_bytes), "left for files"), diskBar(room, tone),
+      pair(key(tone, "Replicas"), `${size(room.own_bytes)} of ${size(room.capacity_bytes)}`),
+      pair(key("other", "Other use"), size(otherBytes(room)))),
+    card("Files", figure(count(metrics.dfs_meta_files_current)),
+      pair("Trash", `${size(metrics.dfs_meta_trash_bytes)}, ${plural(metrics.dfs_meta_files_in_trash, "version")}`),
+      pair("Uploads in progress", count(metrics.dfs_meta_uploads_open)),
+      pair("Last backup", status.last_backup_ms ? `${duration((now_ms - status.last_backup_ms) / 1000)} ago` : "none")),
+    card("Redundancy", figure(plural(status.losses_survivable, "failure"),
+      status.nodes.MAINTENANCE > 0 ? "tolerated if stopped servers return" : "tolerated"),
+      domains && pair("Hosts that may fail", `${domains.host_losses_survivable} of ${domains.hosts}`),
+      domains?.zones > 1 && pair("Zones that may fail", `${domains.zone_losses_survivable} of ${domains.zones}`),
+      pair("Blocks with one replica", count(status.one_copy))),
+    card("Repair", status.under > 0 ? figure(plural(status.under, "block"), "to repair") : figure("Idle"),
+      status.under > 0 && pair("Time left", left(metrics.dfs_meta_repair_left_seconds)),
+      pair("Transfers", `${count(repair.running)}, at ${size(repair.bytes_per_s)}/s`),
+      pair("Rebalance", rebalance.runs ?
+        `${size(rebalance.left_bytes)} left, ${left(metrics.dfs_meta_rebalance_left_seconds)}` : "not running")));
+}
+
+// The legend shows the newest values, or those under the pointer.
+function chart(title, history, format, labels) {
+  const ages = history.age_s;
+  const series = Object.keys(labels).map(name => history[name]);
+  const peak = Math.max(0, ...series.flat());
+  const span = Math.max(1, ages[0] - ages.at(-1));
+  const x = index => 100 - 100 * (ages[index] - ages.at(-1)) / span;
+  const line = points => points.map((value, i) => value === null ? "" :
+    `${i > 0 && points[i - 1] !== null ? "L" : "M"}${x(i)} ${100 - 100 * value / (peak || 1)}h0`).join("");
+  const plot = svg("svg", {viewBox: "0 -5 100 110", preserveAspectRatio: "none", role: "img", "aria-label": title});
+  const cursor = svg("path", {class: "cursor"});
+  const legend = el("");
+  const select = index => {
+    const isNewest = index === ages.length - 1;
+    cursor.setAttribute("d", isNewest ? "" : `M${x(index)} 0v100`);
+    legend.replaceChildren(
+      pair(muted(`${duration(ages[0])} ago`), muted(isNewest ? "now" : `values ${duration(ages[index])} ago`)),
+      ...Object.values(labels).map((label, i) =>
+        pair(key(`s${i}`, label), series[i][index] === null ? "\u2013" : format(series[i][index]))));
+  };
+  plot.append(svg("path", {class: "rule", d: "M0 0h100M0 50h100M0 100h100"}), cursor,
+    ...series.map((points, i) => svg("path", {class: `s${i}`, d: line(points)})).reverse());
+  plot.onpointermove = event => {
+    const box = plot.getBoundingClientRect();
+    const distances = ages.map((_, i) => Math.abs(x(i) - 100 * (event.clientX - box.left) / box.width));
+    select(distances.indexOf(Math.min(...distances)));
+  };
+  plot.onpointerleave = () => select(ages.length - 1);
+  select(ages.length - 1);
+  return el(".card", el(".pair", el("h3", title), muted(`peak ${format(peak)}`)), plot, legend);
+}
+
+function charts({history}) {
+  if (history.age_s.length === 0) return el(".card", muted("Charts appear ten seconds after the server starts."));
+  return el(".grid",
+    chart("Throughput", history, value => `${size(value)}/s`, {written_bytes_per_s: "Written",
+      granted_bytes_per_s: "Opened for reading", copied_bytes_per_s: "Repair and rebalance"}),
+    chart("Operations", history, value => `${rounded(value)}/s`,
+      {uploads_per_s: "Uploads", reads_per_s: "Reads", changes_per_s: "Renames and deletions"}),
+    chart("Mean journal latency", history, value => `${rounded(value)} ms`,
+      {upload_ms: "Uploads", read_ms: "Reads", change_ms: "Other changes"}));
+}
+
+function dataServer(server, checks) {
+  const check = server.state === "ACTIVE" && checks.find(each => each.node === server.node);
+  const state = check ? check.name.replace("SERVER_", "").replaceAll("_", " ") : server.state;
+  const hasDisk = server.state !== "EVICTED" && server.capacity_bytes > 0;
+  return row([el("b", server.name || server.node.slice(0, 8)), " ", el("small", server.address)],
+    badge(check ? check.severity : STATE_TONES[state] ?? "neutral", state.toLowerCase()),
+    hasDisk && [diskBar(server, check ? check.severity : "s0"),
+      pair(muted(`${size(server.own_bytes)}, ${plural(server.blocks, "block")}`),
+        muted(`${size(server.free_bytes)} free`))]);
+}
+
+function servers({servers: all, status}) {
+  const sorted = [...all].sort((a, b) => compare(a.zone, b.zone) || compare(a.host, b.host) || compare(a.name, b.name));
+  const states = Object.entries(status.nodes).filter(([, number]) => number > 0);
+  return [heading("Data servers", states.map(([state, number]) => `${number} ${state.toLowerCase()}`).join(", ")),
+    all.length === 0 && el(".card", muted("None yet. Add one with dfs node join.")),
+    el(".grid", groups(sorted, "zone").map(([zone, inZone]) => card(zone ? `Zone ${zone}` : "No zone",
+      el(".hosts", groups(inZone, "host").map(([host, onHost]) =>
+        el(".host", muted(`Host ${host}`), onHost.map(server => dataServer(server, status.checks))))))))];
+}
+
+function metadataServer(server) {
+  const name = [el("b", server.name), " ", el(server.name ? "small" : "b", server.address)];
+  if (!server.responding)
+    return row(name, badge("critical", "down"), muted(`Not responding for ${duration(server.silent_ms / 1000)}`));
+  return row(name, server.leads ? badge("good", "leader") : badge("neutral", "standby"),
+    !server.leads && server.behind > 0 && muted(`${plural(server.behind, "journal write")} behind`));
+}
+
+function service({name, role, failure}) {
+  const tone = role === "leader" || role === "primary" ? "good" : "neutral";
+  return row(el("b", name), failure ? badge("critical", "unavailable") : badge(tone, role), muted(failure));
+}
+
+function control({name, role, status}) {
+  const {metadata, journal, etcd, auth, control_hosts: hosts} = status;
+  const label = host => host.name + (host.witness ? " (witness)" : "") + (host.joining ? " (joining)" : "");
+  if (!metadata && role !== "leader") return null;
+  return [heading("Control servers", hosts.map(label).join(", ")), el(".grid",
+    card("Metadata", metadata?.map(metadataServer) ??
+      row(el("b", name || "This server"), badge("good", "leader"), muted("There is no standby."))),
+    journal && card("etcd", etcd.map(service), el(".row",
+      journal.members > 0 && pair("Members responding", `${journal.members_present} of ${journal.members}`),
+      pair("Journal", `${size(journal.bytes)} of ${size(journal.room_bytes)}`))),
+    auth.length > 0 && card("Auth", auth.map(service)))];
+}
+
+function listing(rows, total, command, empty) {
+  return el(".card", rows, total === 0 && muted(empty),
+    total > rows.length && el(".row", muted(`${count(total - rows.length)} more; see ${command}`)));
+}
+
+function quotas({quotas: shown, quotas_total: total, access}) {
+  const use = (used, limit, format) => format(used) + (limit === null ? "" : ` of ${format(limit)}`);
+  const name = quota => access !== "OK" ? el("small", `${quota.kind} (name hidden)`) :
+    [el("b", (quota.kind === "directory" ? "/" : "") + quota.name), " ", el("small", quota.kind)];
+  return [heading("Quotas", total > 1 && "fullest first"), listing(shown.map(quota =>
+    row(name(quota), `${quota.percent}%`, bar(100, [quota.percent >= 90 ? "warning" : "s0", quota.percent]),
+      pair(muted(use(quota.bytes, quota.bytes_max, size)), muted(`Files: ${use(quota.files, quota.files_max, count)}`)))
+  ), total, "dfs quota list", "None. Set one with dfs quota set.")];
+}
+
+function clients({sessions, sessions_total: total, metrics}) {
+  return [heading("Clients", `${plural(total, "session")}, ${plural(metrics.dfs_meta_clients, "connection")}`),
+    listing(sessions.map(session => row([el("b", session.host), " ", el("small", session.account || "(account hidden)")],
+      badge("neutral", session.kind),
+      muted(`${plural(session.open_files, "open file")}, ${count(session.locked_files)} locked; ` +
+        `session ${session.id}, seen ${duration(session.silent_ms / 1000)} ago`))
+    ), total, "dfs sessions", "No mount or program has used a file recently.")];
+}
+
+// Unchanged sections keep their nodes, so that a selection survives.
+function render(data) {
+  const sections = data.role === "leader" ? {health, figures, charts, servers, control, quotas, clients} :
+    {health, control};
+  for (const section of document.querySelectorAll("section")) {
+    const content = sections[section.id]?.(data);
+    const next = content && el("", content);
+    if (!next) section.replaceChildren();
+    else if (!next.isEqualNode(section.firstChild)) section.replaceChildren(next);
+  }
+  document.title = `${verdict(data)[1]} - dfs`;
+  byId("where").textContent = `cluster ${data.cluster.slice(0, 8)}` + (data.name && `, served by ${data.name}`);
+  byId("updated").textContent = `Updated at ${new Date(data.now_ms).toLocaleTimeString()}`;
+}
+
+// Requests. The token stays in this tab, and is sent only in a header.
+
+let timer;
+let newestRequest = 0;
+
+function setToken(token, refusal = "") {
+  sessionStorage.setItem("token", token);
+  byId("access").textContent = token ? "Hide names" : "Show names";
+  byId("refusal").textContent = refusal;
+  byId("unlock").hidden = !refusal;
+  byId("token").value = "";
+}
+
+async function refresh() {
+  const request = ++newestRequest;
+  const token = sessionStorage.getItem("token");
+  clearTimeout(timer);
+  const data = await fetch("status.json",
+    {headers: token ? {Authorization: `Bearer ${token}`} : {}, signal: AbortSignal.timeout(TIMEOUT_MS)})
+    .then(response => response.ok ? response.json() : null).catch(() => null);
+  if (request !== newestRequest) return;
+  timer = setTimeout(refresh, document.hidden ? 10 * REFRESH_MS : REFRESH_MS);
+  byId("stale").hidden = data !== null;
+  if (data === null) {
+    byId("stale").textContent = "The metadata server is not responding, so this page is out of date. Retrying.";
+    document.title = "No connection - dfs";
+    return;
+  }
+  if (token && data.role === "leader" && data.access !== "OK")
+    setToken("", data.access === "TOKEN_EXPIRED" ? "The token has expired." : `The token was rejected: ${data.access}`);
+  render(data);
+}
+
+byId("access").onclick = () => {
+  if (sessionStorage.getItem("token")) {
+    setToken("");
+    for (const id of ["health", "quotas", "clients"]) byId(id).replaceChildren();
+    refresh();
+  } else {
+    byId("unlock").hidden = !byId("unlock").hidden;
+    byId("token").focus();
+  }
+};
+byId("unlock").onsubmit = event => {
+  const token = byId("token").value.replace(/\s/g, "");
+  event.preventDefault();
+  if (/^[\w.~-]{1,6000}$/.test(token)) setToken(token);
+  else setToken("", "This is not a page token.");
+  refresh();
+};
+document.onvisibilitychange = refresh;
+setToken(sessionStorage.getItem("token") ?? "");
+refresh();
