@@ -291,6 +291,9 @@ static enum dfs_status identity_check(const struct sim_conn *conn)
         return DFS_WRONG_CLUSTER;
     if (peer->role != conn->role_wanted || (conn->node_given && !dfs_id_equal(&peer->node, &conn->node_wanted)))
         return DFS_UNREACHABLE;
+    for (unsigned side = 0; side < 2; side++)
+        if (dfs_cluster_map_revokes(&conn->end[side].host->map, &conn->end[1 - side].host->peer.node))
+            return DFS_UNREACHABLE;
     return DFS_OK;
 }
 

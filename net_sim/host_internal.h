@@ -109,6 +109,7 @@ struct sim_host {
     struct dfs_buf **release; /* references to drop when the step has returned */
     size_t release_capacity;
     char *name;
+    struct dfs_cluster_map map; /* as its machines last reported it */
 };
 
 _Static_assert(offsetof(struct sim_host, release_count) == (size_t)2 * SIM_POOL_STEP, "lines of the cache");

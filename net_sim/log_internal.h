@@ -37,6 +37,7 @@ struct sim_log_pending {
     size_t shown_count;
     struct sim_log_told *told; /* TELL */
     size_t told_count;
+    struct sim_log_record replaced;
     uint64_t revision;
     bool is_done;       /* carried out */
     bool is_dropped;    /* it never arrives */

@@ -123,13 +123,21 @@ static void turn_from(const struct sim_log_pending *pending)
         *asked = (uint8_t)((*asked + 1) % SIM_LOG_MEMBERS);
 }
 
-static struct dfs_log_engine_state engine_as_seen_by(const struct sim_log *log, struct sim_host *host)
+static struct dfs_log_engine_state engine_as_seen_by(const struct sim_log *log, struct sim_host *host,
+                                                     struct dfs_log_member ret_members[SIM_LOG_MEMBERS])
 {
+    static const char *const names[SIM_LOG_MEMBERS] = {"etcd1", "etcd2", "etcd3"};
     struct dfs_log_engine_state engine = {
         .members = SIM_LOG_MEMBERS, .bytes = sim_log_state_size(&log->state), .quota_bytes = log->options.quota_bytes};
 
-    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++)
-        engine.members_present += !log->is_spread || (member_works(log, i) && are_in_contact(host, log->places[i]));
+    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++) {
+        const bool is_present = !log->is_spread || (member_works(log, i) && are_in_contact(host, log->places[i]));
+
+        ret_members[i] = (struct dfs_log_member){.name = names[i],
+                                                 .is_leader = is_present && engine.members_present == 0,
+                                                 .failure = is_present ? NULL : "unreachable"};
+        engine.members_present += is_present;
+    }
     return engine;
 }
 
@@ -330,6 +338,10 @@ static void tell(struct sim_log_pending *pending, const struct dfs_log_op *op)
 {
     struct sim_log_state *state = &pending->log->state;
 
+    pending->replaced.count = 0;
+    for (size_t i = 0; i < state->told_count; i++)
+        if (dfs_id_equal(&state->told[i].server, &op->server))
+            pending->replaced = state->told[i].record;
     sim_log_tell(state, op);
     pending->revision = sim_log_state_revision(state);
     if (state->told_count == 0)
@@ -448,6 +460,7 @@ static void answer(struct sim_log_pending *pending, enum dfs_status status)
                 .status = status,
                 .certificate_s = pending->log->expires_s},
     };
+    struct dfs_log_member members[SIM_LOG_MEMBERS];
     struct dfs_log_told *told = NULL;
 
     if (status == DFS_UNAVAILABLE || status == DFS_NO_SPACE)
@@ -455,7 +468,8 @@ static void answer(struct sim_log_pending *pending, enum dfs_status status)
     if (status == DFS_UNAVAILABLE)
         turn_from(pending);
     else if (pending->verb == DFS_LOG_TELL)
-        event.log.engine = engine_as_seen_by(pending->log, host);
+        event.log.engine = engine_as_seen_by(pending->log, host, members);
+    event.log.members = event.log.engine.members > 0 ? members : NULL;
     if (event.log.engine.members_present < event.log.engine.members)
         event.log.absent_words = "an etcd member is unreachable";
     if (status == DFS_OK && pending->verb == DFS_LOG_READ) {
@@ -476,6 +490,7 @@ static void answer(struct sim_log_pending *pending, enum dfs_status status)
             told[i] = (struct dfs_log_told){pending->told[i].server, sim_log_record_of(&pending->told[i].record)};
             sim_trace_bytes(world, told[i].record.at, told[i].record.count);
         }
+        event.log.replaced = sim_log_record_of(&pending->replaced);
         event.log.told = told;
         event.log.told_count = pending->told_count;
         event.log.revision = pending->revision;

@@ -387,6 +387,16 @@ static void net_close(void *ctx, dfs_conn handle)
     sim_conn_maybe_free(sim_endpoint_conn(end));
 }
 
+struct dfs_cluster_map *sim_host_map(struct sim_host *host)
+{
+    return &host->map;
+}
+
+static void net_learned(void *ctx, const struct dfs_cluster_map *map)
+{
+    *sim_host_map(ctx) = *map;
+}
+
 const struct dfs_net_ops sim_net_ops = {
     .connect = sim_net_connect,
     .attach = net_attach,
@@ -394,4 +404,5 @@ const struct dfs_net_ops sim_net_ops = {
     .send = net_send,
     .close = net_close,
     .datagram = sim_datagram_send,
+    .learned = net_learned,
 };

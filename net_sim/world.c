@@ -411,6 +411,14 @@ struct sim_host *sim_world_host_at(const struct sim_world *world, const struct d
     return addr_slot(world, addr)->host;
 }
 
+void sim_host_move(struct sim_host *host, const struct dfs_addr *addr)
+{
+    DFS_ASSERT(host->machine == NULL);
+    addr_slot(host->world, &host->addr)->addr.port = 0; /* an empty slot would end the search for others */
+    host->addr = *addr;
+    sim_host_addr_add(host, addr);
+}
+
 void sim_host_addr_add(struct sim_host *host, const struct dfs_addr *addr)
 {
     struct sim_world *world = host->world;

@@ -21,6 +21,7 @@
 #include "net_sim/partition.h"
 #include "net_sim/prf.h"
 
+#include "core/env/cluster_map.h"
 #include "core/env/env.h"
 
 #include <stdbool.h>
@@ -176,6 +177,13 @@ struct sim_host *sim_host_add(struct sim_world *world, const char *name, const s
 
 /* One more address under which the host is reached. */
 void sim_host_addr_add(struct sim_host *host, const struct dfs_addr *addr);
+
+/* Replaces the address of a host that is down. */
+void sim_host_move(struct sim_host *host, const struct dfs_addr *addr);
+
+/* The cluster map that the host has stored, which survives crashes. It refuses connections to and from the servers
+ * that this revokes. */
+struct dfs_cluster_map *sim_host_map(struct sim_host *host);
 
 /* Makes the machine and starts the host; EV_START follows as an event of its own. After a crash or stop it may be
  * called again, with other `ops` and `arg`. */

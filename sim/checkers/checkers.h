@@ -45,6 +45,8 @@ extern const struct sim_checker sim_checker_tags;
 extern const struct sim_checker sim_checker_versions;
 extern const struct sim_checker sim_checker_exits;
 extern const struct sim_checker sim_checker_standbys;
+extern const struct sim_checker sim_checker_cluster_settings;
+extern const struct sim_checker sim_checker_discovery;
 extern const struct sim_checker sim_checker_mirror;
 extern const struct sim_checker sim_checker_sessions;
 extern const struct sim_checker sim_checker_status;
@@ -66,6 +68,10 @@ enum dfs_role sim_checker_role(const struct sim_run *run, const struct sim_host 
  * metadata removes nothing from its disk. */
 void sim_store_taken_note(const struct sim_run *run, struct sim_host_set *taken, const struct sim_fault *fault,
                           const struct sim_host *host);
+
+/* Whether the fault replaces the journal with an older or foreign one. */
+bool sim_checker_replaces_journal(const struct sim_run *run, const struct sim_fault *fault,
+                                  const struct sim_host *host);
 
 /* Whether a deposed leader sends this JOINED, for an incarnation that precedes the `newest` one, from its successor. */
 static inline bool sim_checker_is_late_joined(const struct sim_run *run, const struct sim_seen *seen, uint64_t newest)

@@ -44,7 +44,6 @@ static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen 
  * its server has read it and found it damaged, or has written another copy in its place. */
 static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_event *event)
 {
-    const uint32_t wanted = (uint32_t)run->cluster->options.settings.replication;
     const struct sim_node *node = sim_cluster_node(run->cluster, event->host);
     struct sim_copies_left left;
     struct dfs_block_id id;
@@ -52,6 +51,7 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
     (void)arg;
     if (event->done->status != DFS_OK || !dfs_block_name_parse(event->name, &id))
         return;
+    const uint32_t wanted = sim_copies_wanted(run, &id);
     const struct sim_block *block = sim_copies_block(run->copies, &id);
     const struct sim_version *version = block == NULL ? NULL : sim_copies_owner(run, &id, sim_copies_are_kept);
     const char *checker =

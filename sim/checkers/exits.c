@@ -4,7 +4,7 @@
  *
  * An exit is explained by a disk operation that failed in this process, by a fault that may have changed the server's
  * files or identity, or by one that replaced the cluster's journal with an older or foreign one. The old
- * primary auth server must exit once the secondary has been promoted.
+ * primary auth server must exit once the secondary has been promoted, and so must a revoked metadata server.
  */
 #include "sim/checkers/checkers.h"
 
@@ -31,9 +31,7 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
     (void)index, (void)begins;
     if (role != DFS_ROLE_NONE && alters_host(fault->kind))
         sim_host_set_add(&state->altered, sim_run_host_number(run, host));
-    if ((fault->kind == SIM_FAULT_JOURNAL && fault->journal >= SIM_JOURNAL_PUT_BACK) ||
-        (fault->kind == SIM_FAULT_START_ON && role == DFS_ROLE_META && run->cluster->log == NULL))
-        state->journal_replaced = true;
+    state->journal_replaced |= sim_checker_replaces_journal(run, fault, host);
     state->is_promoted |= fault->kind == SIM_FAULT_PROMOTE;
 }
 
@@ -85,6 +83,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         return;
     const uint32_t number = sim_run_host_number(run, host);
 
+    if (status == DFS_BAD_CONFIG && sim_cluster_node(run->cluster, host)->may_be_revoked)
+        return;
     if (state->is_promoted && host == run->cluster->auth.host && status == DFS_SUPERSEDED)
         sim_host_set_add(&state->altered, number); /* its directory now records that it was replaced */
     if (sim_host_set_has(&state->explained, number) || sim_host_set_has(&state->altered, number))

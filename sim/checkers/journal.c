@@ -11,6 +11,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/servers.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/settings.h"
 
 #include <string.h>
 
@@ -143,7 +144,9 @@ static uint32_t number_of(const struct sim_run *run, const struct sim_host *host
 
 static void on_trim(struct sim_run *run, const struct journal *journal, const struct sim_log_event *event)
 {
-    const uint64_t wanted = (uint64_t)run->cluster->options.settings.checkpoint_copies;
+    const uint64_t wanted = sim_setting_range(run->cluster, DFS_SETTING_AT_checkpoint_copies,
+                                              journal->tellers[number_of(run, event->host)].at)
+                                .min;
     const size_t servers = journal->tellers[number_of(run, event->host)].known;
     const uint64_t first = sim_log_look(run->cluster->log).first;
     const uint32_t copies = checkpoints_behind(run, journal, first);
@@ -156,12 +159,26 @@ static void on_trim(struct sim_run *run, const struct journal *journal, const st
             (unsigned long long)first, copies, (unsigned long long)wanted);
 }
 
+/* The leader ignores the reports of revoked servers. */
+static size_t servers_known(const struct sim_run *run)
+{
+    const size_t told = sim_log_look(run->cluster->log).told_count;
+    size_t members = 0;
+
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
+        const struct sim_node *node = sim_cluster_meta_node(run->cluster, i);
+
+        members += sim_host_lives(node->host) > 0 && !node->may_be_revoked;
+    }
+    return told < members ? told : members;
+}
+
 static void on_tell(struct sim_run *run, struct journal *journal, const struct sim_log_event *event)
 {
     const uint32_t server = number_of(run, event->host);
     const bool is_unaware = journal->rotted_life[server] == sim_host_lives(event->host);
 
-    journal->tellers[server] = (struct teller){.known = sim_log_look(run->cluster->log).told_count,
+    journal->tellers[server] = (struct teller){.known = servers_known(run),
                                                .checkpoint = is_unaware ? UINT64_MAX : checkpoint_of(run, server),
                                                .at = sim_world_now(run->world)};
 }

@@ -1,5 +1,6 @@
 /*
- * limits: copies of repair under way stay within repair_per_source, repair_per_target and repair_total.
+ * limits: copies of repair under way stay within repair_per_source, repair_per_target and repair_total. The checker
+ * `cluster_settings` verifies the values that the leader has for them.
  */
 #include "core/base/mem.h"
 #include "sim/checkers/checkers.h"
@@ -10,10 +11,6 @@ struct state {
     uint32_t *sources; /* running copies, by data server */
     uint32_t *targets;
     uint32_t total;
-    /* The limits with which the leader started. A scenario may change its configuration while it shuts down. */
-    uint32_t per_source_max;
-    uint32_t per_target_max;
-    uint32_t total_max;
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -45,8 +42,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     struct state *state = arg;
     const uint32_t target = sim_checker_data_index(run, &trace->node);
     const uint32_t source = sim_checker_data_index(run, &trace->node2);
+    const struct dfs_meta_config *config = dfs_meta_config_of(sim_host_machine(host));
 
-    (void)host;
     if (target == UINT32_MAX || source == UINT32_MAX)
         return;
     if (trace->kind == DFS_TRACE_REPAIR_DONE) {
@@ -55,26 +52,23 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
         state->targets[target] -= state->targets[target] > 0;
         return;
     }
-    if (++state->sources[source] > state->per_source_max)
-        over(run, "from", source, state->sources[source], state->per_source_max);
-    if (++state->targets[target] > state->per_target_max)
-        over(run, "to", target, state->targets[target], state->per_target_max);
-    if (++state->total > state->total_max)
+    if (++state->sources[source] > config->repair_per_source)
+        over(run, "from", source, state->sources[source], config->repair_per_source);
+    if (++state->targets[target] > config->repair_per_target)
+        over(run, "to", target, state->targets[target], config->repair_per_target);
+    if (++state->total > config->repair_total)
         sim_run_violation(run, "limits", sim_cluster_meta_host(run->cluster),
                           "%u block transfers are running in total; the limit is %lld", state->total,
-                          (long long)state->total_max);
+                          (long long)config->repair_total);
 }
 
 static void on_metadata(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
 {
     struct state *state = arg;
-    const struct sim_node *node = sim_host_user(host);
 
+    (void)host;
     if (change != SIM_HOST_STARTED)
         return;
-    state->per_source_max = node->config.meta.repair_per_source;
-    state->per_target_max = node->config.meta.repair_per_target;
-    state->total_max = node->config.meta.repair_total;
     memset(state->sources, 0, run->cluster->options.data * sizeof *state->sources);
     memset(state->targets, 0, run->cluster->options.data * sizeof *state->targets);
     state->total = 0;

@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
+#include "sim/replicas/copies.h"
 
 #include <string.h>
 
@@ -130,7 +131,7 @@ static void note_grant(struct sim_run *run, struct state *state, const struct df
             at++;
         if (at < granted->nodes_count)
             continue;
-        if (granted->nodes_count < run->cluster->options.settings.replication) { /* it was gone before */
+        if (granted->nodes_count < sim_copies_wanted(run, &block)) { /* it was gone before */
             granted->nodes[granted->nodes_count++] = node;
             continue;
         }

@@ -10,6 +10,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/settings.h"
 
 #include <stdio.h>
 
@@ -42,7 +43,8 @@ static dfs_duration_ns patience(const struct sim_run *run)
 static bool may_be_forgotten(const struct sim_run *run, const struct sim_version *version)
 {
     const bool skips_trash = version->is_hidden || version->is_purged;
-    const dfs_duration_ns keep_ns = skips_trash ? 0 : (dfs_duration_ns)run->cluster->options.settings.trash_keep_ns;
+    const dfs_duration_ns keep_ns =
+        skips_trash ? 0 : sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, version->removed_at).min;
 
     return version->removed_at + keep_ns - keep_ns / 100 < sim_copies_metadata_since(run);
 }
@@ -85,8 +87,13 @@ static struct left leftovers(struct sim_run *run)
 {
     struct left left = {.run = run};
 
-    if (!sim_nemesis_was_outdated(run->nemesis, 0) &&
-        sim_world_now(run->world) - sim_copies_metadata_since(run) >= patience(run))
+    if (sim_nemesis_was_outdated(run->nemesis, 0) ||
+        sim_world_now(run->world) - sim_copies_metadata_since(run) < patience(run))
+        return left;
+    const struct sim_range keep =
+        sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, sim_world_now(run->world) - patience(run));
+
+    if (keep.min == keep.max)
         sim_copies_shared_each(run, on_shared, &left);
     return left;
 }

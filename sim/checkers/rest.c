@@ -19,6 +19,7 @@
 #include "sim/checkers/sharing.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/settings.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -82,7 +83,7 @@ static bool members_at_rest(struct sim_run *run, const struct quiet *quiet, cons
 }
 
 /* Of several metadata servers, those that do not lead must be able to. Exempt: the journal was put back, which only an
- * operator can mend. */
+ * operator can mend, or the server was removed. */
 static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char *why, size_t room)
 {
     const dfs_time_ns now = sim_world_now(run->world);
@@ -93,7 +94,8 @@ static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char
         const char *words = "";
         const enum dfs_status status = machine != NULL ? dfs_meta_failure(machine, &words) : DFS_OK;
 
-        if (status == DFS_OK || status == DFS_SUPERSEDED || status == DFS_OLDER_JOURNAL)
+        if (status == DFS_OK || status == DFS_SUPERSEDED || status == DFS_OLDER_JOURNAL ||
+            (status == DFS_BAD_CONFIG && sim_cluster_meta_node(run->cluster, i)->may_be_revoked))
             continue;
         (void)snprintf(why, room, "%s exited with an error: %s", sim_host_name(host), words);
         quiet->given_up_at = now;
@@ -222,7 +224,7 @@ static void accounting_end(struct sim_run *run, void *arg, bool settled)
     sim_copies_look(run, NULL, &count);
     /* When every block can have all its copies, metadata's count must agree with the disks. With a trash it need not,
      * because metadata also counts versions in the trash. */
-    if (count.under == 0 && count.active >= (uint32_t)run->cluster->options.settings.replication &&
+    if (count.under == 0 && count.active >= sim_setting_range(run->cluster, DFS_SETTING_AT_replication, 0).max &&
         account.blocks_under != 0 && run->cluster->options.settings.trash_keep_ns == 0)
         sim_run_violation(
             run, "accounting", sim_cluster_meta_host(run->cluster),
@@ -375,10 +377,11 @@ struct scan {
 static bool is_kept_for_now(const struct sim_run *run, const struct state *state)
 {
     const struct dfs_settings *settings = &run->cluster->options.settings;
-    const int64_t keep_ns =
-        settings->lost_keep_ns > settings->upload_lease_ns ? settings->lost_keep_ns : settings->upload_lease_ns;
+    const dfs_duration_ns keep_ns =
+        dfs_time_max(sim_setting_range(run->cluster, DFS_SETTING_AT_lost_keep, state->started_at).max,
+                     (dfs_duration_ns)settings->upload_lease_ns);
 
-    return sim_world_now(run->world) - state->started_at < (dfs_duration_ns)keep_ns + LOST_SLACK_NS;
+    return sim_world_now(run->world) - state->started_at < keep_ns + LOST_SLACK_NS;
 }
 
 /* A metadata server that another one has just replaced may still have planned it. */

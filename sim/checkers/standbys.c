@@ -11,6 +11,8 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/folders.h"
+#include "core/meta/persist/hosts.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/sessions.h"
@@ -23,7 +25,9 @@
 /* Each batch is sampled up to this many names; with twice as many, every second one, and so on. */
 #define NAMES_PER_BATCH 64
 
-#define PART_MAP(X) X(DIRECTORIES, "directories") X(FILES, "files") X(SERVERS, "data servers") X(SESSIONS, "sessions")
+#define PART_MAP(X) \
+    X(DIRECTORIES, "directories") \
+    X(FILES, "files") X(SERVERS, "data servers") X(SESSIONS, "sessions") X(CONTROL, "settings or control hosts")
 enum part {
 #define X(name, words) PART_##name,
     PART_MAP(X)
@@ -185,6 +189,19 @@ static uint64_t sessions_digest(const struct dfs_meta *meta)
     return digest;
 }
 
+static uint64_t control_digest(const struct dfs_meta *meta)
+{
+    const struct meta_hosts *hosts = meta->hosts;
+    uint64_t digest =
+        dfs_hash64(hosts->record.revision, hosts->revoked, hosts->record.revoked_count * sizeof *hosts->revoked);
+
+    for (uint32_t i = 0; i < hosts->record.hosts_count; i++)
+        digest = dfs_hash64(digest + hash_text(hosts->at[i].name), &hosts->at[i].meta_node, sizeof(struct dfs_id));
+    for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++)
+        digest = digest * 31 + (meta->settings->at[i].is_set ? meta->settings->at[i].value + 1 : 0);
+    return digest;
+}
+
 static bool is_sampled(const struct dfs_meta *meta, uint64_t batch)
 {
     uint64_t every = 1;
@@ -248,11 +265,11 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
 
     if (!is_sampled(meta, batch))
         return;
-    const struct sample sample = {
-        .batch = batch,
-        .mark = meta->mark,
-        .host = host,
-        .digests = {directories_digest(meta), files_digest(meta), servers_digest(meta), sessions_digest(meta)}};
+    const struct sample sample = {.batch = batch,
+                                  .mark = meta->mark,
+                                  .host = host,
+                                  .digests = {directories_digest(meta), files_digest(meta), servers_digest(meta),
+                                              sessions_digest(meta), control_digest(meta)}};
 
     if (kept->batch == batch && kept->mark == meta->mark)
         compare(run, host, &sample, kept);

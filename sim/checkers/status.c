@@ -51,7 +51,8 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
         {sim_has_note(health, "servers that cannot join") == has(health, "OTHER_JOURNAL"),
          "the warning about data servers that cannot join and the health check OTHER_JOURNAL must appear together, "
          "but only one of them does"},
-        {run->cluster->options.has_auth2 || !(has(health, "FIRST_AUTH_AWAY") || has(health, "SECOND_AUTH_AWAY")),
+        {run->cluster->options.has_auth2 || run->cluster->has_control_hosts ||
+             !(has(health, "FIRST_AUTH_AWAY") || has(health, "SECOND_AUTH_AWAY")),
          "the cluster status reports that one of two auth servers is unreachable, but the cluster has only one"},
         {!has(health, "NO_BACKUP") || (health->backup_ms == 0 && sim_world_now(run->world) > 12 * 3600 * DFS_SECONDS),
          "the health check NO_BACKUP fails although a backup exists or the cluster is too new to need one"},

@@ -32,6 +32,8 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_versions,
     &sim_checker_exits,
     &sim_checker_standbys,
+    &sim_checker_cluster_settings,
+    &sim_checker_discovery,
     &sim_checker_mirror,
     &sim_checker_sessions,
     &sim_checker_status,
@@ -68,4 +70,11 @@ void sim_store_taken_note(const struct sim_run *run, struct sim_host_set *taken,
 
     if (number != UINT32_MAX && (fault->kind == SIM_FAULT_DISK_VANISH || fault->kind == SIM_FAULT_IMPERSONATE))
         sim_host_set_add(taken, number);
+}
+
+bool sim_checker_replaces_journal(const struct sim_run *run, const struct sim_fault *fault, const struct sim_host *host)
+{
+    return (fault->kind == SIM_FAULT_JOURNAL && fault->journal >= SIM_JOURNAL_PUT_BACK) ||
+           (fault->kind == SIM_FAULT_START_ON && sim_checker_role(run, host) == DFS_ROLE_META &&
+            run->cluster->log == NULL);
 }

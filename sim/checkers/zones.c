@@ -207,7 +207,7 @@ static bool is_sent_again(struct state *state, const struct dfs_block_id *block)
 /* A later generation avoids servers that failed, and a grant with fewer copies than wanted had no choice. */
 static bool is_first_choice(const struct sim_run *run, const struct dfs_block_id *block, uint32_t copies)
 {
-    return block->generation == 1 && copies >= (uint32_t)run->cluster->options.settings.replication;
+    return block->generation == 1 && copies >= sim_copies_wanted(run, block);
 }
 
 static void check_grant_on(struct sim_run *run, const struct state *state, enum level level,
@@ -275,13 +275,14 @@ static struct sim_host_set servers_of(const struct state *state, const struct si
 
 /* Whether the block has all its replicas without `target`, or they are on their way. Then a copy to it is a move, and is
  * judged when the replica that it replaces is removed. */
-static bool is_move(struct sim_run *run, const struct sim_host_set *servers, uint32_t target)
+static bool is_move(struct sim_run *run, const struct sim_block *block, const struct sim_host_set *servers,
+                    uint32_t target)
 {
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         count += i != target && sim_host_set_has(servers, i) && state_of(run, i) != DFS_NODE_EVICTED;
-    return count >= (uint32_t)run->cluster->options.settings.replication;
+    return count >= sim_copies_wanted(run, &block->id);
 }
 
 static void check_copy_on(struct sim_run *run, const struct state *state, enum level level,
@@ -302,7 +303,7 @@ static void check_copy_on(struct sim_run *run, const struct state *state, enum l
 
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         used |= sim_host_set_has(&servers, i) ? domain_bit(run, level, i) : 0;
-    if (!is_move(run, &servers, target) && (fit_domains(run, state, level) & ~used) != 0)
+    if (!is_move(run, block, &servers, target) && (fit_domains(run, state, level) & ~used) != 0)
         sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
                           "block %u is being copied to a %s that already holds a replica, "
                           "although another %s has an eligible server",
@@ -337,7 +338,7 @@ static void on_copy(struct sim_run *run, void *arg, const struct sim_seen *seen,
  * replicas, two that stay share one, and one of these should have gone. A replica that a reader rejected goes first. */
 static void check_trim_on(struct sim_run *run, enum level level, const struct sim_block *block, uint32_t victim)
 {
-    const uint32_t wanted = (uint32_t)run->cluster->options.settings.replication;
+    const uint32_t wanted = sim_copies_wanted(run, &block->id);
     uint64_t left = 0;
     uint32_t others = 0;
 
@@ -372,7 +373,7 @@ static void scan_block(void *arg, const struct sim_version *version, const struc
                        const struct sim_block_copies *copies)
 {
     struct misplaced *found = arg;
-    const uint32_t wanted = (uint32_t)found->run->cluster->options.settings.replication;
+    const uint32_t wanted = sim_copies_wanted(found->run, &block->id);
 
     if (copies->good != wanted || copies->anywhere != wanted || copies->maintained > 0 || block->found_bad)
         return;
@@ -417,12 +418,12 @@ static void scan(struct sim_run *run, struct state *state)
 static dfs_duration_ns patience(const struct sim_run *run, const struct state *state)
 {
     const struct dfs_settings *settings = &run->cluster->options.settings;
-    const struct sim_node *leader = sim_host_user(sim_cluster_meta_host(run->cluster));
+    const struct dfs_meta_config *leader = dfs_meta_config_of(sim_cluster_meta(run->cluster));
 
     return ABANDONED_NS +
            (dfs_duration_ns)((ABANDONED_INTERVALS + settings->brake_release_intervals) *
                              settings->heartbeat_interval_ns) +
-           state->misplaced.longest_bytes * DFS_SECONDS / leader->config.meta.rebalance_bandwidth_bytes_per_s;
+           state->misplaced.longest_bytes * DFS_SECONDS / leader->rebalance_bandwidth_bytes_per_s;
 }
 
 /* Moving is slow by design, so it need not end within `settle`. But it must not stop. */

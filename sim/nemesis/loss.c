@@ -1,6 +1,7 @@
 #include "sim/nemesis/loss.h"
 
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/settings.h"
 
 #include <string.h>
 
@@ -59,7 +60,7 @@ static bool was_at(const struct sim_version *version, const char *path, dfs_time
 
 enum sim_loss sim_loss_of_path(struct sim_run *run, const char *path, dfs_time_ns since, dfs_duration_ns lately)
 {
-    const dfs_duration_ns trash = (dfs_duration_ns)run->cluster->options.settings.trash_keep_ns;
+    const dfs_duration_ns trash = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, since).min;
     const dfs_time_ns now = sim_world_now(run->world);
     enum sim_loss worst = SIM_LOSS_NONE;
 

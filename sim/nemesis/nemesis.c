@@ -431,6 +431,7 @@ void sim_nemesis_free(struct sim_nemesis *nemesis)
         injection_free(dfs_container_of(at, struct sim_injection, link));
     sim_nemesis_moments_free(nemesis);
     sim_nemesis_turns_free(nemesis);
+    sim_nemesis_control_free(nemesis);
     for (size_t i = 0; i < nemesis->copies_count; i++)
         dfs_free(nemesis->copies_nodes[i]);
     for (size_t i = 0; i < nemesis->planned_count; i++)
@@ -524,6 +525,9 @@ static const char *const nothing[SIM_FAULT_COUNT] = {
     [SIM_FAULT_PAUSE] = "the host was already down",
     [SIM_FAULT_LEAVE] = "the host was already down",
     [SIM_FAULT_PROMOTE] = "the host was down",
+    [SIM_FAULT_SET] = "the command did not succeed",
+    [SIM_FAULT_HAND_OVER] = "the command did not succeed",
+    [SIM_FAULT_CONTROL_HOSTS] = "the command did not succeed",
     [SIM_FAULT_PARTITION] = "no message was sent between the partitioned groups",
     [SIM_FAULT_DROP] = "no message matched the fault",
     [SIM_FAULT_DUPLICATE] = "no datagram matched the fault",

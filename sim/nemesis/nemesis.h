@@ -52,6 +52,9 @@ bool sim_nemesis_was_outdated(const struct sim_nemesis *nemesis, dfs_time_ns sin
 /* Whether metadata runs on a backup that was restored, and not on its own disk. It does not know files that are newer. */
 bool sim_nemesis_has_restored(const struct sim_nemesis *nemesis);
 
+/* Whether an operator still waits for a change of the settings, the control hosts or the leader. */
+bool sim_nemesis_is_commanding(const struct sim_nemesis *nemesis);
+
 /* One beginning of a fault. */
 struct sim_begun_fault {
     size_t index;                  /* the fault's place in the scenario */

@@ -9,6 +9,7 @@
 #include "sim/world/block_image.h"
 #include "sim/world/listen.h"
 #include "sim/world/others.h"
+#include "sim/world/settings.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -100,7 +101,8 @@ static void crash(struct sim_injection *injection, uint32_t number, struct sim_h
         fault->streams == 1 || (fault->streams == 0 && power) ? SIM_STREAMS_SILENT : SIM_STREAMS_RESET;
     /* the scenario's words lose, keep, torn, seeded and cached have the order of the enum */
     const enum sim_unsynced unsynced = (enum sim_unsynced)fault->unsynced;
-    const bool forgets = run_of(injection)->cluster->options.settings.durability == DFS_SETTING_DURABILITY_ASYNC;
+    const bool forgets =
+        sim_setting_range(run_of(injection)->cluster, DFS_SETTING_AT_durability, 0).max == DFS_SETTING_DURABILITY_ASYNC;
 
     if (!sim_host_is_up(host)) {
         /* The process has ended already. A loss of power now destroys what it left in the page cache. */
@@ -720,8 +722,12 @@ static const struct action actions[SIM_FAULT_COUNT] = {
     [SIM_FAULT_UNDRAIN] = {.host = sim_injection_undrain},
     [SIM_FAULT_JOURNAL] = {.begin = sim_injection_journal, .end = sim_injection_journal_end},
     [SIM_FAULT_PROMOTE] = {.host = promote},
+    [SIM_FAULT_SET] = {.begin = sim_injection_set},
+    [SIM_FAULT_HAND_OVER] = {.host = sim_injection_hand_over},
+    [SIM_FAULT_CONTROL_HOSTS] = {.begin = sim_injection_control_hosts},
+    [SIM_FAULT_ADD_SECRET] = {.host = sim_injection_add_secret},
 };
-_Static_assert(SIM_FAULT_COUNT == 37, "a fault kind was added or removed; update the fault actions in this file, "
+_Static_assert(SIM_FAULT_COUNT == 41, "a fault kind was added or removed; update the fault actions in this file, "
                                       "then this count");
 
 void sim_injection_begin(struct sim_injection *injection)

@@ -110,6 +110,7 @@ struct sim_nemesis {
     bool copy_changed;  /* it has changed files while it ran on that copy */
     struct sim_backup *backups;
     size_t backups_count;
+    struct sim_control *control;   /* NULL: no fault has needed it */
     struct dfs_settings *settings; /* by host number; NULL: no fault has changed any */
 };
 
@@ -163,6 +164,13 @@ void sim_nemesis_backups(struct sim_nemesis *nemesis);
 
 /* nemesis_config.c */
 void sim_injection_configure(struct sim_injection *injection, uint32_t number, struct sim_host *host);
+
+/* nemesis_control.c */
+void sim_injection_set(struct sim_injection *injection);
+void sim_injection_control_hosts(struct sim_injection *injection);
+void sim_injection_hand_over(struct sim_injection *injection, uint32_t number, struct sim_host *host);
+void sim_injection_add_secret(struct sim_injection *injection, uint32_t number, struct sim_host *host);
+void sim_nemesis_control_free(struct sim_nemesis *nemesis);
 
 /* nemesis_roles.c */
 /* As sim_host_refs_expand, but "leader" and "standby" add only the server that has the role now. */

@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/wire/message.h"
+#include "sim/world/settings.h"
 
 #include <string.h>
 
@@ -67,9 +68,11 @@ static uint32_t destroyed(const struct sim_nemesis *nemesis)
 static uint32_t pick(const struct moment *moment, enum sim_fault_kind kind)
 {
     const struct sim_nemesis *nemesis = moment->plan->nemesis;
-    const struct dfs_settings *settings = &nemesis->run->cluster->options.settings;
-    const uint32_t replication = (uint32_t)settings->replication;
-    const uint32_t acknowledged = settings->ack == DFS_SETTING_ACK_QUORUM ? replication / 2 + 1 : replication;
+    const struct sim_cluster *cluster = nemesis->run->cluster;
+    const uint32_t replication = (uint32_t)sim_setting_range(cluster, DFS_SETTING_AT_replication, 0).min;
+    const uint32_t acknowledged = sim_setting_range(cluster, DFS_SETTING_AT_ack, 0).max == DFS_SETTING_ACK_QUORUM
+                                      ? replication / 2 + 1
+                                      : replication;
     const bool destroys = kind == SIM_FAULT_BIT_ROT;
     struct sim_host_set set = {{0}};
     uint32_t hosts[SIM_HOSTS_MAX];

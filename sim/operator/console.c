@@ -106,11 +106,9 @@ void sim_console_host_add(struct sim_run *run, struct sim_node *node, const char
 
 void sim_console_open(struct sim_console *console, struct sim_run *run, const char *name, uint32_t number)
 {
-    const struct sim_node *first = &run->cluster->clients[0];
-
     console->run = run;
     sim_console_host_add(run, &console->node, name, number, console);
-    console->node.config.client = first->is_mount ? first->config.files.client : first->config.client;
+    console->node.config.client = sim_cluster_operator_config(run->cluster);
     console->ops = *sim_cluster_machine_ops(DFS_ROLE_CLIENT);
     console->ops.create = client_create;
     sim_host_start(console->node.host, &console->ops, console);

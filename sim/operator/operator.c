@@ -5,6 +5,7 @@
 #include "sim/operator/activities.h"
 #include "sim/operator/quotas.h"
 #include "sim/replicas/copies.h"
+#include "sim/world/settings.h"
 
 struct sim_operator {
     struct sim_console console;
@@ -92,6 +93,12 @@ static bool is_predictable(const struct sim_run *run)
             return false;
         if (node->role != DFS_ROLE_CLIENT && (is_needed || sim_host_is_up(node->host)) &&
             (sim_nemesis_touches(run->nemesis, i, 0) || node->protocol != 0))
+            return false;
+    }
+    for (size_t i = 0; i < cluster->values_count; i++) {
+        const struct sim_range possible = sim_setting_range(cluster, cluster->values[i].setting, DFS_NEVER);
+
+        if (possible.min != possible.max)
             return false;
     }
     /* After a failed load, the auth server waits for a reload. */

@@ -7,6 +7,7 @@
 #include "sim/operator/activities.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/figures.h"
+#include "sim/world/settings.h"
 
 #include <string.h>
 
@@ -149,8 +150,8 @@ static void check_redundancy(struct sim_console *console, const struct census *c
     uint64_t single = 0;
 
     for (const struct block *block = census->blocks; block != NULL; block = block->next) {
-        under += count_of(block->holders) < census->replication;
-        single += count_of(block->holders) == 1 && census->replication > 1;
+        under += count_of(block->holders) < sim_copies_wanted(census->run, &block->id);
+        single += count_of(block->holders) == 1 && sim_copies_wanted(census->run, &block->id) > 1;
     }
     SIM_EQUAL(console, health->own_bytes, census->bytes);
     SIM_EQUAL(console, health->one_copy, single);
@@ -307,6 +308,7 @@ static void check_old_list(struct sim_console *console, const struct census *cen
 static void check_without(struct sim_console *console, const struct census *census, uint64_t absent)
 {
     const uint32_t left = count_of(census->up & ~absent);
+    const struct sim_range replication = sim_setting_range(census->run->cluster, DFS_SETTING_AT_replication, 0);
     struct dfs_w_member members[SERVERS_MAX];
     struct dfs_m_without_page expected = {0};
     struct dfs_m_without_page sum = {0};
@@ -316,7 +318,8 @@ static void check_without(struct sim_console *console, const struct census *cens
         members[count++].node = console->run->cluster->data[__builtin_ctzll(rest)].id;
     for (const struct block *block = census->blocks; block != NULL; block = block->next) {
         const uint32_t staying = count_of(block->holders & ~absent);
-        const uint64_t missing = staying < census->replication ? census->replication - staying : 0;
+        const uint32_t wanted = sim_copies_wanted(census->run, &block->id);
+        const uint64_t missing = staying < wanted ? wanted - staying : 0;
 
         expected.unreadable += staying == 0;
         expected.thin += missing > 0;
@@ -330,7 +333,7 @@ static void check_without(struct sim_console *console, const struct census *cens
         if (page == NULL)
             return;
         SIM_EQUAL(console, page->keepers, left);
-        SIM_EQUAL(console, page->wanted, page->thin > 0 ? census->replication : 0);
+        SIM_WITHIN(console, page->wanted, page->thin > 0 ? replication.min : 0, page->thin > 0 ? replication.max : 0);
         SIM_WITHIN(console, page->paths_count, 0, page->unreadable);
         SIM_WITHIN(console, page->refusal.count > 0,
                    count_of(census->up) >= census->replication && 2 * left <= census->replication,

@@ -142,6 +142,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             return DFS_BAD_CONFIG;
         }
     }
+    if (scenario->cluster.one_address) {
+        dfs_why_set(ret_why, "--real does not support the key \"one_address\"");
+        return DFS_BAD_CONFIG;
+    }
     if (scenario->cluster.scale > 1 || scenario->cluster.holds.data_bytes > 0 || scenario->cluster.holds.full_ppb > 0 ||
         scenario->cluster.holds.files > 0) {
         dfs_why_set(ret_why, "--real does not support preloaded files (\"holds\") or \"scale\"; "

@@ -46,6 +46,7 @@ static void on_metadata(struct sim_run *run, void *state, struct sim_host *host,
 }
 
 static const struct sim_message_hook message_hooks[] = {
+    {DFS_MSG_PUT_PLAN, SIM_SENT | SIM_BLIND, sim_commits_on_plan},
     {DFS_MSG_PUT_COMMIT, SIM_DELIVERED, sim_commits_on_commit},
     {DFS_MSG_PUT_DONE, SIM_SENT, sim_versions_on_done},
     {DFS_MSG_PURGE, SIM_DELIVERED, sim_versions_on_purge},

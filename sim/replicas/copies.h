@@ -86,6 +86,7 @@ struct sim_version {
     uint32_t own_count;
     const char **links; /* its names other than `path` */
     uint32_t links_count;
+    uint32_t replication;     /* of its newest PUT_PLAN; 0: the scenario's */
     uint64_t root;            /* of the extent tree from which `blocks` were taken, one for each slice */
     bool is_sliced;           /* it keeps `own` too, even those that no slice uses */
     bool compacts;            /* its commit changes the blocks of another version */
@@ -120,6 +121,9 @@ const struct sim_version *sim_copies_version_next(const struct sim_copies *copie
 
 /* The version of this file; NULL: none was seen. */
 const struct sim_version *sim_copies_version_of(const struct sim_copies *copies, const struct dfs_id *file);
+
+/* How many replicas the block needs: the setting `replication` at the time of its upload. */
+uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id *block);
 
 /* Whether the version certainly exists: committed, not removed and not uncertain. */
 bool sim_version_is_live(const struct sim_version *version);

@@ -111,3 +111,21 @@ void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_se
             take_receipt(copies, &version->blocks[receipt->block.index], receipt);
     }
 }
+
+void sim_commits_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_put_plan *plan = run->cluster->values_count > 0 ? sim_seen_body(run, seen) : NULL;
+
+    (void)when;
+    if (plan != NULL)
+        sim_version_of(*(struct sim_copies **)state, &plan->file)->replication = plan->copies_wanted;
+}
+
+uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id *block)
+{
+    const struct sim_version *version =
+        run->cluster->values_count > 0 ? sim_copies_version_of(run->copies, &block->file) : NULL;
+
+    return version != NULL && version->replication != 0 ? version->replication
+                                                        : (uint32_t)run->scenario->cluster.settings.replication;
+}

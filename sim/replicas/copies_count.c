@@ -124,8 +124,10 @@ static uint32_t count_unread(struct sim_run *run, const struct sim_block *block,
 }
 
 static void look_at_block(struct sim_run *run, const struct sim_version *version, struct sim_block *block,
-                          const struct sim_host_set *active, uint32_t wanted, struct sim_copies_count *count)
+                          const struct sim_host_set *active, struct sim_copies_count *count)
 {
+    const uint32_t replication = sim_copies_wanted(run, &block->id);
+    const uint32_t wanted = replication < count->active ? replication : count->active;
     struct sim_block_copies copies;
     bool is_missing = false;
 
@@ -171,17 +173,15 @@ static void missing_keep(struct sim_missing *missing, const struct sim_version *
 bool sim_copies_still_miss(struct sim_run *run)
 {
     struct sim_missing *missing = &run->copies->missing;
-    const uint32_t replication = (uint32_t)run->scenario->cluster.settings.replication;
     struct sim_host_set active;
     const uint32_t count = missing->count == 0 ? 0 : sim_copies_active(run, &active);
 
     for (; missing->count > 0; missing->count--) {
         const struct sim_version *version = missing->at[missing->count - 1].version;
-        struct sim_copies_count looked = {.blocks = 0};
+        struct sim_copies_count looked = {.active = count};
 
         if (sim_version_is_live(version))
-            look_at_block(run, version, missing->at[missing->count - 1].block, &active,
-                          replication < count ? replication : count, &looked);
+            look_at_block(run, version, missing->at[missing->count - 1].block, &active, &looked);
         if (looked.missing > 0)
             return true;
     }
@@ -191,13 +191,10 @@ bool sim_copies_still_miss(struct sim_run *run)
 void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_count *ret_count)
 {
     struct sim_copies *copies = run->copies;
-    const uint32_t replication = (uint32_t)run->scenario->cluster.settings.replication;
     struct sim_host_set active;
 
     memset(ret_count, 0, sizeof *ret_count);
     ret_count->active = sim_copies_active(run, &active);
-    const uint32_t wanted = replication < ret_count->active ? replication : ret_count->active;
-
     if (path == NULL)
         copies->missing = (struct sim_missing){.step = 1};
     dfs_list_each(at, &copies->live)
@@ -211,7 +208,7 @@ void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_co
 
             if (version->blocks[j] == NULL)
                 continue;
-            look_at_block(run, version, version->blocks[j], &active, wanted, ret_count);
+            look_at_block(run, version, version->blocks[j], &active, ret_count);
             if (path == NULL && ret_count->missing > missing)
                 missing_keep(&copies->missing, version, version->blocks[j], missing);
         }

@@ -82,6 +82,7 @@ void sim_version_resize(struct sim_version *version, uint32_t count);
 void sim_records_close(struct sim_copies *copies);
 
 /* In copies_commits.c. Here and below, `state` points to the pointer to the model. */
+void sim_commits_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 
 /* In copies_versions.c. */

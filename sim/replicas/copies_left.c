@@ -4,6 +4,7 @@
 #include "sim/replicas/copies_internal.h"
 
 #include "core/data/store/probe.h"
+#include "sim/world/settings.h"
 
 #include <string.h>
 
@@ -77,7 +78,7 @@ void sim_copies_disk_change(struct sim_copies *copies, uint32_t data, const stru
 
 bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *version)
 {
-    const dfs_duration_ns keep = (dfs_duration_ns)run->cluster->options.settings.trash_keep_ns;
+    const dfs_duration_ns keep = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, version->removed_at).min;
     const dfs_duration_ns slack = run->cluster->log != NULL ? TRASH_SLACK_SHARED_NS : TRASH_SLACK_NS;
 
     if (!version->committed || version->uncertain || sim_copies_is_purged(run->copies, version))

@@ -240,7 +240,7 @@ static bool are_servers_missing(const struct sim_run *run, uint32_t active)
 
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         running += sim_host_is_up(run->cluster->data[i].host);
-    return active < running && active < (uint32_t)run->scenario->cluster.settings.replication;
+    return active < running && active < (uint32_t)run->cluster->options.settings.replication;
 }
 
 static void look(void *arg, struct sim_world *world)

@@ -281,8 +281,7 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
         sim_host_slot(sim_scenario_hosts(scenario), (uint32_t)scenario->cluster.servers_per_host, number, &host.first);
     host.port_bytes_per_second = (uint64_t)has.bandwidth_bytes_per_s;
     /* Version 1 knows neither standbys nor encryption. */
-    const bool needs_5 = scenario->cluster.metadata > 1 ||
-                         scenario->cluster.settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED;
+    const bool needs_5 = scenario->cluster.metadata > 1 || sim_scenario_may_seal(scenario);
 
     host.protocol = has.protocol == DFS_PROTOCOL_1 && needs_5 ? DFS_PROTOCOL_5 : (uint16_t)has.protocol;
     host.upgraded_ns = (dfs_duration_ns)has.upgraded_ns;
@@ -295,6 +294,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .data = (uint32_t)scenario->cluster.data,
         .metadata = (uint32_t)scenario->cluster.metadata,
         .has_auth2 = scenario->cluster.auth > 1,
+        .one_address = scenario->cluster.one_address,
         .features = scenario->cluster.features ? DFS_FEATURES_ALL : 0,
         .clients = (uint32_t)scenario->cluster.clients,
         .mounts = sim_scenario_mounts(scenario),

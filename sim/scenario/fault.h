@@ -95,7 +95,11 @@ int sim_trigger_log_verb(int operation);
     X(UNDRAIN, "undrain", false) \
     X(REBALANCE, "rebalance", false) \
     X(JOURNAL, "journal", false) \
-    X(PROMOTE, "promote", false)
+    X(PROMOTE, "promote", false) \
+    X(SET, "set", false) \
+    X(HAND_OVER, "hand_over", false) \
+    X(CONTROL_HOSTS, "control_hosts", false) \
+    X(ADD_SECRET, "add_secret", false)
 
 enum sim_fault_kind {
 #define X(name, text, drawn) SIM_FAULT_##name,
@@ -183,12 +187,13 @@ struct sim_random_faults {
     bool from_seen, to_seen, rate_seen, count_seen;
 };
 
-/* "config" of a fault: the settings that an operator changes before a server restarts. */
-#define SIM_CHANGES_MAX 16
+/* Settings that an operator changes: in the file of a server before it restarts, or in the cluster. */
+#define SIM_CHANGES_MAX 24
 struct sim_changes {
     uint32_t count;
     struct {
         uint32_t setting; /* enum dfs_setting */
+        bool is_unset;
         int64_t value;
     } at[SIM_CHANGES_MAX];
 };
@@ -248,6 +253,7 @@ struct sim_fault {
     struct sim_network network; /* LINK */
     struct sim_random_faults random;
     struct sim_changes changes;       /* LEAVE, CRASH, RESTART */
+    struct sim_changes stored;        /* SET */
     bool kinds_seen[SIM_FAULT_COUNT]; /* set by the reader; exactly one is true */
     bool at_seen, on_seen, after_seen, every_seen, for_seen, in_turn_seen, from_seen, to_seen, one_way_seen,
         unsynced_seen, streams_seen, ppb_seen, offset_seen, drift_seen, taken_seen;

@@ -295,6 +295,12 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "false",
      .help = "Start with all features enabled, like a new cluster. Without this, the cluster behaves like an upgraded "
              "one before `dfs features enable`."},
+    {.name = "one_address",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(one_address),
+     .default_text = "false",
+     SIM_NOT_DRAWN("it is drawn only with --metadata"),
+     .help = "Configure clients and data servers with only the first metadata and auth server. They learn the others."},
     {.name = "mounts",
      .type = DFS_KEY_COUNT,
      .offset = AT(mounts),

@@ -206,6 +206,7 @@ struct sim_cluster_words {
     int64_t scale;
     struct sim_holds_words holds;
     bool features;
+    bool one_address;
     bool replication_seen;
 };
 
@@ -240,6 +241,8 @@ struct sim_cluster_words {
     X(versions) \
     X(exits) \
     X(standbys) \
+    X(cluster_settings) \
+    X(discovery) \
     X(sessions) \
     X(mirror) \
     X(status) \
@@ -296,6 +299,9 @@ void sim_scenario_close(struct sim_scenario *scenario);
 
 /* Does the workload ask for folders? Then the checker `tree` judges names (checkers/tree.c). */
 bool sim_scenario_has_folders(const struct sim_scenario *scenario);
+
+/* Whether files may be sealed at some time. */
+bool sim_scenario_may_seal(const struct sim_scenario *scenario);
 
 /* How many clients have a mount: the first ones. */
 uint32_t sim_scenario_mounts(const struct sim_scenario *scenario);

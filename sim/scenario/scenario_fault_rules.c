@@ -58,7 +58,9 @@ static bool is_momentary(enum sim_fault_kind kind)
     return kind == SIM_FAULT_RESTART || kind == SIM_FAULT_RESET || kind == SIM_FAULT_HALF_OPEN ||
            kind == SIM_FAULT_BIT_ROT || kind == SIM_FAULT_FORGE || kind == SIM_FAULT_REPLAY ||
            kind == SIM_FAULT_ROTATE_KEYS || kind == SIM_FAULT_IMPERSONATE || kind == SIM_FAULT_RANDOM ||
-           kind == SIM_FAULT_UNDRAIN || kind == SIM_FAULT_REBALANCE || kind == SIM_FAULT_PROMOTE;
+           kind == SIM_FAULT_UNDRAIN || kind == SIM_FAULT_REBALANCE || kind == SIM_FAULT_PROMOTE ||
+           kind == SIM_FAULT_SET || kind == SIM_FAULT_HAND_OVER || kind == SIM_FAULT_CONTROL_HOSTS ||
+           kind == SIM_FAULT_ADD_SECRET;
 }
 
 /* A fault of single hosts that is over some time. */
@@ -70,7 +72,8 @@ static enum dfs_status check_in_turn(struct dfs_key_reader *reader, const struct
     if (!fault->in_turn_seen)
         return DFS_OK;
     if (fault->hosts.count == 0 || kind == SIM_FAULT_FORGE || kind == SIM_FAULT_REPLAY ||
-        kind == SIM_FAULT_ROTATE_KEYS || kind == SIM_FAULT_REBALANCE || kind == SIM_FAULT_JOURNAL)
+        kind == SIM_FAULT_ROTATE_KEYS || kind == SIM_FAULT_REBALANCE || kind == SIM_FAULT_JOURNAL ||
+        kind == SIM_FAULT_CONTROL_HOSTS)
         return belongs(reader, object, "in_turn", "faults that affect individual hosts, such as \"crash\"");
     if (!fault->for_seen && !is_momentary(kind))
         return dfs_key_refuse(reader, object,
@@ -114,6 +117,10 @@ static const char *impossible(enum sim_fault_kind kind, struct sim_host_ref ref)
     switch ((int)kind) {
     case SIM_FAULT_JOURNAL:
         return is_metadata ? NULL : "only metadata servers use the journal";
+    case SIM_FAULT_HAND_OVER:
+    case SIM_FAULT_CONTROL_HOSTS:
+    case SIM_FAULT_ADD_SECRET:
+        return is_metadata ? NULL : "it is not a metadata server";
     case SIM_FAULT_PROMOTE:
         return ref.kind == SIM_HOST_AUTH && ref.index > 0 ? NULL
                                                           : "only the secondary auth server, auth2, can be promoted";

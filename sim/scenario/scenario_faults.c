@@ -708,6 +708,16 @@ static const struct dfs_conf_key rows[] = {
          .help = "The journal shared by the metadata servers fails."),
     KIND(PROMOTE, "promote", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "An operator runs `dfs-auth promote` on the secondary auth server, which becomes the primary."),
+    KIND(SET, "set", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = AT(stored), .read = sim_stored_read,
+         .schema = SIM_REF_SCHEMA("stored_settings"), .words = "cluster-wide settings",
+         .help = "An operator runs `dfs config set` for each setting, or `dfs config unset` if its value is null."),
+    KIND(HAND_OVER, "hand_over", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN(ONE_METADATA),
+         .help = "An operator makes this metadata server the leader with `dfs meta leader`."),
+    KIND(CONTROL_HOSTS, "control_hosts", DFS_KEY_CUSTOM, OF_HOSTS,
+         .help = "An operator makes these metadata servers the control hosts, after moving the leadership to one of "
+                 "them. Servers that leave the list are revoked."),
+    KIND(ADD_SECRET, "add_secret", DFS_KEY_CUSTOM, OF_HOSTS,
+         .help = "Each of these metadata servers gets the next data secret that it lacks, without a restart."),
 
     {.name = "at",
      .type = DFS_KEY_DURATION,

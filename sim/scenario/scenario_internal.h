@@ -47,6 +47,10 @@ enum dfs_status sim_changes_read(struct dfs_key_reader *reader, const struct dfs
 enum dfs_status sim_changes_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                   const struct sim_fault *fault);
 json_t *sim_changes_schema(const json_t *settings_schema);
+/* The same for the fault "set" (scenario_stored.c). */
+enum dfs_status sim_stored_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
+                                const struct dfs_json_node *node, void *field);
+json_t *sim_stored_schema(const json_t *settings_schema);
 
 /* Reads the name of an event. */
 enum dfs_status sim_event_read(struct dfs_key_reader *reader, const struct dfs_json_node *node,

@@ -43,7 +43,7 @@ static const struct dfs_conf_key rows[] = {
      .seen = SEEN(joins_seen),
      .min = 1,
      SIM_DRAWN(30, 100 * SIM_MS, 12000 * SIM_MS),
-     .help = "When these data servers first start (default: before the workload begins)."},
+     .help = "When these data servers or standby metadata servers first start (default: before the workload begins)."},
     {.name = "protocol",
      .type = DFS_KEY_COUNT,
      .offset = AT(protocol),
@@ -60,7 +60,6 @@ static const struct dfs_conf_key rows[] = {
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
 {
-    static const char *const of_data[] = {"capacity", "joins"};
     struct sim_own *own = base;
 
     if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_PROTOCOL_5)
@@ -78,13 +77,12 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
             dfs_json_get(reader->doc, object, "disk") != NULL)
             return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "disk"), reader->error,
                                        "is only valid for servers; clients have no disk");
-        for (size_t j = 0; j < sizeof of_data / sizeof of_data[0] && !is_data; j++) {
-            const struct dfs_json_node *node = dfs_json_get(reader->doc, object, of_data[j]);
-
-            if (node != NULL)
-                return dfs_json_refuse_key(reader->doc, node, reader->error,
-                                           "is only valid for data servers, such as \"d1\"");
-        }
+        if (own->capacity_seen && !is_data)
+            return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "capacity"), reader->error,
+                                       "is only valid for data servers, such as \"d1\"");
+        if (own->joins_seen && !is_data && (kind != SIM_HOST_META || own->hosts.refs[i].index == 0))
+            return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "joins"), reader->error,
+                                       "is only valid for data servers and standbys, such as \"d1\" or \"meta2\"");
     }
     return DFS_OK;
 }

@@ -119,6 +119,8 @@ static const struct {
             HAS("restart") "," HAS("reset") "," HAS("half_open") "," HAS("bit_rot") "," HAS("forge") "," HAS("replay") "," HAS(
                 "rotate_keys") "," HAS("impersonate") "," HAS("undrain") "," HAS("rebalance") "," HAS("promote")),
         HAS_NOT("for"))},
+    {"fault", IF(ANY_OF(HAS("set") "," HAS("control_hosts")), ALL_OF(HAS_NOT("for") "," HAS_NOT("in_turn")))},
+    {"fault", IF(ANY_OF(HAS("hand_over") "," HAS("add_secret")), HAS_NOT("for"))},
     {"clock", ANY_OF(HAS("offset") "," HAS("drift_ppm"))},
     {"link", "{\"minProperties\":3}"},
     {"message_fault", IF(HAS("nth"), ALL_OF(HAS_NOT("count") "," HAS_NOT("probability")))},
@@ -207,6 +209,8 @@ json_t *sim_scenario_schema(void)
         (void)json_object_set_new(defs, definitions[i].name, parse(definitions[i].text));
     (void)json_object_set_new(defs, "changed_settings",
                               sim_changes_schema(json_object_get(defs, dfs_settings_table.name)));
+    (void)json_object_set_new(defs, "stored_settings",
+                              sim_stored_schema(json_object_get(defs, dfs_settings_table.name)));
     (void)json_object_set_new(defs, "event", enum_of(SIM_EVENT_COUNT, event_at));
     (void)json_object_set_new(defs, "status", enum_of(DFS_STATUS_COUNT, status_at));
     (void)json_object_set_new(defs, "message", enum_of(DFS_MSG_NUMBER_MAX + 1, message_at));

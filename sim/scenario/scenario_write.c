@@ -97,7 +97,10 @@ static json_t *changes_json(const struct sim_changes *changes)
         const struct dfs_conf_key *row = &dfs_settings_table.rows[changes->at[i].setting];
 
         dfs_key_put(row, &settings, changes->at[i].value);
-        put_number(object, row, &settings);
+        if (changes->at[i].is_unset)
+            put(object, row->name, json_null());
+        else
+            put_number(object, row, &settings);
     }
     return object;
 }
@@ -227,6 +230,8 @@ static json_t *kind_json(const struct sim_fault *fault, const struct sim_fault *
         return json_pack("{s:o, s:o}", "from", hosts_json(&fault->from), "to", hosts_json(&fault->to));
     case SIM_FAULT_ROTATE_KEYS:
         return fault->now ? json_string("now") : json_true();
+    case SIM_FAULT_SET:
+        return changes_json(&fault->stored);
     case SIM_FAULT_REBALANCE:
         return json_true();
     default:

@@ -53,6 +53,26 @@ static uint8_t *item_at(struct sim_script *script, const struct dfs_field *field
     return items + index * field->part->bytes;
 }
 
+/* hosts=meta,meta2: control hosts for these metadata servers, the primary first. */
+static void set_hosts(struct sim_script *script, const struct dfs_field *field, uint8_t *base, const char *names)
+{
+    for (uint32_t i = 0; *names != '\0' && i < field->max; i++) {
+        const size_t count = strcspn(names, ",");
+        const struct sim_host *meta = script_host(script, script_copy(script, names, count));
+
+        if (meta == NULL)
+            return;
+        const struct dfs_w_host host = {.name = dfs_text_of(sim_host_name(meta)),
+                                        .flags = i == 0 ? DFS_HOST_PRIMARY : 0,
+                                        .meta_node = sim_host_peer(meta)->node,
+                                        .meta = *sim_host_addr(meta),
+                                        .auth = *sim_host_addr(script->run->cluster->auth.host)};
+
+        memcpy(item_at(script, field, base, i), &host, sizeof host);
+        names += count + (names[count] == ',');
+    }
+}
+
 static bool assign(struct sim_script *script, const struct dfs_layout *layout, uint8_t *base, const char *word)
 {
     for (const struct dfs_field *field = layout->fields; field < layout->fields + layout->count; field++) {
@@ -71,6 +91,9 @@ static bool assign(struct sim_script *script, const struct dfs_layout *layout, u
 
             return *end == '.' && index < field->max &&
                    assign(script, field->part, item_at(script, field, base, (uint32_t)index), end + 1);
+        } else if (field->part == &dfs_layout_host && *rest == '=') {
+            set_hosts(script, field, base, rest + 1);
+            return true;
         } else if (field->kind != DFS_FIELD_LIST && *rest == '=') {
             set_value(script, field, base + field->offset, rest + 1);
             return true;

@@ -94,6 +94,64 @@ static void set_foreign(struct sim_script *script, struct sim_host *host, const 
     sim_host_peer_set(host, &peer);
 }
 
+static void set_identity(struct sim_node *node, const struct dfs_id *id)
+{
+    struct dfs_peer peer = *sim_host_peer(node->host);
+
+    node->config.meta.node = node->id = peer.node = *id;
+    sim_host_peer_set(node->host, &peer);
+}
+
+static bool is_stopped_meta(struct sim_script *script, const struct sim_node *node)
+{
+    if (node->role == DFS_ROLE_META && !sim_host_is_up(node->host))
+        return true;
+    script_fail(script, "the host must be a metadata server that is down");
+    return false;
+}
+
+/* clone HOST: a stopped metadata server gets the certificate of that one, and a copy of its disk. */
+static void clone_server(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct sim_host *original = script_host(script, words->at[0]);
+    struct sim_node *node = sim_host_user(host);
+
+    if (original == NULL || !is_stopped_meta(script, node))
+        return;
+    set_identity(node, &sim_host_peer(original)->node);
+    sim_cluster_disk_set(node, sim_cluster_disk_new(node->cluster, node, sim_host_disk(original)));
+}
+
+/* relocate: a stopped metadata server gets a new address and a new certificate. */
+static void relocate(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct sim_node *node = sim_host_user(host);
+    struct dfs_id id = node->id;
+
+    (void)words;
+    if (!is_stopped_meta(script, node))
+        return;
+    id.bytes[0]++;
+    set_identity(node, &id);
+    node->config.meta.addr = *sim_host_addr(host);
+    node->config.meta.addr.ip[1]++;
+    sim_host_move(host, &node->config.meta.addr);
+}
+
+/* map -> meta, auth and revoked (counts), leader, transport: the cluster map that the host has stored. */
+static void show_map(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    const struct dfs_cluster_map *map = sim_host_map(host);
+    const struct sim_host *leader = sim_world_host_at(script->run->world, &map->leader);
+
+    (void)words;
+    script_add_number(script->result, "meta", map->meta.count);
+    script_add_number(script->result, "auth", map->auth.count);
+    script_add_number(script->result, "revoked", map->revoked_count);
+    script_put_number(script->result, "transport", map->transport);
+    script_put(script->result, "leader", leader != NULL ? sim_host_name(leader) : "");
+}
+
 /* cut HOST...: a partition between this host and those. */
 static void cut(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
@@ -286,6 +344,9 @@ const struct script_action script_host_actions[] = {
     {"certificate", 1, SCRIPT_NODE, set_certificate},
     {"rekey", 0, SCRIPT_NODE, rekey},
     {"foreign", 1, SCRIPT_NODE, set_foreign},
+    {"clone", 1, SCRIPT_NODE, clone_server},
+    {"relocate", 0, SCRIPT_NODE, relocate},
+    {"map", 0, SCRIPT_NODE, show_map},
     {"cut", 1, SCRIPT_ANY, cut},
     {"reset", 1, SCRIPT_NODE, reset},
     {"heal", 0, SCRIPT_ANY, heal},

@@ -169,6 +169,9 @@ static const struct dfs_layout meta_config =
            NUM(lost_secrets_count), NUM(lost_secrets[0].number), NUM(initial_features), NUM(bounds.page_items),
            NUM(bounds.fragments));
 #undef TYPE
+#define TYPE struct dfs_data_secret
+static const struct dfs_layout data_secret = LAYOUT(NUM(number), KEY(key));
+#undef TYPE
 #define TYPE struct dfs_data_config
 static const struct dfs_layout data_config =
     LAYOUT(ID(cluster), CHARS(name), CHARS(zone), CHARS(host), NUM(filesystem), NUM(capacity_bytes), NUM(conns_max),
@@ -202,6 +205,7 @@ static const struct script_command commands[] = {
     {DFS_ROLE_META, DFS_META_STOP, "STOP", &none, ""},
     {DFS_ROLE_META, DFS_META_CHECKPOINT, "CHECKPOINT", &none, ""},
     {DFS_ROLE_META, DFS_META_BRAKE_RELEASE, "BRAKE_RELEASE", &none, ""},
+    {DFS_ROLE_META, DFS_META_ADD_SECRET, "ADD_SECRET", &data_secret, ""},
     {DFS_ROLE_DATA, DFS_DATA_LEAVE, "LEAVE", &none, ""},
     {DFS_ROLE_DATA, DFS_DATA_RECONNECT, "RECONNECT", &none, ""},
     CLIENT(LOGIN, client_login, "user= password="),

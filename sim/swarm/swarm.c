@@ -4,6 +4,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scenario_write.h"
+#include "sim/swarm/swarm_control.h"
 #include "sim/swarm/swarm_features.h"
 #include "sim/swarm/swarm_mounts.h"
 #include "sim/swarm/swarm_operations.h"
@@ -343,6 +344,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_auth(&swarm);
     sim_swarm_releases(&swarm);
     sim_swarm_features(&swarm);
+    sim_swarm_control(&swarm);
 }
 
 /* A run does not have to explain why a drawn fault or step had no effect: only entries with a line must have one. */

@@ -2,6 +2,7 @@
 #include "sim/swarm/swarm_internal.h"
 
 #include "net_sim/log_sim.h"
+#include "sim/swarm/swarm_control.h"
 
 /* Percent of the seeds. */
 #define JOURNAL_PERCENT 50
@@ -124,4 +125,5 @@ void sim_swarm_metadata(uint64_t seed, uint32_t servers, struct sim_scenario *sc
         server_trouble(&swarm, servers);
     if (!keeps_journal && chance(&swarm, DRAW_METADATA, 3, CUT_PERCENT))
         cut(&swarm, servers);
+    sim_swarm_control_metadata(&swarm);
 }

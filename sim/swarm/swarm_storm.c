@@ -128,7 +128,8 @@ static void restart(struct storm *storm, struct sim_host_ref host, struct sim_fa
     fault->kind = SIM_FAULT_LEAVE;
     add(&fault->hosts, host);
     if (is_metadata(host) && dfs_settings_knob(setting, &low, &high))
-        fault->changes = (struct sim_changes){.count = 1, .at = {{setting, roll(storm, low, high)}}};
+        fault->changes =
+            (struct sim_changes){.count = 1, .at = {{.setting = setting, .value = roll(storm, low, high)}}};
 }
 
 static void fail_disk(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)

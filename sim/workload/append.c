@@ -72,16 +72,17 @@ static uint64_t store(struct sim_run *run, const struct sim_operation *operation
 }
 
 /* How much one block can have of the file. */
-static uint64_t block_bytes(const struct dfs_settings *settings)
+static uint64_t block_bytes(const struct sim_run *run)
 {
-    return settings->data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED
-               ? dfs_seal_plain_bytes((uint32_t)settings->block_max_bytes)
-               : (uint64_t)settings->block_max_bytes;
+    const struct dfs_settings *settings = &run->cluster->options.settings;
+
+    return sim_scenario_may_seal(run->scenario) ? dfs_seal_plain_bytes((uint32_t)settings->block_max_bytes)
+                                                : (uint64_t)settings->block_max_bytes;
 }
 
 uint64_t sim_append_begin(struct sim_run *run, struct sim_operation *operation, const struct sim_wish *wish)
 {
-    const uint64_t most = block_bytes(&run->cluster->options.settings);
+    const uint64_t most = block_bytes(run);
     const uint32_t own_count = (uint32_t)((operation->size_bytes + most - 1) / most);
     struct sim_appending *appending = dfs_alloc_zero(sizeof *appending + (1 + own_count) * sizeof *appending->parts);
 

@@ -63,6 +63,8 @@ static void *meta_create(void *arg, const struct dfs_env *env)
      * not mounted. Further metadata servers get their state from the first. */
     node->config.meta.fresh_store = node->cluster->active_now == 0 && node == &node->cluster->meta;
     node->config.meta.protocol_cap = node->protocol = node->has.protocol;
+    dfs_setup_meta_ranges(&node->config.meta, true);
+    *sim_host_map(node->host) = (struct dfs_cluster_map){0}; /* it has the journal instead */
     return dfs_meta_new(&node->config.meta, env);
 }
 
@@ -74,6 +76,7 @@ static void *data_create(void *arg, const struct dfs_env *env)
      * lost. */
     node->config.data.fresh_store = !node->joined;
     node->config.data.protocol_cap = node->protocol = node->has.protocol;
+    node->config.data.map = *sim_host_map(node->host);
     return dfs_data_new(&node->config.data, env);
 }
 
@@ -82,13 +85,15 @@ static void *client_create(void *arg, const struct dfs_env *env)
     struct sim_node *node = arg;
 
     node->config.client.protocol_cap = node->protocol = node->has.protocol;
+    node->config.client.map = *sim_host_map(node->host);
     return dfs_client_new(&node->config.client, env);
 }
 
 static void *mount_create(void *arg, const struct dfs_env *env)
 {
-    const struct sim_node *node = arg;
+    struct sim_node *node = arg;
 
+    node->config.files.client.map = *sim_host_map(node->host);
     return dfs_files_new(&node->config.files, env);
 }
 
@@ -306,7 +311,7 @@ static void node_add(struct sim_cluster *cluster, struct sim_node *node, enum df
         sim_client_fingerprint(cluster, client_index(node), options.peer.fingerprint);
         node->is_mount = client_index(node) < cluster->options.mounts;
     } else {
-        cluster->later += node->has.joins_ns > 0;
+        cluster->later += role == DFS_ROLE_DATA && node->has.joins_ns > 0;
         options.peer.kind = DFS_PEER_NODE;
         options.peer.role = role;
         options.peer.node = node->id;
@@ -381,10 +386,9 @@ static void configure_metadata(struct sim_cluster *cluster, struct dfs_addr auth
         dfs_setup_meta(&cluster->options.settings, config);
         config->initial_features = cluster->options.features;
         sim_bounds_meta(&cluster->options.bounds, &config->bounds);
-        if (cluster->log == NULL)
-            continue;
         config->node = node->id;
-        config->addr = *sim_host_addr(node->host);
+        if (cluster->log != NULL)
+            config->addr = *sim_host_addr(node->host);
     }
 }
 
@@ -416,7 +420,9 @@ static void configure(struct sim_cluster *cluster)
     const struct sim_bounds *bounds = &cluster->options.bounds;
     const struct dfs_addr auth = *sim_host_addr(cluster->auth.host);
     const struct dfs_addr meta = *sim_host_addr(cluster->meta.host);
-    const struct dfs_others others = others_of(cluster);
+    const struct dfs_others none = {.count = 0};
+    const struct dfs_others others = cluster->options.one_address ? none : others_of(cluster);
+    const struct dfs_others auth_others = cluster->options.one_address ? none : auth_others_of(cluster);
 
     cluster->auth.config.auth = (struct dfs_auth_config){.cluster = cluster->id, .fresh_store = true};
     memcpy(cluster->auth.config.auth.issuer, cluster->issuer, sizeof cluster->issuer);
@@ -445,8 +451,7 @@ static void configure(struct sim_cluster *cluster)
     }
     for (uint32_t i = 0; i < cluster->options.clients; i++) {
         struct sim_node *node = &cluster->clients[i];
-        struct dfs_client_config config = {
-            .auth = auth, .auth_others = auth_others_of(cluster), .meta = meta, .others = others};
+        struct dfs_client_config config = {.auth = auth, .auth_others = auth_others, .meta = meta, .others = others};
 
         dfs_setup_client(settings, &config);
         sim_bounds_client(bounds, &config.bounds);
@@ -455,6 +460,16 @@ static void configure(struct sim_cluster *cluster)
         else
             node->config.client = config;
     }
+}
+
+struct dfs_client_config sim_cluster_operator_config(const struct sim_cluster *cluster)
+{
+    const struct sim_node *first = &cluster->clients[0];
+    struct dfs_client_config config = first->is_mount ? first->config.files.client : first->config.client;
+
+    config.others = others_of(cluster);
+    config.auth_others = auth_others_of(cluster);
+    return config;
 }
 
 static bool random_place(void *arg, uint64_t *ret_host, uint64_t *ret_step)
@@ -647,6 +662,7 @@ void sim_cluster_free(struct sim_cluster *cluster)
     sim_random_follow(NULL, NULL);
     sim_others_free(cluster);
     dfs_map_close(&cluster->data_by_id);
+    dfs_free(cluster->values);
     dfs_free(cluster->data);
     dfs_free(cluster->clients);
     dfs_wipe(&cluster->root, sizeof cluster->root);
@@ -658,6 +674,9 @@ void sim_cluster_free(struct sim_cluster *cluster)
 
 /* How often the start checks whether the cluster is up, in virtual time. */
 #define START_SLICE_NS (50 * DFS_MILLISECONDS)
+
+/* After this time the leader has read the first reports of the standbys. */
+#define STANDBYS_KNOWN_NS (3 * DFS_SECONDS)
 
 static bool run_until(struct sim_cluster *cluster, dfs_time_ns limit, bool (*done)(const struct sim_cluster *))
 {
@@ -731,7 +750,7 @@ static void join_now(void *arg, struct sim_world *world)
     struct sim_node *node = arg;
 
     (void)world;
-    sim_host_start(node->host, sim_cluster_machine_ops(DFS_ROLE_DATA), node);
+    sim_host_start(node->host, sim_cluster_machine_ops(node->role), node);
 }
 
 static void upgrade_now(void *arg, struct sim_world *world)
@@ -742,13 +761,15 @@ static void upgrade_now(void *arg, struct sim_world *world)
     node->has.protocol = 0;
 }
 
-static void upgrades_schedule(struct sim_cluster *cluster)
+static void hosts_schedule(struct sim_cluster *cluster)
 {
     for (uint32_t i = 1; i <= sim_cluster_metas(cluster) + cluster->options.data + cluster->options.clients; i++) {
         struct sim_node *node = sim_host_user(sim_world_host_get(cluster->world, i));
 
         if (node->has.upgraded_ns > 0)
             sim_world_call(cluster->world, sim_world_now(cluster->world) + node->has.upgraded_ns, upgrade_now, node);
+        if (node->has.joins_ns > 0)
+            sim_world_call(cluster->world, sim_world_now(cluster->world) + node->has.joins_ns, join_now, node);
     }
 }
 
@@ -767,8 +788,12 @@ bool sim_cluster_start(struct sim_cluster *cluster, dfs_duration_ns limit)
     /* The first one leads at time 0. */
     if (cluster->log != NULL && !run_until(cluster, end, metadata_serves))
         return false;
-    for (uint32_t i = 1; i < sim_cluster_metas(cluster); i++)
-        sim_host_start(cluster->metas[i - 1].host, sim_cluster_machine_ops(DFS_ROLE_META), &cluster->metas[i - 1]);
+    for (uint32_t i = 1; i < sim_cluster_metas(cluster); i++) {
+        if (cluster->metas[i - 1].has.joins_ns == 0)
+            sim_host_start(cluster->metas[i - 1].host, sim_cluster_machine_ops(DFS_ROLE_META), &cluster->metas[i - 1]);
+    }
+    if (cluster->options.one_address)
+        (void)sim_world_run(cluster->world, sim_world_now(cluster->world) + STANDBYS_KNOWN_NS);
     for (uint32_t i = 0; i < cluster->options.data; i++) {
         if (cluster->data[i].has.joins_ns == 0)
             sim_host_start(cluster->data[i].host, sim_cluster_machine_ops(DFS_ROLE_DATA), &cluster->data[i]);
@@ -792,13 +817,7 @@ bool sim_cluster_start(struct sim_cluster *cluster, dfs_duration_ns limit)
     }
     if (!run_until(cluster, end, clients_are_ready))
         return false;
-    upgrades_schedule(cluster);
-    for (uint32_t i = 0; i < cluster->options.data; i++) {
-        struct sim_node *node = &cluster->data[i];
-
-        if (node->has.joins_ns > 0)
-            sim_world_call(cluster->world, sim_world_now(cluster->world) + node->has.joins_ns, join_now, node);
-    }
+    hosts_schedule(cluster);
     return true;
 }
 
@@ -871,6 +890,20 @@ struct sim_node *sim_cluster_double(struct sim_cluster *cluster, const struct si
     sim_host_user_set(made->host, made);
     sim_host_start(made->host, sim_cluster_machine_ops(DFS_ROLE_DATA), made);
     return made;
+}
+
+bool sim_cluster_add_secret(struct sim_node *node)
+{
+    struct dfs_meta_config *config = &node->config.meta;
+
+    if (config->data_secrets_count == DFS_DATA_SECRETS_MAX)
+        return false;
+    struct dfs_data_secret *secret = &config->data_secrets[config->data_secrets_count++];
+
+    secret->number = config->data_secrets_count;
+    bytes_of(node->cluster, "data secret", secret->number - 1, secret->key.bytes, sizeof secret->key.bytes);
+    (void)sim_host_command(node->host, SIM_ADD_SECRET_COMMAND, DFS_META_ADD_SECRET, secret, sizeof *secret);
+    return true;
 }
 
 /* Other disks --------------------------------------------------------------------------------------------------------------- */

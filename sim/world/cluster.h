@@ -29,6 +29,7 @@
 #define SIM_AUTH_ROTATE_COMMAND (SIM_STOP_COMMAND + 1)
 #define SIM_AUTH_PROMOTE_COMMAND (SIM_STOP_COMMAND + 2)
 #define SIM_AUTH_OPERATOR_COMMAND (SIM_STOP_COMMAND + 3)
+#define SIM_ADD_SECRET_COMMAND (SIM_STOP_COMMAND + 4)
 #define SIM_SCRIPT_COMMANDS (SIM_STOP_COMMAND + 1024) /* and above */
 
 /* Hosts listen on this port. Further data servers at the same address use the next ones. */
@@ -43,7 +44,7 @@ struct sim_cluster_host {
     uint32_t first;
     uint64_t port_bytes_per_second; /* 0: as the others */
     struct sim_disk_options disk;
-    dfs_duration_ns joins_ns;    /* of a data server: after time 0; 0: it is there from the beginning */
+    dfs_duration_ns joins_ns;    /* after time 0; 0: it is there from the beginning */
     uint16_t protocol;           /* of the installed release; 0: the newest */
     dfs_duration_ns upgraded_ns; /* after time 0; 0: never */
 };
@@ -64,6 +65,7 @@ struct sim_cluster_options {
     uint32_t data;
     uint32_t metadata; /* servers; 0 counts as 1 */
     bool has_auth2;
+    bool one_address;  /* clients and data servers know only the first servers */
     uint32_t features; /* DFS_FEATURE_... at its creation */
     uint32_t clients;
     uint32_t mounts; /* the first clients have a machine of core/files, and a disk for it */
@@ -85,9 +87,11 @@ struct sim_node {
     struct dfs_id id; /* the id in its certificate */
     enum dfs_role role;
     struct sim_cluster *cluster;
-    bool is_mount; /* client */
-    bool joined;   /* data server: it was ACTIVE at least once with its own disk */
-    bool stopping; /* it was told to stop, in the life stopping_life */
+    bool is_mount;       /* client */
+    bool joined;         /* data server: it was ACTIVE at least once with its own disk */
+    bool stopping;       /* it was told to stop, in the life stopping_life */
+    bool may_be_revoked; /* metadata server: an operator has asked to remove its control host */
+    bool is_revoked;     /* and that was acknowledged */
     uint32_t stopping_life;
     uint16_t protocol; /* of the running process; 0: the newest */
     union {
@@ -136,6 +140,9 @@ struct sim_cluster {
     void *auth_answered_arg;
     void (*script_answered)(void *script, uint64_t command, const void *answer); /* for SIM_SCRIPT_COMMANDS */
     void *script;
+    struct sim_setting_value *values; /* settings.h */
+    size_t values_count;
+    bool has_control_hosts; /* an operator has asked to store a list of them */
     struct sim_node stranger;
     struct sim_admin *admin; /* NULL: no data server was drained yet */
 };
@@ -170,6 +177,12 @@ bool sim_cluster_stop(struct sim_cluster *cluster, struct sim_host *host, uint32
 /* Starts a second host with the identity of a data server, on a copy of its stable storage, at an address of its own.
  * The caller frees the node after the world. */
 struct sim_node *sim_cluster_double(struct sim_cluster *cluster, const struct sim_node *node, uint32_t number);
+
+/* Adds the next data secret to a metadata server's configuration and to its process. false: it has no room. */
+bool sim_cluster_add_secret(struct sim_node *node);
+
+/* The configuration for an operator's client, which lists all servers. */
+struct dfs_client_config sim_cluster_operator_config(const struct sim_cluster *cluster);
 
 /* Gives another disk to a host that is down, for its next start. */
 void sim_cluster_disk_set(struct sim_node *node, struct sim_disk *disk);

@@ -131,7 +131,7 @@ static struct sim_admin *admin_new(struct sim_cluster *cluster)
 
     /* Without a role, this machine does not count as a client of the scenario. */
     admin->node = (struct sim_node){.cluster = cluster, .role = DFS_ROLE_NONE};
-    admin->node.config.client = cluster->clients[0].config.client;
+    admin->node.config.client = sim_cluster_operator_config(cluster);
     options.peer.kind = DFS_PEER_CLIENT;
     memset(options.peer.fingerprint, 0xAD, sizeof options.peer.fingerprint); /* differs from those of all clients */
     options.local = &local;

@@ -20,8 +20,8 @@ void meta_hosts_apply(struct meta_hosts *hosts, const struct meta_r_hosts *recor
 const struct dfs_w_host *meta_hosts_find(const struct meta_r_hosts *record, const struct dfs_id *node);
 bool meta_hosts_revokes(const struct meta_hosts *hosts, const struct dfs_id *node);
 
-/* The hosts that run auth and metadata servers, the primary first. There are none if this server is not listed: the list
- * is then from a backup. Their names are terminated. */
+/* The hosts that run auth and metadata servers, the primary first. There are none if this server is not listed: the
+ * list is then from a backup. Their names are terminated. */
 uint32_t meta_hosts_serving(const struct dfs_meta *meta, const struct dfs_w_host *ret_hosts[DFS_METADATA_MAX]);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * handover.h - the leader passes its term to a standby: on request, or because no data server reaches it.
  *
- * It stops as for a shutdown, but without a checkpoint, and then fails with SUPERSEDED, so that its host restarts it as a
- * standby. If the successor does not claim the term within lead_timeout, any server may.
+ * It stops as for a shutdown, but without a checkpoint, and then fails with SUPERSEDED, so that its host restarts it
+ * as a standby. If the successor does not claim the term within lead_timeout, any server may.
  */
 #ifndef DFS_CORE_META_REQUESTS_HANDOVER_H
 #define DFS_CORE_META_REQUESTS_HANDOVER_H

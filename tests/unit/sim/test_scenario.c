@@ -183,7 +183,11 @@ static const char every_fault[] =
     "{\"at\":\"1s\",\"undrain\":\"d1\"},\n"
     "{\"at\":\"1s\",\"rebalance\":true},\n"
     "{\"at\":\"1s\",\"journal\":{\"is\":\"lost answers\",\"host\":\"meta2\",\"operation\":\"append\",\"count\":2}},\n"
-    "{\"at\":\"1s\",\"promote\":\"auth2\"}\n"
+    "{\"at\":\"1s\",\"promote\":\"auth2\"},\n"
+    "{\"at\":\"1s\",\"set\":{\"replication\":2,\"trash_keep\":null}},\n"
+    "{\"at\":\"1s\",\"hand_over\":\"meta2\"},\n"
+    "{\"at\":\"1s\",\"control_hosts\":[\"meta\",\"meta2\"]},\n"
+    "{\"at\":\"1s\",\"add_secret\":\"metadata\"}\n"
     "]}";
 
 static void faults(void **state)

@@ -131,8 +131,8 @@ static void every_key_is_drawn_or_has_a_reason(void **state)
 }
 
 /* Every kind of fault is drawn except five. `restart` is the end of a drawn crash, `random` draws faults that the
- * swarm draws itself, a drained server is switched off instead of undrained, one metadata server shares no journal, and one auth server
- * has no secondary to promote. */
+ * swarm draws itself, a drained server is switched off instead of undrained, one metadata server has neither a shared journal
+ * nor a successor. */
 static void every_kind_of_fault_is_drawn(void **state)
 {
     uint32_t drawn[SIM_FAULT_COUNT] = {0};
@@ -148,7 +148,7 @@ static void every_kind_of_fault_is_drawn(void **state)
     }
     for (uint32_t kind = 0; kind < SIM_FAULT_COUNT; kind++) {
         if (kind == SIM_FAULT_RESTART || kind == SIM_FAULT_RANDOM || kind == SIM_FAULT_UNDRAIN ||
-            kind == SIM_FAULT_JOURNAL)
+            kind == SIM_FAULT_JOURNAL || kind == SIM_FAULT_HAND_OVER)
             assert_int_equal(drawn[kind], 0);
         else if (drawn[kind] == 0)
             fail_msg("no seed draws %s", sim_fault_name((enum sim_fault_kind)kind));

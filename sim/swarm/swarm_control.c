@@ -1,0 +1,157 @@
+#include "sim/swarm/swarm_control.h"
+
+#define SETTINGS_PERCENT 30
+#define SECRET_PERCENT 50 /* of the seeds that seal */
+#define HOSTS_PERCENT 20
+#define REMOVAL_PERCENT 25
+#define HAND_OVER_PERCENT 30
+#define ISOLATION_PERCENT 15
+#define ONE_ADDRESS_PERCENT 40
+
+/* A stream of random values of its own. */
+struct dice {
+    struct swarm swarm;
+    uint64_t rolls;
+};
+
+static struct dice dice_of(const struct swarm *swarm)
+{
+    return (struct dice){
+        .swarm = {.scenario = swarm->scenario, .key = sim_mix(swarm->key, UINT64_C(0x636f6e74726f6c))}};
+}
+
+static int64_t roll(struct dice *dice, int64_t low, int64_t high)
+{
+    return between(&dice->swarm, DRAW_OPERATOR, dice->rolls++, low, high);
+}
+
+static bool hits(struct dice *dice, int64_t percent)
+{
+    return roll(dice, 1, 100) <= percent;
+}
+
+/* By then, the leader knows its standbys. */
+static struct sim_fault *add(struct dice *dice, enum sim_fault_kind kind)
+{
+    return sim_swarm_fault(&dice->swarm, kind, MS(roll(dice, 3000, 15000)), 0);
+}
+
+/* An older journal forgets the changes, only sealing detects forged blocks, and expectations rely on settings. */
+static bool may_change(const struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        const struct sim_fault *fault = &scenario->faults[i];
+
+        if ((fault->kind == SIM_FAULT_START_ON && fault->disk == SIM_START_OLDER) || fault->undetectable)
+            return false;
+    }
+    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
+        if (scenario->cluster.owns[i].protocol == DFS_PROTOCOL_1)
+            return false;
+    }
+    for (size_t i = 0; i < scenario->expects_count; i++) {
+        if (scenario->expects[i].kind == SIM_EXPECT_OPERATION || scenario->expects[i].kind == SIM_EXPECT_OPERATIONS ||
+            scenario->expects[i].kind == SIM_EXPECT_REPAIRS)
+            return false;
+    }
+    return true;
+}
+
+/* The faults were planned for the initial settings, so no value makes files less safe or repair later. */
+static void change_setting(struct dice *dice)
+{
+    const struct sim_cluster_words *cluster = &dice->swarm.scenario->cluster;
+    const struct {
+        enum dfs_setting setting;
+        int64_t low, high, unit;
+    } choices[] = {
+        {DFS_SETTING_AT_replication, cluster->replication + 1, cluster->replication + 1, 1},
+        {DFS_SETTING_AT_ack, DFS_SETTING_ACK_ALL, cluster->settings.ack, 1},
+        {DFS_SETTING_AT_durability, DFS_SETTING_DURABILITY_SYNC, cluster->settings.durability, 1},
+        {DFS_SETTING_AT_data_transport, DFS_SETTING_DATA_TRANSPORT_TLS, DFS_SETTING_DATA_TRANSPORT_SEALED, 1},
+        {DFS_SETTING_AT_data_transport, DFS_SETTING_DATA_TRANSPORT_SEALED, DFS_SETTING_DATA_TRANSPORT_SEALED, 1},
+        {DFS_SETTING_AT_trash_keep, 0, 10, S(1)},
+        {DFS_SETTING_AT_blocks_spread, 1, 8, 1},
+        {DFS_SETTING_AT_repair_grace, 0, cluster->settings.repair_grace_ns / MS(100), MS(100)},
+        {DFS_SETTING_AT_repair_per_source, 1, 8, 1},
+        {DFS_SETTING_AT_repair_per_target, 1, 8, 1},
+        {DFS_SETTING_AT_repair_total, 2, 16, 1},
+        {DFS_SETTING_AT_repair_bandwidth, 20, 100, 1000000},
+        {DFS_SETTING_AT_checkpoint_every, 1, 16, 4096},
+    };
+    const int64_t i = roll(dice, 0, sizeof choices / sizeof choices[0] - 1);
+    struct sim_fault *fault = add(dice, SIM_FAULT_SET);
+    struct sim_changes stored = {.count = 1,
+                                 .at = {{.setting = choices[i].setting,
+                                         .value = choices[i].unit * roll(dice, choices[i].low, choices[i].high)}}};
+
+    fault->stored = stored;
+    stored.at[0].is_unset = true;
+    /* Too few data servers may be left for the higher replication. */
+    if (hits(dice, 50) || choices[i].setting == DFS_SETTING_AT_replication)
+        sim_swarm_fault(&dice->swarm, SIM_FAULT_SET, fault->at_ns + MS(roll(dice, 1, 4000)), 0)->stored = stored;
+}
+
+void sim_swarm_control(const struct swarm *swarm)
+{
+    struct dice dice = dice_of(swarm);
+
+    if (!may_change(swarm->scenario))
+        return;
+    for (int64_t left = hits(&dice, SETTINGS_PERCENT) ? roll(&dice, 1, 6) : 0; left > 0; left--)
+        change_setting(&dice);
+    if (hits(&dice, SECRET_PERCENT) && sim_scenario_may_seal(swarm->scenario)) {
+        struct sim_fault *fault = add(&dice, SIM_FAULT_ADD_SECRET);
+
+        sim_host_refs_add(&fault->hosts, SIM_HOST_ALL_META, 0);
+        fault->in_turn_seen = true;
+        fault->in_turn_ns = MS(roll(&dice, 0, 2000));
+    }
+    if (hits(&dice, HOSTS_PERCENT) && swarm->scenario->cluster.auth == 1)
+        sim_host_refs_add(&add(&dice, SIM_FAULT_CONTROL_HOSTS)->hosts, SIM_HOST_ALL_META, 0);
+}
+
+static void remove_host(struct dice *dice, uint32_t removed)
+{
+    sim_host_refs_add(&sim_swarm_fault(&dice->swarm, SIM_FAULT_CONTROL_HOSTS, S(1), 0)->hosts, SIM_HOST_ALL_META, 0);
+    struct sim_fault *fault = add(dice, SIM_FAULT_CONTROL_HOSTS);
+
+    for (uint32_t i = 0; i < dice->swarm.scenario->cluster.metadata; i++) {
+        if (i != removed)
+            sim_host_refs_add(&fault->hosts, SIM_HOST_META, i);
+    }
+}
+
+static void isolate_leader(struct dice *dice)
+{
+    struct sim_fault *fault = add(dice, SIM_FAULT_PARTITION);
+
+    fault->for_ns = MS(roll(dice, 2000, 8000));
+    fault->groups_count = 2;
+    sim_host_refs_add(&fault->groups[0], SIM_HOST_LEADER, 0);
+    sim_host_refs_add(&fault->groups[1], SIM_HOST_ALL_DATA, 0);
+}
+
+void sim_swarm_control_metadata(const struct swarm *swarm)
+{
+    struct sim_cluster_words *cluster = &swarm->scenario->cluster;
+    struct dice dice = dice_of(swarm);
+    bool keeps_first = true;
+
+    if (!may_change(swarm->scenario))
+        return;
+    for (int64_t left = hits(&dice, HAND_OVER_PERCENT) ? roll(&dice, 1, 3) : 0; left > 0; left--)
+        sim_host_refs_add(&add(&dice, SIM_FAULT_HAND_OVER)->hosts, SIM_HOST_STANDBY, 0);
+    if (hits(&dice, ISOLATION_PERCENT))
+        isolate_leader(&dice);
+    if (hits(&dice, REMOVAL_PERCENT) && cluster->metadata > 2) {
+        const uint32_t removed = (uint32_t)roll(&dice, 0, cluster->metadata - 1);
+
+        remove_host(&dice, removed);
+        keeps_first = removed != 0;
+    }
+    /* Old releases learn no addresses, and neither does a client whose first contact is too late. */
+    cluster->one_address = hits(&dice, ONE_ADDRESS_PERCENT) && keeps_first && cluster->auth == 1;
+    for (size_t i = 0; i < cluster->owns_count; i++)
+        cluster->one_address &= cluster->owns[i].protocol == 0;
+}
