@@ -40,7 +40,7 @@ class Host:
         code, _, err = run(program("dfs"), *words, "--config-dir", self.etc, env=env)
         expect(code in (2, 3) and reason in err.decode() and err.count(b"\n") == 1,
                f"{self.name}: dfs {words}: expected {reason!r}, got exit {code}: {err.decode()}")
-        expect(before in (None, harness.tree(self.top)), f"dfs {words} changed files")
+        expect(before is None or before == harness.tree(self.top), f"dfs {words} changed files")
 
     def token(self, name: str, *options: str) -> str:
         return str(self.good("control", "token", name, *options)[name])

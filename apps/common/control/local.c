@@ -228,6 +228,9 @@ bool control_has_peers(const char *directory)
 
 void control_use_etcd(json_t *meta_config, const struct control_hosts *hosts, int own)
 {
+    /* A metadata server advertises a loopback address only if it listens nowhere else. */
+    if (dfs_address_is_loopback(&hosts->at[own].meta))
+        (void)json_object_set_new(meta_config, "listen", control_address_json("", hosts->at[own].meta));
     (void)json_object_update_new(meta_config, json_pack("{s:o, s:s, s:o, s:s, s:s, s:s}", "advertise",
                                                         control_address_json("", hosts->at[own].meta), "journal",
                                                         "etcd", "journal_servers", control_journal_servers(hosts),
