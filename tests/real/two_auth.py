@@ -27,7 +27,7 @@ class Pair(Site):
         return self
 
     def set_up(self) -> None:
-        """The steps of docs/high-availability.md."""
+        """The steps of docs/external-etcd.md."""
         self.init()
         self.change("first", "meta", auth=self.both)
         self.start_first_host()
