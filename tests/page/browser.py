@@ -85,9 +85,12 @@ class Browser:
                 return said["result"]
 
     def open(self, file, fragment="", dark=False):
+        return self.visit("file://" + os.path.abspath(file) + fragment, dark)
+
+    def visit(self, address, dark=False):
         target = self.call("Target.createTarget", url="about:blank")["targetId"]
         page = Page(self, self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"])
-        page.load("file://" + os.path.abspath(file) + fragment, dark)
+        page.load(address, dark)
         return page
 
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import fcntl
+import json
 import os
 import sys
 
@@ -11,12 +12,17 @@ import harness
 from harness import Cluster, expect, wait_until
 from mount_rig import Mount, skip_without_fuse, write
 from releases import SECOND, old_programs
+from status_page import page_json, page_token
 from trace_host import Host
 
 COVERS = ["apps/cli/admin/cmd_sessions.c", "core/meta/requests/sessions_page.c", "core/meta/requests/checks.c"]
 
 # More than one page of the reply.
 LOCKED_FILES = 40
+
+
+def open_files(cluster: Cluster) -> list[str]:
+    return sorted(file["path"] for file in cluster.json("sessions", "--files")[0]["files"] if file["path"] != "new")
 
 
 def test_listing() -> None:
@@ -34,6 +40,11 @@ def test_listing() -> None:
                 (session,) = cluster.json("sessions")
                 holds = {hold["path"]: hold for hold in session["holds"]}
                 table = cluster.good("sessions").decode()
+                wait_until(lambda: open_files(cluster) == sorted(set(holds) - {"new"}), 20, "the open files are listed")
+                expect(b"f1: open" in cluster.good("sessions", "--files"), "the table lists open files")
+                expect("admin" not in json.dumps(page_json(cluster)), "the public status page names the account")
+                (shown,) = page_json(cluster, token=page_token(cluster))["sessions"]
+                expect((shown["account"], shown["locked_files"]) == ("admin", LOCKED_FILES), f"the page has {shown}")
             finally:
                 for file in files:
                     file.close()
