@@ -6,16 +6,6 @@
 #include <commit.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <unistd.h>
-
-/* Without a name in the configuration, the host's. */
-static void name_server(const char *configured, char ret_name[DFS_SERVER_NAME_BYTES_MAX + 1])
-{
-    (void)snprintf(ret_name, DFS_SERVER_NAME_BYTES_MAX + 1, "%s", configured);
-    if (configured[0] == '\0' && gethostname(ret_name, DFS_SERVER_NAME_BYTES_MAX) != 0)
-        ret_name[0] = '\0'; /* metadata then shows a part of the id */
-    ret_name[DFS_SERVER_NAME_BYTES_MAX] = '\0';
-}
 
 /* Equal for all directories on one mounted file system, also from different containers; 0: not known. A device number
  * is unique only within one running kernel, which its boot id names. */
@@ -40,13 +30,14 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .addr = start->addr,
                                      .meta = start->metadata.addr,
                                      .others = start->metadata.others,
+                                     .map = start->map,
                                      .filesystem = filesystem_of(start->config->data_dir),
                                      .capacity_bytes = (uint64_t)start->config->capacity_bytes,
                                      .fresh_store = start->fresh_store,
                                      .accept_older_journal = start->accept_older_journal};
 
     dfs_setup_data(&start->config->settings, &config);
-    name_server(start->config->name, config.name);
+    dfs_config_name(start->config, config.name);
     (void)snprintf(config.meta_name, sizeof config.meta_name, "%s", start->metadata.name);
     (void)snprintf(config.zone, sizeof config.zone, "%s", start->config->zone);
     (void)snprintf(config.host, sizeof config.host, "%s", start->config->host);

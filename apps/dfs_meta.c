@@ -33,6 +33,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     config.journal_move = move_of(start->move_journal);
     config.force = start->force;
     dfs_setup_meta(&start->config->settings, &config);
+    dfs_config_name(start->config, config.name);
     config.initial_features = DFS_FEATURES_ALL;
     (void)snprintf(config.auth_name, sizeof config.auth_name, "%s", start->auth.name);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);

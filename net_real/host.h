@@ -8,6 +8,7 @@
 #define DFS_NET_REAL_HOST_H
 
 #include "net_real/disk_posix.h"
+#include "net_real/learned.h"
 #include "net_real/local_table.h"
 #include "net_real/log_engine.h"
 #include "net_real/names.h"
@@ -53,6 +54,8 @@ struct dfs_real {
     struct dfs_names names;
     struct dfs_fault_table fault;
     struct dfs_real_stats stats;
+    struct dfs_learned learned;
+    struct dfs_learned_saver *saver; /* NULL: nothing is saved */
 
     pthread_mutex_t calls_mutex;
     struct dfs_list calls;

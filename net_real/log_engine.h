@@ -14,7 +14,8 @@
 struct dfs_log_start {
     uv_loop_t *loop;
     struct dfs_id cluster;
-    const char *servers; /* "https://h1:2379,https://h2:2379"; http only on loopback */
+    const char *servers;         /* "https://h1:2379,https://h2:2379"; http only on loopback */
+    const char *learned_servers; /* from `learned` of an earlier process, or NULL */
     struct dfs_tls_pem ca;
     struct dfs_tls_pem certificate;
     struct dfs_tls_pem key;
@@ -23,6 +24,7 @@ struct dfs_log_start {
     /* All are called on the loop's thread, `after` behind each batch of answers. */
     void (*answer)(void *ctx, const struct dfs_log_done *done);
     void (*complain)(void *ctx, const char *text);
+    void (*learned)(void *ctx, const char *servers); /* those in use; "": only configured ones */
     void (*after)(void *ctx);
     void *ctx;
 };

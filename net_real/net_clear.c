@@ -52,27 +52,29 @@ static const struct names allowed[] = {
 static int choose(SSL *ssl, const unsigned char **ret_name, unsigned char *ret_count, const unsigned char *offered,
                   unsigned offered_count, void *ctx)
 {
-    const struct names *names = ctx;
+    const struct dfs_tls_stream *stream = SSL_get_app_data(ssl);
+    const struct names *names = &allowed[stream->clear_bulk];
     unsigned char *name;
 
-    (void)ssl;
-    if (SSL_select_next_proto(&name, ret_count, (const unsigned char *)names->text, names->count, offered,
-                              offered_count) != OPENSSL_NPN_NEGOTIATED)
+    (void)ctx;
+    if (names->count == 0 || SSL_select_next_proto(&name, ret_count, (const unsigned char *)names->text, names->count,
+                                                   offered, offered_count) != OPENSSL_NPN_NEGOTIATED)
         return SSL_TLSEXT_ERR_NOACK; /* the handshake goes on without it */
     *ret_name = name;
     return SSL_TLSEXT_ERR_OK;
 }
 
-void dfs_clear_offer(SSL_CTX *ctx, bool server, enum dfs_clear_bulk most)
+void dfs_clear_serve(SSL_CTX *ctx)
 {
-    const struct names *names = &allowed[most];
+    SSL_CTX_set_alpn_select_cb(ctx, choose, NULL);
+}
 
-    if (most == DFS_CLEAR_NONE)
-        return;
-    if (server)
-        SSL_CTX_set_alpn_select_cb(ctx, choose, (void *)(uintptr_t)names);
-    else
-        DFS_ASSERT(SSL_CTX_set_alpn_protos(ctx, (const unsigned char *)names->text, names->count) == 0);
+void dfs_clear_offer(struct dfs_tls_stream *stream)
+{
+    const struct names *names = &allowed[stream->clear_bulk];
+
+    if (names->count > 0)
+        DFS_ASSERT(SSL_set_alpn_protos(stream->ssl, (const unsigned char *)names->text, names->count) == 0);
 }
 
 static void way_open(struct way *way, SSL *ssl, const char *label)
@@ -97,7 +99,7 @@ void dfs_clear_begin(struct dfs_tls_stream *stream)
     stream->clear = dfs_alloc_zero(sizeof *stream->clear);
     /* A server that takes more than was offered gets no more. */
     stream->clear->has_marks =
-        stream->tls->clear_bulk != DFS_CLEAR_ALL || count != strlen(plain) || memcmp(name, plain, count) != 0;
+        stream->clear_bulk != DFS_CLEAR_ALL || count != strlen(plain) || memcmp(name, plain, count) != 0;
     way_open(&stream->clear->out, stream->ssl, labels[stream->server]);
     way_open(&stream->clear->in, stream->ssl, labels[!stream->server]);
 }

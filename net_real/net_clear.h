@@ -18,8 +18,9 @@
 
 #include "net_real/net_tls.h"
 
-/* Lets the streams of this context agree on as much as `most`. */
-void dfs_clear_offer(SSL_CTX *ctx, bool server, enum dfs_clear_bulk most);
+/* Each stream agrees on at most its clear_bulk. The first is for a server's context, the second for a client's stream. */
+void dfs_clear_serve(SSL_CTX *ctx);
+void dfs_clear_offer(struct dfs_tls_stream *stream);
 
 /* After the handshake: stream->clear is set if both sides let some bulk leave. */
 void dfs_clear_begin(struct dfs_tls_stream *stream);

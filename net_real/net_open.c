@@ -82,11 +82,15 @@ static void announce(struct dfs_net_conn *conn)
 /* Checks the peer's identity after the handshake and opens the connection. */
 static void on_handshake_done(struct dfs_net_conn *conn)
 {
-    const enum dfs_status status =
-        dfs_tls_identify(&conn->tls, conn->role, conn->has_node ? &conn->node : NULL, &conn->peer);
+    enum dfs_status status = dfs_tls_identify(&conn->tls, conn->role, conn->has_node ? &conn->node : NULL, &conn->peer);
 
     if (status != DFS_OK)
         conn->wrong_host = dfs_tls_explain(&conn->tls, conn->role, conn->why, sizeof conn->why);
+    if (status == DFS_OK && dfs_learned_revokes(conn->net->real, &conn->peer)) {
+        dfs_conn_blame(conn, "this server was removed from the cluster, and its certificate is revoked");
+        conn->net->real->stats.handshakes_failed++;
+        status = DFS_UNREACHABLE;
+    }
     if (status != DFS_OK || !dfs_crowd_admit(conn)) {
         dfs_conn_fail(conn, status);
         return;

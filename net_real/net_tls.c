@@ -560,8 +560,7 @@ static int on_session(SSL *ssl, SSL_SESSION *take_session)
     return 1;
 }
 
-static SSL_CTX *make_context(bool server, enum dfs_clear_bulk clear_bulk, X509_STORE *store, X509 *cert,
-                             STACK_OF(X509) * chain, EVP_PKEY *key)
+static SSL_CTX *make_context(bool server, X509_STORE *store, X509 *cert, STACK_OF(X509) * chain, EVP_PKEY *key)
 {
     static const unsigned char session_context[] = "dfs";
     SSL_CTX *ctx = SSL_CTX_new(server ? TLS_server_method() : TLS_client_method());
@@ -577,15 +576,11 @@ static SSL_CTX *make_context(bool server, enum dfs_clear_bulk clear_bulk, X509_S
     }
     (void)SSL_CTX_set_options(ctx, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_NO_COMPRESSION);
     (void)SSL_CTX_set_mode(ctx, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    if (clear_bulk == DFS_CLEAR_NONE) { /* or else TLS would take bulk bytes for records */
-        SSL_CTX_set_read_ahead(ctx, 1);
-        SSL_CTX_set_default_read_buffer_len(ctx, DFS_REAL_READ_AHEAD_BYTES);
-    }
-    dfs_clear_offer(ctx, server, clear_bulk);
     (void)SSL_CTX_set_max_cert_list(ctx, DFS_TLS_CHAIN_BYTES_MAX);
     (void)SSL_CTX_set_timeout(ctx, DFS_TLS_SESSION_SECONDS);
     SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, server ? NULL : note_date);
     if (server) {
+        dfs_clear_serve(ctx);
         SSL_CTX_set_cert_verify_callback(ctx, verify_any, NULL);
         (void)SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF); /* the ticket contains the whole session */
         (void)SSL_CTX_set_session_id_context(ctx, session_context, sizeof session_context - 1);
@@ -642,9 +637,9 @@ enum dfs_status dfs_tls_contexts_read(const struct dfs_tls *tls, const struct df
     SSL_CTX *server = NULL;
 
     if (status == DFS_OK) {
-        client = make_context(false, tls->clear_bulk, material.store, material.cert, material.chain, material.key);
+        client = make_context(false, material.store, material.cert, material.chain, material.key);
         if (tls->serves && client != NULL)
-            server = make_context(true, tls->clear_bulk, material.store, material.cert, material.chain, material.key);
+            server = make_context(true, material.store, material.cert, material.chain, material.key);
         if (client == NULL || (tls->serves && server == NULL)) {
             SSL_CTX_free(client);
             status = refuse(ret_words, name_of(&config->key, "private key"), "this key does not match the certificate");
@@ -709,7 +704,11 @@ static void stream_init(struct dfs_tls_stream *stream, struct dfs_tls *tls, int 
     BIO_set_init(bio, 1);
     SSL_set_bio(stream->ssl, bio, bio);
     SSL_set_app_data(stream->ssl, stream);
-    if (tls->clear_bulk != DFS_CLEAR_NONE) {
+    stream->clear_bulk = tls->clear_bulk;
+    if (stream->clear_bulk == DFS_CLEAR_NONE) { /* or else TLS would take bulk bytes for records */
+        SSL_set_read_ahead(stream->ssl, 1);
+        SSL_set_default_read_buffer_len(stream->ssl, DFS_REAL_READ_AHEAD_BYTES);
+    } else {
         stream->in = dfs_alloc(DFS_CLEAR_SMALL_BYTES);
         stream->in_ahead = DFS_CLEAR_AHEAD_BYTES;
     }
@@ -737,6 +736,7 @@ void dfs_tls_connect(struct dfs_tls_stream *stream, struct dfs_tls *tls, int fd,
     struct session *session;
 
     stream_init(stream, tls, fd, false);
+    dfs_clear_offer(stream);
     stream->key = make_key(to, role, node);
     session = dfs_map_find(&tls->sessions, &stream->key);
     if (session != NULL)
@@ -778,7 +778,7 @@ enum dfs_tls_result dfs_tls_handshake(struct dfs_tls_stream *stream)
     rc = SSL_do_handshake(stream->ssl);
     if (rc == 1) {
         stream->resumed = SSL_session_reused(stream->ssl) == 1;
-        if (stream->tls->clear_bulk != DFS_CLEAR_NONE)
+        if (stream->clear_bulk != DFS_CLEAR_NONE)
             dfs_clear_begin(stream);
         return DFS_TLS_DONE;
     }

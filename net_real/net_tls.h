@@ -42,7 +42,7 @@ struct dfs_tls_config {
     struct dfs_tls_pem ca;
 };
 
-/* OpenSSL makes new streams from these. They have the certificates, the key, and what to offer. */
+/* OpenSSL makes new streams from these. They have the certificates and the key. */
 struct dfs_tls_contexts {
     SSL_CTX *client;
     SSL_CTX *server; /* NULL: the host does not serve */
@@ -54,7 +54,7 @@ struct dfs_tls {
     struct dfs_id cluster;
     struct dfs_id node;
     bool serves;
-    enum dfs_clear_bulk clear_bulk;
+    enum dfs_clear_bulk clear_bulk; /* for new streams */
     BIO_METHOD *wire;
     struct dfs_tls_contexts contexts;
     struct dfs_map sessions;
@@ -75,6 +75,7 @@ struct dfs_tls_stream {
     SSL *ssl;
     int fd;
     bool server;
+    enum dfs_clear_bulk clear_bulk; /* what this side offered */
     bool resumed;
     bool drained;          /* the last recv() took all there was, so the next read waits for a poll */
     bool full;             /* the kernel took less than it was given, so nothing more is sent before a flush */

@@ -237,6 +237,7 @@ static const struct dfs_net_ops net_ops = {
     .send = dfs_net_send,
     .close = dfs_net_close,
     .datagram = dfs_udp_send,
+    .learned = dfs_learned_set_map,
 };
 static const struct dfs_disk_ops disk_ops = {.submit = verb_submit};
 static const struct dfs_log_ops log_ops = {.submit = verb_log};
@@ -562,6 +563,7 @@ static void copy_config(struct dfs_real_config *config, const struct dfs_real_co
     config->key = copy_pem(&from->key);
     config->ca = copy_pem(&from->ca);
     config->journal.servers = copy_text(from->journal.servers);
+    config->journal.learned_servers = copy_text(from->journal.learned_servers);
     config->journal.certificate = copy_pem(&from->journal.certificate);
     config->journal.key = copy_pem(&from->journal.key);
     config->journal.ca = copy_pem(&from->journal.ca);
@@ -575,6 +577,7 @@ static void free_config(struct dfs_real_config *config)
     free_pem(&config->key);
     free_pem(&config->ca);
     free_text(config->journal.servers);
+    free_text(config->journal.learned_servers);
     free_pem(&config->journal.certificate);
     free_pem(&config->journal.key);
     free_pem(&config->journal.ca);
@@ -722,12 +725,14 @@ static enum dfs_status open_log(struct dfs_real *real, char *ret_words)
         .loop = &real->loop,
         .cluster = real->config.cluster,
         .servers = journal->servers,
+        .learned_servers = journal->learned_servers,
         .ca = tls_pem(&journal->ca),
         .certificate = tls_pem(&journal->certificate),
         .key = tls_pem(&journal->key),
         .lead_timeout_ns = journal->lead_timeout_ns,
         .answer = on_log_answer,
         .complain = on_log_complaint,
+        .learned = dfs_learned_set_journal_servers,
         .after = after_reports,
         .ctx = real,
     };
@@ -908,6 +913,7 @@ void dfs_real_free(struct dfs_real *real)
         real->config.journal.engine->close(real->log);
     if (real->pool_open)
         dfs_pool_close(&real->pool);
+    dfs_learned_close(real);
     dfs_local_close(&real->local);
     dfs_disk_posix_close(&real->disk);
     dfs_udp_close(&real->udp);

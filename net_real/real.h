@@ -56,6 +56,7 @@ enum dfs_real_level { DFS_REAL_ERROR, DFS_REAL_WARNING, DFS_REAL_INFO, DFS_REAL_
 struct dfs_real_journal {
     const struct dfs_log_engine *engine; /* dfs_log_etcd (etcd/log_etcd.h); NULL: this host has no log */
     const char *servers;                 /* "https://h1:2379,https://h2:2379"; http only on loopback */
+    const char *learned_servers;         /* as stored from struct dfs_learned, or NULL */
     struct dfs_real_pem ca;
     struct dfs_real_pem certificate;
     struct dfs_real_pem key;
@@ -89,6 +90,7 @@ struct dfs_real_config {
     struct dfs_real_journal journal;
     enum dfs_clear_bulk
         clear_bulk;           /* how much bulk goes outside TLS to and from peers that allow it too (net_clear.h) */
+    bool follows_transport;   /* the transport of the cluster map, if it has one, overrides clear_bulk */
     const char *congestion;   /* TCP congestion control; NULL or "": the system's default, but reno on loopback */
     unsigned disk_threads;    /* threads of the pool for files */
     unsigned connections_max; /* accepted connections, without those of nodes of the cluster */

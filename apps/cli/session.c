@@ -76,8 +76,10 @@ static int open_account(struct cli_session *session, struct lib_account *account
     account->deadline = cli->deadline;
     account->signal = on_signal;
     account->signal_ctx = session;
-    status = resolve(profile, "auth", profile->auth, account->auth_at);
-    if (status == DFS_OK)
+    /* With learned addresses, the configured names may be those of hosts that no longer exist. */
+    if (account->learned.map.auth.count == 0)
+        status = resolve(profile, "auth", profile->auth, account->auth_at);
+    if (status == DFS_OK && account->learned.map.meta.count == 0)
         status = resolve(profile, "metadata", profile->metadata, account->meta_at);
     if (status != DFS_OK)
         return dfs_status_exit_code(status);

@@ -1,12 +1,14 @@
 /* From a profile or options to what a host and its client machine need. */
 #include "apps/lib/account.h"
 
+#include "apps/common/os/file.h"
 #include "apps/common/os/password.h"
 #include "core/base/mem.h"
 #include "core/setup/setup.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* A token that expires sooner than this is replaced first, if the library can log in by itself. */
 #define TOKEN_LEFT_MIN_S 30
@@ -67,6 +69,21 @@ static bool has_token(const struct lib_account *account)
     return account->profile.token[0] != '\0' && account->profile.token_expires_s >= now_s + TOKEN_LEFT_MIN_S;
 }
 
+static void read_map(struct lib_account *account)
+{
+    const struct dfs_profile *profile = &account->profile;
+    const char *path = dfs_profile_pem(profile->ca).path;
+    struct stat facts;
+    char *text = NULL;
+    /* The host reads the CA again, which a pipe would not allow. */
+    const bool is_file = path != NULL && stat(path, &facts) == 0 && S_ISREG(facts.st_mode) &&
+                         dfs_file_read(path, DFS_TLS_FILE_BYTES_MAX, &text, NULL, NULL) == DFS_OK;
+
+    account->map_key = dfs_map_key_of_client(is_file ? text : profile->ca, profile->auth, profile->metadata);
+    (void)dfs_map_file_read(profile->file, &account->map_key, &account->learned);
+    dfs_free(text);
+}
+
 static enum dfs_status read_profile(struct lib_account *account, struct dfs_fault *ret_fault)
 {
     char *file = dfs_profile_path(account->options.profile);
@@ -74,6 +91,8 @@ static enum dfs_status read_profile(struct lib_account *account, struct dfs_faul
     const enum dfs_status status = dfs_profile_read(file, &account->profile, &error);
 
     dfs_free(file);
+    if (status == DFS_OK)
+        read_map(account);
     return status == DFS_OK ? DFS_OK : lib_fault(ret_fault, status, error.text);
 }
 
@@ -147,6 +166,7 @@ void lib_account_host(const struct lib_account *account, struct dfs_real_config 
     host->key = dfs_profile_pem(profile->key);
     host->congestion = profile->settings.congestion;
     host->clear_bulk = dfs_config_clear_bulk(&profile->settings);
+    host->follows_transport = !profile->has_transport;
     host->connect_ms = dfs_config_connect_ms(&profile->settings);
 }
 
@@ -174,6 +194,9 @@ static enum dfs_status take_addresses(const struct lib_account *account, struct 
     status = dfs_address_list_name(profile->metadata, real, account->meta_at, &metadata, &why);
     if (status != DFS_OK)
         return refuse_address(ret_fault, status, "metadata", &why);
+    if (profile->file != NULL)
+        dfs_real_remember(real, &account->learned, dfs_map_file_store(profile->file, &account->map_key));
+    client->map = account->learned.map;
     client->auth = auth.addr;
     client->auth_others = auth.others;
     client->meta = metadata.addr;

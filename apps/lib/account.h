@@ -8,6 +8,7 @@
 
 #include "apps/lib/lib.h"
 
+#include "apps/common/map_file.h"
 #include "apps/lib/profile.h"
 #include "net_real/ca.h"
 
@@ -16,6 +17,8 @@ struct lib_account {
     struct dfs_profile profile;
     char password[DFS_PASSWORD_BYTES_MAX + 1];
     struct dfs_cert own; /* made for this connection, or empty */
+    struct dfs_map_key map_key;
+    struct dfs_learned learned; /* by earlier connections with this profile */
 
     /* Zeros after lib_account_open. */
     bool no_login;                             /* the connection begins without a token */
@@ -39,7 +42,8 @@ void lib_account_close(struct lib_account *account);
 /* Fills in what a host needs of it. The texts stay the account's. */
 void lib_account_host(const struct lib_account *account, struct dfs_real_config *host);
 
-/* Fills in what the client machine needs. Server names are looked up when they are needed, so this never waits. */
+/* Fills in what the client machine needs, and lets the host remember what it learns.
+ * Server names are looked up when they are needed, so this never waits. */
 enum dfs_status lib_account_client(const struct lib_account *account, struct dfs_real *real,
                                    struct dfs_client_config *ret_client, struct dfs_fault *ret_fault);
 

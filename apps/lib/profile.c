@@ -196,6 +196,7 @@ enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *profile, 
         return status;
     reader.doc = doc;
     status = dfs_keytable_read(&reader, dfs_json_root(doc), parts, 2);
+    profile->has_transport = json_object_get(dfs_json_root(doc)->value, "data_transport") != NULL;
     dfs_json_doc_free(doc);
     place(file, profile->ca, sizeof profile->ca);
     place(file, profile->certificate, sizeof profile->certificate);

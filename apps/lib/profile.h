@@ -36,6 +36,7 @@ struct dfs_profile {
     char login[DFS_CREDENTIAL_BYTES_MAX + 1]; /* logs in again without the password; "": none */
     bool require_sealed;
     bool has_require_sealed; /* the key is in the file, true or false */
+    bool has_transport;      /* the file sets data_transport */
     json_t *names;           /* object: node id -> name; NULL: none */
 };
 

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "net_real/etcd/member.h"
+#include "net_real/etcd/membership.h"
 #include "net_real/etcd/verbs.h"
 #include "net_real/limits.h"
 #include "net_real/log_servers.h"
@@ -12,6 +12,9 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+
+/* After so many times lead_timeout without a response, etcd may have been rebuilt at the configured URLs. */
+#define DESPERATE_TIMEOUTS 3
 
 enum kind { KIND_APPENDS, KIND_BEATS, KIND_READS, KIND_REST, KIND_COUNT };
 
@@ -38,7 +41,6 @@ struct check {
 
 struct log {
     struct dfs_log_start start;
-    struct dfs_log_servers servers;
     struct dfs_curl curl;
     bool uses_tls;
     uv_async_t wake; /* wakes the loop for answers */
@@ -49,8 +51,9 @@ struct log {
     struct dfs_etcd_identity *identity; /* NULL: no server is asked over TLS */
     struct dfs_etcd_journal journal;
     struct lane lanes[KIND_COUNT];
-    struct check checks[DFS_LOG_SERVERS_MAX];
-    struct dfs_etcd_member members[DFS_LOG_SERVERS_MAX];
+    struct check checks[DFS_ETCD_ENDPOINTS_MAX];
+    struct dfs_etcd_membership membership;
+    dfs_time_ns answered_at; /* of the last request; 0: never */
     unsigned checks_running;
     unsigned server; /* that is asked at present */
     bool noticed;    /* the program's log says why another one is asked, and none has answered since */
@@ -83,7 +86,7 @@ static const struct dfs_etcd_identity *identity_for(const struct log *log, const
 
 static void begin_call(struct log *log, struct lane *lane)
 {
-    const char *server = log->servers.urls[log->server];
+    const char *server = log->membership.at[log->server].url;
 
     lane->server = log->server;
     dfs_etcd_call_begin(&lane->call, log->multi, server, identity_for(log, server), &lane->request);
@@ -100,19 +103,25 @@ static void begin_step(struct log *log, struct lane *lane)
 static void begin_check(struct log *log, size_t index)
 {
     struct check *check = &log->checks[index];
-    const char *server = log->servers.urls[index];
+    const char *server = log->membership.at[index].url;
 
     dfs_free(check->request.bytes);
-    check->request = dfs_etcd_member_ask(&log->members[index], &log->journal);
+    check->request = dfs_etcd_member_ask(&log->membership.at[index].member, &log->journal);
     dfs_etcd_call_begin(&check->call, log->multi, server, identity_for(log, server), &check->request);
 }
 
 static void begin_checks(struct log *log)
 {
-    for (unsigned i = 0; i < log->servers.count; i++) {
+    const dfs_time_ns now = dfs_os_mono();
+
+    for (unsigned i = 0; i < DFS_ETCD_ENDPOINTS_MAX; i++) {
+        struct dfs_etcd_endpoint *endpoint = &log->membership.at[i];
+
+        if (!dfs_etcd_endpoint_is_due(endpoint, now))
+            continue;
         if (log->checks[i].call.easy == NULL)
             dfs_etcd_call_init(&log->checks[i].call, &log->curl);
-        dfs_etcd_member_begin(&log->members[i], log->servers.urls[i]);
+        dfs_etcd_member_begin(&endpoint->member, endpoint->url, now);
         begin_check(log, i);
         log->checks_running++;
     }
@@ -130,12 +139,22 @@ static void begin_next(struct log *log, struct lane *lane)
         begin_checks(log);
 }
 
+static void end_checks(struct log *log, struct dfs_etcd_verb *tell)
+{
+    const bool was_active = log->membership.at[log->server].use == DFS_ETCD_ACTIVE;
+
+    dfs_etcd_membership_update(&log->membership, log->server);
+    dfs_etcd_membership_report(&log->membership, tell);
+    if (was_active && log->membership.at[log->server].use != DFS_ETCD_ACTIVE)
+        log->server = dfs_etcd_membership_next(&log->membership, log->server, false);
+}
+
 static void end_verb(struct log *log, struct lane *lane)
 {
     if (lane->verb == NULL || lane->call.running || (lane->verb->op.verb == DFS_LOG_TELL && log->checks_running > 0))
         return;
     if (lane->verb->op.verb == DFS_LOG_TELL)
-        dfs_etcd_members_report(log->members, log->servers.count, lane->verb);
+        end_checks(log, lane->verb);
     finish(log, lane->verb);
     lane->verb = NULL;
     begin_next(log, lane);
@@ -147,7 +166,7 @@ static void end_check(struct log *log, struct check *check, CURLcode code)
     struct dfs_etcd_outcome outcome;
 
     dfs_etcd_call_end(&check->call, log->multi, code, identity_for(log, check->call.server), &outcome);
-    if (!dfs_etcd_member_take(&log->members[index], &outcome, dfs_os_mono())) {
+    if (!dfs_etcd_member_take(&log->membership.at[index].member, &outcome, dfs_os_mono())) {
         begin_check(log, index);
         return;
     }
@@ -155,17 +174,24 @@ static void end_check(struct log *log, struct check *check, CURLcode code)
     end_verb(log, &log->lanes[KIND_REST]);
 }
 
+static bool is_desperate(const struct log *log)
+{
+    return log->answered_at == 0 || dfs_os_mono() - log->answered_at > DESPERATE_TIMEOUTS * log->start.lead_timeout_ns;
+}
+
 /* The next server is asked from now on, unless another lane has changed that already. */
 static void turn_from(struct log *log, struct lane *lane, const char *words)
 {
-    if (lane->server != log->server || log->servers.count == 1)
+    const unsigned next = dfs_etcd_membership_next(&log->membership, log->server, is_desperate(log));
+
+    if (lane->server != log->server || next == log->server)
         return;
-    log->server = (log->server + 1) % log->servers.count;
+    log->server = next;
     if (log->noticed)
         return;
     log->noticed = true;
     (void)snprintf(lane->verb->notice, sizeof lane->verb->notice, "%.160s; trying %.80s", words,
-                   log->servers.urls[log->server]);
+                   log->membership.at[log->server].url);
 }
 
 static void end_call(struct log *log, struct lane *lane, CURLcode code)
@@ -175,12 +201,15 @@ static void end_call(struct log *log, struct lane *lane, CURLcode code)
     dfs_etcd_call_end(&lane->call, log->multi, code, identity_for(log, lane->call.server), &outcome);
     if (outcome.status == DFS_UNAVAILABLE) {
         turn_from(log, lane, outcome.words);
-        if (outcome.not_sent && ++lane->tries < log->servers.count) {
+        if (outcome.not_sent && ++lane->tries < dfs_etcd_membership_count(&log->membership, is_desperate(log))) {
             begin_call(log, lane);
             return;
         }
     } else {
         log->noticed = false;
+        log->answered_at = dfs_os_mono();
+        if (lane->server == log->server) /* it may have been a last resort */
+            log->membership.at[log->server].use = DFS_ETCD_ACTIVE;
     }
     if (dfs_etcd_verb_take(lane->verb, &log->journal, &outcome))
         end_verb(log, lane);
@@ -212,7 +241,7 @@ static dfs_time_ns end_silent(struct log *log, dfs_time_ns now)
 {
     dfs_time_ns next = DFS_NEVER;
 
-    for (int i = 0; i < KIND_COUNT + DFS_LOG_SERVERS_MAX; i++) {
+    for (int i = 0; i < KIND_COUNT + DFS_ETCD_ENDPOINTS_MAX; i++) {
         struct dfs_etcd_call *call = i < KIND_COUNT ? &log->lanes[i].call : &log->checks[i - KIND_COUNT].call;
 
         if (call->running && silent_until(log, call) <= now)
@@ -236,7 +265,7 @@ static void drop_all(struct log *log)
 {
     struct dfs_etcd_outcome ignored;
 
-    for (int i = 0; i < KIND_COUNT + DFS_LOG_SERVERS_MAX; i++) {
+    for (int i = 0; i < KIND_COUNT + DFS_ETCD_ENDPOINTS_MAX; i++) {
         struct dfs_etcd_call *call = i < KIND_COUNT ? &log->lanes[i].call : &log->checks[i - KIND_COUNT].call;
 
         if (call->running)
@@ -337,6 +366,8 @@ static void on_wake(uv_async_t *handle)
 
         if (verb->notice[0] != '\0')
             log->start.complain(log->start.ctx, verb->notice);
+        if (verb->report != NULL)
+            log->start.learned(log->start.ctx, verb->report->servers);
         log->start.answer(log->start.ctx, &verb->done);
         dfs_etcd_verb_free(verb);
     }
@@ -411,10 +442,11 @@ static void close_all(struct log *log)
         dfs_free(log->lanes[kind].request.bytes);
         dfs_etcd_call_close(&log->lanes[kind].call);
     }
-    for (unsigned i = 0; i < DFS_LOG_SERVERS_MAX; i++) {
+    for (unsigned i = 0; i < DFS_ETCD_ENDPOINTS_MAX; i++) {
         dfs_free(log->checks[i].request.bytes);
         dfs_etcd_call_close(&log->checks[i].call);
     }
+    dfs_etcd_membership_close(&log->membership);
     (void)log->curl.multi_cleanup(log->multi);
     free_identity(log->identity);
     free_identity(log->identity_next);
@@ -440,14 +472,15 @@ static void close_log(void *ctx)
 static enum dfs_status open_log(const struct dfs_log_start *start, char ret_words[DFS_WORDS_BYTES_MAX], void **ret_log)
 {
     struct log *log = dfs_alloc_zero(sizeof *log);
-    enum dfs_status status = dfs_log_servers_read(start->servers, &log->servers, ret_words);
+    struct dfs_log_servers servers;
+    enum dfs_status status = dfs_log_servers_read(start->servers, &servers, ret_words);
     sigset_t all;
     sigset_t before;
     int rc;
 
     log->start = *start;
-    for (unsigned i = 0; i < log->servers.count; i++)
-        log->uses_tls |= strncmp(log->servers.urls[i], "https://", 8) == 0;
+    for (unsigned i = 0; i < servers.count; i++)
+        log->uses_tls |= strncmp(servers.urls[i], "https://", 8) == 0;
     if (status == DFS_OK)
         status = dfs_curl_load(&log->curl, ret_words);
     if (status == DFS_OK && log->uses_tls) {
@@ -458,6 +491,8 @@ static enum dfs_status open_log(const struct dfs_log_start *start, char ret_word
         dfs_free(log);
         return status;
     }
+    dfs_etcd_membership_init(&log->membership, &servers, start->learned_servers);
+    log->server = dfs_etcd_membership_next(&log->membership, DFS_ETCD_ENDPOINTS_MAX - 1, false);
     dfs_etcd_journal_init(&log->journal, &start->cluster);
     dfs_list_init(&log->submitted);
     dfs_list_init(&log->finished);

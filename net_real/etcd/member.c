@@ -11,10 +11,25 @@
 /* Larger than any size, and small enough to convert. */
 #define METRIC_MAX 1e18
 
-void dfs_etcd_member_begin(struct dfs_etcd_member *member, const char *url)
+void dfs_etcd_member_close(struct dfs_etcd_member *member)
 {
+    if (member->list != NULL)
+        etcd__member_list_response__free_unpacked(member->list, NULL);
+    member->list = NULL;
+}
+
+void dfs_etcd_member_begin(struct dfs_etcd_member *member, const char *url, dfs_time_ns now)
+{
+    dfs_etcd_member_close(member);
     member->url = url;
     member->step = DFS_ETCD_MEMBER_READ;
+    member->begun_at = now;
+}
+
+static struct dfs_etcd_message empty_request(const char *method)
+{
+    return (struct dfs_etcd_message){
+        .method = method, .bytes = dfs_alloc_zero(DFS_ETCD_HEAD_BYTES), .count = DFS_ETCD_HEAD_BYTES};
 }
 
 struct dfs_etcd_message dfs_etcd_member_ask(const struct dfs_etcd_member *member,
@@ -23,14 +38,26 @@ struct dfs_etcd_message dfs_etcd_member_ask(const struct dfs_etcd_member *member
     switch (member->step) {
     case DFS_ETCD_MEMBER_READ:
         return dfs_etcd_term_ask(journal);
+    case DFS_ETCD_MEMBER_LIST:
+        return empty_request("etcdserverpb.Cluster/MemberList");
     case DFS_ETCD_MEMBER_STATUS:
-        return (struct dfs_etcd_message){.method = "etcdserverpb.Maintenance/Status",
-                                         .bytes = dfs_alloc_zero(DFS_ETCD_HEAD_BYTES),
-                                         .count = DFS_ETCD_HEAD_BYTES};
+        return empty_request("etcdserverpb.Maintenance/Status");
     case DFS_ETCD_MEMBER_METRICS:
         return (struct dfs_etcd_message){.method = "metrics"};
     }
     dfs_unreachable("unexpected state while querying an etcd member");
+}
+
+static void take_identity(struct dfs_etcd_member *member, const struct dfs_etcd_outcome *outcome)
+{
+    Etcd__RangeResponse *found =
+        outcome->status == DFS_OK ? etcd__range_response__unpack(NULL, outcome->count, outcome->bytes) : NULL;
+
+    if (found == NULL)
+        return;
+    member->id = found->header != NULL ? found->header->member_id : 0;
+    member->cluster = found->header != NULL ? found->header->cluster_id : 0;
+    etcd__range_response__free_unpacked(found, NULL);
 }
 
 /* Returns whether it had both size and quota. */
@@ -43,6 +70,7 @@ static bool take_status(struct dfs_etcd_member *member, const struct dfs_etcd_ou
         return false;
     const bool has_quota = status->db_size_quota > 0;
 
+    member->is_leader = status->leader != 0 && status->leader == member->id;
     member->bytes = status->db_size > 0 ? (uint64_t)status->db_size : 0;
     if (has_quota)
         member->quota_bytes = (uint64_t)status->db_size_quota;
@@ -70,6 +98,8 @@ static void read_metric(const char *line, const char *name, uint64_t *ret_value)
 
 static void take_metrics(struct dfs_etcd_member *member, const struct dfs_etcd_outcome *outcome)
 {
+    uint64_t is_leader = member->is_leader;
+
     for (size_t at = 0; outcome->status == DFS_OK && at < outcome->count;) {
         const uint8_t *end = memchr(outcome->bytes + at, '\n', outcome->count - at);
         const size_t count = end != NULL ? (size_t)(end - outcome->bytes) - at : outcome->count - at;
@@ -78,8 +108,10 @@ static void take_metrics(struct dfs_etcd_member *member, const struct dfs_etcd_o
         memcpy(line, outcome->bytes + at, count < sizeof line ? count : 0);
         read_metric(line, "etcd_mvcc_db_total_size_in_bytes", &member->bytes);
         read_metric(line, "etcd_server_quota_backend_bytes", &member->quota_bytes);
+        read_metric(line, "etcd_server_is_leader", &is_leader);
         at += count + 1;
     }
+    member->is_leader = is_leader != 0;
 }
 
 bool dfs_etcd_member_take(struct dfs_etcd_member *member, const struct dfs_etcd_outcome *outcome, dfs_time_ns now)
@@ -87,12 +119,19 @@ bool dfs_etcd_member_take(struct dfs_etcd_member *member, const struct dfs_etcd_
     switch (member->step) {
     case DFS_ETCD_MEMBER_READ:
         member->is_present = outcome->status == DFS_OK;
-        member->step = DFS_ETCD_MEMBER_STATUS;
+        member->silent_at = now - member->begun_at >= DFS_ETCD_MEMBER_SILENCE_NS ? now : 0;
+        member->step = DFS_ETCD_MEMBER_LIST;
+        take_identity(member, outcome);
         if (member->is_present)
             return false;
         (void)snprintf(member->words, sizeof member->words, "%s", outcome->words);
         member->metrics_due = 0; /* it may return with another quota */
         return true;
+    case DFS_ETCD_MEMBER_LIST:
+        if (outcome->status == DFS_OK)
+            member->list = etcd__member_list_response__unpack(NULL, outcome->count, outcome->bytes);
+        member->step = DFS_ETCD_MEMBER_STATUS;
+        return false;
     case DFS_ETCD_MEMBER_STATUS:
         member->step = DFS_ETCD_MEMBER_METRICS;
         return take_status(member, outcome) || now < member->metrics_due;
@@ -102,25 +141,4 @@ bool dfs_etcd_member_take(struct dfs_etcd_member *member, const struct dfs_etcd_
         return true;
     }
     dfs_unreachable("unexpected state while querying an etcd member");
-}
-
-void dfs_etcd_members_report(const struct dfs_etcd_member *members, unsigned count, struct dfs_etcd_verb *tell)
-{
-    struct dfs_log_engine_state *engine = &tell->done.engine;
-
-    *engine = (struct dfs_log_engine_state){.members = count};
-    for (unsigned i = 0; i < count; i++) {
-        const struct dfs_etcd_member *member = &members[i];
-
-        if (!member->is_present) {
-            memcpy(tell->absent_words, member->words, sizeof tell->absent_words);
-            tell->done.absent_words = tell->absent_words;
-            continue;
-        }
-        engine->members_present++;
-        if (member->bytes > engine->bytes)
-            engine->bytes = member->bytes;
-        if (member->quota_bytes != 0 && (engine->quota_bytes == 0 || member->quota_bytes < engine->quota_bytes))
-            engine->quota_bytes = member->quota_bytes;
-    }
 }

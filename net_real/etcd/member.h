@@ -10,7 +10,12 @@
 
 #include "net_real/etcd/verbs.h"
 
-enum dfs_etcd_member_step { DFS_ETCD_MEMBER_READ, DFS_ETCD_MEMBER_STATUS, DFS_ETCD_MEMBER_METRICS };
+enum dfs_etcd_member_step {
+    DFS_ETCD_MEMBER_READ,
+    DFS_ETCD_MEMBER_LIST,
+    DFS_ETCD_MEMBER_STATUS,
+    DFS_ETCD_MEMBER_METRICS
+};
 
 /* Starts zeroed, and keeps size and quota from one round of calls to the next. */
 struct dfs_etcd_member {
@@ -21,10 +26,16 @@ struct dfs_etcd_member {
     uint64_t bytes;                  /* 0: not known */
     uint64_t quota_bytes;            /* 0: not known */
     dfs_time_ns metrics_due;
+    dfs_time_ns begun_at;
+    dfs_time_ns silent_at; /* when the last read timed out; 0: it did not */
+    uint64_t id;           /* 0: not known */
+    uint64_t cluster;
+    bool is_leader;
+    Etcd__MemberListResponse *list; /* of this round, or NULL; current, because it follows the read */
 };
 
 /* Begins a round. `url` must outlive it. */
-void dfs_etcd_member_begin(struct dfs_etcd_member *member, const char *url);
+void dfs_etcd_member_begin(struct dfs_etcd_member *member, const char *url, dfs_time_ns now);
 
 /* Makes the request of the next call. */
 struct dfs_etcd_message dfs_etcd_member_ask(const struct dfs_etcd_member *member,
@@ -33,7 +44,6 @@ struct dfs_etcd_message dfs_etcd_member_ask(const struct dfs_etcd_member *member
 /* Takes the answer of a call. true: the round is over. false: another call is needed. */
 bool dfs_etcd_member_take(struct dfs_etcd_member *member, const struct dfs_etcd_outcome *outcome, dfs_time_ns now);
 
-/* Adds the state of all members to the answer of a TELL. */
-void dfs_etcd_members_report(const struct dfs_etcd_member *members, unsigned count, struct dfs_etcd_verb *tell);
+void dfs_etcd_member_close(struct dfs_etcd_member *member);
 
 #endif

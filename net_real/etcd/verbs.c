@@ -88,6 +88,7 @@ void dfs_etcd_verb_free(struct dfs_etcd_verb *verb)
     if (verb->response != NULL)
         etcd__txn_response__free_unpacked(verb->response, NULL);
     dfs_free(verb->told);
+    dfs_free(verb->report);
     dfs_free(verb);
 }
 
@@ -183,6 +184,7 @@ static void ask_tell(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb,
     dfs_id_print(&verb->op.server, id);
     (void)snprintf(name, sizeof name, "m/%s", id);
     (void)snprintf(next, sizeof next, "m/%s ", id); /* the first key behind it, since none has a blank */
+    dfs_etcd_txn_get(txn, DFS_ETCD_THEN, key_of(journal, name));
     if (verb->op.news.count > 0)
         dfs_etcd_txn_put(txn, key_of(journal, name), verb->op.news);
     else
@@ -373,6 +375,8 @@ static void take_tell(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal 
         }
     }
     verb->done.told = verb->told;
+    if (dfs_etcd_value(verb->response, 0).count <= DFS_LOG_RECORD_BYTES_MAX)
+        verb->done.replaced = dfs_etcd_value(verb->response, 0);
     verb->done.revision = verb->response->header != NULL ? (uint64_t)verb->response->header->revision : 0;
 }
 

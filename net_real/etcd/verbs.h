@@ -17,6 +17,7 @@
 #include "core/base/list.h"
 #include "core/env/log.h"
 #include "net_real/etcd/txn.h"
+#include "net_real/log_servers.h"
 
 /* What is remembered between two operations, to spare etcd work. */
 struct dfs_etcd_journal {
@@ -35,15 +36,23 @@ enum dfs_etcd_step {
     DFS_ETCD_STEP_PROBE   /* COMPACT, after a refusal: has etcd compacted by itself? */
 };
 
+/* What a TELL has found out about the members. */
+struct dfs_etcd_report {
+    struct dfs_log_member members[DFS_LOG_SERVERS_MAX];
+    char names[DFS_LOG_SERVERS_MAX][DFS_WORDS_BYTES_MAX];
+    char failures[DFS_LOG_SERVERS_MAX][DFS_WORDS_BYTES_MAX];
+    char servers[DFS_LOG_SERVERS_BYTES]; /* for `learned` of struct dfs_log_start */
+};
+
 struct dfs_etcd_verb {
     struct dfs_list link;
     struct dfs_log_op op;     /* with records of its own */
     struct dfs_log_done done; /* its records lie in `response` or in `told` */
     char words[DFS_WORDS_BYTES_MAX];
-    char absent_words[DFS_WORDS_BYTES_MAX];
     char notice[DFS_WORDS_BYTES_MAX]; /* for the log; "": nothing */
     Etcd__TxnResponse *response;
     struct dfs_log_told *told;
+    struct dfs_etcd_report *report;
     enum dfs_etcd_step step;
 
     /* TRIM */

@@ -11,6 +11,7 @@ import time
 import harness
 from etcd_rig import KEY, Etcd, encoded, is_installed, issue, make_certificates, openssl
 from harness import expect, wait_until
+from ports import free_ports
 
 COVERS = ["net_real/etcd/*", "tests/real/log_verbs.c"]
 
@@ -41,9 +42,11 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 class Log:
     """A metadata server's side of the log: log_verbs.c, a line for each operation."""
 
-    def __init__(self, etcd, folder=None, lead_timeout_ms=10_000, before="", preload="", user="node", wrapper=()):
+    def __init__(self, etcd, folder=None, lead_timeout_ms=10_000, before="", preload="", user="node", wrapper=(),
+                 urls=""):
         certificates = [os.path.join(folder or etcd.top, name) for name in ("ca.pem", f"{user}.pem", f"{user}.key")]
-        self.process = subprocess.Popen([*wrapper, TOOL, CLUSTER, str(lead_timeout_ms), before + etcd.urls, *certificates], stdin=subprocess.PIPE,
+        self.process = subprocess.Popen([*wrapper, TOOL, CLUSTER, str(lead_timeout_ms), urls or before + etcd.urls,
+                                         *certificates], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={**os.environ, "LD_PRELOAD": preload})
 
     def __enter__(self):
@@ -135,6 +138,7 @@ def test_verbs():
         log.good("tell", SERVERS[1], "two")
         told = log.good("tell", SERVERS[0], "one")
         expect(told["told"] == dict(zip(SERVERS, ("one", "two"))), told)
+        expect(told["replaced"] == "" and log.good("tell", SERVERS[1], "new")["replaced"] == "two", "the old record")
         expect(told["members"] == 3 and told["bytes"] > 0, told)
         wait_until(lambda: log.good("tell", SERVERS[0], "one")["present"] == 3, 20, "all members answer")
         expect(log.good("tell", SERVERS[1], "-")["told"] == {SERVERS[0]: "one"}, "a server that is forgotten")
@@ -171,13 +175,33 @@ def test_history():
 
 
 def test_learner():
-    """A learner answers, but cannot keep a majority."""
+    """A learner answers, but is not a member until it is promoted."""
     with Etcd(members=1) as etcd:
         etcd.add_learner("e2")
         with Log(etcd) as log:
             told = log.good("tell", SERVERS[0], "one")
-            expect((told["members"], told["present"]) == (2, 1), told)
-            expect(etcd.clients["e2"] in told["absent"], told)
+            expect((told["members"], told["present"]) == (1, 1) and told["names"] == {"e1": "leader"}, told)
+            etcd.change_member("promote", "e2")
+            wait_until(lambda: log.good("tell", SERVERS[0], "one")["present"] == 2, 20, "it counts")
+
+
+def test_unusable_advertised_urls():
+    """Members advertise a closed port and the URL of another etcd. Neither is used, and neither raises an alarm."""
+    with Etcd(members=1) as stranger:
+        etcd = Etcd()
+        for name in ("ca.pem", "node.pem", "node.key"):
+            shutil.copy(stranger.file(name), etcd.file(name))
+        etcd.advertised = {"e2": stranger.urls, "e3": f"https://127.0.0.1:{free_ports(1)[0]}"}
+        with etcd, Log(etcd) as log, Log(etcd, urls=etcd.clients["e1"]) as narrow:
+            wait_until(lambda: log.good("tell", SERVERS[0], "one")["present"] == 3, 20, "the configured URLs work")
+            for _ in range(3):
+                told = narrow.good("tell", SERVERS[0], "one")
+            expect(list(told["names"]) == ["e1"], told)
+            etcd.kill("e1")
+            for _ in range(3):
+                narrow.refused("UNAVAILABLE", "tell", SERVERS[0], "one")
+            expect(stranger.revision() == 1, "nothing was written to the other etcd")
+            expect(log.good("tell", SERVERS[0], "one")["names"]["e1"] == "absent", "the lost member is named")
 
 
 def test_sizes():

@@ -70,6 +70,7 @@ class Etcd:
         self.names = [f"e{number}" for number in range(1, members + 1)]
         self.clients = {name: f"{scheme}://127.0.0.1:{port}" for name, port in zip(self.names, ports)}
         self.peers = {name: f"{scheme}://127.0.0.1:{port}" for name, port in zip(self.names, ports[members:])}
+        self.advertised = {}  # where it differs from `clients`
         self.processes = {}
         make_certificates(self.top, user)
 
@@ -102,7 +103,8 @@ class Etcd:
     def start(self, name, state="existing"):
         """Starts a member that is not running. `state`: "new" for all members of a new cluster."""
         words = [PROGRAM, "--name", name, "--data-dir", self.file(name), "--listen-client-urls", self.clients[name],
-                 "--advertise-client-urls", self.clients[name], "--listen-peer-urls", self.peers[name], "--initial-advertise-peer-urls", self.peers[name],
+                 "--advertise-client-urls", self.advertised.get(name, self.clients[name]),
+                 "--listen-peer-urls", self.peers[name], "--initial-advertise-peer-urls", self.peers[name],
                  "--initial-cluster", ",".join(f"{one}={url}" for one, url in self.peers.items()), "--initial-cluster-state", state,
                  "--initial-cluster-token", self.top, "--quota-backend-bytes", str(self.quota), "--snapshot-count", "5000", "--logger", "zap"]
         if self.tls:
@@ -145,6 +147,21 @@ class Etcd:
         self.clients[name], self.peers[name] = client, peer
         self.start(name)
         wait_until(lambda: (self.ask("maintenance/status", {}, [name]) or {}).get("leader"), 10, f"{name} follows")
+
+    def change_member(self, verb, name):
+        """`verb`: promote or remove."""
+        def find():
+            members = wait_until(lambda: self.ask("cluster/member/list", {}, others), 10, "etcd answers")["members"]
+            return next((member for member in members if member["peerURLs"] == [self.peers[name]]), {})
+
+        def is_done():
+            member = find()
+            if not member or (verb == "promote" and not member.get("isLearner")):
+                return True
+            return self.ask(f"cluster/member/{verb}", {"ID": member["ID"]}, others)
+
+        others = [one for one in self.names if one != name]
+        wait_until(is_done, 10, f"{verb} {name}")
 
     def revision(self):
         return int(wait_until(lambda: self.ask("kv/range", {"key": encoded("x")}), 10, "etcd answers")["header"]["revision"])

@@ -77,6 +77,15 @@ static void answer(struct tool *tool, const struct dfs_log_done *done)
                      (json_int_t)done->engine.bytes, "quota", (json_int_t)done->engine.quota_bytes, "absent",
                      done->absent_words, "revision", (json_int_t)done->revision, "certificate",
                      (json_int_t)done->certificate_s);
+    json_t *names = json_object();
+
+    for (uint32_t i = 0; done->members != NULL && i < done->engine.members; i++)
+        json_object_set_new(names, done->members[i].name,
+                            json_string(done->members[i].failure != NULL ? "absent"
+                                        : done->members[i].is_leader     ? "leader"
+                                                                         : "follower"));
+    json_object_set_new(line, "names", names);
+    json_object_set_new(line, "replaced", text_of(done->replaced));
     json_dumpf(line, stdout, JSON_COMPACT);
     (void)putchar('\n');
     (void)fflush(stdout);

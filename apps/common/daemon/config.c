@@ -9,6 +9,7 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* For a certificate with its chain, or a key. net_real has the same limit. */
 #define PEM_FILE_BYTES_MAX (256 * 1024)
@@ -157,7 +158,7 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
                      "default \"127.0.0.1:" http_port "\"."}, \
             {.name = "name", \
              .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_DATA, \
+             .roles = DFS_FOR_META | DFS_FOR_DATA, \
              TEXT_AT(name), \
              .min = 0, \
              .default_text = "", \
@@ -355,6 +356,24 @@ unsigned dfs_config_roles(enum dfs_role role)
     return keys_of[role].roles;
 }
 
+unsigned dfs_config_key_roles(const char *name)
+{
+    const struct dfs_conf_key *setting = dfs_keytable_find(&dfs_settings_table, name);
+    const struct dfs_conf_key *row = setting != NULL ? setting : dfs_keytable_find(&keys_of[DFS_ROLE_META].table, name);
+
+    if (row == NULL)
+        return 0;
+    return row->roles != 0 ? row->roles : DFS_FOR_SERVERS;
+}
+
+void dfs_config_name(const struct dfs_daemon_config *config, char ret_name[DFS_SERVER_NAME_BYTES_MAX + 1])
+{
+    memcpy(ret_name, config->name, sizeof config->name);
+    if (ret_name[0] == '\0' && gethostname(ret_name, DFS_SERVER_NAME_BYTES_MAX) != 0)
+        ret_name[0] = '\0';
+    ret_name[DFS_SERVER_NAME_BYTES_MAX] = '\0';
+}
+
 unsigned dfs_config_connect_ms(const struct dfs_settings *settings)
 {
     return (unsigned)(settings->connect_timeout_ns / (int64_t)DFS_MILLISECONDS * 9 / 10);
@@ -454,6 +473,7 @@ enum dfs_status dfs_config_read(const char *file, enum dfs_role role, struct dfs
         return status;
     reader.doc = doc;
     status = dfs_keytable_read(&reader, dfs_json_root(doc), parts, 2);
+    ret_config->has_transport = json_object_get(dfs_json_root(doc)->value, "data_transport") != NULL;
     dfs_json_doc_free(doc);
     if (status == DFS_OK)
         status = place_all(file, ret_config, ret_error);

@@ -30,6 +30,7 @@ enum dfs_journal_kind { DFS_JOURNAL_LOCAL, DFS_JOURNAL_ETCD };
 
 struct dfs_daemon_config {
     struct dfs_settings settings;
+    bool has_transport;    /* the file sets data_transport */
     struct dfs_id cluster; /* zero: taken from the certificate */
     struct dfs_id node;
     char listen[DFS_ADDRESS_TEXT_BYTES];
@@ -38,7 +39,7 @@ struct dfs_daemon_config {
     char metadata[DFS_ADDRESS_LIST_BYTES];
     char follow[DFS_ADDRESS_LIST_BYTES];      /* auth; "": it is the first */
     char http[DFS_ADDRESS_TEXT_BYTES];        /* "": no HTTP server */
-    char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* of a data server; "": its host's */
+    char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* "": its host's */
     char zone[DFS_ZONE_BYTES_MAX + 1];
     char host[DFS_HOST_NAME_BYTES_MAX + 1];
     char issuer[64];
@@ -81,6 +82,12 @@ unsigned dfs_config_connect_ms(const struct dfs_settings *settings);
 
 /* Which block bytes a host with this data_transport lets travel outside TLS. */
 enum dfs_clear_bulk dfs_config_clear_bulk(const struct dfs_settings *settings);
+
+/* The server's name: as configured, or the host name. "" if the system has none. */
+void dfs_config_name(const struct dfs_daemon_config *config, char ret_name[DFS_SERVER_NAME_BYTES_MAX + 1]);
+
+/* The roles, as bits, whose files may have this key or setting; 0: none. */
+unsigned dfs_config_key_roles(const char *name);
 
 /* The role as bits of core/conf/keytable.h. */
 unsigned dfs_config_roles(enum dfs_role role);

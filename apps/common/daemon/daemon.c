@@ -9,6 +9,7 @@
 #include "apps/common/daemon/monitor.h"
 #include "apps/common/daemon/notify.h"
 #include "apps/common/daemon/orders.h"
+#include "apps/common/map_file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/auth/renewal.h"
 #include "apps/options/options.h"
@@ -24,7 +25,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { COMMAND_STOP = 1, COMMAND_RELOAD };
+enum { COMMAND_STOP = 1, COMMAND_RELOAD, COMMAND_ADD_SECRET };
 
 struct daemon {
     const struct dfs_daemon_role *role;
@@ -42,6 +43,7 @@ struct daemon {
     const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
     bool force;
 
+    struct dfs_data_secrets *secrets; /* of the running machine, and for the one that follows a failover */
     struct dfs_real *real;
     void *machine; /* NULL before the start and after the end */
     struct dfs_http *http;
@@ -102,7 +104,7 @@ static void on_answer(void *ctx, uint64_t command, const void *result)
             dfs_log(DFS_LOG_INFO, "note", "the journal was moved to %s",
                     strcmp(daemon->move_journal, "etcd") == 0 ? "etcd" : "the data directory");
         dfs_real_stop(daemon->real);
-    } else {
+    } else if (command == COMMAND_RELOAD || status != DFS_OK) {
         dfs_log(status == DFS_OK ? DFS_LOG_INFO : DFS_LOG_ERROR, "reloaded", "%s%s%s", dfs_status_name(status),
                 words != NULL ? ": " : "", words != NULL ? words : "");
     }
@@ -131,6 +133,20 @@ static void stop(struct daemon *daemon, int number)
     begin_stop(daemon);
 }
 
+static void reload_secrets(struct daemon *daemon, const char *file)
+{
+    struct dfs_data_secrets *secrets = daemon->secrets;
+    const uint32_t before = secrets->count;
+    struct dfs_why why;
+
+    if (dfs_data_secrets_extend(file, secrets, &why) != DFS_OK)
+        dfs_log(DFS_LOG_ERROR, "reload", "%s; keeping the current data secrets", why.text);
+    for (uint32_t i = before; i < secrets->count; i++) {
+        dfs_real_command(daemon->real, COMMAND_ADD_SECRET, DFS_META_ADD_SECRET, &secrets->list[i]);
+        dfs_log(DFS_LOG_INFO, "reload", "loaded data secret %u", (unsigned)secrets->list[i].number);
+    }
+}
+
 static void reload(struct daemon *daemon)
 {
     struct dfs_daemon_config *next = dfs_alloc_zero(sizeof *next);
@@ -155,6 +171,8 @@ static void reload(struct daemon *daemon)
                     "reloaded the log level and certificates; other settings require a restart");
         else
             dfs_log(DFS_LOG_ERROR, "reload", "%s; keeping the current certificates", words);
+        if (daemon->role->role == DFS_ROLE_META)
+            reload_secrets(daemon, next->data_secrets);
         if (daemon->role->reload_command != 0)
             dfs_real_command(daemon->real, COMMAND_RELOAD, daemon->role->reload_command, NULL);
     }
@@ -174,12 +192,27 @@ static void on_signal(void *ctx, int number)
         stop(ctx, number);
 }
 
+/* An auth server never talks to the leader. It refuses the identities that the metadata server of its host refuses. */
+static void follow_revocations(const struct daemon *daemon)
+{
+    if (daemon->role->role != DFS_ROLE_AUTH)
+        return;
+    const struct dfs_map_key key = dfs_map_key_of_daemon(&daemon->config);
+    char *file = dfs_path_beside(daemon->config_file, "meta.json");
+    struct dfs_learned learned;
+
+    if (dfs_map_file_read(file, &key, &learned))
+        dfs_real_revoke(daemon->real, learned.map.revoked, learned.map.revoked_count);
+    dfs_free(file);
+}
+
 static void check_orders(void *ctx)
 {
     struct daemon *daemon = ctx;
 
     if (daemon->stopping)
         return;
+    follow_revocations(daemon);
     if (dfs_order_exists(daemon->config_file, DFS_ORDER_REMOVED)) {
         dfs_log(DFS_LOG_WARNING, "control", "this control host was removed from the cluster: stopping");
         begin_stop(daemon);
@@ -262,6 +295,7 @@ void dfs_daemon_real_config(const struct dfs_daemon_config *config, enum dfs_rol
     ret_config->disk_directory = config->data_dir;
     ret_config->congestion = config->settings.congestion;
     ret_config->clear_bulk = dfs_config_clear_bulk(&config->settings);
+    ret_config->follows_transport = !config->has_transport;
     /* An eighth of the places is for nodes. So the host, which knows how to refuse, does it before the machine. */
     ret_config->connections_max = (unsigned)(config->settings.conns_max - config->settings.conns_max / 8);
     ret_config->connect_ms = dfs_config_connect_ms(&config->settings);
@@ -362,6 +396,27 @@ static void set_journal(const struct daemon *daemon, struct dfs_real_journal *jo
     journal->lead_timeout_ns = (dfs_duration_ns)config->settings.lead_timeout_ns;
 }
 
+/* Opens the host with what the previous process had learned. */
+static enum dfs_status new_real(struct daemon *daemon, struct dfs_real_config config, struct dfs_cluster_map *ret_map,
+                                char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct dfs_map_key key = dfs_map_key_of_daemon(&daemon->config);
+    struct dfs_learned learned;
+
+    (void)dfs_map_file_read(daemon->config_file, &key, &learned);
+    if (daemon->role->role == DFS_ROLE_META) /* its journal decides */
+        learned.map.transport = DFS_TRANSPORT_UNSET;
+    config.journal.learned_servers = learned.journal_servers;
+    const enum dfs_status status = dfs_real_new(&config, ret_words, &daemon->real);
+
+    if (status != DFS_OK)
+        return status;
+    *ret_map = learned.map;
+    dfs_real_remember(daemon->real, &learned, dfs_map_file_store(daemon->config_file, &key));
+    follow_revocations(daemon);
+    return DFS_OK;
+}
+
 static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
 {
     struct dfs_real_config config;
@@ -396,7 +451,7 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
     config.trace = on_trace;
     config.answer = on_answer;
     config.signal = on_signal;
-    status = dfs_real_new(&config, words, &daemon->real);
+    status = new_real(daemon, config, &start->map, words);
     if (status != DFS_OK)
         return cannot_open(daemon, status, words);
     if (start->addr.port == 0)
@@ -595,6 +650,7 @@ static int serve(struct daemon *daemon)
     (void)dfs_real_raise_descriptor_limit();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN); /* a write beyond "ulimit -f" then fails, as on a full disk */
+    daemon->secrets = &start.data_secrets;
     rc = open_real(daemon, &start);
     if (rc == 0 && dfs_real_env(daemon->real).disk != NULL) {
         char self[DFS_ID_TEXT_BYTES];
@@ -623,6 +679,7 @@ static int serve(struct daemon *daemon)
     dfs_real_free(daemon->real);
     dfs_events_close(daemon->events);
     dfs_log_flush();
+    daemon->secrets = NULL;
     dfs_wipe(&start, sizeof start);
     return rc;
 }

@@ -2,7 +2,7 @@
  * daemon.h - what the three daemons share: options, start, signals, log, metrics, stop.
  *
  *     SIGTERM, SIGINT   stop cleanly within DFS_DAEMON_STOP_MS; a second signal ends the process at once
- *     SIGHUP            reads the configuration again: log level, certificates and keys, and what the role reloads
+ *     SIGHUP            reads the configuration again: log level, certificates, keys, new data secrets, and what the role reloads
  *
  * A metadata server that another one has replaced (SUPERSEDED, with a journal in etcd) does not end: the process goes on with a new
  * machine, which follows the other one.
@@ -15,6 +15,7 @@
 
 #include "apps/common/daemon/config.h"
 #include "apps/common/daemon/secrets.h"
+#include "core/env/cluster_map.h"
 #include "core/env/others.h"
 
 #include <signal.h>
@@ -38,6 +39,7 @@ struct dfs_daemon_start {
     struct dfs_addr addr; /* the address that others are given; not for auth, nor for metadata with a local journal */
     struct dfs_servers_at auth;           /* metadata; auth servers that follow: the first one */
     struct dfs_servers_at metadata;       /* data servers */
+    struct dfs_cluster_map map;           /* data servers */
     struct dfs_key root;                  /* metadata */
     struct dfs_data_secrets data_secrets; /* metadata */
     bool fresh_store;

@@ -199,3 +199,41 @@ uint32_t dfs_data_secrets_next(const struct dfs_data_secrets *secrets)
     return highest < DFS_DATA_SECRET_MAX && secrets->count + secrets->lost_count < DFS_DATA_SECRETS_MAX ? highest + 1
                                                                                                         : 0;
 }
+
+/* Returns NULL, or why it cannot be added. */
+static const char *add_if_new(struct dfs_data_secrets *secrets, const struct dfs_data_secret *secret)
+{
+    for (uint32_t i = 0; i < secrets->count; i++)
+        if (secrets->list[i].number == secret->number)
+            return memcmp(&secrets->list[i].key, &secret->key, sizeof secret->key) == 0
+                       ? NULL
+                       : "differs from the one in use; restore that line";
+    for (uint32_t i = 0; i < secrets->lost_count; i++)
+        if (secrets->lost[i] == secret->number)
+            return "was declared lost; restart the server to use it again";
+    if (secrets->count + secrets->lost_count >= DFS_DATA_SECRETS_MAX)
+        return "exceeds the limit, because removed secrets stay loaded; restart the server";
+    secrets->list[secrets->count++] = *secret;
+    return NULL;
+}
+
+enum dfs_status dfs_data_secrets_extend(const char *file, struct dfs_data_secrets *secrets, struct dfs_why *ret_why)
+{
+    struct dfs_data_secrets merged = *secrets;
+    struct dfs_data_secrets found;
+    enum dfs_status status = dfs_data_secrets_read(file, &found, ret_why);
+
+    for (uint32_t i = 0; status == DFS_OK && i < found.count; i++) {
+        const char *objection = add_if_new(&merged, &found.list[i]);
+
+        if (objection != NULL) {
+            dfs_why_set(ret_why, "%.300s: data secret %u %s", file, (unsigned)found.list[i].number, objection);
+            status = DFS_BAD_CONFIG;
+        }
+    }
+    if (status == DFS_OK)
+        *secrets = merged;
+    dfs_wipe(&merged, sizeof merged);
+    dfs_wipe(&found, sizeof found);
+    return status;
+}

@@ -37,6 +37,11 @@ enum dfs_status dfs_root_secret_read(const char *file, struct dfs_key *ret_key, 
 enum dfs_status dfs_data_secrets_read(const char *file, struct dfs_data_secrets *ret_secrets,
                                       struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* Appends the secrets that are new in the file. BAD_CONFIG: the file is invalid or contradicts `secrets`, which then stay
+ * unchanged. */
+enum dfs_status dfs_data_secrets_extend(const char *file, struct dfs_data_secrets *secrets,
+                                        struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 /* Reads the number of a data secret. false: the text is not a number from 1 to DFS_DATA_SECRET_MAX. */
 bool dfs_data_secret_number_read(const char *text, size_t count, uint32_t *ret_number);
 

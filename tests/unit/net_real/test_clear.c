@@ -66,13 +66,14 @@ static size_t carry(const struct end *from, const struct end *to)
 }
 
 /* After end_open of both. Returns how it ended for the client. */
-static enum dfs_tls_result shake_hands(void)
+static enum dfs_tls_result shake_hands(enum dfs_clear_bulk client_allows)
 {
     const struct dfs_addr addr = toy_loopback(1);
     enum dfs_tls_result ours = DFS_TLS_AGAIN;
     enum dfs_tls_result theirs = DFS_TLS_AGAIN;
 
     dfs_tls_connect(&client.stream, &client.tls, near_socket(&client), &addr, DFS_ROLE_META, NULL);
+    client.stream.clear_bulk = client_allows;
     dfs_tls_accept(&server.stream, &server.tls, near_socket(&server));
     while (ours == DFS_TLS_AGAIN || (ours == DFS_TLS_DONE && theirs == DFS_TLS_AGAIN)) {
         client.stream.drained = server.stream.drained = false;
@@ -90,7 +91,7 @@ static void meet(enum dfs_clear_bulk both_allow)
 {
     end_open(&client, DFS_ROLE_DATA, both_allow);
     end_open(&server, DFS_ROLE_META, both_allow);
-    assert_int_equal(shake_hands(), DFS_TLS_DONE);
+    assert_int_equal(shake_hands(both_allow), DFS_TLS_DONE);
 }
 
 static void end_close(struct end *end)
@@ -275,8 +276,7 @@ static void a_server_that_takes_more_than_the_client_allows_gets_no_more(void **
     (void)state;
     end_open(&client, DFS_ROLE_DATA, DFS_CLEAR_ALL);
     end_open(&server, DFS_ROLE_META, DFS_CLEAR_ALL);
-    client.tls.clear_bulk = DFS_CLEAR_SEALED;
-    assert_int_equal(shake_hands(), DFS_TLS_DONE);
+    assert_int_equal(shake_hands(DFS_CLEAR_SEALED), DFS_TLS_DONE);
     assert_true(dfs_clear_takes(&client.stream, true));
     assert_false(dfs_clear_takes(&client.stream, false));
 }
