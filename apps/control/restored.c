@@ -2,7 +2,31 @@
 
 #include "apps/common/control/call.h"
 
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
 #include <stdio.h>
+#include <string.h>
+
+/* Debian maps a host's own name to 127.0.1.1, which data servers cannot reach. */
+static void prefer_interface(struct dfs_addr *addr)
+{
+    static const uint8_t own_name[16] = {[10] = 0xff, 0xff, 127, 0, 1, 1};
+    struct ifaddrs *all;
+    struct sockaddr_in v4;
+
+    if (memcmp(addr->ip, own_name, sizeof own_name) != 0 || getifaddrs(&all) != 0)
+        return;
+    for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next) {
+        if (at->ifa_addr != NULL && at->ifa_addr->sa_family == AF_INET &&
+            (at->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP) {
+            memcpy(&v4, at->ifa_addr, sizeof v4);
+            memcpy(addr->ip + 12, &v4.sin_addr, sizeof v4.sin_addr);
+            break;
+        }
+    }
+    freeifaddrs(all);
+}
 
 static enum dfs_status replace_hosts(struct control_local *local, json_t *note, struct dfs_why *ret_why)
 {
@@ -22,6 +46,7 @@ static enum dfs_status replace_hosts(struct control_local *local, json_t *note, 
     if (control_name_is_valid(control_text(note, "name")))
         (void)snprintf(local->name, sizeof local->name, "%s", control_text(note, "name"));
     hosts.flags = (hosts.flags / CONTROL_GENERATION + 1) * CONTROL_GENERATION;
+    prefer_interface(&addr);
     hosts.count = 1;
     hosts.at[0] = control_local_entry(local, addr);
     return control_store_hosts(local, &hosts, ret_why);

@@ -184,6 +184,26 @@ def test_refusals() -> None:
         wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "a host that missed its removal joins again")
 
 
+def test_restores() -> None:
+    with Site() as site:
+        h1 = site.start()
+        site.client("meta", "backup", str(site.top / "old.tar"))
+        h2 = site.host("h2").join(h1)
+        wait_until(lambda: h2.address in h1.config("meta")["auth"], 10, "h2 starts")
+        h1.kill("meta")
+        shutil.rmtree(h1.top / "var/meta")
+        site.client("meta", "restore", str(site.top / "old.tar"), "--dir", str(h1.top / "var/meta"))
+        h1.start("meta")
+        wait_until(lambda: "h2" in site.client("control", "list"), 10, "older metadata does not lose a host")
+
+        h2.kill()
+        (h1.etc / "restored.json").write_text(json.dumps({"name": "new", "address": h1.address}))
+        wait_until(lambda: not (h1.etc / "restored.json").exists(), 10, "the agent completes a cluster's restore")
+        expect(list(h1.hosts()) == ["new"], f"{h1.hosts()}")
+        h2.join(h1)
+        wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "a host joins the restored one")
+
+
 def test_witness_and_secrets() -> None:
     with Site() as site:
         site.first.configure("auth", certificate_lifetime="2h")  # certificates are backdated by a day, so it is due

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import pathlib
 import re
 import sys
 import time
@@ -75,8 +76,8 @@ def test_the_commands_of_the_manual() -> None:
         add_control_hosts(site)
 
         running = {name: host.pids() for name, host in site.hosts.items()}
-        for line in page_lines("access.md", "Encryption")[:1]:
-            client.run(line)
+        manual = (pathlib.Path(__file__).parents[2] / "docs/access.md").read_text()
+        client.run(re.findall(r"dfs config set \w+ sealed", manual)[0])
         client.run("echo confidential-text | dfs put - sealed")
         stored = "".join(site[name].run("grep -rhoa '[a-z]*-text' /srv/disk1 || true") for name in DATA_HOSTS)
         expect("readable" in stored and "confidential" not in stored, f"one command encrypts new files: {stored}")

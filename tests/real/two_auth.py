@@ -104,6 +104,8 @@ def test_the_second_takes_the_place_of_the_first() -> None:
         wait_until(lambda: run(program("dfs-auth"), "promote", "--config", site.path("second", "auth.json"))[0] == 0, 5, "the second one is made the first")
         site.add("second", "ann")
         site.log_in("ann")
+        site.dfs("cluster", "auth", site.address, "--address", site.second, "--config-dir", site.path("second"),
+                 "--out", site.path("third"))
 
         site.start("auth", "auth", site.path("first", "auth.json"))
         wait_until(lambda: site.processes["auth"].poll() is not None, 5, "the old one ends")

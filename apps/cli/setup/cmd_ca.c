@@ -5,6 +5,7 @@
 #include "apps/cli/setup/service.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/auth/ask_auth.h"
+#include "apps/common/map_file.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
 #include "core/base/mac.h"
@@ -269,6 +270,7 @@ static int renew_one(const struct order *order, const char *file)
     if (status == DFS_OK)
         status = dfs_cert_self_signed("dfs", &own);
     if (status == DFS_OK) {
+        dfs_map_file_extend_auth(file, config);
         public_key = dfs_cert_public_key(own.key);
         status = next_certificate(config, role, public_key, &certificate, &why);
     }
