@@ -108,6 +108,8 @@ static enum meta_ends how_it_ends(const struct dfs_meta *meta, const struct meta
 bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,
                                 const struct meta_commit *commit)
 {
+    if (commit->previous == NULL)
+        return false;
     return !meta_version_is_public(commit->previous) ||
            (commit->previous->trash == 0 && how_it_ends(meta, upload, commit) == META_ENDS_EDITED);
 }

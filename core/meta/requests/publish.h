@@ -21,7 +21,7 @@ static inline bool meta_edit_is_hidden(const struct dfs_w_edit *edit)
     return edit->kind == DFS_EDIT_SPILL || edit->kind == DFS_EDIT_COMPACT;
 }
 
-/* Whether the previous version, which must exist, will be hidden instead of staying in the trash. */
+/* Whether there is a previous version, and it will be hidden instead of staying in the trash. */
 bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,
                                 const struct meta_commit *commit);
 

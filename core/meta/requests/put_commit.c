@@ -516,7 +516,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         status = meta_edit_apply(meta, upload, &body->edit, wanted->previous, &composition, &words);
     wanted->composition = &composition;
     if (status == DFS_OK && fault == NULL)
-        status = meta_quota_commit(meta, upload, wanted, &words);
+        status = meta_quota_commit(meta, upload, wanted, meta_commit_hides_previous(meta, upload, wanted), &words);
     if (status != DFS_OK) {
         refuse(meta, asker, upload, status, words);
     } else if (fault != NULL) {

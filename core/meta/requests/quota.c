@@ -310,17 +310,15 @@ enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *
 }
 
 enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
-                                  const struct meta_commit *commit, const char **ret_words)
+                                  const struct meta_commit *commit, bool hides_previous, const char **ret_words)
 {
     struct change change = {.meta = meta, .peer = commit->peer};
     const struct meta_account *account = account_of(meta, commit->peer);
 
     for (uint32_t i = 0; i < commit->composition->own; i++)
         change.charged.bytes += meta_upload_plain_bytes(upload, upload->placed[i].length_bytes);
-    if (account->limits.files != META_UNLIMITED && !meta_edit_is_hidden(&commit->body->edit))
-        change.charged.files = commit->previous == NULL ||
-                               meta_version_account(meta->ns, commit->previous) != account ||
-                               !meta_commit_hides_previous(meta, upload, commit);
+    if (!meta_edit_is_hidden(&commit->body->edit))
+        change.charged.files = !hides_previous || meta_version_account(meta->ns, commit->previous) != account;
     /* A spill does not count for directories. But if it could not be published, its writer should learn that now. */
     add_upload(&change, upload, commit->composition->size_bytes);
     return decide(&change, ret_words);

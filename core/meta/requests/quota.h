@@ -39,7 +39,9 @@ enum dfs_status meta_quota_open(struct dfs_meta *meta, const struct meta_peer *p
 enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
                                  uint32_t *count, const char **ret_words) DFS_MUST_CHECK;
 
+/* `hides_previous`: the result of meta_commit_hides_previous. */
 enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
-                                  const struct meta_commit *commit, const char **ret_words) DFS_MUST_CHECK;
+                                  const struct meta_commit *commit, bool hides_previous,
+                                  const char **ret_words) DFS_MUST_CHECK;
 
 #endif
