@@ -63,6 +63,7 @@ int cli_trash(int argc, char **argv);
 int cli_meta(int argc, char **argv);
 int cli_lost(int argc, char **argv);
 int cli_sessions(int argc, char **argv);
+int cli_config(int argc, char **argv);
 int cli_features(int argc, char **argv);
 int cli_local(int argc, char **argv);
 int cli_ca(int argc, char **argv);
@@ -102,6 +103,9 @@ struct cli_options {
     int64_t parallel;     /* overrides the profile's setting; 0: not given */
     dfs_time_ns deadline; /* mono: requests fail then, with the cause. 0: the usual timeouts */
 };
+
+/* The subcommand of `dfs meta`, whose options have been read. */
+int cli_meta_leader(const struct cli_options *cli);
 
 /* `list` ends with CLI_OPTIONS. */
 void cli_options_init(struct cli_options *cli, const char *command, const struct dfs_option *list, size_t count);

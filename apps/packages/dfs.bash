@@ -7,6 +7,12 @@ _dfs() {
         COMPREPLY=($(compgen -W "$(dfs --help 2>/dev/null | sed -n 's/^  \([a-z]*\) .*/\1/p')" -- "$word"))
     elif [[ $word == -* ]]; then
         COMPREPLY=($(compgen -W "$(dfs "$command" --help 2>/dev/null | grep -o -- '--[a-z-]*' | sort -u)" -- "$word"))
+    elif [ "$command" = meta ] && [ "$COMP_CWORD" -eq 2 ]; then
+        COMPREPLY=($(compgen -W "backup restore leader" -- "$word"))
+    elif [ "$command" = config ] && [ "$COMP_CWORD" -eq 2 ]; then
+        COMPREPLY=($(compgen -W "list get set unset" -- "$word"))
+    elif [ "$command" = config ] && [ "$COMP_CWORD" -eq 3 ]; then
+        COMPREPLY=($(compgen -W "$(timeout 2 dfs config list 2>/dev/null | grep -o '^[a-z_]*')" -- "$word"))
     elif [ "$command" = features ]; then
         COMPREPLY=($(compgen -W enable -- "$word"))
     elif [ "$command" = quota ] && [ "$COMP_CWORD" -eq 2 ]; then

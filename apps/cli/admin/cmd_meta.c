@@ -367,7 +367,7 @@ static const struct dfs_option meta_list[] = {
 
 int cli_meta(int argc, char **argv)
 {
-    static const char *const verbs[] = {"backup", "restore"};
+    static const char *const verbs[] = {"backup", "restore", "leader"};
     const char *directory = NULL;
     struct cli_options cli;
     const char *verb;
@@ -379,7 +379,9 @@ int cli_meta(int argc, char **argv)
         directory = cli.options.value;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 2, 2, "subcommand (backup or restore) or argument FILE");
+    if (cli.options.arguments_count > 0 && strcmp(cli.options.arguments[0], "leader") == 0)
+        return directory == NULL ? cli_meta_leader(&cli) : cli_bad_usage(&cli, "--dir applies only to restore");
+    rc = cli_check_arguments(&cli, 2, 2, "subcommand (backup, restore or leader) or argument FILE");
     if (rc >= 0)
         return rc;
     verb = cli.options.arguments[0];

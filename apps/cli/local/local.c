@@ -272,6 +272,7 @@ static enum dfs_status make_daemon(const struct local_cluster *cluster, const st
     if (daemon->role == DFS_ROLE_META && local_count(cluster, LOCAL_ETCD) > 0) {
         char *urls = local_etcd_urls(cluster, false);
 
+        (void)json_object_set_new(config, "name", json_string(daemon->name));
         (void)json_object_set_new(config, "journal", json_string("etcd"));
         (void)json_object_set_new(config, "journal_servers", json_string(urls));
         dfs_free(urls);

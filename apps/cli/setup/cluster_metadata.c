@@ -76,6 +76,7 @@ static enum dfs_status make_all(struct order *order, struct dfs_why *ret_why)
     if (status != DFS_OK)
         return status;
     name_auth(order);
+    (void)json_object_del(order->files.config, "name");
     (void)json_object_set_new(order->files.config, "advertise", json_string(order->address));
     return cluster_files_write(&order->files, DFS_ROLE_META, ret_why);
 }

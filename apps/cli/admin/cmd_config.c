@@ -1,0 +1,238 @@
+/* dfs config: the settings that are stored in the cluster. */
+#include "apps/cli/admin/servers.h"
+#include "apps/cli/admin/setting_value.h"
+#include "core/conf/words.h"
+#include "core/meta/meta.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define VERBS "list|get|set|unset"
+enum verb { VERB_LIST, VERB_GET, VERB_SET, VERB_UNSET };
+
+static const char *const names[DFS_META_SETTING_COUNT] = {"data_transport",
+#define X(name, ...) #name,
+                                                          DFS_META_SETTINGS(X)
+#undef X
+};
+
+struct command {
+    enum verb verb;
+    const struct dfs_conf_key *row; /* NULL: all */
+    int64_t value;
+    json_t *settings;
+};
+
+/* Arguments. These return -1, or the exit code. ---------------------------------------------------------------------- */
+
+static int refuse_name(const struct cli_options *cli, const char *name)
+{
+    static const char *const files[] = {"auth.json", "meta.json", "the data servers' files", "client profiles"};
+    const unsigned roles = strcmp(name, "require_sealed") == 0 ? DFS_FOR_CLIENT : dfs_config_key_roles(name);
+    struct dfs_conf_text where = {0};
+
+    if (roles == 0)
+        return cli_bad_usage(cli, "unknown setting \"%s\"%s", dfs_quote_text(name).text,
+                             dfs_words_suggest_see(name, names, DFS_META_SETTING_COUNT, "dfs config list").text);
+    for (unsigned bit = 0; bit < sizeof files / sizeof files[0]; bit++)
+        if ((roles >> bit & 1) != 0)
+            dfs_conf_text_add(&where, "%s%s", where.count == 0 ? "" : roles >> bit == 1 ? " and " : ", ", files[bit]);
+    const int rc = cli_bad_usage(cli, "%s is not stored in the cluster; it is set only in %s", name, where.bytes);
+
+    dfs_conf_text_close(&where);
+    return rc;
+}
+
+static int take_name(const struct cli_options *cli, const char *typed, size_t count, struct command *command)
+{
+    char name[DFS_QUOTED_BYTES] = "";
+
+    for (size_t i = 0; i < count && i < sizeof name - 1; i++)
+        name[i] = (char)(typed[i] == '-' ? '_' : tolower((unsigned char)typed[i]));
+    for (size_t i = 0; i < DFS_META_SETTING_COUNT; i++)
+        if (strcmp(name, names[i]) == 0)
+            command->row = dfs_keytable_find(&dfs_settings_table, name);
+    return command->row != NULL ? -1 : refuse_name(cli, name);
+}
+
+/* NAME VALUE or NAME=VALUE. The value may be several words. */
+static int take_assignment(const struct cli_options *cli, struct command *command)
+{
+    struct dfs_conf_text text = {0};
+    struct dfs_why why;
+
+    if (cli->options.arguments_count < 2)
+        return cli_bad_usage(cli, "missing arguments NAME and VALUE");
+    dfs_conf_text_add(&text, "%s ", cli->options.arguments[1]);
+    for (int i = 2; i < cli->options.arguments_count; i++)
+        dfs_conf_text_add(&text, "%s ", cli->options.arguments[i]);
+    const size_t count = strcspn(text.bytes, " =");
+    const char *value = text.bytes + count + strspn(text.bytes + count, " =");
+    int rc = take_name(cli, text.bytes, count, command);
+
+    if (command->row != NULL && value[0] == '\0')
+        rc = cli_bad_usage(cli, "missing argument VALUE; to remove the setting, run: dfs config unset %s",
+                           command->row->name);
+    else if (command->row != NULL && cli_setting_parse(command->row, value, &command->value, &why) != DFS_OK)
+        rc = cli_bad_usage(cli, "%s: %s", command->row->name, why.text);
+    dfs_conf_text_close(&text);
+    return rc;
+}
+
+static int take_arguments(const struct cli_options *cli, struct command *command)
+{
+    const char *word = cli->options.arguments_count > 0 ? cli->options.arguments[0] : "list";
+    const int verb = strcmp(word, "ls") == 0 ? VERB_LIST : dfs_words_find(VERBS, word);
+
+    if (verb < 0)
+        return cli_bad_usage(cli, "unknown command \"%s\"%s", dfs_quote_text(word).text,
+                             dfs_words_suggest_bars(word, VERBS).text);
+    command->verb = (enum verb)verb;
+    if (verb == VERB_LIST)
+        return cli_check_arguments(cli, 0, 1, "list");
+    if (verb == VERB_SET)
+        return take_assignment(cli, command);
+    const int rc = cli_check_arguments(cli, 2, 2, "argument NAME");
+
+    return rc >= 0 ? rc : take_name(cli, cli->options.arguments[1], strlen(cli->options.arguments[1]), command);
+}
+
+/* Requests ----------------------------------------------------------------------------------------------------------- */
+
+static json_t *value_json(const struct dfs_conf_key *row, uint64_t value)
+{
+    if (row->type == DFS_KEY_CHOICE && value >= dfs_words_count(row->words))
+        return json_string("unknown to this version");
+    return json_string(dfs_key_value_text(row, (int64_t)value).text);
+}
+
+/* A file that repeats the default cannot be told from one without the key. */
+static json_t *setting_json(const struct dfs_conf_key *row, const struct dfs_w_setting *setting, uint64_t usual)
+{
+    const bool is_in_file = setting->file_value != usual;
+
+    return json_pack(
+        "{s:s, s:o, s:s, s:o, s:o, s:b, s:s}", "name", row->name, "value", value_json(row, setting->value), "source",
+        setting->is_set != 0 ? "cluster"
+        : is_in_file         ? "file"
+                             : "default",
+        "default", value_json(row, usual), "file", is_in_file ? value_json(row, setting->file_value) : json_null(),
+        "conflict", is_in_file && setting->file_value != setting->value, "description", row->help);
+}
+
+static void take_settings(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_settings_done *done = result->message;
+    const struct command *command = ctx;
+    struct dfs_settings defaults;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_SETTINGS_DONE)
+        return;
+    dfs_settings_init(&defaults);
+    for (uint32_t i = 0; i < done->settings_count; i++) {
+        const struct dfs_w_setting *setting = &done->settings[i];
+        const struct dfs_conf_key *row =
+            dfs_keytable_find(&dfs_settings_table, dfs_quote(setting->name.at, setting->name.count).text);
+
+        if (row != NULL && dfs_key_is_number(row) && (command->row == NULL || command->row == row))
+            (void)json_array_append_new(command->settings,
+                                        setting_json(row, setting, (uint64_t)dfs_key_get(row, &defaults)));
+    }
+}
+
+static int request(const struct cli_options *cli, struct command *command)
+{
+    struct cli_session session;
+    int rc = cli_session_open(&session, cli, true, "CONFIG");
+
+    if (rc != 0)
+        return rc;
+    if (command->row != NULL && command->verb != VERB_GET) {
+        const struct dfs_m_set_setting change = {.name = dfs_text_of(command->row->name),
+                                                 .is_set = command->verb == VERB_SET,
+                                                 .value = (uint64_t)command->value};
+
+        rc = cli_session_do(&session, "CONFIG", DFS_CLIENT_SET_SETTING, &change, NULL, NULL);
+    }
+    if (rc == 0)
+        rc = cli_session_do(&session, "CONFIG", DFS_CLIENT_SETTINGS, NULL, take_settings, command);
+    if (rc == 0 && json_array_size(command->settings) == 0)
+        rc = cli_fail("CONFIG", DFS_NOT_FOUND, "the metadata server does not have this setting; upgrade it");
+    cli_session_close(&session);
+    return rc;
+}
+
+/* Output ------------------------------------------------------------------------------------------------------------- */
+
+static void print_source(json_t *setting)
+{
+    (void)printf("%s", cli_text_of(setting, "source"));
+    if (json_is_true(json_object_get(setting, "conflict")))
+        (void)printf(", overriding %s in the leader's file", cli_text_of(setting, "file"));
+}
+
+static void print_list(json_t *settings)
+{
+    (void)printf("%-20s  %-10s  %s\n", "NAME", "VALUE", "SOURCE");
+    for (size_t i = 0; i < json_array_size(settings); i++) {
+        json_t *setting = json_array_get(settings, i);
+
+        (void)printf("%-20s  %-10s  ", cli_text_of(setting, "name"), cli_text_of(setting, "value"));
+        print_source(setting);
+        (void)printf("\n");
+    }
+}
+
+static void print_change(json_t *setting)
+{
+    const char *name = cli_text_of(setting, "name");
+    const char *value = cli_text_of(setting, "value");
+
+    (void)printf("%s is now %s (source: ", name, value);
+    print_source(setting);
+    (void)printf(")\n");
+    if (strcmp(name, "data_transport") != 0)
+        return;
+    if (strcmp(value, "sealed") == 0)
+        (void)printf(
+            "New files are encrypted, and cannot be read without data.secrets. Make sure that it is backed up.\n");
+    else
+        (void)printf("New files are stored%s unencrypted. Clients with \"require_sealed\": true cannot write.\n",
+                     strcmp(value, "plain") == 0 ? " and sent" : "");
+}
+
+static void print(const struct command *command, bool is_json)
+{
+    json_t *shown = command->verb == VERB_LIST ? command->settings : json_array_get(command->settings, 0);
+
+    if (is_json)
+        cli_print_json(json_incref(shown));
+    else if (command->verb == VERB_LIST)
+        print_list(shown);
+    else if (command->verb == VERB_GET)
+        (void)printf("%s\n", cli_text_of(shown, "value"));
+    else
+        print_change(shown);
+}
+
+int cli_config(int argc, char **argv)
+{
+    static const struct dfs_option list[] = {CLI_OPTIONS};
+    struct command command = {.row = NULL};
+    struct cli_options cli;
+
+    cli_options_init(&cli, "config", list, sizeof list / sizeof list[0]);
+    if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    int rc = take_arguments(&cli, &command);
+
+    if (rc >= 0)
+        return rc;
+    command.settings = json_array();
+    rc = request(&cli, &command);
+    if (rc == 0)
+        print(&command, cli.json);
+    json_decref(command.settings);
+    return rc;
+}

@@ -1,0 +1,15 @@
+/*
+ * setting_value.h - reads the value of a setting as people type it: "7 days", "50 MB/s", "40%", "Sealed".
+ *
+ * What is ambiguous, such as "1M" for a duration or "50mb/s", is refused.
+ */
+#ifndef DFS_APPS_CLI_SETTING_VALUE_H
+#define DFS_APPS_CLI_SETTING_VALUE_H
+
+#include "core/conf/keytable.h"
+
+/* `row` is a number or choice of dfs_settings_table. BAD_CONFIG: the value is invalid or out of range. */
+enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *typed, int64_t *ret_value,
+                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+#endif
