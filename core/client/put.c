@@ -238,6 +238,14 @@ static void resume_send(struct client_request *request)
     open_with(put, request, &put->file);
 }
 
+/* A resumed upload keeps its `ack`, but gets the replication that is in effect then. */
+static void take_replication(struct client_put *put, const struct dfs_m_put_plan *m)
+{
+    put->ack = (enum dfs_ack)m->ack;
+    put->copies_wanted = m->copies_wanted;
+    put->receipts_needed = m->ack == DFS_ACK_ALL ? m->copies_wanted : m->copies_wanted / 2u + 1;
+}
+
 /* Also the answer to a keepalive: metadata has heard of the upload. */
 static void resume_answered(struct client_request *request, const struct dfs_incoming *in)
 {
@@ -268,6 +276,7 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
     }
     put->epoch = m->epoch;
     put->lease_ns = m->lease_ns;
+    take_replication(put, m);
     put->losses_since = DFS_NEVER; /* nothing was lost: the next restart of metadata begins a new row */
     put->lacks_since = DFS_NEVER;
     dfs_client_command_progress(&put->base);
@@ -644,8 +653,7 @@ static void open_answered(struct client_request *request, const struct dfs_incom
     put->blocks = put->size_bytes == DFS_SIZE_UNKNOWN ? BLOCKS_UNKNOWN : m->blocks;
     if (put->parts != NULL)
         put->blocks = put->parts->blocks;
-    put->copies_wanted = m->copies_wanted;
-    put->receipts_needed = m->ack == DFS_ACK_ALL ? m->copies_wanted : m->copies_wanted / 2u + 1;
+    take_replication(put, m);
     put->durability = (enum dfs_durability)m->durability;
     put->lacks_since = DFS_NEVER;
     dfs_client_put_enter(put, CLIENT_PUT_WRITING, "put_plan");

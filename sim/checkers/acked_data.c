@@ -144,10 +144,12 @@ static void on_put_plan(struct sim_run *run, void *arg, const struct sim_seen *s
     if (plan == NULL)
         return;
     upload = upload_of(run, arg, &plan->file);
+    /* A higher replication cannot apply to blocks that were stored before the upload was resumed. */
+    if (!upload->planned || plan->copies_wanted < upload->copies_wanted)
+        upload->copies_wanted = plan->copies_wanted;
     upload->planned = true;
     upload->is_unsized = plan->blocks == 0;
     upload->ack = plan->ack;
-    upload->copies_wanted = plan->copies_wanted;
     upload->durability = plan->durability;
 }
 

@@ -251,7 +251,8 @@ struct sim_cluster_words {
     X(commands) \
     X(replies) \
     X(retries) \
-    X(resources)
+    X(resources) \
+    X(quotas)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256
