@@ -203,9 +203,9 @@ static enum dfs_status add_host(struct request *request, const struct control_ho
                                   "the control host %s has this address or identity; first run: dfs control remove %s",
                                   other->name, other->name);
         if (dfs_address_is_loopback(&other->etcd) != dfs_address_is_loopback(&host->etcd))
-            return REQUEST_REFUSE(
-                request, DFS_REFUSED,
-                "other hosts cannot reach a loopback address; use IP addresses (/etc/hosts may map a host's name to 127.0.1.1)");
+            return REQUEST_REFUSE(request, DFS_REFUSED,
+                                  "other hosts cannot reach a loopback address; use IP addresses "
+                                  "(/etc/hosts may map a host's name to 127.0.1.1)");
     }
     hosts->at[at >= 0 ? at : hosts->count++] = *host;
     return DFS_OK;

@@ -109,7 +109,7 @@ static enum dfs_status adopt(struct agent *agent, const struct control_hosts *ho
     return control_write_json(agent->directory, CONTROL_HOSTS_FILE, control_hosts_to_json(hosts), &agent->why);
 }
 
-/* Older metadata was restored, but the hosts are still there. Each call advances the revision, until it has caught up. */
+/* Older metadata was restored, but the hosts are still there. Repeated until the revision has caught up. */
 static enum dfs_status reinstate(struct agent *agent, const struct control_hosts *older)
 {
     struct control_hosts known = agent->hosts;
@@ -156,7 +156,7 @@ static enum dfs_status ask_peer(struct agent *agent, const struct control_host *
     return status;
 }
 
-/* The other agents have new data secrets. They also inform hosts that cannot ask the leader: witnesses, and removed ones. */
+/* The other agents have new data secrets. They also inform witnesses and removed hosts, as the leader does not. */
 static enum dfs_status ask_peers(struct agent *agent)
 {
     const struct control_hosts known = agent->hosts;

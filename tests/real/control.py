@@ -168,8 +168,8 @@ def test_refusals() -> None:
             h2.good("control", "join", h1.address, "--token-file", site.top / "token", *h2.layout)
         expect([host["state"] for host in h1.hosts().values()] == ["up", "not started"], f"{h1.hosts()}")
         expect(f"{name} created" in h1.log("control") and f"{name} used" in h1.log("control"), "tokens are audited")
-        expect(not any(secret.encode() in text for text in [h1.log("control").encode(), *harness.tree(h1.etc).values()]),
-               "the token's secret is neither stored nor logged")
+        written = [h1.log("control").encode(), *harness.tree(h1.etc).values()]
+        expect(not any(secret.encode() in text for text in written), "the token's secret is neither stored nor logged")
 
         h2.start()
         wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "h2 starts")

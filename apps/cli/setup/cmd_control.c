@@ -78,9 +78,9 @@ static enum dfs_status open_local(struct command *command)
         return refuse(command, DFS_REFUSED,
                       "this host was removed from the cluster; run this command on a control host");
     if (control_has_external_etcd(command->directory))
-        return refuse(
-            command, DFS_REFUSED,
-            "the journal is in an external etcd; add servers with dfs cluster metadata, or first move the journal back with dfs-meta --move-journal local");
+        return refuse(command, DFS_REFUSED,
+                      "the journal is in an external etcd; add servers with dfs cluster metadata, "
+                      "or first move the journal back with dfs-meta --move-journal local");
     const enum dfs_status status = control_local_read(command->directory, &command->local, &command->why);
 
     return status == DFS_OK ? dfs_become_owner(command->local.key.text, command->local.key.text, &command->why)

@@ -49,7 +49,8 @@ const char *control_removal_obstacle(const struct control_hosts *hosts, const st
     if (!hosts->is_shared && control_find_node(hosts, &hosts->leader) == host)
         return "it has the only copy of the metadata; add control hosts until there are three";
     if (is_committed(hosts) && (!members->is_known || 2 * rest.healthy <= rest.voters))
-        return "etcd would have no majority without it; first start or remove the hosts that dfs control list shows as down";
+        return "etcd would have no majority without it; "
+               "first start or remove the hosts that dfs control list shows as down";
     return NULL;
 }
 
