@@ -242,6 +242,12 @@ def test_crashes_and_removal_of_the_leader() -> None:
             wait_until(lambda: line in h1.log(role), 20, line)
             h1.kill()
             h1.start()
+        delay = 0.02
+        while (h1.etc / "meta.json.move").exists() and delay < 10:
+            time.sleep(delay)
+            h1.kill("meta")
+            h1.start("meta")
+            delay *= 1.2
         h2.wait_for_voters(3)
         site.client("mkdir", "after")
         expect("data secret 1" in h2.good("control", "remove", "h1")["secrets"], "the removal names the secrets")
