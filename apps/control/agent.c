@@ -32,6 +32,7 @@ struct agent {
     struct control_local local;
     struct listener *listener;
     struct etcd_process etcd;
+    struct coordinator coordinator;
     struct control_hosts hosts;
     int own; /* this host in `hosts`, or -1 */
     bool is_removed;
@@ -250,7 +251,9 @@ static unsigned reconcile(struct agent *agent)
     if (!local->is_witness)
         (void)report(agent, META, servers_tend_meta(local, hosts, &agent->why));
     if (is_current && dfs_id_equal(&hosts->leader, &local->node))
-        (void)report(agent, PLAN, coordinator_step(local, hosts, &has_acted, &agent->why));
+        (void)report(agent, PLAN, coordinator_step(&agent->coordinator, local, hosts, &has_acted, &agent->why));
+    else if (is_current)
+        agent->coordinator = (struct coordinator){0};
     return has_acted ? NEXT_STEP_MS : dfs_real_mono() < agent->busy_until ? BUSY_MS : QUIET_MS;
 }
 

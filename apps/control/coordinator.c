@@ -4,6 +4,9 @@
 #include "apps/control/etcd_admin.h"
 #include "apps/control/servers.h"
 
+/* For the buffers of etcd's connections to fill up, and for their writes to time out. */
+#define SETTLE_NS (30 * DFS_SECONDS)
+
 static const struct {
     const char *text;
     bool names_host;
@@ -74,13 +77,27 @@ static enum dfs_status carry_out(const struct control_local *local, const struct
     return control_store_hosts(local, &next, ret_why);
 }
 
-enum dfs_status coordinator_step(const struct control_local *local, const struct control_hosts *hosts,
-                                 bool *ret_has_acted, struct dfs_why *ret_why)
+static void note_failures(struct coordinator *coordinator, struct control_members *members)
+{
+    for (int i = 0; i < DFS_METADATA_MAX; i++) {
+        const uint64_t down = members->at[i].is_healthy ? 0 : members->at[i].id;
+
+        if (coordinator->down[i].member != down)
+            coordinator->down[i].since = dfs_real_mono();
+        coordinator->down[i].member = down;
+        members->at[i].has_just_failed = down != 0 && dfs_real_mono() - coordinator->down[i].since < SETTLE_NS;
+    }
+}
+
+enum dfs_status coordinator_step(struct coordinator *coordinator, const struct control_local *local,
+                                 const struct control_hosts *hosts, bool *ret_has_acted, struct dfs_why *ret_why)
 {
     struct dfs_why why = {.text = "still in progress"};
     struct control_members members;
 
     etcd_admin_observe(local, hosts, &members, &why);
+    if (members.is_known)
+        note_failures(coordinator, &members);
     const struct control_step step = control_plan(hosts, &members);
 
     if (step.action == CONTROL_REST)

@@ -4,8 +4,17 @@
 
 #include "apps/common/control/local.h"
 
+/* Since when each host's member is down. All zeros is the initial state. */
+struct coordinator {
+    struct {
+        uint64_t member; /* 0: it is not down */
+        dfs_time_ns since;
+    } down[DFS_METADATA_MAX];
+};
+
 /* Takes at most one step. *ret_has_acted: the next one may follow at once. */
-enum dfs_status coordinator_step(const struct control_local *local, const struct control_hosts *hosts,
-                                 bool *ret_has_acted, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status coordinator_step(struct coordinator *coordinator, const struct control_local *local,
+                                 const struct control_hosts *hosts, bool *ret_has_acted,
+                                 struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

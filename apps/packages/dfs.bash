@@ -13,6 +13,8 @@ _dfs() {
         COMPREPLY=($(compgen -W "list get set unset" -- "$word"))
     elif [ "$command" = config ] && [ "$COMP_CWORD" -eq 3 ]; then
         COMPREPLY=($(compgen -W "$(timeout 2 dfs config list 2>/dev/null | grep -o '^[a-z_]*')" -- "$word"))
+    elif [ "$command" = control ] && [ "$COMP_CWORD" -eq 2 ]; then
+        COMPREPLY=($(compgen -W "token join list remove" -- "$word"))
     elif [ "$command" = features ]; then
         COMPREPLY=($(compgen -W enable -- "$word"))
     elif [ "$command" = quota ] && [ "$COMP_CWORD" -eq 2 ]; then

@@ -111,7 +111,8 @@ def test_no_original_host_is_left() -> None:
             site[old].plug(True)
             wait_until(lambda: len(site[old].pids()) == 1, 20, f"only the idle agent is left on {old}")
             site[old].kill()
-            longest_stall(loads, f"replace {old}")
+            if longest_stall(loads, f"replace {old}") > FAULTS["cut"][2]:
+                too_long.append(f"replace {old}")
 
         for load in loads:
             load.done.set()

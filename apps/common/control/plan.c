@@ -74,6 +74,9 @@ static struct control_step plan_removal(const struct control_hosts *hosts, const
         return step(CONTROL_WAIT, host);
     if (control_find_node(hosts, &hosts->leader) == host)
         return step(CONTROL_HAND_OVER, host);
+    /* etcd stalls if it removes a member while a write to that member is still blocked. */
+    if (is_committed(hosts) && members->at[host].has_just_failed)
+        return step(CONTROL_WAIT, host);
     if (is_committed(hosts) && members->at[host].id != 0)
         return as_follower(hosts, members, CONTROL_REMOVE_MEMBER, host);
     return step(CONTROL_DROP_HOST, host);

@@ -14,6 +14,7 @@ struct control_member {
     bool is_learner;
     bool is_healthy; /* it responds, and has a leader */
     bool is_leader;
+    bool has_just_failed;
     uint64_t size_bytes;
     uint64_t used_bytes;
 };

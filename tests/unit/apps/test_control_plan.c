@@ -21,7 +21,8 @@ struct scene {
  * A word for each host. The first host runs the metadata leader and the primary auth server.
  *
  *     in the list:  - started   j joining   l learner   v voter   x leaving
- *     in etcd:      L learner   V voter   * leader   ! down   f fragmented   s small and fragmented   ? a stray learner
+ *     in etcd:      L learner   V voter   * leader   ! down   f fragmented   s small and fragmented
+ *                   n down only just now   ? a stray learner exists
  */
 static void describe(struct scene *scene, const char *word)
 {
@@ -39,6 +40,7 @@ static void describe(struct scene *scene, const char *word)
     member->is_learner = strchr(word, 'L') != NULL;
     member->is_leader = strchr(word, '*') != NULL;
     member->is_healthy = member->id != 0 && strchr(word, '!') == NULL;
+    member->has_just_failed = strchr(word, 'n') != NULL;
     member->used_bytes = strchr(word, 's') ? 1 : UINT64_C(100) << 20;
     member->size_bytes = strchr(word, 's') ? UINT64_C(64) << 20 : 2 * member->used_bytes - (strchr(word, 'f') == NULL);
     scene->members.is_known |= member->is_leader;
@@ -93,6 +95,7 @@ static void plans_the_next_step(void **state)
         {MOVED, "vV* vVx! vV -", CONTROL_REMOVE_MEMBER, 1},
         {MOVED, "vV* vV Lx!", CONTROL_REMOVE_MEMBER, 2},
         {MOVED, "vV* vVx vV!", CONTROL_WAIT, 1},
+        {MOVED, "vV* vVx!n vV", CONTROL_WAIT, 1},
         {MOVED, "v vx v", CONTROL_WAIT, 1},
         {MOVED, "vV* vx vV", CONTROL_DROP_HOST, 1},
         /* Defragmentation */
