@@ -56,9 +56,9 @@ void dfs_finder_extend(struct dfs_finder *finder, const struct dfs_addrs *learne
 
 uint32_t dfs_finder_count(const struct dfs_finder *finder)
 {
-    uint32_t count = 0;
+    uint32_t count = 1;
 
-    for (uint32_t number = 0; number < end_of(finder); number++)
+    for (uint32_t number = 1; number < end_of(finder); number++)
         count += !is_duplicate(finder, number);
     return count;
 }

@@ -1,6 +1,7 @@
 /* The operator who changes settings, control hosts and the leader, one command at a time. */
 #include "sim/nemesis/nemesis_internal.h"
 
+#include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scale.h"
 #include "sim/world/settings.h"
@@ -110,6 +111,7 @@ static void send_hosts(struct sim_control *control, const struct order *order)
                                 .meta = *sim_host_addr(node->host),
                                 .auth = *sim_host_addr((is_first ? cluster->auth_primary : secondary)->host)};
     }
+    DFS_ASSERT(set.hosts_count > 0);
     if (!has_leader) {
         send_hand_over(control, control->hosts[order->refusals % set.hosts_count].meta_node);
         return;
