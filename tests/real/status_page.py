@@ -123,6 +123,7 @@ def test_in_a_browser() -> None:
             cluster.set("d2", key, value)
         cluster.up_without_waiting("d2")
         cluster.wait_state("<script>", "ACTIVE", 10)
+        expect(b"dfs control token" in cluster.dfs("status", "--timeout", "2m")[1], "two hosts, but no failover")
         fill_quota(cluster)
         address = f"http://{cluster.setting('meta', 'http')}/"
         page = chromium.visit(address)
@@ -184,6 +185,8 @@ def test_standby() -> None:
         expect(f"named-{standby} {cluster.setting(standby, 'listen')} leader" in text and "etcd3" in text, text)
         cluster.good("node", "forget", f"named-{leader}")
         wait_until(lambda: len(cluster.status()["metadata"]) == 1, 10, "the old leader is forgotten")
+        cluster.kill("etcd3")
+        wait_for_text(page, "health", "but not etcd3;")
 
 
 if __name__ == "__main__":

@@ -380,6 +380,14 @@ static void print_control_hosts(json_t *hosts)
     }
 }
 
+/* Before its first control token, a cluster lists no control hosts. Older servers list no auth servers either. */
+static bool lacks_failover(json_t *health)
+{
+    return json_array_size(json_object_get(health, "auth")) == 1 &&
+           json_array_size(json_object_get(health, "control_hosts")) == 0 &&
+           json_object_get(health, "metadata") == NULL && number_of(json_object_get(health, "domains"), "hosts") > 1;
+}
+
 static bool is_said(json_t *checks, const char *words)
 {
     json_t *check;
@@ -426,6 +434,8 @@ static void print_health(json_t *health)
     if (json_object_get(health, "domains") != NULL)
         print_domains(json_object_get(health, "domains"), condition);
     print_control_hosts(hosts);
+    if (lacks_failover(health))
+        (void)printf("control  1 host, so there is no failover; add two with dfs control token\n");
     if (json_object_get(health, "metadata") != NULL)
         print_metadata(json_object_get(health, "metadata"), json_object_get(health, "journal"));
     print_services(health, "etcd");

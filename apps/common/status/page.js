@@ -4,7 +4,8 @@
 
 const REFRESH_MS = 3000;
 const TIMEOUT_MS = 8000;
-const TEXTS_SHOWN = 5;
+const TEXTS_SHOWN = 6;
+const COMMAND = /(dfs (?:(?:node|control|cluster|meta|quota|config|ca) [a-z]+|fsck|explain|rebalance|rm)(?: [A-Z]+)?)/;
 const STATE_TONES = {ACTIVE: "good", SUSPECT: "warning", EVICTED: "critical"};
 
 // Formatting
@@ -58,6 +59,8 @@ const figure = (value, remark) => el("p.figure", value, " ", el("small", remark)
 const key = (tone, text) => el(`span.key.${tone}`, text);
 const row = (name, state, ...details) => el(".row", pair(name, state), details);
 const muted = text => el("p.muted", text);
+const withCommands = text => text.split(COMMAND).map((part, i) => i % 2 ? el("code", part) : part);
+const byName = list => [...list].sort((a, b) => compare(a.name, b.name));
 const otherBytes = disk => Math.max(0, disk.capacity_bytes - disk.own_bytes - disk.free_bytes);
 
 function bar(total, ...parts) {
@@ -95,14 +98,14 @@ function summary({role, status}) {
 function health(data) {
   const [tone, title] = verdict(data);
   const {checks = [], notes = []} = data.status;
-  const criticalFirst = [...checks].sort((a, b) => compare(a.severity, b.severity) || compare(a.text, b.text));
+  const criticalFirst = [...checks].sort((a, b) => compare(a.severity, b.severity));
   return el(`.card.verdict.${tone}`, el("h1", title), el("p", summary(data)),
     groups(criticalFirst, "name").map(([name, found]) => el(".check", badge(found[0].severity, name), el("",
-      found.slice(0, TEXTS_SHOWN).map(check => el("p", check.text)),
+      found.map(check => check.text).sort(compare).slice(0, TEXTS_SHOWN).map(text => el("p", text)),
       found.length > TEXTS_SHOWN && el("p", `and ${found.length - TEXTS_SHOWN} more`),
-      el("p.remedy", el("b", "Remedy: "), found[0].remedy)))),
+      el("p.remedy", el("b", "Remedy: "), withCommands(found[0].remedy))))),
     notes.filter(note => !checks.some(check => check.text.includes(note)))
-      .map(note => el(".check", badge("neutral", "Note"), el("p", note))));
+      .map(note => el(".check", badge("neutral", "Note"), el("p", withCommands(note)))));
 }
 
 function figures({status, metrics, now_ms}) {
@@ -117,14 +120,14 @@ function figures({status, metrics, now_ms}) {
       pair("Trash", `${size(metrics.dfs_meta_trash_bytes)}, ${plural(metrics.dfs_meta_files_in_trash, "version")}`),
       pair("Uploads in progress", count(metrics.dfs_meta_uploads_open)),
       pair("Last backup", status.last_backup_ms ? `${duration((now_ms - status.last_backup_ms) / 1000)} ago` : "none")),
-    card("Redundancy", figure(plural(status.losses_survivable, "failure"),
-      status.nodes.MAINTENANCE > 0 ? "tolerated if stopped servers return" : "tolerated"),
+    card("Redundancy", figure(status.losses_survivable > 0 ? `Survives ${plural(status.losses_survivable, "failure")}` :
+      "No margin", status.nodes.MAINTENANCE > 0 && "if stopped servers return"),
       domains && pair("Hosts that may fail", `${domains.host_losses_survivable} of ${domains.hosts}`),
       domains?.zones > 1 && pair("Zones that may fail", `${domains.zone_losses_survivable} of ${domains.zones}`),
       pair("Blocks with one replica", count(status.one_copy))),
     card("Repair", status.under > 0 ? figure(plural(status.under, "block"), "to repair") : figure("Idle"),
       status.under > 0 && pair("Time left", left(metrics.dfs_meta_repair_left_seconds)),
-      pair("Transfers", `${count(repair.running)}, at ${size(repair.bytes_per_s)}/s`),
+      pair("Recent rate", `${size(repair.bytes_per_s)}/s`),
       pair("Rebalance", rebalance.runs ?
         `${size(rebalance.left_bytes)} left, ${left(metrics.dfs_meta_rebalance_left_seconds)}` : "not running")));
 }
@@ -140,7 +143,7 @@ function chart(title, history, format, labels) {
     `${i > 0 && points[i - 1] !== null ? "L" : "M"}${x(i)} ${100 - 100 * value / (peak || 1)}h0`).join("");
   const plot = svg("svg", {viewBox: "0 -5 100 110", preserveAspectRatio: "none", role: "img", "aria-label": title});
   const cursor = svg("path", {class: "cursor"});
-  const legend = el("");
+  const legend = el(".legend");
   const select = index => {
     const isNewest = index === ages.length - 1;
     cursor.setAttribute("d", isNewest ? "" : `M${x(index)} 0v100`);
@@ -172,25 +175,26 @@ function charts({history}) {
       {upload_ms: "Uploads", read_ms: "Reads", change_ms: "Other changes"}));
 }
 
-function dataServer(server, checks) {
+function dataServer(server, checks, now_ms) {
   const check = server.state === "ACTIVE" && checks.find(each => each.node === server.node);
   const state = check ? check.name.replace("SERVER_", "").replaceAll("_", " ") : server.state;
   const hasDisk = server.state !== "EVICTED" && server.capacity_bytes > 0;
   return row([el("b", server.name || server.node.slice(0, 8)), " ", el("small", server.address)],
     badge(check ? check.severity : STATE_TONES[state] ?? "neutral", state.toLowerCase()),
+    server.gone_ms > 0 && muted(`Down for ${duration((now_ms - server.gone_ms) / 1000)}`),
     hasDisk && [diskBar(server, check ? check.severity : "s0"),
       pair(muted(`${size(server.own_bytes)}, ${plural(server.blocks, "block")}`),
         muted(`${size(server.free_bytes)} free`))]);
 }
 
-function servers({servers: all, status}) {
+function servers({servers: all, status, now_ms}) {
   const sorted = [...all].sort((a, b) => compare(a.zone, b.zone) || compare(a.host, b.host) || compare(a.name, b.name));
   const states = Object.entries(status.nodes).filter(([, number]) => number > 0);
   return [heading("Data servers", states.map(([state, number]) => `${number} ${state.toLowerCase()}`).join(", ")),
     all.length === 0 && el(".card", muted("None yet. Add one with dfs node join.")),
     el(".grid", groups(sorted, "zone").map(([zone, inZone]) => card(zone ? `Zone ${zone}` : "No zone",
       el(".hosts", groups(inZone, "host").map(([host, onHost]) =>
-        el(".host", muted(`Host ${host}`), onHost.map(server => dataServer(server, status.checks))))))))];
+        el(".host", muted(`Host ${host}`), onHost.map(server => dataServer(server, status.checks, now_ms))))))))];
 }
 
 function metadataServer(server) {
@@ -211,16 +215,17 @@ function control({name, role, status}) {
   const label = host => host.name + (host.witness ? " (witness)" : "") + (host.joining ? " (joining)" : "");
   if (!metadata && role !== "leader") return null;
   return [heading("Control servers", hosts.map(label).join(", ")), el(".grid",
-    card("Metadata", metadata?.map(metadataServer) ??
-      row(el("b", name || "This server"), badge("good", "leader"), muted("There is no standby."))),
-    journal && card("etcd", etcd.map(service), el(".row",
+    card("Metadata", metadata ? byName(metadata).map(metadataServer) :
+      row(el("b", name || "This server"), badge("good", "leader"),
+        muted(withCommands("No standby. Add control hosts with dfs control token.")))),
+    journal && card("etcd", byName(etcd).map(service), el(".row",
       journal.members > 0 && pair("Members responding", `${journal.members_present} of ${journal.members}`),
       pair("Journal", `${size(journal.bytes)} of ${size(journal.room_bytes)}`))),
     auth.length > 0 && card("Auth", auth.map(service)))];
 }
 
 function listing(rows, total, command, empty) {
-  return el(".card", rows, total === 0 && muted(empty),
+  return el(".card", rows, total === 0 && muted(withCommands(empty)),
     total > rows.length && el(".row", muted(`${count(total - rows.length)} more; see ${command}`)));
 }
 
@@ -236,7 +241,8 @@ function quotas({quotas: shown, quotas_total: total, access}) {
 
 function clients({sessions, sessions_total: total, metrics}) {
   return [heading("Clients", `${plural(total, "session")}, ${plural(metrics.dfs_meta_clients, "connection")}`),
-    listing(sessions.map(session => row([el("b", session.host), " ", el("small", session.account || "(account hidden)")],
+    listing(sessions.map(session => row(
+      [el("b", session.host), " ", el("small", session.account || "(account hidden)")],
       badge("neutral", session.kind),
       muted(`${plural(session.open_files, "open file")}, ${count(session.locked_files)} locked; ` +
         `session ${session.id}, seen ${duration(session.silent_ms / 1000)} ago`))

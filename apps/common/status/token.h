@@ -1,7 +1,7 @@
 /*
  * token.h - page tokens, with which a browser proves that an administrator sent it.
  *
- * An access token is valid only with the key of its certificate, which plain HTTP cannot prove. A page token is therefore
+ * An access token is valid only with the key of its certificate, which plain HTTP cannot prove. A page token is
  * ACCESS_TOKEN~CERTIFICATE~SIGNATURE, signed with that key for this one purpose. It cannot be made from a stolen access
  * token, and a stolen page token grants nothing but the page.
  */

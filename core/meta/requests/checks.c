@@ -52,27 +52,27 @@ static const struct {
 #undef X
 };
 
-#define REMOVE_HOST "if that host is permanently lost, run dfs control remove NAME"
+#define OR_REMOVE(remedy) (remedy "; if that host is permanently lost, run dfs control remove NAME")
 #define BACK_UP "back up the cluster nightly with dfs cluster backup"
 #define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
 
 /* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
 static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_OTHER_JOURNAL] = "put the newest metadata directory back, or restore a backup with dfs cluster restore",
-    [META_CHECK_STANDBY_GONE] = "restart dfs-meta there and check its log; " REMOVE_HOST,
+    [META_CHECK_STANDBY_GONE] = OR_REMOVE("restart dfs-meta there and check its log"),
     [META_CHECK_DUPLICATE_SERVER] =
         "stop one of the two processes; add hosts with dfs control join, not by copying one",
     [META_CHECK_JOURNAL_AWAY] =
         "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs cluster restore on a new host",
     [META_CHECK_JOURNAL_MEMBERS] =
-        "start dfs-control on that host, because dfs stops if etcd loses its majority; " REMOVE_HOST,
+        OR_REMOVE("start dfs-control on that host, because dfs stops if etcd loses its majority"),
     [META_CHECK_JOURNAL_FULL] =
-        "start the metadata server that is down, so that old journal entries can be deleted; " REMOVE_HOST,
+        OR_REMOVE("start the metadata server that is down, so that old journal entries can be deleted"),
     [META_CHECK_ETCD_NEARLY_FULL] = MANAGED_ETCD,
     [META_CHECK_ETCD_NOT_COMPACTED] = MANAGED_ETCD,
     [META_CHECK_ETCD_CERTIFICATE] = "dfs-control renews this certificate; check journalctl -u dfs-control on that host",
-    [META_CHECK_FIRST_AUTH_AWAY] = "start dfs-auth there; " REMOVE_HOST,
-    [META_CHECK_SECOND_AUTH_AWAY] = "start dfs-auth there; if it is running, check its log; " REMOVE_HOST,
+    [META_CHECK_FIRST_AUTH_AWAY] = OR_REMOVE("start dfs-auth there"),
+    [META_CHECK_SECOND_AUTH_AWAY] = OR_REMOVE("start dfs-auth there; if it is running, check its log"),
     [META_CHECK_NO_BACKUP] = BACK_UP,
     [META_CHECK_OLD_BACKUP] = BACK_UP,
 };
@@ -372,6 +372,20 @@ static void check_standby(const struct saying *saying, const struct meta_server 
     check_etcd_certificate(saying, server, server->told.certificate_s);
 }
 
+static void report_absent_members(const struct saying *saying)
+{
+    const struct meta_servers *servers = saying->meta->servers;
+    char names[DFS_WORDS_BYTES_MAX / 3] = "";
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < servers->engine_count && count < sizeof names; i++)
+        if (servers->engine[i].failure[0] != '\0')
+            count += (size_t)snprintf(names + count, sizeof names - count, "%s%.64s",
+                                      count == 0 ? ", but not " : " or ", servers->engine[i].name);
+    say(saying, META_CHECK_JOURNAL_MEMBERS, NULL, "%u of %u etcd members are responding%s; %s",
+        servers->members_present, servers->members, names, servers->absent_words);
+}
+
 static void check_etcd(const struct saying *saying)
 {
     const struct dfs_meta *meta = saying->meta;
@@ -384,8 +398,7 @@ static void check_etcd(const struct saying *saying)
         say(saying, META_CHECK_JOURNAL_AWAY, NULL,
             "the shared journal is unavailable: changes are blocked, and this status may be out of date");
     else if (servers->members_present < servers->members)
-        say(saying, META_CHECK_JOURNAL_MEMBERS, NULL, "%u of %u etcd members are responding; %s",
-            servers->members_present, servers->members, servers->absent_words);
+        report_absent_members(saying);
     if (servers->is_engine_full || meta->journal->shared.is_full)
         say(saying, META_CHECK_ETCD_FULL, NULL, META_WORDS_ETCD_FULL ": changes are blocked, and reads may stall");
     else if (servers->quota_bytes != 0 &&
