@@ -207,7 +207,7 @@ foreach(package SERVER CLIENT SIM MOUNT)
   string(TOLOWER dfs-${package} CPACK_DEBIAN_DFS-${package}_PACKAGE_NAME)
 endforeach()
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), passwd, procps, libcurl4 | libcurl4t64")
+set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), age, passwd, procps, libcurl4 | libcurl4t64")
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SUGGESTS etcd-server)
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/apps/packages/postinst)
 set(CPACK_COMPONENT_DFS-SERVER_DESCRIPTION

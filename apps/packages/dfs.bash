@@ -15,6 +15,8 @@ _dfs() {
         COMPREPLY=($(compgen -W "$(timeout 2 dfs config list 2>/dev/null | grep -o '^[a-z_]*')" -- "$word"))
     elif [ "$command" = control ] && [ "$COMP_CWORD" -eq 2 ]; then
         COMPREPLY=($(compgen -W "token join list remove" -- "$word"))
+    elif [ "$command" = cluster ] && [ "$COMP_CWORD" -eq 2 ]; then
+        COMPREPLY=($(compgen -W "init token secret metadata auth backup verify restore" -- "$word"))
     elif [ "$command" = features ]; then
         COMPREPLY=($(compgen -W enable -- "$word"))
     elif [ "$command" = quota ] && [ "$COMP_CWORD" -eq 2 ]; then

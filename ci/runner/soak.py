@@ -98,6 +98,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                   [suite.hosts("soak/hosts", "hosts_daily")]),
         "control-hosts": ("control hosts are added as in the manual, then fail and are replaced under load",
                           [suite.hosts("soak/control-hosts", "hosts_control"),
+                           suite.hosts("soak/control-backup", "hosts_backup"),
                            suite.hosts("soak/control-failover", "hosts_failover")]),
         "chaos": ("faults of real daemons, for TIME", real("chaos", f"chaos.py --seconds {seconds}")),
         "metadata-days": ("faults of two metadata servers and etcd, for TIME",

@@ -35,7 +35,7 @@ UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit
 PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "story/*")
 
 # Scripts of tests/real that have no COVERS, because they are run in another way.
-REAL_ELSEWHERE = ("hosts", "hosts_control", "hosts_daily", "hosts_failover",
+REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover",
                   "library_sanitized", "mount_soak")
 
 # A change to one of these adds the tests in fresh Debian systems, which download them.

@@ -199,10 +199,8 @@ static enum dfs_auth_store_outcome on_list(struct dfs_auth_store *store, const s
     return DFS_AUTH_STORE_BUSY;
 }
 
-/* Whether the last line describes the text before it. Cuts that line off. *ret_ours: it names no other cluster. */
-static bool cut_trailer(struct dfs_auth_store *store, bool *ret_ours)
+bool dfs_auth_trailer_cut(struct dfs_lines *lines, const char *name, const char *cluster, bool *ret_ours)
 {
-    struct dfs_lines *lines = &store->lines;
     struct dfs_member member;
     uint64_t bytes = UINT64_MAX;
     uint64_t crc = UINT64_MAX;
@@ -221,9 +219,9 @@ static bool cut_trailer(struct dfs_auth_store *store, bool *ret_ours)
     *ret_ours = true;
     while ((more = dfs_line_member(&line, &member)) == 1) {
         if (strcmp(member.key, "end") == 0 && member.kind == DFS_MEMBER_TEXT)
-            family = strcmp(member.text, store->family) == 0;
+            family = strcmp(member.text, name) == 0;
         else if (strcmp(member.key, "cluster") == 0 && member.kind == DFS_MEMBER_TEXT)
-            *ret_ours = strcmp(member.text, store->cluster) == 0;
+            *ret_ours = strcmp(member.text, cluster) == 0;
         else if (strcmp(member.key, "bytes") == 0 && member.kind == DFS_MEMBER_NUMBER)
             bytes = member.number;
         else if (strcmp(member.key, "crc32c") == 0 && member.kind == DFS_MEMBER_NUMBER)
@@ -233,14 +231,14 @@ static bool cut_trailer(struct dfs_auth_store *store, bool *ret_ours)
     return more == 0 && family && bytes == begin && crc == dfs_crc32c(0, lines->text, begin);
 }
 
-static void add_trailer(struct dfs_auth_store *store, struct dfs_lines *lines)
+void dfs_auth_trailer_add(struct dfs_lines *lines, const char *name, const char *cluster)
 {
     const uint64_t bytes = lines->count;
     const uint32_t crc = dfs_crc32c(0, lines->text, lines->count);
 
     dfs_line_begin(lines);
-    dfs_line_text(lines, "end", store->family);
-    dfs_line_text(lines, "cluster", store->cluster);
+    dfs_line_text(lines, "end", name);
+    dfs_line_text(lines, "cluster", cluster);
     dfs_line_number(lines, "bytes", bytes);
     dfs_line_number(lines, "crc32c", crc);
     dfs_line_end(lines);
@@ -267,7 +265,7 @@ static enum dfs_auth_store_outcome on_read(struct dfs_auth_store *store, const s
             read_piece(store);
             return DFS_AUTH_STORE_BUSY;
         }
-        if (cut_trailer(store, &ours))
+        if (dfs_auth_trailer_cut(&store->lines, store->family, store->cluster, &ours))
             return loaded(store, ours);
     }
     /* This version is damaged, or another process has removed it meanwhile. */
@@ -292,7 +290,7 @@ void dfs_auth_store_save(struct dfs_auth_store *store, struct dfs_lines *take_li
     dfs_lines_close(&store->lines);
     store->lines = *take_lines;
     *take_lines = (struct dfs_lines){0};
-    add_trailer(store, &store->lines);
+    dfs_auth_trailer_add(&store->lines, store->family, store->cluster);
     store->written = 0;
     store->writing = store->newest + 1;
     /* Another process may be writing the same version. The name of the temporary is random, and PUBLISH lets only one of them win. */

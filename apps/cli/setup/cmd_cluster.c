@@ -1,4 +1,5 @@
 /* dfs cluster: sets up the first host of a cluster, makes join tokens for the others, and new data secrets. */
+#include "apps/cli/backup/commands.h"
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/cluster_auth.h"
 #include "apps/cli/setup/cluster_metadata.h"
@@ -33,18 +34,24 @@ enum {
     CLUSTER_EXPIRES,
     CLUSTER_OUT,
     CLUSTER_LOST,
+    CLUSTER_PASSPHRASE_FILE,
+    CLUSTER_RECIPIENT,
+    CLUSTER_KEEP,
+    CLUSTER_IDENTITY,
+    CLUSTER_SECRETS,
+    CLUSTER_FILES,
     CLUSTER_OPTIONS
 };
 
 static const struct dfs_option cluster_list[] = {
     [CLUSTER_ADDRESS] = {"address", 0, "HOST[:PORT]",
-                         "init, auth: the name at which clients and servers reach this host; default: its host "
+                         "init, auth, restore: the name at which others reach this host; default: its host "
                          "name.\n"
                          "The auth server listens on PORT (default: " DFS_PORT_AUTH "), the metadata server on PORT+1"},
     [CLUSTER_CONFIG_DIR] = {"config-dir", 0, "DIR",
                             "directory for configuration files, keys and certificates; default: " SERVICE_CONFIG_DIR},
     [CLUSTER_DATA_DIR] = {"data-dir", 0, "DIR",
-                          "init: directory for the auth and metadata servers' data; default: " SERVICE_DATA_DIR},
+                          "init, restore: directory for the servers' data; default: " SERVICE_DATA_DIR},
     [CLUSTER_CA] = {"ca", 0, "FILE",
                     "init: use your own CA certificate chain, with the root last; default: create a CA"},
     [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "init: the private key of the first certificate in --ca"},
@@ -52,6 +59,15 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_OUT] = {"out", 0, "DIR", "metadata, auth: write the new server's files to this new directory"},
     [CLUSTER_LOST] = {"lost", 0, "NUMBER",
                       "for dfs cluster secret: mark secret NUMBER as lost, so that dfs-meta starts without it"},
+    [CLUSTER_PASSPHRASE_FILE] = {"passphrase-file", 0, "FILE",
+                                 "backup, verify, restore: read the passphrase from FILE; default: ask for it"},
+    [CLUSTER_RECIPIENT] = {"recipient", 0, "KEY",
+                           "backup: encrypt to this age or SSH public key, or to all keys in this file"},
+    [CLUSTER_KEEP] = {"keep", 0, "N", "backup into a directory: delete all but this cluster's newest N archives"},
+    [CLUSTER_IDENTITY] = {"identity", 0, "FILE", "verify, restore: the private key of a recipient"},
+    [CLUSTER_SECRETS] = {"secrets", 0, "DIR",
+                         "verify, restore: for a file of dfs meta backup, the CA, secrets and auth/"},
+    [CLUSTER_FILES] = {"files", 0, NULL, "verify: list the files instead of a summary"},
     CLI_OPTIONS,
 };
 
@@ -334,6 +350,11 @@ static int init(struct plan *plan)
     if (is_complete(plan))
         return cli_bad_usage(plan->cli, "%s already contains a cluster; to create a join token, run: dfs cluster token",
                              plan->config_dir);
+    if (control_has(plan->config_dir, "data.secrets") && !control_has(plan->config_dir, BEGUN))
+        return cli_bad_usage(
+            plan->cli,
+            "%s contains the secrets of a cluster; to rebuild it, use dfs cluster restore, or else move them aside",
+            plan->config_dir);
     status = take_ca(plan, &why); /* its key may be readable for root only */
     if (status == DFS_OK)
         status = service_become(directories, &why);
@@ -377,9 +398,71 @@ static int token(struct plan *plan)
     return rc;
 }
 
+/* dfs cluster backup, verify, restore ------------------------------------------------------------------------------ */
+
+#define BIT(name) (1u << CLUSTER_##name)
+#define KEY_OPTIONS (BIT(PASSPHRASE_FILE) | BIT(RECIPIENT) | BIT(IDENTITY) | BIT(SECRETS))
+#define READ_OPTIONS (BIT(CONFIG_DIR) | BIT(PASSPHRASE_FILE) | BIT(IDENTITY) | BIT(SECRETS))
+
+static const struct archive_verb {
+    const char *name;
+    unsigned options;
+    int (*run)(const struct cli_options *cli, const struct backup_options *options);
+} archive_verbs[] = {
+    {"backup", BIT(CONFIG_DIR) | BIT(PASSPHRASE_FILE) | BIT(RECIPIENT) | BIT(KEEP), cluster_backup},
+    {"verify", READ_OPTIONS | BIT(FILES), cluster_verify},
+    {"restore", READ_OPTIONS | BIT(ADDRESS) | BIT(DATA_DIR), cluster_restore},
+};
+
+static int check_options(const struct plan *plan, const char *verb, unsigned allowed)
+{
+    const char *key = NULL;
+
+    for (unsigned i = 0; i < CLUSTER_OPTIONS; i++) {
+        if (plan->given[i] == NULL)
+            continue;
+        if ((allowed & 1u << i) == 0)
+            return cli_bad_usage(plan->cli, "--%s does not apply to %s", cluster_list[i].name,
+                                 dfs_quote_text(verb).text);
+        if ((KEY_OPTIONS & 1u << i) == 0)
+            continue;
+        if (key != NULL)
+            return cli_bad_usage(plan->cli, "--%s cannot be combined with --%s", key, cluster_list[i].name);
+        key = cluster_list[i].name;
+    }
+    return -1;
+}
+
+static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
+{
+    int rc = check_options(plan, verb->name, verb->options);
+
+    if (rc < 0)
+        rc = cli_check_arguments(plan->cli, 2, 2, "argument FILE");
+    if (rc < 0 && (verb->options & BIT(ADDRESS)) != 0)
+        rc = check_plan(plan);
+    if (rc >= 0)
+        return rc;
+    char *data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
+    const struct backup_options options = {.archive = plan->cli->options.arguments[1],
+                                           .config_dir = plan->config_dir,
+                                           .data_dir = data_dir,
+                                           .address = plan->address,
+                                           .passphrase_file = plan->given[CLUSTER_PASSPHRASE_FILE],
+                                           .recipient = plan->given[CLUSTER_RECIPIENT],
+                                           .identity = plan->given[CLUSTER_IDENTITY],
+                                           .keep = plan->given[CLUSTER_KEEP],
+                                           .secrets = plan->given[CLUSTER_SECRETS],
+                                           .lists = plan->given[CLUSTER_FILES] != NULL};
+
+    rc = verb->run(plan->cli, &options);
+    dfs_free(data_dir);
+    return rc;
+}
+
 int cli_cluster(int argc, char **argv)
 {
-    static const char *const verbs[] = {"init", "token", "secret", "metadata", "auth"};
+    static const char *const verbs[] = {"init", "token", "secret", "metadata", "auth", "backup", "verify", "restore"};
     struct plan plan = {.port = 0};
     struct cli_options cli;
     const char *verb;
@@ -388,15 +471,21 @@ int cli_cluster(int argc, char **argv)
 
     cli_options_init(&cli, "cluster", cluster_list, sizeof cluster_list / sizeof cluster_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        plan.given[at] = cli.options.value;
+        plan.given[at] = option_or(cli.options.value, "");
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 2, "subcommand (init, token, secret, metadata or auth)");
+    rc = cli_check_arguments(&cli, 1, 2, "subcommand (init, token, secret, metadata, auth, backup, verify or restore)");
     if (rc >= 0)
         return rc;
     plan.cli = &cli;
     plan.config_dir = option_or(plan.given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
     verb = cli.options.arguments[0];
+    for (size_t i = 0; i < sizeof archive_verbs / sizeof archive_verbs[0]; i++)
+        if (strcmp(verb, archive_verbs[i].name) == 0)
+            return run_archive_verb(&plan, &archive_verbs[i]);
+    rc = check_options(&plan, verb, ~(KEY_OPTIONS | BIT(KEEP) | BIT(FILES)));
+    if (rc >= 0)
+        return rc;
     if (plan.given[CLUSTER_LOST] != NULL && strcmp(verb, "secret") != 0)
         return cli_bad_usage(&cli, "--lost applies only to dfs cluster secret");
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {

@@ -120,8 +120,7 @@ static bool is_ipv4(const struct dfs_addr *addr)
     return memcmp(addr->ip, prefix, sizeof prefix) == 0;
 }
 
-/* Returns 0, or why no server could listen there. */
-static int bind_error(const struct dfs_addr *addr)
+int control_bind_error(const struct dfs_addr *addr)
 {
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(addr->port)};
     struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(addr->port)};
@@ -150,7 +149,7 @@ static enum dfs_status check_ports(struct join *join)
     struct dfs_addr addr = join->own;
 
     for (addr.port = (uint16_t)(addr.port - CONTROL_PORT_PEER); addr.port <= last; addr.port++) {
-        const int error = bind_error(&addr);
+        const int error = control_bind_error(&addr);
         char text[DFS_ADDRESS_TEXT_BYTES];
 
         if (error != 0) {

@@ -16,4 +16,7 @@ struct control_join_options {
 /* Returns the exit code. */
 int control_join(const struct cli_options *cli, const struct control_join_options *options);
 
+/* Returns 0, or why no server could listen there. */
+int control_bind_error(const struct dfs_addr *addr);
+
 #endif

@@ -62,6 +62,8 @@ static size_t take_batch(struct dfs_journal_check *check, const uint8_t *bytes, 
         check->first = shared_first(bytes + META_BATCH_HEADER_BYTES, batch.bytes);
     if (check->ended)
         check->needed = batch.synced;
+    if (check->on_records != NULL)
+        check->on_records(check->ctx, bytes + META_BATCH_HEADER_BYTES, batch.bytes);
     check->next = batch.number + 1;
     return meta_batch_room(batch.bytes);
 }

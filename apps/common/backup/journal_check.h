@@ -19,6 +19,9 @@ struct dfs_journal_check {
     bool ended; /* the last record of a checkpoint was found */
     uint8_t *held;
     size_t held_count;
+    /* Optional, set after _begin: gets the records of each intact batch. */
+    void (*on_records)(void *ctx, const uint8_t *records, size_t count);
+    void *ctx;
 };
 
 /* false: a file with this name belongs to no journal or checkpoint. After true, call _end at the end. */

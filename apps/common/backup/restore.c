@@ -384,16 +384,12 @@ static enum dfs_status fill(struct restore *restore, int from)
     return status;
 }
 
-enum dfs_status dfs_restore_backup(const char *from, const char *directory, struct dfs_restored *ret_restored,
-                                   struct dfs_why *ret_why)
+enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
+                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why)
 {
     struct restore restore = {.from = from, .path = directory, .directory = -1, .why = ret_why};
-    const int source = strcmp(from, "-") == 0 ? dup(STDIN_FILENO) : open(from, O_RDONLY | O_CLOEXEC);
-    enum dfs_status status;
+    enum dfs_status status = open_directory(&restore);
 
-    if (source < 0)
-        return dfs_file_failed(from, errno, ret_why);
-    status = open_directory(&restore);
     if (status == DFS_OK) {
         status = fill(&restore, source);
         if (status != DFS_OK)
@@ -403,8 +399,20 @@ enum dfs_status dfs_restore_backup(const char *from, const char *directory, stru
         (void)rmdir(directory);
     if (restore.directory >= 0)
         (void)close(restore.directory);
-    (void)close(source);
     dfs_free(restore.mirror);
     *ret_restored = restore.done;
+    return status;
+}
+
+enum dfs_status dfs_restore_backup(const char *from, const char *directory, struct dfs_restored *ret_restored,
+                                   struct dfs_why *ret_why)
+{
+    const int source = strcmp(from, "-") == 0 ? dup(STDIN_FILENO) : open(from, O_RDONLY | O_CLOEXEC);
+
+    if (source < 0)
+        return dfs_file_failed(from, errno, ret_why);
+    const enum dfs_status status = dfs_restore_stream(source, from, directory, ret_restored, ret_why);
+
+    (void)close(source);
     return status;
 }

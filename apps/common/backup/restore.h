@@ -32,4 +32,8 @@ struct dfs_restored {
 enum dfs_status dfs_restore_backup(const char *from, const char *directory, struct dfs_restored *ret_restored,
                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* The same from a descriptor, which stays open. `from` names it in messages. */
+enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
+                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 #endif

@@ -153,8 +153,7 @@ static enum dfs_status run(struct call *call)
     return call->status;
 }
 
-/* Where this host reaches one of its own listeners. */
-static struct dfs_addr own_address(struct dfs_addr listen)
+struct dfs_addr control_own_address(struct dfs_addr listen)
 {
     static const uint8_t any_v6[16];
     static const uint8_t any_v4[16] = {[10] = 0xff, [11] = 0xff};
@@ -166,7 +165,7 @@ static struct dfs_addr own_address(struct dfs_addr listen)
 
 struct control_route control_route_to(const struct control_local *local, const struct control_host *host)
 {
-    const struct control_host own = control_local_entry(local, own_address(local->auth_listen));
+    const struct control_host own = control_local_entry(local, control_own_address(local->auth_listen));
 
     return (struct control_route){.ca.path = local->ca.text,
                                   .certificate.path = local->certificate.text,
@@ -199,7 +198,8 @@ static enum dfs_status call_meta(const struct control_local *local, const struct
     const struct dfs_id node = host >= 0 ? hosts->at[host].meta_node : local->node;
     struct control_route route = control_route_to(local, NULL);
 
-    route.to = host < 0 || dfs_id_equal(&node, &local->node) ? own_address(local->meta_listen) : hosts->at[host].meta;
+    route.to =
+        host < 0 || dfs_id_equal(&node, &local->node) ? control_own_address(local->meta_listen) : hosts->at[host].meta;
     route.node = &node;
     route.timeout_ns = CONTROL_CALL_NS;
     call.route = &route;

@@ -20,6 +20,9 @@ struct control_route {
     const char *secret;
 };
 
+/* Where this host reaches one of its own listeners. */
+struct dfs_addr control_own_address(struct dfs_addr listen);
+
 /* To the agent of `host`, or with NULL to this host's. The result points into both arguments. */
 struct control_route control_route_to(const struct control_local *local, const struct control_host *host);
 

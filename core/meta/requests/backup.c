@@ -224,7 +224,7 @@ void meta_on_backup(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     if (!dfs_id_equal(&backup->operation, &ask->operation))
         backup_end(meta);
     backup->operation = ask->operation;
-    backup->is_kept = peer->kind == META_PEER_CLIENT;
+    backup->is_kept = peer->kind == META_PEER_CLIENT || ask->batch == META_BACKUP_OF_OPERATOR;
     backup->heard_at = meta->fair;
     backup->begin = (struct question){.peer = meta_peer_name_of(peer), .request = request};
     if (backup->whole)

@@ -1,0 +1,339 @@
+/* dfs cluster backup: writes an archive (archive.h), and deletes old ones. */
+#include "apps/cli/backup/archive.h"
+#include "apps/cli/backup/source.h"
+#include "apps/common/auth/stored_rank.h"
+#include "apps/common/daemon/data_dir.h"
+#include "apps/common/os/file.h"
+#include "apps/common/os/output.h"
+#include "core/base/mem.h"
+#include "core/conf/units.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/seal.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define ATTEMPTS 4
+#define NAME_FORMAT "dfs-%.8s-%s.tar.age" /* the cluster and the time */
+
+struct backup {
+    const struct backup_options *options;
+    struct control_local local;
+    char cluster[DFS_ID_TEXT_BYTES];
+    struct dfs_conf_text path;
+    int file;
+    struct age_key key;
+    struct age age;
+    struct source source;
+    struct bundle bundle;
+    struct replay replay; /* stays empty; it only recognizes the secrets */
+    uint32_t missing_secret;
+    struct dfs_why why;
+};
+
+static char temporary[PATH_MAX];
+
+static void on_signal(int number)
+{
+    (void)unlink(temporary);
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
+}
+
+static enum dfs_status check_host(struct backup *backup)
+{
+    const struct dfs_daemon_config *auth = &backup->local.auth;
+    const char *directory = backup->options->config_dir;
+
+    if (!control_has(directory, "auth.json") || !control_has(directory, "meta.json")) {
+        dfs_why_set(&backup->why,
+                    "cannot read auth.json and meta.json in %s; run this command as root on a control host", directory);
+        return DFS_BAD_CONFIG;
+    }
+    const enum dfs_status status = control_local_read(directory, &backup->local, &backup->why);
+
+    if (status != DFS_OK)
+        return status;
+    dfs_id_print(&auth->cluster, backup->cluster);
+    if (auth->ca_key[0] == '\0') {
+        dfs_why_set(&backup->why,
+                    "\"ca_key\" is not set in auth.json; use a host that has the CA's key, or dfs meta backup");
+        return DFS_BAD_CONFIG;
+    }
+    const struct dfs_auth_rank rank = dfs_stored_rank(auth);
+
+    if (rank.place == DFS_AUTH_FIRST ||
+        (rank.place == DFS_AUTH_FOLLOWS && dfs_data_dir_is_in_use(auth->data_dir, DFS_ROLE_AUTH, &auth->node) &&
+         rank.heard_s * DFS_SECONDS + (uint64_t)auth->settings.follow_limit_ns > dfs_real_wall()))
+        return DFS_OK;
+    dfs_why_set(&backup->why,
+                "this host's accounts may be outdated, because its dfs-auth is not following the primary; "
+                "start it, or use another control host");
+    return DFS_UNAVAILABLE;
+}
+
+static enum dfs_status choose_key(struct backup *backup)
+{
+    const char *recipient = backup->options->recipient;
+
+    if (recipient == NULL)
+        return age_read_passphrase(backup->options->passphrase_file, true, &backup->key, &backup->why);
+    const bool is_key =
+        !dfs_file_exists(recipient) && (strncmp(recipient, "age1", 4) == 0 || strncmp(recipient, "ssh-", 4) == 0);
+
+    backup->key = (struct age_key){.option = is_key ? "--recipient" : "--recipients-file", .value = recipient};
+    return is_key || access(recipient, R_OK) == 0 ? DFS_OK : dfs_file_failed(recipient, errno, &backup->why);
+}
+
+static enum dfs_status create_file(struct backup *backup)
+{
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
+    const char *target = backup->options->archive;
+    const time_t now = time(NULL);
+    char stamp[32];
+    struct stat facts;
+    struct tm utc;
+
+    (void)strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
+    dfs_conf_text_add(&backup->path, "%s", target);
+    if (dfs_directory_exists(target))
+        dfs_conf_text_add(&backup->path, "/" NAME_FORMAT, backup->cluster, stamp);
+    if (strcmp(target, "-") == 0 || (lstat(backup->path.bytes, &facts) == 0 && !S_ISREG(facts.st_mode))) {
+        dfs_why_set(&backup->why, "%s: not a regular file or a directory", target);
+        return DFS_BAD_USAGE;
+    }
+    (void)snprintf(temporary, sizeof temporary, "%s.new-XXXXXX", backup->path.bytes);
+    backup->file = mkostemp(temporary, O_CLOEXEC);
+    if (backup->file < 0)
+        return dfs_file_failed(target, errno, &backup->why);
+    (void)signal(SIGPIPE, SIG_IGN);
+    for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
+        if (signal(signals[i], on_signal) == SIG_IGN)
+            (void)signal(signals[i], SIG_IGN);
+    return DFS_OK;
+}
+
+static enum dfs_status publish(struct backup *backup)
+{
+    char *directory = dfs_path_beside(backup->path.bytes, ".");
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool is_done =
+        fd >= 0 && fsync(backup->file) == 0 && rename(temporary, backup->path.bytes) == 0 && fsync(fd) == 0;
+    const enum dfs_status status = is_done ? DFS_OK : dfs_file_failed(backup->path.bytes, errno, &backup->why);
+
+    if (fd >= 0)
+        (void)close(fd);
+    dfs_free(directory);
+    return status;
+}
+
+static enum dfs_status put(struct backup *backup, const void *bytes, size_t count)
+{
+    const int error = dfs_file_write_all(backup->age.plaintext, bytes, count);
+
+    return error == 0 ? DFS_OK : dfs_file_failed("age", error, &backup->why);
+}
+
+static enum dfs_status put_header(struct backup *backup, const char *name, uint64_t size_bytes)
+{
+    struct dfs_tar_entry entry = {.size_bytes = size_bytes, .modified_s = backup->source.end.taken_ms / 1000};
+    uint8_t header[DFS_TAR_BLOCK_BYTES];
+
+    (void)snprintf(entry.name, sizeof entry.name, "%s", name);
+    dfs_tar_encode(&entry, header);
+    return put(backup, header, sizeof header);
+}
+
+/* The leader may have a secret that this host lacks. A full replay would need as much memory as the server. */
+static void check_secrets(void *ctx, const uint8_t *records, size_t count)
+{
+    struct backup *backup = ctx;
+    struct dfs_rd r = dfs_rd_make(records, count);
+    enum meta_record_number number;
+    union meta_any_record record;
+    struct dfs_arena arena;
+
+    dfs_arena_init(&arena, DFS_DECODE_BYTES_MAX);
+    while (!dfs_rd_done(&r) && meta_record_decode(&r, &arena, &number, &record) == DFS_OK) {
+        const uint32_t secret = number == META_RECORD_FILE_2     ? record.file_2.secret
+                                : number == META_RECORD_NAMELESS ? record.nameless.secret
+                                                                 : 0;
+
+        if (secret != 0 && !meta_seal_has(backup->replay.meta, secret) &&
+            !meta_seal_is_lost(backup->replay.meta, secret & DFS_DATA_SECRET_MAX))
+            backup->missing_secret = secret & DFS_DATA_SECRET_MAX;
+        dfs_arena_reset(&arena);
+    }
+    dfs_arena_close(&arena);
+}
+
+static enum dfs_status put_metadata(struct backup *backup, const struct dfs_tar_entry *file)
+{
+    struct source *source = &backup->source;
+    struct dfs_journal_check check;
+    struct cli_progress progress;
+    const bool is_known = dfs_journal_check_begin(&check, file->name);
+    enum dfs_status status = put_header(backup, file->name, file->size_bytes);
+    uint64_t offset = 0;
+
+    check.on_records = check_secrets;
+    check.ctx = backup;
+    cli_progress_begin(&progress, true);
+    while (is_known && status == DFS_OK && offset < file->size_bytes &&
+           (status = source_read(source, file, offset)) == DFS_OK) {
+        dfs_journal_check_take(&check, source->page, source->count);
+        status = put(backup, source->page, source->count);
+        offset += source->count;
+        cli_progress_show(&progress, "backup", offset, file->size_bytes);
+    }
+    cli_progress_end(&progress);
+    if ((!dfs_journal_check_end(&check) || !is_known || offset != file->size_bytes) && status == DFS_OK) {
+        dfs_why_set(&backup->why, "checksum mismatch in the metadata leader's files; check its disk");
+        return DFS_IO;
+    }
+    if (status != DFS_OK || backup->missing_secret == 0)
+        return status;
+    dfs_why_set(&backup->why, "files are encrypted with data secret %u, which is not in %s; use another control host",
+                backup->missing_secret, backup->local.meta.data_secrets);
+    return DFS_BAD_CONFIG;
+}
+
+static enum dfs_status put_all(struct backup *backup)
+{
+    static const uint8_t zeros[2 * DFS_TAR_BLOCK_BYTES];
+    /* After the snapshot, so that no file in it has a newer secret. */
+    enum dfs_status status = bundle_from_host(&backup->bundle, &backup->local, &backup->why);
+
+    backup->replay.cluster = backup->local.meta.cluster;
+    if (status == DFS_OK)
+        status = replay_open(&backup->replay, &backup->bundle, &backup->why);
+    for (int file = 0; file < BUNDLE_FILES && status == DFS_OK; file++) {
+        const struct dfs_conf_text *text = &backup->bundle.files[file];
+
+        status = put_header(backup, bundle_names[file], text->count);
+        if (status == DFS_OK)
+            status = put(backup, text->bytes, text->count);
+        if (status == DFS_OK)
+            status = put(backup, zeros, dfs_tar_padding(text->count));
+    }
+    for (int i = 0; i < SOURCE_FILES && status == DFS_OK; i++)
+        status = put_metadata(backup, &backup->source.files[i]);
+    if (status == DFS_OK)
+        status = put_header(backup, META_RESTORED_NAME, 0);
+    replay_close(&backup->replay);
+    bundle_close(&backup->bundle);
+    return status == DFS_OK ? put(backup, zeros, sizeof zeros) : status;
+}
+
+static enum dfs_status attempt(struct backup *backup)
+{
+    if (ftruncate(backup->file, 0) != 0 || lseek(backup->file, 0, SEEK_SET) != 0)
+        return dfs_file_failed(temporary, errno, &backup->why);
+    enum dfs_status status = source_begin(&backup->source);
+
+    if (status != DFS_OK)
+        return status;
+    status = age_start(&backup->age, &backup->key, true, backup->file, &backup->why);
+    status = age_finish(&backup->age, status == DFS_OK ? put_all(backup) : status, &backup->why);
+    if (status == DFS_OK)
+        status = publish(backup);
+    if (!source_end(&backup->source, status == DFS_OK) && status == DFS_OK)
+        (void)fprintf(stderr,
+                      "dfs: warning: the archive is complete, but dfs status may not show it as the last backup\n");
+    return status;
+}
+
+static enum dfs_status write_archive(struct backup *backup)
+{
+    enum dfs_status status = source_open(&backup->source, &backup->local, &backup->why);
+
+    if (status == DFS_OK)
+        status = attempt(backup);
+    for (int i = 1; i < ATTEMPTS && status == DFS_UNAVAILABLE; i++) {
+        (void)fprintf(stderr, "dfs: the backup was interrupted on the metadata server; starting over\n");
+        status = attempt(backup);
+    }
+    source_close(&backup->source);
+    (void)close(backup->file);
+    if (status != DFS_OK)
+        (void)unlink(temporary);
+    return status;
+}
+
+/* The new archive always stays, even if the clock was set back. */
+static enum dfs_status prune(struct backup *backup, int64_t keep)
+{
+    const char *directory = backup->options->archive;
+    const char *own = backup->path.bytes + strlen(directory) + 1;
+    enum dfs_status status = DFS_OK;
+    struct dirent **entries;
+    char pattern[64];
+    int count = scandir(directory, &entries, NULL, alphasort);
+
+    if (count < 0)
+        return dfs_file_failed(directory, errno, &backup->why);
+    (void)snprintf(pattern, sizeof pattern, NAME_FORMAT, backup->cluster, "????????T??????Z");
+    while (count-- > 0) {
+        const char *name = entries[count]->d_name;
+        const struct control_path path = control_path(directory, name);
+
+        if (fnmatch(pattern, name, 0) == 0 && strcmp(name, own) != 0 && --keep <= 0 && unlink(path.text) != 0 &&
+            errno != ENOENT)
+            status = dfs_file_failed(path.text, errno, &backup->why);
+        free(entries[count]);
+    }
+    free(entries);
+    return status;
+}
+
+static void print_result(const struct backup *backup, bool as_json)
+{
+    char taken[CLI_TIME_BYTES];
+
+    if (as_json)
+        cli_print_json(json_pack("{s:o, s:s, s:o}", "file", cli_json_name(backup->path.bytes), "cluster",
+                                 backup->cluster, "taken_ms", cli_json_number(backup->source.end.taken_ms)));
+    else if (dfs_output_is_open())
+        (void)printf("%s: the cluster as of %s. Copy it to another machine.\n", backup->path.bytes,
+                     cli_time(backup->source.end.taken_ms, taken));
+}
+
+int cluster_backup(const struct cli_options *cli, const struct backup_options *options)
+{
+    int64_t keep = 0;
+
+    if (options->keep != NULL && (dfs_count_parse(options->keep, &keep, NULL) != DFS_OK || keep < 1))
+        return cli_bad_usage(cli, "--keep: expected a number of at least 1");
+    if (keep > 0 && !dfs_directory_exists(options->archive))
+        return cli_bad_usage(cli, "--keep: %s is not a directory", options->archive);
+    struct backup *backup = dfs_alloc_zero(sizeof *backup);
+
+    backup->options = options;
+    enum dfs_status status = check_host(backup);
+
+    if (status == DFS_OK)
+        status = choose_key(backup);
+    if (status == DFS_OK)
+        status = create_file(backup);
+    if (status == DFS_OK)
+        status = write_archive(backup);
+    if (status == DFS_OK)
+        print_result(backup, cli->json);
+    if (status == DFS_OK && keep > 0)
+        status = prune(backup, keep);
+    const int rc = status == DFS_OK ? 0 : cli_fail("cluster backup", status, backup->why.text);
+
+    dfs_conf_text_close(&backup->path);
+    dfs_wipe(backup, sizeof *backup);
+    dfs_free(backup);
+    return rc;
+}

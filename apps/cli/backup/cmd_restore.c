@@ -1,0 +1,329 @@
+/* dfs cluster restore: turns an empty host into the only control host of an archive's cluster. */
+#include "apps/cli/backup/archive.h"
+#include "apps/cli/setup/control_join.h"
+#include "apps/cli/setup/making.h"
+#include "apps/cli/setup/service.h"
+#include "apps/common/backup/restore.h"
+#include "apps/common/daemon/orders.h"
+#include "apps/common/os/file.h"
+#include "apps/control/restored.h"
+#include "core/auth/rank.h"
+#include "core/auth/store.h"
+#include "core/base/mem.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+/* Written first, and renamed to meta.json last. While it exists, dfs-meta cannot have started, so a retry may
+ * discard the data directories. */
+#define PENDING "meta.json.restoring"
+
+#define HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
+
+struct restore {
+    const struct backup_options *options;
+    const char *directory;
+    struct control_path auth_dir;
+    struct control_path meta_dir;
+    struct dfs_addr addr;
+    bool is_repeated;
+    struct archive archive;
+    struct dfs_why why;
+};
+
+static enum dfs_status check_address(struct restore *restore)
+{
+    const enum dfs_status status = dfs_address_resolve(restore->options->address, &restore->addr, &restore->why);
+
+    if (status != DFS_OK)
+        return status;
+    if (restore->addr.port <= CONTROL_PORT_PEER || restore->addr.port >= UINT16_MAX - HTTP_STEP) {
+        dfs_why_set(&restore->why, "--address: the port must be from %d to %d", CONTROL_PORT_PEER + 1,
+                    UINT16_MAX - HTTP_STEP - 1);
+        return DFS_BAD_USAGE;
+    }
+    const int error = control_bind_error(&restore->addr);
+
+    if (error == 0)
+        return DFS_OK;
+    dfs_why_set(&restore->why, "this host cannot listen on %s: %s; see --address", restore->options->address,
+                strerror(error));
+    return DFS_BAD_CONFIG;
+}
+
+static enum dfs_status visit_store(struct restore *restore, const char *path, bool clears)
+{
+    DIR *names = opendir(path);
+    enum dfs_status status = DFS_OK;
+    const struct dirent *entry;
+
+    if (names == NULL)
+        return errno == ENOENT ? DFS_OK : dfs_file_failed(path, errno, &restore->why);
+    if (flock(dirfd(names), LOCK_EX | LOCK_NB) != 0) {
+        dfs_why_set(&restore->why, "%s is in use; stop dfs-auth and dfs-meta first", path);
+        status = DFS_EXISTS;
+    }
+    while (status == DFS_OK && (entry = readdir(names)) != NULL) {
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+            strcmp(entry->d_name, "lost+found") == 0)
+            continue;
+        if (!restore->is_repeated) {
+            dfs_why_set(&restore->why, "%s is not empty; move it aside, or use another --data-dir", path);
+            status = DFS_EXISTS;
+        } else if (clears && unlinkat(dirfd(names), entry->d_name, 0) != 0) {
+            status = dfs_file_failed(path, errno, &restore->why);
+        }
+    }
+    (void)closedir(names);
+    return status;
+}
+
+static enum dfs_status visit_stores(struct restore *restore, bool clears)
+{
+    const enum dfs_status status = visit_store(restore, restore->auth_dir.text, clears);
+
+    return status == DFS_OK ? visit_store(restore, restore->meta_dir.text, clears) : status;
+}
+
+/* A data server's ca.pem may have only a part of the chain. */
+static bool would_lose(const struct restore *restore, int file)
+{
+    json_t *old = control_read_text(control_path(restore->directory, bundle_names[file]).text);
+    const bool is_contained =
+        old != NULL && strstr(restore->archive.bundle.files[file].bytes, json_string_value(old)) != NULL;
+
+    json_decref(old);
+    return !is_contained && control_has(restore->directory, bundle_names[file]);
+}
+
+static enum dfs_status check_host(struct restore *restore)
+{
+    const char *directory = restore->directory;
+    json_t *pending = control_read_json(directory, PENDING);
+
+    restore->is_repeated = strcmp(control_text(pending, "data_dir"), restore->meta_dir.text) == 0;
+    json_decref(pending);
+    if (would_lose(restore, BUNDLE_CA)) {
+        dfs_why_set(&restore->why, "this host belongs to another cluster: %s/ca.pem does not match the archive",
+                    directory);
+        return DFS_WRONG_CLUSTER;
+    }
+    if (control_has(directory, "meta.json") || control_has(directory, CONTROL_HOST_FILE) ||
+        (control_has(directory, "auth.json") && !restore->is_repeated)) {
+        dfs_why_set(&restore->why,
+                    "%s already configures a control host; to replace it, see /usr/share/doc/dfs/docs/backup.md",
+                    directory);
+        return DFS_EXISTS;
+    }
+    for (int file = BUNDLE_CA_KEY; file <= BUNDLE_DATA_SECRETS; file++) {
+        if (would_lose(restore, file)) {
+            dfs_why_set(&restore->why, "%s/%s has a secret that the archive lacks; move the file aside", directory,
+                        bundle_names[file]);
+            return DFS_EXISTS;
+        }
+    }
+    return visit_stores(restore, false);
+}
+
+/* The archive's settings, with this host's addresses and files. */
+static json_t *config_of(const struct restore *restore, enum dfs_role role)
+{
+    static const char *const dropped[] = {"node",
+                                          "name",
+                                          "advertise",
+                                          "follow",
+                                          "data_secrets",
+                                          "journal",
+                                          "journal_servers",
+                                          "journal_ca",
+                                          "journal_certificate",
+                                          "journal_key"};
+    static const uint8_t ipv4[12] = {[10] = 0xff, [11] = 0xff};
+    const bool is_auth = role == DFS_ROLE_AUTH;
+    const char *name = dfs_role_name(role);
+    const int port = restore->addr.port + !is_auth;
+    json_t *config =
+        json_loads(restore->archive.bundle.files[is_auth ? BUNDLE_AUTH_CONFIG : BUNDLE_META_CONFIG].bytes, 0, NULL);
+    const char *http = control_text(config, "http");
+    const char *any = memcmp(restore->addr.ip, ipv4, sizeof ipv4) == 0 ? "0.0.0.0" : "[::]";
+
+    if (strcmp(http, "off") != 0)
+        (void)json_object_set_new(
+            config, "http",
+            json_sprintf("%s:%d", strncmp(http, "0.0.0.0:", 8) == 0 ? "0.0.0.0" : "127.0.0.1", port + HTTP_STEP));
+    for (size_t i = 0; i < sizeof dropped / sizeof dropped[0]; i++)
+        (void)json_object_del(config, dropped[i]);
+    (void)json_object_update_new(config,
+                                 json_pack("{s:o, s:s, s:s+, s:s+, s:s}", "listen", json_sprintf("%s:%d", any, port),
+                                           "ca", "ca.pem", "certificate", name, ".pem", "key", name, ".key", "data_dir",
+                                           is_auth ? restore->auth_dir.text : restore->meta_dir.text));
+    if (is_auth)
+        (void)json_object_update_new(
+            config, json_pack("{s:s, s:s+}", "ca_key", "ca.key", "control", restore->auth_dir.text, ".control"));
+    else
+        (void)json_object_update_new(config, json_pack("{s:s, s:o}", "root_secret", "root.secret", "auth",
+                                                       json_sprintf("127.0.0.1:%d", restore->addr.port)));
+    return config;
+}
+
+/* A new identity, because the old ones are about to be revoked. */
+static enum dfs_status write_certificate(struct restore *restore, enum dfs_role role)
+{
+    const struct bundle *bundle = &restore->archive.bundle;
+    const struct dfs_id node = making_id();
+    struct dfs_conf_text chain = {0};
+    struct dfs_cert pair = {0};
+    char *certificate = NULL;
+    enum dfs_status status = dfs_cert_self_signed("dfs", &pair);
+    char *public_key = status == DFS_OK ? dfs_cert_public_key(pair.key) : NULL;
+
+    if (status == DFS_OK)
+        status = dfs_ca_sign(&bundle->ca, public_key, role, &restore->archive.replay.cluster, &node,
+                             DFS_CERT_DAYS * UINT64_C(86400), &certificate);
+    if (status == DFS_OK) {
+        /* Auth shows the CA to hosts that know only its fingerprint. */
+        dfs_conf_text_add(&chain, "%s%s", certificate, role == DFS_ROLE_AUTH ? bundle->files[BUNDLE_CA].bytes : "");
+        status = making_cert(restore->directory, dfs_role_name(role), &(struct dfs_cert){chain.bytes, pair.key},
+                             &restore->why);
+    } else {
+        dfs_why_set(&restore->why, "cannot sign with the cluster's CA: %s", dfs_ca_reason());
+    }
+    dfs_conf_text_close(&chain);
+    dfs_free(certificate);
+    dfs_free(public_key);
+    dfs_cert_close(&pair);
+    return status;
+}
+
+/* As after a promotion. Otherwise a surviving auth server with later changes would outrank this one. */
+static enum dfs_status write_rank(struct restore *restore)
+{
+    const struct dfs_auth_rank rank = {.place = DFS_AUTH_FIRST, .turn = dfs_real_wall() / DFS_SECONDS};
+    struct dfs_lines lines = {0};
+    char cluster[DFS_ID_TEXT_BYTES];
+
+    dfs_id_print(&restore->archive.replay.cluster, cluster);
+    dfs_auth_rank_write(&rank, &lines);
+    dfs_auth_trailer_add(&lines, "rank", cluster);
+    const enum dfs_status status = dfs_file_write(control_path(restore->auth_dir.text, "rank-1").text, lines.text,
+                                                  lines.count, 0600, &restore->why);
+
+    dfs_lines_close(&lines);
+    return status;
+}
+
+static enum dfs_status write_files(struct restore *restore, int from)
+{
+    const char *const directories[] = {restore->directory, restore->options->data_dir, restore->auth_dir.text,
+                                       restore->meta_dir.text, NULL};
+    struct dfs_restored restored;
+    enum dfs_status status = service_become(directories, &restore->why);
+
+    if (status == DFS_OK)
+        status = control_write_json(restore->directory, PENDING, config_of(restore, DFS_ROLE_META), &restore->why);
+    if (status == DFS_OK)
+        status = visit_stores(restore, true);
+    if (status == DFS_OK)
+        status = dfs_restore_stream(from, restore->options->archive, restore->meta_dir.text, &restored, &restore->why);
+    for (int file = 0; file < BUNDLE_FILES && status == DFS_OK; file++)
+        if (file != BUNDLE_AUTH_CONFIG && file != BUNDLE_META_CONFIG)
+            status = making_text(file < BUNDLE_ACCOUNTS ? restore->directory : restore->auth_dir.text,
+                                 bundle_names[file], "", restore->archive.bundle.files[file].bytes, &restore->why);
+    if (status == DFS_OK)
+        status = write_rank(restore);
+    if (status == DFS_OK)
+        status = write_certificate(restore, DFS_ROLE_AUTH);
+    return status == DFS_OK ? write_certificate(restore, DFS_ROLE_META) : status;
+}
+
+static enum dfs_status sync_directory(struct restore *restore, const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const enum dfs_status status = fd >= 0 && fsync(fd) == 0 ? DFS_OK : dfs_file_failed(path, errno, &restore->why);
+
+    if (fd >= 0)
+        (void)close(fd);
+    return status;
+}
+
+static enum dfs_status commit(struct restore *restore)
+{
+    static const char *const stale[] = {
+        "auth.json" DFS_ORDER_NEXT,    "auth.json" DFS_ORDER_REMOVED, "auth.json.map", "meta.json" DFS_ORDER_NEXT,
+        "meta.json" DFS_ORDER_REMOVED, "meta.json" DFS_ORDER_MOVE,    "meta.json.map"};
+    const char *directory = restore->directory;
+    char name[DFS_SERVER_NAME_BYTES_MAX + 1] = "";
+
+    for (size_t i = 0; i < sizeof stale / sizeof stale[0]; i++)
+        control_remove(directory, stale[i]);
+    (void)gethostname(name, sizeof name - 1);
+    enum dfs_status status =
+        control_write_json(directory, "auth.json", config_of(restore, DFS_ROLE_AUTH), &restore->why);
+
+    if (status == DFS_OK)
+        status = control_write_json(directory, RESTORED_FILE,
+                                    json_pack("{s:s, s:s}", "name", name, "address", restore->options->address),
+                                    &restore->why);
+    if (status == DFS_OK)
+        status = sync_directory(restore, restore->options->data_dir);
+    if (status == DFS_OK &&
+        rename(control_path(directory, PENDING).text, control_path(directory, "meta.json").text) != 0)
+        status = dfs_file_failed(directory, errno, &restore->why);
+    return status == DFS_OK ? sync_directory(restore, directory) : status;
+}
+
+static enum dfs_status run(struct restore *restore)
+{
+    enum dfs_status status = archive_open(&restore->archive, restore->options, &restore->why);
+    int from;
+
+    replay_close(&restore->archive.replay);
+    if (status == DFS_OK)
+        status = check_host(restore);
+    if (status == DFS_OK)
+        status = check_address(restore);
+    if (status != DFS_OK)
+        return status;
+    /* age starts before this process gives up root, which it may need to read the private key. */
+    status = archive_begin(&restore->archive, &from, &restore->why);
+    status = archive_end(&restore->archive, status == DFS_OK ? write_files(restore, from) : status, &restore->why);
+    return status == DFS_OK ? commit(restore) : status;
+}
+
+static void print_result(const struct restore *restore, bool as_json)
+{
+    const struct replay *replay = &restore->archive.replay;
+    char taken[CLI_TIME_BYTES];
+
+    if (as_json) {
+        cli_print_json(json_pack("{s:o, s:o, s:s}", "cluster", cli_json_id(&replay->cluster), "taken_ms",
+                                 cli_json_number(replay->taken_ms), "address", restore->options->address));
+        return;
+    }
+    (void)printf("Restored the cluster as of %s, at %s. Make sure that all former control hosts stay off.\n"
+                 "Start it:         systemctl enable --now dfs-auth dfs-meta\n"
+                 "Without systemd:  dfs-control --config-dir %s\n"
+                 "                  dfs-auth --config %s/auth.json\n"
+                 "                  dfs-meta --config %s/meta.json\n",
+                 cli_time(replay->taken_ms, taken), restore->options->address, restore->directory, restore->directory,
+                 restore->directory);
+}
+
+int cluster_restore(const struct cli_options *cli, const struct backup_options *options)
+{
+    struct restore restore = {.options = options,
+                              .directory = options->config_dir,
+                              .auth_dir = control_path(options->data_dir, "auth"),
+                              .meta_dir = control_path(options->data_dir, "meta")};
+    const enum dfs_status status = run(&restore);
+
+    if (status == DFS_OK)
+        print_result(&restore, cli->json);
+    archive_close(&restore.archive);
+    return status == DFS_OK ? 0 : cli_fail("cluster restore", status, restore.why.text);
+}

@@ -1,0 +1,25 @@
+/* commands.h - dfs cluster backup, verify and restore. */
+#ifndef DFS_APPS_CLI_BACKUP_COMMANDS_H
+#define DFS_APPS_CLI_BACKUP_COMMANDS_H
+
+#include "apps/cli/cli.h"
+
+/* NULL: not given. */
+struct backup_options {
+    const char *archive;
+    const char *config_dir;
+    const char *data_dir;
+    const char *address; /* HOST:PORT of auth */
+    const char *passphrase_file;
+    const char *recipient;
+    const char *identity;
+    const char *keep;
+    const char *secrets;
+    bool lists;
+};
+
+int cluster_backup(const struct cli_options *cli, const struct backup_options *options);
+int cluster_verify(const struct cli_options *cli, const struct backup_options *options);
+int cluster_restore(const struct cli_options *cli, const struct backup_options *options);
+
+#endif

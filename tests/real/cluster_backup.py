@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""dfs cluster backup, verify and restore on the loopback interface."""
+
+from __future__ import annotations
+
+import io
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+import tarfile
+
+import harness
+import ports
+from control import Host, Site
+from harness import expect, program, run, wait_until
+
+COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/cli/setup/cmd_cluster.c", "apps/control/restored.*"]
+
+
+def key_pair(path: pathlib.Path) -> str:
+    run("age-keygen", "-o", path)
+    return str(run("age-keygen", "-y", path)[1].decode().strip())
+
+
+def start_with_a_sealed_file(site: Site) -> Host:
+    (site.first.etc / "meta.json").write_text(json.dumps(
+        site.first.config("meta") | {"data_transport": "sealed", "replication": 1, "trash_keep": "3d"}))
+    first, data = site.start(), site.host("data")
+    data.good("node", "join", first.address, "--token", site.made["token"], "--disk", data.top / "disk",
+              "--name", "data", "--port", ports.reserve()[0])
+    data.start("data")
+    wait_until(lambda: "ACTIVE" in site.client("nodes", "--json"), 10, "the data server joins")
+    site.client("put", __file__, "sealed")
+    return first
+
+
+def expect_service(site: Site, host: Host) -> None:
+    host.start()
+    wait_until(lambda: not (host.etc / "restored.json").exists(), 10, "the agent completes the restore")
+    profile = site.top / "profile.json"
+    moved = {"auth": host.address, "metadata": host.config("meta")["listen"].replace("0.0.0.0", "127.0.0.1")}
+    profile.write_text(json.dumps(json.loads(profile.read_text()) | moved))
+    wait_until(lambda: "ACTIVE" in site.client("nodes", "--json"), 10, "the data server follows")
+    expect(site.client("get", "sealed", "-") == pathlib.Path(__file__).read_text(), "the old login reads the file")
+
+
+def test_restore_at_a_new_address() -> None:
+    with Site() as site:
+        first, new, foreign = start_with_a_sealed_file(site), site.host("new"), site.host("foreign")
+        key, archive, bad = site.top / "key", site.top / "archive", site.top / "bad"
+        public = key_pair(key)
+        names = [f"{'long' * 50}/{i:0200}" for i in range(3)]
+        site.client("touch", *names)
+        taken = first.good("cluster", "backup", archive, "--recipient", public)
+        status = json.loads(run(program("dfs"), "status", "--json", "--profile", site.top / "profile.json")[1])
+        expect(status["last_backup_ms"] == taken["taken_ms"], "it is recorded as the last backup")
+        whole = archive.read_bytes()
+        (first.etc / "data.secrets").write_text(f"1 {'0' * 64}\n")
+        first.bad("data secret 1", "cluster", "backup", archive, "--recipient", public)
+        expect(archive.read_bytes() == whole and not list(site.top.glob("*.new-*")), "a failure leaves the old archive")
+        first.kill()
+        listed = new.good("cluster", "verify", archive, "--identity", key, "--files")
+        expect([file["path"] for file in listed] == [*names, "sealed"], f"{listed}")
+
+        plain = run("age", "-d", "-i", key, archive)[1]
+        with tarfile.open(fileobj=io.BytesIO(plain)) as tar:
+            starts = {member.name.split("-")[0]: member.offset_data for member in tar}
+        damaged = [whole[:40], whole[:-1], whole + b"x", whole[:999] + bytes(16) + whole[1015:]]
+        for wrong in [plain[:starts["restored"] - 512],
+                      *(plain[:at + 70] + b"!!" + plain[at + 72:] for at in (starts["keys"], starts["checkpoint"]))]:
+            damaged.append(run("age", "-r", public, stdin=wrong)[1])
+        for content in damaged:
+            bad.write_bytes(content)
+            new.bad("damaged", "cluster", "restore", bad, "--identity", key, *new.layout)
+        key_pair(site.top / "other")
+        new.bad("wrong private key", "cluster", "restore", archive, "--identity", site.top / "other", *new.layout)
+        new.bad("--identity", "cluster", "restore", archive, *new.layout)
+        restore = ("cluster", "restore", archive, "--identity", key)
+        new.bad("not installed", *restore, *new.layout, env={"PATH": str(new.top)})
+        foreign.good("cluster", "init", *foreign.layout)
+        foreign.bad("another cluster", *restore, *foreign.layout)
+
+        (new.etc / "restored.json").mkdir(parents=True)  # interrupts it just before the end
+        expect(run(program("dfs"), *restore, *new.layout, "--config-dir", new.etc)[0] == 3, "the restore fails")
+        (new.etc / "restored.json").rmdir()
+        new.good(*restore, *new.layout)
+        new.bad("already configures", *restore, *new.layout)
+        expect(new.config("meta")["trash_keep"] == "3d", "the settings of the files are restored")
+        expect_service(site, new)
+
+
+def test_passphrase_and_retention() -> None:
+    with Site() as site:
+        first, new, store, phrase = site.start(), site.host("new"), site.top / "store", site.top / "phrase"
+        # The checkpoint must be larger than one read of the replay.
+        subprocess.run(["xargs", "-0", "-P8", "-n100", program("dfs"), "touch", "--profile", site.top / "profile.json"],
+                       input="\0".join(f"{i:0900}" for i in range(1300)), text=True, check=True)
+        store.mkdir()
+        ours = [f"dfs-{site.made['cluster'][:8]}-{year}0101T000000Z.tar.age" for year in (2001, 2998, 2999)]
+        others = ["notes", "dfs-00000000-20010101T000000Z.tar.age"]
+        for name in ours + others:
+            (store / name).touch()
+        first.bad("age: ", "cluster", "backup", store, "--recipient", "age1wrong", "--keep", 1)
+        first.bad("at least 1", "cluster", "backup", store, "--keep", 0)
+        new.bad("on a control host", "cluster", "backup", store)
+        phrase.write_text("correct horse\n")
+        archive = pathlib.Path(first.good("cluster", "backup", store, "--passphrase-file", phrase, "--keep", 2)["file"])
+        expect(set(harness.tree(store)) == {archive.name, ours[2], *others}, "only this cluster's old archives go")
+        expect(new.good("cluster", "verify", archive, "--passphrase-file", phrase)["files"] == 1300, "all files count")
+        phrase.write_text("wrong horse\n")
+        new.bad("wrong passphrase", "cluster", "restore", archive, "--passphrase-file", phrase, *new.layout)
+
+
+def test_rebuild_from_a_metadata_backup() -> None:
+    with Site() as site:
+        first, kept, tar = start_with_a_sealed_file(site), site.host("kept"), site.top / "metadata.tar"
+        site.client("meta", "backup", str(tar))
+        first.kill()
+        shutil.copytree(first.top / "var/auth", kept.etc / "auth")
+        for name in ("ca.pem", "ca.key", "root.secret"):
+            shutil.copy(first.etc / name, kept.etc)
+        kept.bad("data secret 1", "cluster", "verify", tar, "--secrets", kept.etc)
+        shutil.copy(first.etc / "data.secrets", kept.etc)
+        kept.bad("dfs cluster restore", "cluster", "init", *kept.layout)
+        shutil.rmtree(first.etc)
+        shutil.rmtree(first.top / "var")
+        first.bad("--secrets", "cluster", "restore", tar, *first.layout)
+        first.good("cluster", "restore", tar, "--secrets", kept.etc, *first.layout)
+        expect_service(site, first)
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]) if shutil.which("age") else harness.SKIPPED)

@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+"""All control hosts are destroyed, and the commands in docs/backup.md bring the cluster back at a new address."""
+
+from __future__ import annotations
+
+import shutil
+import sys
+
+import harness
+from harness import expect, wait_until
+from hosts import DATA_HOSTS, PACKAGES, active, set_up
+from hosts_control import add_control_hosts, follow_manual, wait_until_redundant
+from hosts_rig import Host, Site, page_lines, sh
+
+ARCHIVE = "/srv/cluster.tar.age"
+
+
+def follow(host: Host, heading: str, more: str = "") -> list[str]:
+    return [host.run(line + more, stdin="a passphrase\n") for line in page_lines("backup.md", heading)]
+
+
+def check_timer(host: Host) -> None:
+    """There is no systemd here, so this runs the unit's command as its user."""
+    public = host.run("age-keygen -o /srv/backup.key && age-keygen -y /srv/backup.key").strip()
+    *preparation, enable = page_lines("backup.md", "Nightly backups")
+    for line in preparation:
+        host.run(line.replace("PUBLIC_KEY", public))
+    sh("systemd-analyze", "verify", "--man=no", "--recursive-errors=no", f"--root={host.site.system}",
+       enable.split()[-1], "dfs-backup.service")
+    host.run("setpriv --reuid dfs --regid dfs --init-groups "
+             "$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/dfs-backup.service)")
+    host.run("dfs cluster verify /var/backups/dfs/* --identity /srv/backup.key")
+
+
+def test_all_control_hosts_are_lost() -> None:
+    with Site(PACKAGES, with_etcd=True) as site:
+        set_up(site)
+        client, new = site["client1"], site["meta4"]
+        wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "all data servers are active")
+        client.run("echo plain-text | dfs put - plain")
+        add_control_hosts(site)
+        client.run("dfs config set data_transport sealed && echo sealed-text | dfs put - sealed")
+        check_timer(site["meta2"])
+        for host in (site["meta3"], new):  # a passphrase needs a terminal
+            sh("mount", "--make-private", host.root + "/dev")
+            sh("mount", "-t", "devpts", "devpts", host.root + "/dev/pts")
+        follow(site["meta3"], "Back up the cluster")
+        shutil.copy(site["meta3"].root + ARCHIVE, new.root + ARCHIVE)
+        running = {name: site[name].pids() for name in DATA_HOSTS}
+        for name in ("meta1", "meta2", "meta3"):
+            site[name].kill()
+            site[name].plug(False)
+
+        listed = follow(new, "Verify an archive", " --files")[0].split()
+        expect(listed == ["plain", "sealed"], f"the archive lists {listed}")
+        expect(len(follow(new, "Restore the cluster")) == 2, "two commands")
+        client.run("sed -i s/meta1:/meta4:/ ~/.config/dfs/profile.json")
+        wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "the data servers follow")
+        expect(all(client.run(f"dfs get {name} -") == f"{name}-text\n" for name in listed), "every file is back")
+
+        follow_manual(site, "Add control hosts", meta1="meta4", meta2="meta5", meta3="meta6")
+        wait_until_redundant(site, "meta4")
+        new.kill()
+        client.run("echo later-text | dfs put - later")
+        expect(all(client.run(f"dfs get {name} -") == f"{name}-text\n" for name in [*listed, "later"]), "it fails over")
+        stored = "".join(site[name].run("grep -rhoa '[a-z]*-text' /srv/disk1 || true") for name in DATA_HOSTS)
+        expect("plain" in stored and "sealed" not in stored and "later" not in stored, f"files stay sealed: {stored}")
+        expect(running == {name: site[name].pids() for name in DATA_HOSTS}, "the data servers kept running")
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
