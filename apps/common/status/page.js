@@ -120,8 +120,9 @@ function figures({status, metrics, now_ms}) {
       pair("Trash", `${size(metrics.dfs_meta_trash_bytes)}, ${plural(metrics.dfs_meta_files_in_trash, "version")}`),
       pair("Uploads in progress", count(metrics.dfs_meta_uploads_open)),
       pair("Last backup", status.last_backup_ms ? `${duration((now_ms - status.last_backup_ms) / 1000)} ago` : "none")),
-    card("Redundancy", figure(status.losses_survivable > 0 ? `Survives ${plural(status.losses_survivable, "failure")}` :
-      "No margin", status.nodes.MAINTENANCE > 0 && "if stopped servers return"),
+    card("Data redundancy", figure(status.losses_survivable > 0 ?
+      `Survives ${plural(status.losses_survivable, "failure")}` : "No margin",
+      status.nodes.MAINTENANCE > 0 && "if stopped servers return"),
       domains && pair("Hosts that may fail", `${domains.host_losses_survivable} of ${domains.hosts}`),
       domains?.zones > 1 && pair("Zones that may fail", `${domains.zone_losses_survivable} of ${domains.zones}`),
       pair("Blocks with one replica", count(status.one_copy))),
