@@ -63,7 +63,7 @@ static char *path_of(const char *file)
     return dfs_conf_text_take(&text);
 }
 
-/* Reading ------------------------------------------------------------------------------------------------------------ */
+/* Reading ---------------------------------------------------------------------------------------------------------- */
 
 static bool is_trusted(const struct stat *map, const char *file)
 {
@@ -205,7 +205,7 @@ void dfs_map_file_extend_auth(const char *file, struct dfs_daemon_config *config
     dfs_conf_text_close(&text);
 }
 
-/* Writing ------------------------------------------------------------------------------------------------------------ */
+/* Writing ---------------------------------------------------------------------------------------------------------- */
 
 static json_t *address_json(const struct dfs_addr *addr)
 {

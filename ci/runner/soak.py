@@ -100,6 +100,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                           [suite.hosts("soak/control-hosts", "hosts_control"),
                            suite.hosts("soak/control-backup", "hosts_backup"),
                            suite.hosts("soak/control-failover", "hosts_failover")]),
+        "discovery": ("a client and a data server outlive the control host that they joined",
+                      real("discovery", "discovery_control.py")),
         "chaos": ("faults of real daemons, for TIME", real("chaos", f"chaos.py --seconds {seconds}")),
         "metadata-days": ("faults of two metadata servers and etcd, for TIME",
                           real("metadata-days", f"metadata_days.py --seconds {seconds} --seed {now}")),

@@ -9,7 +9,7 @@
 /* A probe that times out delays its TELL, so it is not repeated in every round. */
 #define SILENT_PROBE_EVERY_NS (20 * DFS_SECONDS)
 
-/* Endpoints ---------------------------------------------------------------------------------------------------------- */
+/* Endpoints -------------------------------------------------------------------------------------------------------- */
 
 /* Never falls back from TLS to plain HTTP, and needs no certificate that was not configured. */
 static bool has_configured_scheme(const struct dfs_etcd_membership *membership, const char *url)
@@ -109,7 +109,7 @@ bool dfs_etcd_endpoint_is_due(const struct dfs_etcd_endpoint *endpoint, dfs_time
            (endpoint->use == DFS_ETCD_PROBED && (silent_at == 0 || now - silent_at >= SILENT_PROBE_EVERY_NS));
 }
 
-/* Following the member list ------------------------------------------------------------------------------------------ */
+/* Following the member list ---------------------------------------------------------------------------------------- */
 
 static bool is_voter(const Etcd__MemberListResponse *list, uint64_t id)
 {
@@ -231,7 +231,7 @@ void dfs_etcd_membership_update(struct dfs_etcd_membership *membership, unsigned
     }
 }
 
-/* The report --------------------------------------------------------------------------------------------------------- */
+/* The report ------------------------------------------------------------------------------------------------------- */
 
 static void report_member(struct dfs_etcd_verb *tell, const char *name, const struct dfs_etcd_member *member)
 {
@@ -275,7 +275,7 @@ static void report_unreached(const struct dfs_etcd_membership *membership, const
     report_member(tell, name, &member);
 }
 
-/* A voter that was never reached may be healthy behind a proxy. It counts as absent only in place of a configured URL. */
+/* A voter that was never reached may be healthy behind a proxy. It is absent only in place of a configured URL. */
 static void report_voters(const struct dfs_etcd_membership *membership, struct dfs_etcd_verb *tell)
 {
     unsigned vacancies = dfs_etcd_membership_count(membership, true) - dfs_etcd_membership_count(membership, false);

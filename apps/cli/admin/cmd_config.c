@@ -24,7 +24,7 @@ struct command {
     json_t *settings;
 };
 
-/* Arguments. These return -1, or the exit code. ---------------------------------------------------------------------- */
+/* Arguments. These return -1, or the exit code. -------------------------------------------------------------------- */
 
 static int refuse_name(const struct cli_options *cli, const char *name)
 {
@@ -98,7 +98,7 @@ static int take_arguments(const struct cli_options *cli, struct command *command
     return rc >= 0 ? rc : take_name(cli, cli->options.arguments[1], strlen(cli->options.arguments[1]), command);
 }
 
-/* Requests ----------------------------------------------------------------------------------------------------------- */
+/* Requests --------------------------------------------------------------------------------------------------------- */
 
 static json_t *value_json(const struct dfs_conf_key *row, uint64_t value)
 {
@@ -163,7 +163,7 @@ static int request(const struct cli_options *cli, struct command *command)
     return rc;
 }
 
-/* Output ------------------------------------------------------------------------------------------------------------- */
+/* Output ----------------------------------------------------------------------------------------------------------- */
 
 static void print_source(json_t *setting)
 {

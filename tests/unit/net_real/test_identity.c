@@ -1,4 +1,5 @@
 /* Identities of peers: nodes, clients, wrong roles, wrong clusters, resumed sessions, renewed certificates. */
+#include "net_real/learned.h"
 #include "net_real/log_engine.h"
 #include "tests/unit/net_real/toy.h"
 
@@ -232,6 +233,38 @@ static void a_resumed_session_keeps_the_identity(void **state)
     toy_stop(&meta);
 }
 
+static void either_side_refuses_a_revoked_node_even_with_a_ticket(void **state)
+{
+    static struct toy meta;
+    static struct toy data;
+
+    (void)state;
+    for (int is_server = 0; is_server < 2; is_server++) {
+        const struct dfs_id revoked = toy_id(is_server ? 11 : 10);
+        struct toy *refuser = is_server ? &meta : &data;
+
+        toy_start_node(&meta, &home, DFS_ROLE_META, 10);
+        meta.echo = true;
+        toy_start_node(&data, &home, DFS_ROLE_DATA, 11);
+        (void)visit(&data, &meta);
+        struct toy_conn *conn = toy_connect(&data, &meta, DFS_ROLE_META, NULL);
+
+        TOY_UNTIL(conn->open, &data, &meta, NULL);
+        toy_send(&data, conn, "hello", 5, NULL, 0);
+        TOY_UNTIL(conn->frames == 1, &data, &meta, NULL);
+        assert_int_equal(resumed(&meta), 1);
+        (void)visit(&data, &meta); /* leaves a fresh ticket */
+        dfs_real_revoke(refuser->real, &revoked, 1);
+        struct toy_conn *next = toy_connect(&data, &meta, DFS_ROLE_META, NULL);
+
+        TOY_UNTIL(conn->closed && next->closed, &data, &meta, NULL);
+        assert_int_equal(refuser->seen[is_server ? DFS_EV_ACCEPT : DFS_EV_OPEN], 3);
+        assert_true(is_server || strstr(next->words, "revoked") != NULL);
+        toy_stop(&data);
+        toy_stop(&meta);
+    }
+}
+
 static void a_resumed_client_keeps_its_fingerprint(void **state)
 {
     static struct toy meta;
@@ -458,6 +491,7 @@ int main(void)
         cmocka_unit_test(the_wrong_role_or_node_is_unreachable),
         cmocka_unit_test(the_wrong_cluster_has_its_own_status),
         cmocka_unit_test(a_resumed_session_keeps_the_identity),
+        cmocka_unit_test(either_side_refuses_a_revoked_node_even_with_a_ticket),
         cmocka_unit_test(a_resumed_client_keeps_its_fingerprint),
         cmocka_unit_test(a_ticket_of_an_older_server_is_no_proof),
         cmocka_unit_test(reload_takes_new_certificates_and_keeps_streams),

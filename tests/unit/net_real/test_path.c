@@ -1,4 +1,5 @@
 /* Who is on the path between two hosts: what it reads, and what happens when it changes something, with each pair of settings. */
+#include "core/env/cluster_map.h"
 #include "tests/unit/net_real/toy.h"
 
 #include <fcntl.h>
@@ -64,6 +65,8 @@ static void path_turn(void)
 
 #define UNTIL(condition) TOY_UNTIL((path_turn(), condition), &client, &server, NULL)
 
+static struct dfs_cluster_map map;
+
 /* Starts both hosts, and lets the client connect to the server through the path. */
 static struct toy_conn *meet_as(enum dfs_role role, enum dfs_clear_bulk client_allows,
                                 enum dfs_clear_bulk server_allows)
@@ -86,6 +89,8 @@ static struct toy_conn *meet_as(enum dfs_role role, enum dfs_clear_bulk client_a
     } else {
         toy_start_node(&client, &home, role, 11);
     }
+    server.env.net->learned(server.env.ctx, &map);
+    client.env.net->learned(client.env.ctx, &map);
     path.server = toy_loopback(dfs_real_port(server.real));
     path.listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
     assert_int_equal(bind(path.listener, (struct sockaddr *)&system, system_bytes), 0);
@@ -107,6 +112,8 @@ static int set_up(void **state)
     (void)state;
     toy_cluster_init(&home, 1);
     path.changes = NULL;
+    home.follows_transport = false;
+    map.transport = DFS_TRANSPORT_UNSET;
     for (int way = 0; way < WAYS; way++)
         path.seen[way] = (struct seen){.from = -1, .bytes = dfs_alloc(SEEN_BYTES)};
     return 0;
@@ -196,6 +203,23 @@ static void the_less_trusting_host_decides_what_is_seen(void **state)
         }
 }
 
+static void the_cluster_decides_unless_the_host_has_its_own_setting(void **state)
+{
+    (void)state;
+    map.transport = DFS_TRANSPORT_PLAIN;
+    look(&client, meet(DFS_CLEAR_NONE, DFS_CLEAR_NONE), &server.conns[0], TO_SERVER, DFS_CLEAR_NONE);
+    part();
+    home.follows_transport = true;
+    struct toy_conn *conn = meet(DFS_CLEAR_NONE, DFS_CLEAR_NONE);
+
+    look(&client, conn, &server.conns[0], TO_SERVER, DFS_CLEAR_ALL);
+    map.transport = DFS_TRANSPORT_SEALED;
+    client.env.net->learned(client.env.ctx, &map);
+    UNTIL(conn->closed);
+    part();
+    look(&client, meet(DFS_CLEAR_NONE, DFS_CLEAR_NONE), &server.conns[0], TO_SERVER, DFS_CLEAR_SEALED);
+}
+
 static void what_is_changed_on_the_path_ends_the_connection(void **state)
 {
     (void)state;
@@ -257,6 +281,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_less_trusting_host_decides_what_is_seen, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_cluster_decides_unless_the_host_has_its_own_setting, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_is_changed_on_the_path_ends_the_connection, set_up, tear_down),
         cmocka_unit_test_setup_teardown(changes_arrive_only_where_the_receiver_checks_the_bytes_itself, set_up,
                                         tear_down),

@@ -297,6 +297,7 @@ static inline void toy_log(void *ctx, enum dfs_real_level level, const char *tex
 struct toy_cluster {
     struct dfs_id id;
     enum dfs_clear_bulk clear_bulk; /* of all hosts */
+    bool follows_transport;
     struct dfs_cert ca;
 };
 
@@ -337,6 +338,7 @@ static inline struct dfs_real_config toy_config(struct toy *toy, const struct to
     config.node = toy_id(node);
     config.ca.text = cluster->ca.certificate;
     config.clear_bulk = cluster->clear_bulk;
+    config.follows_transport = cluster->follows_transport;
     config.disk_threads = 2;
     config.handshake_ms = TOY_PATIENCE_NS / DFS_MILLISECONDS;
     config.connect_ms = config.handshake_ms;
