@@ -128,6 +128,10 @@ void mount_on_answer(void *ctx, uint64_t id, const void *answer)
         mount_invalidate(mount, result->attributes.node, result->attributes.size_bytes);
         return;
     }
+    if (id == DFS_FILES_EVICT) {
+        mount_evict(mount, result->attributes.node, result->text);
+        return;
+    }
     call = dfs_map_remove(&mount->calls, &id);
     if (call == NULL)
         return;

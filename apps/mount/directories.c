@@ -106,13 +106,13 @@ static void on_opendir(fuse_req_t request, fuse_ino_t node, struct fuse_file_inf
     mount_call_start(call, DFS_FILES_OPEN_FOLDER, &argument);
 }
 
-/* Names are on metadata's disk as soon as they are answered. */
 static void on_fsyncdir(fuse_req_t request, fuse_ino_t node, int only_data, struct fuse_file_info *file)
 {
+    const struct dfs_files_handle argument = {.handle = file->fh};
+
     (void)node;
     (void)only_data;
-    (void)file;
-    (void)fuse_reply_err(request, 0);
+    mount_call_start(mount_call_of(request, mount_reply_status), DFS_FILES_SYNC, &argument);
 }
 
 void mount_directories_register(struct fuse_lowlevel_ops *ops)

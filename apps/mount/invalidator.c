@@ -7,15 +7,19 @@
 #include <linux/fuse.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #define DRAIN_POLL_MS 10
+#define EVICTIONS_MAX 8192
 
 struct job {
     struct dfs_files_node argument; /* first: the loop frees the job by this address */
     struct dfs_list link;
     uint64_t grown_to; /* 0: the file has not grown */
+    bool evicts;       /* `name` in that directory */
+    char name[];
 };
 
 /* A write beyond the size that the kernel knows zeroes the cached bytes in between, without asking for the size first.
@@ -34,6 +38,10 @@ static void invalidate(struct fuse_session *session, const struct job *job)
 {
     const uint64_t node = job->argument.node;
 
+    if (job->evicts) {
+        (void)fuse_lowlevel_notify_inval_entry(session, node, job->name, strlen(job->name));
+        return;
+    }
     if (job->grown_to != 0) {
         /* The old last page must go first, or readers would see its padding. */
         (void)fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
@@ -45,8 +53,8 @@ static void invalidate(struct fuse_session *session, const struct job *job)
 
 static void *work(void *ctx)
 {
-    struct mount *mount = ctx;
-    struct mount_invalidator *pool = &mount->invalidator;
+    struct mount_invalidator *pool = ctx;
+    const struct mount *mount = pool->mount;
 
     (void)pthread_mutex_lock(&pool->mutex);
     while (!pool->is_closing || !dfs_list_empty(&pool->queue)) {
@@ -62,7 +70,7 @@ static void *work(void *ctx)
         invalidate(mount->session, job);
         (void)pthread_mutex_lock(&pool->mutex);
         pool->unfinished--;
-        if (pool->is_closing)
+        if (pool->is_closing || job->evicts)
             dfs_free(job);
         else
             dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
@@ -71,29 +79,55 @@ static void *work(void *ctx)
     return NULL;
 }
 
-static int add_thread(struct mount *mount)
+static int add_thread(struct mount_invalidator *pool)
 {
-    struct mount_invalidator *pool = &mount->invalidator;
     sigset_t all;
     sigset_t before;
 
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    const int error = pthread_create(&pool->threads[pool->threads_count], NULL, work, mount);
+    const int error = pthread_create(&pool->threads[pool->threads_count], NULL, work, pool);
 
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     pool->threads_count += error == 0;
     return error;
 }
 
-int mount_invalidator_open(struct mount *mount)
+static int pool_open(struct mount *mount, struct mount_invalidator *pool)
 {
-    struct mount_invalidator *pool = &mount->invalidator;
-
+    pool->mount = mount;
     (void)pthread_mutex_init(&pool->mutex, NULL);
     (void)pthread_cond_init(&pool->has_work, NULL);
     dfs_list_init(&pool->queue);
-    return add_thread(mount);
+    return add_thread(pool);
+}
+
+int mount_invalidator_open(struct mount *mount)
+{
+    const int error = pool_open(mount, &mount->invalidator);
+
+    return error != 0 ? error : pool_open(mount, &mount->evictor);
+}
+
+void mount_evict(struct mount *mount, uint64_t parent, const char *name)
+{
+    struct mount_invalidator *pool = &mount->evictor;
+    const size_t bytes = strlen(name) + 1;
+
+    if (pool->threads_count == 0)
+        return;
+    (void)pthread_mutex_lock(&pool->mutex);
+    if (pool->unfinished < EVICTIONS_MAX) {
+        struct job *job = dfs_alloc_zero(sizeof *job + bytes);
+
+        job->argument.node = parent;
+        job->evicts = true;
+        memcpy(job->name, name, bytes);
+        dfs_list_push(&pool->queue, &job->link);
+        pool->unfinished++;
+    }
+    (void)pthread_mutex_unlock(&pool->mutex);
+    (void)pthread_cond_signal(&pool->has_work);
 }
 
 void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to)
@@ -110,7 +144,7 @@ void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to)
     (void)pthread_mutex_lock(&pool->mutex);
     dfs_list_push(&pool->queue, &job->link);
     if (++pool->unfinished > pool->threads_count && pool->threads_count < MOUNT_INVALIDATOR_THREADS)
-        (void)add_thread(mount); /* otherwise the job waits for one of the others */
+        (void)add_thread(pool); /* otherwise the job waits for one of the others */
     (void)pthread_mutex_unlock(&pool->mutex);
     (void)pthread_cond_signal(&pool->has_work);
 }
@@ -142,10 +176,8 @@ static void refuse_request(int kernel)
     dfs_free(request);
 }
 
-void mount_invalidator_close(struct mount *mount)
+static void pool_close(const struct mount *mount, struct mount_invalidator *pool)
 {
-    struct mount_invalidator *pool = &mount->invalidator;
-
     if (pool->threads_count == 0)
         return;
     while (tell_to_close(pool))
@@ -154,4 +186,10 @@ void mount_invalidator_close(struct mount *mount)
         (void)pthread_join(pool->threads[--pool->threads_count], NULL);
     (void)pthread_cond_destroy(&pool->has_work);
     (void)pthread_mutex_destroy(&pool->mutex);
+}
+
+void mount_invalidator_close(struct mount *mount)
+{
+    pool_close(mount, &mount->invalidator);
+    pool_close(mount, &mount->evictor);
 }

@@ -1,5 +1,5 @@
 /*
- * invalidator.h - drops a file's pages and attributes from the kernel's cache.
+ * invalidator.h - drops a file's pages and attributes, or a name, from the kernel's cache.
  *
  * The kernel first waits for the file's reads and writes, which the loop must answer, so threads make the call.
  */
@@ -17,6 +17,7 @@
 struct mount;
 
 struct mount_invalidator {
+    struct mount *mount;
     pthread_mutex_t mutex; /* protects the rest */
     pthread_cond_t has_work;
     struct dfs_list queue;
@@ -26,7 +27,7 @@ struct mount_invalidator {
     unsigned threads_count;
 };
 
-/* Starts the first thread. Returns 0, or the error number of pthread_create. */
+/* Starts the first threads. Returns 0, or the error number of pthread_create. */
 int mount_invalidator_open(struct mount *mount);
 
 /* Call this after the receiver has stopped, and before the FUSE session is destroyed. Harmless if it is not open. */
@@ -34,5 +35,8 @@ void mount_invalidator_close(struct mount *mount);
 
 /* Sends DFS_FILES_INVALIDATED to the machine when it is done. `grown_to`: the new size of the file, or 0. */
 void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to);
+
+/* Asks the kernel to drop a name, unless too many such requests are waiting. */
+void mount_evict(struct mount *mount, uint64_t parent, const char *name);
 
 #endif

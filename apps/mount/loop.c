@@ -313,7 +313,9 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
                                       .keep_ns = KEEP_NS,
                                       .is_mount = true,
                                       .has_writeback_cache = options->writeback,
-                                      .commits_all_by_time = options->commits_all_by_time};
+                                      .commits_all_by_time = options->commits_all_by_time,
+                                      .writes_behind = options->writes_behind,
+                                      .cached_names = options->cached_names};
     struct dfs_fault fault;
     struct dfs_env env;
 

@@ -60,6 +60,7 @@ struct mount {
     struct fuse_session *session;
     struct mount_receiver receiver;
     struct mount_invalidator invalidator;
+    struct mount_invalidator evictor; /* apart, because it waits for directory locks, and nothing may wait for it */
 
     struct mount_login login;
     atomic_uint_fast64_t numbers; /* of commands */

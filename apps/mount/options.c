@@ -30,6 +30,8 @@ enum {
     CACHE_SIZE,
     WRITEBACK,
     TIMED_COMMIT,
+    WRITE_BEHIND,
+    CACHED_NAMES,
     XATTRS,
     FOREGROUND,
     KERNEL,
@@ -63,6 +65,11 @@ static const struct dfs_option list[] = {
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
                       "which writes become visible to other hosts within 5 s\n"
                       "even if the file stays open; default: appends"},
+    [WRITE_BEHIND] = {"write-behind", 0, NULL,
+                      "do not wait for the servers when small files are created, renamed or removed;\n"
+                      "a crash of this host can lose its last second, and only fsync reports errors"},
+    [CACHED_NAMES] = {"cached-names", 0, "N",
+                      "number of files and directories to cache, from 1000 to 2000000; default: 500000"},
     [XATTRS] = {"xattrs", 0, NULL, "support user.* extended attributes; slows down small writes"},
     [FOREGROUND] = {"foreground", 0, NULL, "stay in the foreground and log to standard error"},
     [KERNEL] = {"options", 'o', "LIST", "mount(8) options, such as ro,uid=1000,allow_other"},
@@ -152,6 +159,17 @@ static int take_durability(struct mount_options *options, const char *value)
     return -1;
 }
 
+static int take_cached_names(struct mount_options *options, const char *value)
+{
+    char *end;
+    const unsigned long count = strtoul(value, &end, 10);
+
+    if (*end != '\0' || count < 1000 || count > 2000000)
+        return refuse("cached-names", value, "must be a number from 1000 to 2000000");
+    options->cached_names = (uint32_t)count;
+    return -1;
+}
+
 static int take_timed_commit(struct mount_options *options, const char *value)
 {
     const int word = dfs_words_find("appends|all", value);
@@ -208,6 +226,11 @@ static int take_option(struct mount_options *options, int at, const char *value)
         return -1;
     case TIMED_COMMIT:
         return take_timed_commit(options, value);
+    case WRITE_BEHIND:
+        options->writes_behind = true;
+        return -1;
+    case CACHED_NAMES:
+        return take_cached_names(options, value);
     case XATTRS:
         options->has_xattrs = true;
         return -1;

@@ -30,6 +30,8 @@ struct mount_options {
     bool foreground;
     bool writeback;
     bool commits_all_by_time;
+    bool writes_behind;
+    uint32_t cached_names; /* 0: the default */
     bool has_xattrs;
     bool no_atime;
     bool only_checks;            /* mount(8) --fake */

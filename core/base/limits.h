@@ -122,6 +122,10 @@
 #define DFS_SETTING_NAME_BYTES_MAX 32
 #define DFS_SETTINGS_PAGE_MAX 64
 #define DFS_QUOTAS_PAGE_MAX 32
+#define DFS_LEASES_PAGE_MAX 256
+/* Inode numbers that a mount with write-behind gets at a time, and the directories that it may hold for writing. */
+#define DFS_ENTRY_RANGE (1u << 20)
+#define DFS_WRITE_LEASES_MAX 1024
 /* The JSON text of CONTROL and CONTROL_DONE, which must fit into one frame. */
 #define DFS_CONTROL_BYTES_MAX 60000
 

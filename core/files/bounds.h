@@ -30,6 +30,8 @@
       "data servers in parallel.") \
     X(fill, 1048576, 1, \
       "Minimum number of bytes that a mount downloads when it needs an uncached part of a file that it is modifying.") \
+    X(behind, 512, 1, \
+      "Maximum number of changes that a mount with `--write-behind` has acknowledged but not yet stored.") \
     X(folder_page, 1000, 1, \
       "Number of directory entries that a mount requests from the metadata server at a time. The default is the " \
       "most that one response can hold.")

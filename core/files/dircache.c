@@ -1,17 +1,22 @@
 #include "core/files/dircache.h"
 
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 
 /* A change that was given up after a timeout may still take effect, unnoticed by its own session. */
 #define CACHED_MAX_NS (60 * DFS_SECONDS)
 
-static dfs_duration_ns lease_left(const struct dfs_files *files, const struct files_node *folder)
+dfs_duration_ns dfs_files_lease_left(const struct dfs_files *files, const struct files_node *folder)
 {
     const struct files_lease *lease = &folder->lease;
 
     if (lease->cache == 0 || lease->changing > 0 || lease->session != files->session.id || files->session.is_lost)
         return 0;
-    return lease->until > files->clock.now ? lease->until - files->clock.now : 0;
+    /* A write lease lasts as long as the session. */
+    const dfs_time_ns until =
+        lease->is_exclusive ? dfs_time_max(lease->until, files->session.alive_at + DFS_LEASE_NS) : lease->until;
+
+    return until > files->clock.now ? until - files->clock.now : 0;
 }
 
 dfs_duration_ns dfs_files_dircache_left(const struct dfs_files *files, const struct files_node *node)
@@ -19,19 +24,31 @@ dfs_duration_ns dfs_files_dircache_left(const struct dfs_files *files, const str
     if (!node->is_named || node->cache != node->parent->lease.cache || dfs_files_node_is_behind(node) ||
         files->clock.now - node->cached_at >= CACHED_MAX_NS)
         return 0;
-    return lease_left(files, node->parent);
+    return dfs_files_lease_left(files, node->parent);
+}
+
+bool dfs_files_dircache_is_complete(const struct dfs_files *files, const struct files_node *folder)
+{
+    return folder->lease.is_complete && dfs_files_lease_left(files, folder) > 0 &&
+           (folder->lease.is_exclusive || files->clock.now - folder->lease.complete_at < CACHED_MAX_NS);
+}
+
+void dfs_files_dircache_set_complete(const struct dfs_files *files, struct files_node *folder)
+{
+    folder->lease.is_complete = true;
+    folder->lease.complete_at = files->clock.now;
 }
 
 bool dfs_files_dircache_lacks(const struct dfs_files *files, const struct files_name *name)
 {
-    return name->parent->lease.is_complete && lease_left(files, name->parent) > 0 &&
-           dfs_files_node_at(&files->nodes, name) == NULL;
+    return dfs_files_dircache_is_complete(files, name->parent) && dfs_files_node_at(&files->nodes, name) == NULL;
 }
 
 void dfs_files_dircache_drop(struct files_node *folder)
 {
     folder->lease.cache = 0;
-    folder->lease.is_complete = false;
+    folder->lease.has_times = false;
+    dfs_files_folder_gap(folder);
 }
 
 static void lease_of_session(struct files_node *folder, uint64_t session)
@@ -52,6 +69,11 @@ uint64_t dfs_files_dircache_accept(const struct files_request *request, struct f
 
     if (folder == files->nodes.root && lease->entry != 0 && lease->entry != folder->entry)
         folder->seen_at = 0; /* another directory lies at the mounted path now */
+    if (held->is_exclusive && held->cache != 0 && lease->entry == folder->entry && request->session == held->session) {
+        /* Nobody else has changed anything, whatever has become of the read lease. */
+        held->id = dfs_max(held->id, lease->id);
+        return held->changing > 0 || held->turn > request->turn ? 0 : held->cache;
+    }
     if (lease->id == 0 || lease->entry != folder->entry || request->session != files->session.id)
         return 0;
     lease_of_session(folder, request->session);
@@ -63,6 +85,8 @@ uint64_t dfs_files_dircache_accept(const struct files_request *request, struct f
         held->cache = ++files->nodes.turn;
         held->until = 0;
     }
+    if (!dfs_list_linked(&held->link))
+        dfs_list_push(&files->nodes.leased, &held->link);
     held->until = dfs_time_max(held->until, request->asked_at + DFS_LEASE_NS);
     return held->changing > 0 || held->turn > request->turn ? 0 : held->cache;
 }

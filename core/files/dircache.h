@@ -11,6 +11,11 @@
 /* How much longer the node's name, version and attributes are known to be current; 0: they are not. */
 dfs_duration_ns dfs_files_dircache_left(const struct dfs_files *files, const struct files_node *node);
 
+/* The same for the directory's lease. */
+dfs_duration_ns dfs_files_lease_left(const struct dfs_files *files, const struct files_node *folder);
+/* Every name in the directory has a node. */
+bool dfs_files_dircache_is_complete(const struct dfs_files *files, const struct files_node *folder);
+void dfs_files_dircache_set_complete(const struct dfs_files *files, struct files_node *folder);
 /* The directory is known not to have this name. */
 bool dfs_files_dircache_lacks(const struct dfs_files *files, const struct files_name *name);
 

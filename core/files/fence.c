@@ -3,7 +3,9 @@
 #include "core/env/trace.h"
 #include "core/files/locks.h"
 #include "core/files/pages.h"
+#include "core/files/queue.h"
 #include "core/files/session.h"
+#include "core/files/write_leases.h"
 #include "core/files/writeback.h"
 
 #include <stdio.h>
@@ -101,8 +103,10 @@ void dfs_files_fence_advance(struct dfs_files *files)
         /* A program that resumes after a pause may unlock before the mount learns that the lock was lost. */
         const bool had_locks = files->fenced > 0 || files->session.unlocked_at != 0 || has_locked_writes(files);
 
+        dfs_files_queue_abort(files);
         dfs_files_locks_forget(files);
         discard_writes(files, had_locks);
+        dfs_files_write_leases_forget(files);
     }
     dfs_files_wake(&files->session.waiting, DFS_OK, NULL);
     if (files->handles.count > 0)

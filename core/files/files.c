@@ -1,9 +1,11 @@
 /* The entry point of the machine for open files: deals events and commands to its modules. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/files/backpressure.h"
 #include "core/files/compact.h"
 #include "core/files/dircache.h"
+#include "core/files/evict.h"
 #include "core/files/fence.h"
 #include "core/files/folder.h"
 #include "core/files/locks.h"
@@ -11,6 +13,7 @@
 #include "core/files/names.h"
 #include "core/files/open.h"
 #include "core/files/pages.h"
+#include "core/files/queue.h"
 #include "core/files/read.h"
 #include "core/files/refresh.h"
 #include "core/files/seek.h"
@@ -18,8 +21,11 @@
 #include "core/files/setattr.h"
 #include "core/files/space.h"
 #include "core/files/write.h"
+#include "core/files/write_leases.h"
 #include "core/files/writeback.h"
 #include "core/files/xattrs.h"
+
+#include <stdio.h>
 
 /* Answers that point to buffers of the client may be under way while it goes on: so much more than is read ahead. */
 #define KEPT_SLACK_BYTES (UINT64_C(128) << 20)
@@ -39,7 +45,9 @@ static void on_recall(struct files_adapter *adapter, const struct dfs_m_recall *
 
     if (recall->session != files->session.id || !files->config.is_mount)
         return;
-    if (recall->lease != 0)
+    if (recall->lease == DFS_WRITE_LEASE_ID)
+        dfs_files_write_lease_recall(files, recall->entry);
+    else if (recall->lease != 0)
         dfs_files_dircache_recall(files, recall);
     else
         dfs_files_locks_recall(files, recall->entry);
@@ -82,6 +90,12 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_files_space_init(&files->space);
     dfs_files_session_init(files);
     dfs_files_locks_init(files);
+    dfs_files_queue_init(files);
+    dfs_files_write_leases_init(files);
+    dfs_list_init(&files->prefetch.waiting);
+    if (config->is_mount)
+        files->nodes.wanted = (uint32_t)dfs_min(
+            config->cached_names != 0 ? config->cached_names : DFS_FILES_CACHED_NAMES, files->nodes.most / 2);
     return files;
 }
 
@@ -96,6 +110,8 @@ void dfs_files_free(struct dfs_files *files)
     dfs_files_stages_abort(&files->stages);
     dfs_files_compaction_stop(files);
     dfs_files_locks_close(files);
+    dfs_files_write_leases_close(files);
+    dfs_client_timer_stop(&files->queue.timer);
     dfs_files_requests_drop(files);
     dfs_files_session_free(files);
     dfs_client_timer_stop(&files->closing_timer);
@@ -156,10 +172,16 @@ static void on_closing_timer(struct client_timer *timer)
 /* When all is committed, or cannot be, the session is closed, and what still waits for servers ends too. */
 static void stop_advance(struct dfs_files *files)
 {
-    if (files->stop == 0 || !dfs_list_empty(&files->dirty_files) || dfs_files_call_runs(&files->closing))
+    if (files->stop == 0 || files->queue.count > 0 || !dfs_list_empty(&files->dirty_files) ||
+        dfs_files_call_runs(&files->closing))
         return;
     const struct dfs_m_session_close wanted = {.session = dfs_files_session_leave(files)};
 
+    if (files->stop_status == DFS_OK && files->queue.errors > files->queue.reported) {
+        files->stop_status = files->queue.error;
+        (void)snprintf(files->stop_words, sizeof files->stop_words, FILES_BEHIND_FAILED);
+    }
+    dfs_files_write_leases_forget(files);
     dfs_files_locks_forget(files);
     dfs_files_wake(&files->session.waiting, DFS_ABORTED, STOPPING_WORDS);
     if (wanted.session == 0) {
@@ -308,7 +330,8 @@ static void step_event(struct dfs_files *files, const struct dfs_event *event)
 static bool has_work(const struct dfs_files *files)
 {
     return !dfs_list_empty(&files->adapter.posts) || !dfs_list_empty(&files->due) ||
-           !dfs_list_empty(&files->due_locks) || !dfs_list_empty(&files->due_nodes) || files->session.is_lost;
+           !dfs_list_empty(&files->due_locks) || !dfs_list_empty(&files->due_nodes) || files->session.is_lost ||
+           files->queue.is_due;
 }
 
 /* Advances all that may have something to do, until nothing has. A lost session comes first: nothing that was written
@@ -321,6 +344,11 @@ static void settle(struct dfs_files *files, const struct dfs_event *event)
         dfs_files_adapter_run(&files->adapter, event->mono, event->wall);
         dfs_files_fence_advance(files);
         dfs_files_refresh_due(files);
+        if (files->queue.is_due) {
+            dfs_files_queue_advance(files);
+            if (files->write_leases.has_recalled)
+                dfs_files_write_leases_advance(files);
+        }
         while (!files->session.is_lost && (at = dfs_list_pop(&files->due)) != NULL)
             dfs_files_writeback_advance(dfs_container_of(at, struct files_dirty, due));
         dfs_files_locks_advance(files);
@@ -339,6 +367,7 @@ dfs_time_ns dfs_files_step(struct dfs_files *files, const struct dfs_event *even
     step_event(files, event);
     dfs_client_clock_fire(&files->clock);
     settle(files, event);
+    dfs_files_evict(files);
     return dfs_time_min(files->adapter.deadline, dfs_heap_next(&files->clock.timers));
 }
 

@@ -30,6 +30,11 @@
 /* The id of answers that no command asked for; only with `is_mount`. */
 #define DFS_FILES_INVALIDATE (UINT64_C(0xF11E) << 48)
 
+/* The same for a hint: the caller should drop the name `text` in the directory `attributes.node`, and FORGET its node. */
+#define DFS_FILES_EVICT (DFS_FILES_INVALIDATE + 1)
+
+#define DFS_FILES_CACHED_NAMES 500000
+
 /* READ gives at most so many bytes at a time. */
 #define DFS_FILES_READ_BYTES_MAX DFS_FRAME_BULK_BYTES_MAX
 
@@ -49,6 +54,8 @@ struct dfs_files_config {
     bool is_mount;
     bool has_writeback_cache; /* the kernel ignores remote changes of size, so each foreign version gets a new node */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
+    bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
+    uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* identifies the session to operators */
     struct dfs_files_bounds bounds;         /* zeros: DFS_FILES_BOUNDS */
 };
@@ -77,9 +84,9 @@ enum dfs_files_command {
     DFS_FILES_CREATE,         /* dfs_files_make -> attributes and handle. EXISTS without `exclusive`: look it up */
     DFS_FILES_OPEN,           /* dfs_files_open -> handle */
     DFS_FILES_READ, /* dfs_files_read -> pieces; fewer bytes only at the end of the file, or beyond DFS_FILES_READ_BYTES_MAX */
-    DFS_FILES_WRITE,       /* dfs_files_write -> count */
-    DFS_FILES_FLUSH,       /* dfs_files_handle: at each close. Commits the writes, and drops the owner's POSIX locks */
-    DFS_FILES_SYNC,        /* dfs_files_handle: commits all writes to the file, always to stable storage */
+    DFS_FILES_WRITE, /* dfs_files_write -> count */
+    DFS_FILES_FLUSH, /* dfs_files_handle: at each close. Commits the writes, and drops the owner's POSIX locks */
+    DFS_FILES_SYNC, /* dfs_files_handle: commits all writes to the file, always to stable storage. Waits for write-behind; a directory reports its errors */
     DFS_FILES_RELEASE,     /* dfs_files_handle: after the last close. Drops the locks taken through it; no answer */
     DFS_FILES_OPEN_FOLDER, /* dfs_files_node -> handle */
     DFS_FILES_READ_FOLDER, /* dfs_files_read_folder -> entries; none: the end */

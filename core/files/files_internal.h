@@ -4,14 +4,16 @@
  * A module calls only those on the lines below its own:
  *
  *     files
- *     fence names open seek setattr xattrs
+ *     evict fence names open seek setattr xattrs
+ *     behind
+ *     queue write_leases
  *     locks write
  *     grants
  *     writeback
  *     compact folder lookup patch read
- *     backpressure
+ *     backpressure prefetch
  *     refresh session
- *     dircache fill pages upload
+ *     barrier dircache fill pages upload
  *     dirty plan space
  *     layout request
  *     lost_names
@@ -85,6 +87,44 @@ struct files_compaction {
     struct dfs_id file;            /* the version that it reads, which the session pins; or zeros */
 };
 
+/* Write-behind: the changes that programs believe to be done. Each has the next serial number. */
+struct files_queue {
+    struct dfs_list changes; /* oldest first */
+    struct dfs_list ready;   /* those that can be sent */
+    uint32_t count;
+    uint64_t bytes;    /* of closed files */
+    uint64_t newest;   /* serial */
+    uint64_t released; /* the changes after this one wait for more to join their batch */
+    uint64_t settled;  /* those up to here have ended */
+    struct client_timer timer;
+    bool is_due;
+    bool is_urgent;
+    const struct files_node *answering; /* of the change whose reply is being made up; or NULL */
+    struct dfs_list draining;           /* requests that wait until the queue is empty; it takes nothing meanwhile */
+    struct dfs_list blocked;            /* requests that wait for room */
+    dfs_time_ns paused_until;           /* after a failure, programs get their errors directly */
+    uint64_t errors;                    /* changes that have failed */
+    uint64_t reported;                  /* of them */
+    enum dfs_status error;              /* the last */
+};
+
+struct files_write_leases {
+    struct dfs_map by_entry;
+    struct dfs_list all;
+    struct client_timer timer;
+    bool has_recalled; /* some wait for the queue */
+    uint64_t first_entry;
+    uint32_t entries_used;
+};
+
+struct files_prefetch {
+    uint32_t running;
+    struct dfs_list waiting; /* listings of programs, for any of them */
+    bool is_renewing;
+    dfs_time_ns expired_at; /* when a program last needed a lease that had expired */
+    uint32_t expired;       /* how often in quick succession */
+};
+
 struct dfs_files {
     struct dfs_env env;
     struct dfs_files_config config;
@@ -95,6 +135,9 @@ struct dfs_files {
     struct files_nodes nodes;
     struct files_session session;
     struct files_compaction compaction;
+    struct files_queue queue;
+    struct files_write_leases write_leases;
+    struct files_prefetch prefetch;
     struct dfs_list requests;
     struct dfs_map handles;
     struct dfs_list handles_all;

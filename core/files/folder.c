@@ -3,19 +3,22 @@
 #include "core/base/assert.h"
 #include "core/base/escape.h"
 #include "core/base/mem.h"
+#include "core/files/barrier.h"
 #include "core/files/dircache.h"
 #include "core/files/lookup.h"
+#include "core/files/prefetch.h"
 #include "core/files/refresh.h"
 #include "core/files/session.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* A name in the page. Those of directories end in '/', as the metadata server orders them. */
 struct entry {
     char *key;
-    char *target;
-    struct dfs_w_item item; /* without its texts */
-    struct dfs_w_state state;
+    uint64_t entry;
+    enum dfs_kind kind;
+    bool is_reserved;
 };
 
 struct files_listing {
@@ -27,9 +30,7 @@ struct files_listing {
     struct entry *entries;
     uint32_t count;
     bool more;
-    uint64_t turn;
-    dfs_time_ns asked_at;
-    uint64_t tag;
+    struct files_sweep sweep;
 
     char **returned; /* by cookie - 1: the names as the server knows them */
     uint64_t returned_count;
@@ -47,10 +48,8 @@ struct reading {
 
 static void entries_drop(struct files_listing *listing, uint32_t from)
 {
-    for (uint32_t i = from; i < listing->count; i++) {
+    for (uint32_t i = from; i < listing->count; i++)
         dfs_free(listing->entries[i].key);
-        dfs_free(listing->entries[i].target);
-    }
     listing->count = from;
 }
 
@@ -138,22 +137,46 @@ static void page_take(struct reading *reading, const struct dfs_m_folder_page *p
     reading->base.text = NULL;
     listing->entries = dfs_alloc_zero_array((size_t)page->items_count + 1, sizeof *listing->entries);
     listing->more = page->more != 0;
-    listing->turn = reading->base.turn;
-    listing->asked_at = reading->base.asked_at;
-    listing->tag = dfs_files_dircache_accept(&reading->base, reading->base.node, &page->lease);
+    dfs_files_listing_cache(&reading->base, page, listing->after[0] == '\0', &listing->sweep);
     for (uint32_t i = 0; i < page->items_count; i++) {
         const struct dfs_w_item *item = &page->items[i];
-        struct entry *entry = &listing->entries[listing->count++];
 
-        entry->key = text_copy(item->name, item->kind == DFS_KIND_FOLDER ? "/" : "");
-        entry->target = item->target.count > 0 ? text_copy(item->target, "") : NULL;
-        entry->item = *item;
-        entry->item.name = (struct dfs_text){.count = 0};
-        entry->item.target.at = entry->target;
-        if (i < page->states_count)
-            entry->state = page->states[i];
+        listing->entries[listing->count++] =
+            (struct entry){text_copy(item->name, item->kind == DFS_KIND_FOLDER ? "/" : ""), item->entry,
+                           (enum dfs_kind)item->kind, i < page->states_count && page->states[i].is_reserved != 0};
     }
     names_settle(listing);
+}
+
+static int by_key(const void *a, const void *b)
+{
+    return strcmp(((const struct entry *)a)->key, ((const struct entry *)b)->key);
+}
+
+/* Makes one page of the whole directory. false: the cache does not have it. */
+static bool page_from_cache(struct reading *reading)
+{
+    const struct dfs_files *files = reading->base.files;
+    const struct files_node *folder = reading->base.node;
+    struct files_listing *listing = reading->base.handle->listing;
+    const struct files_node *node = NULL;
+    size_t count = 0;
+
+    if (!dfs_files_dircache_is_complete(files, folder) || folder->lease.creating > 0 ||
+        (folder != files->nodes.root && dfs_files_dircache_left(files, folder) == 0))
+        return false;
+    for (; (node = dfs_files_node_child(&files->nodes, folder, node)) != NULL; count++)
+        if (dfs_files_dircache_left(files, node) == 0)
+            return false;
+    listing->after = dfs_client_copy_text("");
+    listing->entries = dfs_alloc_zero_array(count + 1, sizeof *listing->entries);
+    listing->more = false;
+    while ((node = dfs_files_node_child(&files->nodes, folder, node)) != NULL)
+        listing->entries[listing->count++] =
+            (struct entry){text_copy(dfs_text_of(node->name), node->kind == DFS_KIND_FOLDER ? "/" : ""), node->entry,
+                           node->kind, node->state.is_reserved != 0};
+    qsort(listing->entries, count, sizeof *listing->entries, by_key);
+    return true;
 }
 
 /* The length of an entry's name for the server: a file that is shown with a newline has none there. */
@@ -205,25 +228,21 @@ static uint64_t cookie_of(struct files_listing *listing, uint64_t previous, cons
 static void entry_fill(struct reading *reading, const struct entry *entry, struct dfs_files_entry *ret_entry)
 {
     struct dfs_files *files = reading->base.files;
-    const struct files_listing *listing = reading->base.handle->listing;
-    const struct files_sighting seen = {&entry->item, &entry->state, listing->turn, listing->asked_at};
     struct files_node *folder = reading->base.node;
     struct files_node *node = NULL;
     struct files_name name;
 
-    ret_entry->attributes =
-        (struct dfs_files_attributes){.entry = entry->item.entry, .kind = (enum dfs_kind)entry->item.kind};
-    /* Only what is still current becomes a node. The program looks up the other names. */
-    if (reading->looks && reading->base.id != 0 && listing->tag != 0 && listing->tag == folder->lease.cache &&
-        folder->lease.turn <= listing->turn && dfs_files_name_set(&name, folder, ret_entry->name))
-        node = dfs_files_observe_at(files, &name, &seen, name.is_beside ? 0 : listing->tag);
+    ret_entry->attributes = (struct dfs_files_attributes){.entry = entry->entry, .kind = entry->kind};
+    /* Only what is cached gets its attributes. The program looks up the other names. */
+    if (reading->looks && reading->base.id != 0 && dfs_files_name_set(&name, folder, ret_entry->name))
+        node = dfs_files_node_at(&files->nodes, &name);
     /* A moved directory is left to a lookup too, because here the kernel would reject it silently. */
-    if (node != NULL && node->is_named && !dfs_files_node_has_moved(node, folder)) {
+    if (node != NULL && node->entry == entry->entry && dfs_files_dircache_left(files, node) > 0 &&
+        !dfs_files_node_has_moved(node, folder)) {
         dfs_files_node_show(node, folder);
         dfs_files_attributes(files, node, &ret_entry->attributes);
         node->looks++;
     }
-    dfs_files_node_leave(&files->nodes, node);
 }
 
 /* The next READ_FOLDER of the same handle has its turn. */
@@ -240,7 +259,7 @@ static void end(struct reading *reading, struct dfs_files_result *result)
 
 static bool is_shown(const struct reading *reading, const struct entry *entry)
 {
-    return !dfs_files_is_abandoned(reading->base.files, &entry->item, &entry->state);
+    return !dfs_files_is_abandoned(reading->base.files, entry->entry, entry->is_reserved);
 }
 
 /* The newline of a file beside a directory is no part of its name. */
@@ -297,6 +316,8 @@ static void on_page(struct files_call *call, const struct dfs_client_result *res
         return;
     }
     page_take(reading, result->message);
+    if (reading->cookie == 0)
+        dfs_files_prefetch_on_listed(reading->base.files, reading->base.node);
     resume(reading, reading->base.handle->listing->after);
 }
 
@@ -307,12 +328,16 @@ static void ask(struct reading *reading, char *after)
     struct files_address address;
     const enum dfs_status status = dfs_files_address(files, reading->base.node, "", &address);
 
+    if (!dfs_files_barrier_for(&reading->base, reading->base.node)) {
+        dfs_free(after);
+        return;
+    }
     reading->base.text = after;
     if (status != DFS_OK) {
         end(reading, &(struct dfs_files_result){.status = status});
         return;
     }
-    dfs_files_session_touch(files);
+    dfs_files_prefetch_leases(files, reading->base.node);
     const struct dfs_m_read_folder wanted = {.path = dfs_text_of(address.path),
                                              .after = dfs_text_of(after),
                                              .limit = files->config.bounds.folder_page,
@@ -325,9 +350,10 @@ static void ask(struct reading *reading, char *after)
 /* Answers from the page that is here, or asks for the right one. */
 static void resume(struct reading *reading, const char *after)
 {
-    const struct files_listing *listing = reading->base.handle->listing;
+    struct files_listing *listing = reading->base.handle->listing;
 
     if (listing->after == NULL || strcmp(after, listing->after) < 0) {
+        listing->sweep.tag = 0;
         ask(reading, dfs_client_copy_text(after));
         return;
     }
@@ -342,6 +368,9 @@ static void resume(struct reading *reading, const char *after)
     }
     const struct entry *last = &listing->entries[listing->count - 1];
 
+    if (strcmp(after, last->key) > 0) /* it skips names */
+        listing->sweep.tag = 0;
+
     ask(reading, from > first ? text_copy((struct dfs_text){.at = last->key, .count = (uint32_t)key_bytes(last)}, "")
                               : dfs_client_copy_text(after));
 }
@@ -351,12 +380,26 @@ static void begin(struct reading *reading)
     struct files_listing *listing = reading->base.handle->listing;
 
     listing->is_busy = true;
-    if (reading->cookie == 0) /* a rewound listing shows the current entries */
+    dfs_files_session_touch(reading->base.files);
+    if (reading->cookie == 0) { /* a rewound listing shows the current entries */
         page_drop(listing);
+        if (page_from_cache(reading)) {
+            dfs_files_prefetch_on_listed(reading->base.files, reading->base.node);
+        } else if (reading->base.node->lease.is_fetching) {
+            dfs_list_push(&reading->base.files->prefetch.waiting, &reading->base.waits);
+            return;
+        }
+    }
     if (reading->cookie > listing->returned_count)
         end(reading, &(struct dfs_files_result){.status = DFS_OK});
     else
         resume(reading, reading->cookie == 0 ? "" : listing->returned[reading->cookie - 1]);
+}
+
+static void begin_again(struct files_request *request, enum dfs_status status, const char *words)
+{
+    (void)status, (void)words;
+    begin(dfs_container_of(request, struct reading, base));
 }
 
 /* Commands ------------------------------------------------------------------------------------------------------------------------ */
@@ -395,6 +438,7 @@ void dfs_files_on_read_folder(struct dfs_files *files, uint64_t id, const struct
     }
     reading = dfs_files_request_new(files, id, DFS_FILES_READ_FOLDER, sizeof *reading);
     dfs_files_request_handle(&reading->base, handle);
+    reading->base.go = begin_again;
     reading->cookie = wanted->cookie;
     reading->most = wanted->most;
     reading->looks = wanted->looks;

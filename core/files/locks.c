@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/files/barrier.h"
 #include "core/files/grants.h"
 #include "core/files/pages.h"
 #include "core/files/refresh.h"
@@ -433,7 +434,7 @@ static void enqueue(struct files_request *base, enum dfs_status status, const ch
         return;
     }
     base->cancel = cancel_early;
-    if (!dfs_files_session_admits(base))
+    if (!dfs_files_session_admits(base) || !dfs_files_barrier(base))
         return;
     base->cancel = NULL;
     if (would_deadlock(request)) {
@@ -482,6 +483,9 @@ static struct files_dirty *uncommitted(const struct files_lock_request *request)
 /* Commits the file, and then releases. If that fails, the next holder must not get the changes later. */
 static void release(struct files_request *base, enum dfs_status status, const char *words)
 {
+    /* What was done under the lock must survive a crash once the unlock has returned. */
+    if (status == DFS_OK && !dfs_files_barrier(base))
+        return;
     struct files_lock_request *request = request_of(base);
     struct files_dirty *dirty = uncommitted(request);
     struct dfs_w_range range = request->wanted.range;

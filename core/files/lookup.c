@@ -1,8 +1,10 @@
 #include "core/files/lookup.h"
 
 #include "core/base/minmax.h"
+#include "core/files/barrier.h"
 #include "core/files/dircache.h"
 #include "core/files/dirty.h"
+#include "core/files/prefetch.h"
 #include "core/files/refresh.h"
 #include "core/files/session.h"
 
@@ -16,14 +18,22 @@
 
 /* Attributes ------------------------------------------------------------------------------------------------------- */
 
-/* A lease covers all that is known of a file, but not the times of a directory, which change with the names in it. */
+/* The parent's lease covers all that is known of a file. A directory also needs its own, because its times change with
+ * the names in it. */
+static bool is_leased(const struct dfs_files *files, const struct files_node *node)
+{
+    if (node->kind != DFS_KIND_FOLDER)
+        return dfs_files_dircache_left(files, node) > 0;
+    return node->lease.has_times && node->seen_at != 0 && dfs_files_lease_left(files, node) > 0 &&
+           (node->lease.is_exclusive || dfs_files_dircache_left(files, node) > 0);
+}
+
 static dfs_duration_ns attributes_left(const struct dfs_files *files, const struct files_node *node)
 {
     const dfs_duration_ns age_ns = files->clock.now - node->seen_at;
     const dfs_duration_ns keep_ns = files->config.keep_ns;
 
-    if (node->is_frozen || (node->dirty != NULL && dfs_files_dirty_overrides(node->dirty)) ||
-        (node->kind != DFS_KIND_FOLDER && dfs_files_dircache_left(files, node) > 0))
+    if (node->is_frozen || (node->dirty != NULL && dfs_files_dirty_overrides(node->dirty)) || is_leased(files, node))
         return keep_ns;
     if (files->config.is_mount && !node->is_primary && node->kind == DFS_KIND_FILE)
         return 0; /* changes by name reach only the primary node */
@@ -91,6 +101,7 @@ void dfs_files_end_node(struct files_request *request, struct files_node *node, 
     dfs_files_attributes(files, node, &result.attributes);
     (void)dfs_files_node_use(node);
     node->looks += looks && request->id != 0;
+    dfs_files_node_touch(&files->nodes, node);
     node->was_behind = looks ? dfs_files_node_is_behind(node) : node->was_behind;
     dfs_files_end(request, &result);
     dfs_files_node_leave(&files->nodes, node);
@@ -159,14 +170,6 @@ struct lookup {
     struct files_name name;
 };
 
-bool dfs_files_is_abandoned(const struct dfs_files *files, const struct dfs_w_item *item,
-                            const struct dfs_w_state *state)
-{
-    const struct files_node *node = state->is_reserved != 0 ? dfs_files_node_primary(&files->nodes, item->entry) : NULL;
-
-    return state->is_reserved != 0 && (node == NULL || (node->state.is_reserved != 0 && !dfs_files_has_changes(node)));
-}
-
 static void end_absent(struct lookup *lookup)
 {
     dfs_files_end_status(&lookup->base, lookup->name.is_long ? DFS_TOO_LARGE : DFS_NOT_FOUND, NULL);
@@ -226,7 +229,8 @@ static void looked_up(struct files_call *call, const struct dfs_client_result *r
 
     if (written_here(lookup) != NULL) {
         dfs_files_end_node(&lookup->base, known, true);
-    } else if (result->status == DFS_OK && !dfs_files_is_abandoned(files, &looked->item, &looked->state)) {
+    } else if (result->status == DFS_OK &&
+               !dfs_files_is_abandoned(files, looked->item.entry, looked->state.is_reserved != 0)) {
         found(lookup, looked);
     } else if (result->status == DFS_OK || result->status == DFS_NOT_FOUND) {
         if (known != NULL && known->turn <= lookup->base.turn)
@@ -252,6 +256,25 @@ static void folder_looked_up(struct files_call *call, const struct dfs_client_re
         looked_up(call, result->status == DFS_OK ? &absent : result);
 }
 
+static void lookup_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct lookup *lookup = dfs_container_of(request, struct lookup, base);
+    struct dfs_files *files = request->files;
+    const struct files_name *name = &lookup->name;
+    struct files_node *node = dfs_files_node_at(&files->nodes, name);
+
+    (void)status, (void)words;
+    if (node != NULL && (dfs_files_dircache_left(files, node) > 0 || written_here(lookup) != NULL)) {
+        node->looked_at = files->clock.now;
+        dfs_files_end_node(request, node, true);
+    } else if (!name->is_beside && dfs_files_dircache_lacks(files, name)) {
+        end_absent(lookup);
+    } else if (dfs_files_barrier_for(request, name->parent)) {
+        dfs_files_prefetch_on_miss(files, name->parent);
+        ask(lookup, DFS_KIND_ANY, name->is_beside ? folder_looked_up : looked_up);
+    }
+}
+
 void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_files_name *wanted)
 {
     struct files_name name;
@@ -259,17 +282,10 @@ void dfs_files_on_lookup(struct dfs_files *files, uint64_t id, const struct dfs_
     if (!dfs_files_name_of(files, id, wanted->parent, wanted->name, &name))
         return;
     struct lookup *lookup = dfs_files_request_new(files, id, DFS_FILES_LOOKUP, sizeof *lookup);
-    struct files_node *node = dfs_files_node_at(&files->nodes, &name);
 
     lookup->base.node = dfs_files_node_use(name.parent);
+    lookup->base.go = lookup_go;
     lookup->name = name;
     dfs_files_session_touch(files);
-    if (node != NULL && (dfs_files_dircache_left(files, node) > 0 || written_here(lookup) != NULL)) {
-        node->looked_at = files->clock.now;
-        dfs_files_end_node(&lookup->base, node, true);
-    } else if (!name.is_beside && dfs_files_dircache_lacks(files, &name)) {
-        end_absent(lookup);
-    } else {
-        ask(lookup, DFS_KIND_ANY, name.is_beside ? folder_looked_up : looked_up);
-    }
+    lookup_go(&lookup->base, DFS_OK, NULL);
 }

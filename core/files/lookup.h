@@ -21,10 +21,6 @@ void dfs_files_end_node(struct files_request *request, struct files_node *node, 
 struct dfs_w_attributes dfs_files_attributes_new(const struct files_node *folder, const struct dfs_files_make *wanted,
                                                  bool is_folder);
 
-/* A reserved file that this machine has given up, but which the server may still show to it. */
-bool dfs_files_is_abandoned(const struct dfs_files *files, const struct dfs_w_item *item,
-                            const struct dfs_w_state *state);
-
 #define FILES_TOO_MANY_NODES "this client has reached its limit of files and directories in use; close some, then retry"
 
 #endif

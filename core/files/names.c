@@ -2,6 +2,7 @@
 
 #include "core/base/escape.h"
 #include "core/base/mem.h"
+#include "core/files/behind.h"
 #include "core/files/dircache.h"
 #include "core/files/lookup.h"
 #include "core/files/refresh.h"
@@ -72,10 +73,18 @@ static void send(struct change *change, enum dfs_client_command code, const void
 {
     struct files_request *request = &change->base;
 
+    struct files_change routed = {.code = code,
+                                  .message = message,
+                                  .name = &change->name,
+                                  .to = request->other != NULL ? &change->to : NULL,
+                                  .node = dfs_files_node_at(&request->files->nodes, &change->name)};
+
+    if (!dfs_files_change_route(request, &routed))
+        return;
     change->tag = (request->other != NULL ? request->other : request->node)->lease.cache;
     dfs_files_dircache_begin_change(request->node);
     dfs_files_dircache_begin_change(request->other);
-    dfs_files_call_start(&request->files->adapter, &request->call, code, message, done);
+    dfs_files_change_start(request, &routed, done);
 }
 
 /* Takes note of the reply. Returns it if the change was made, and otherwise NULL. */
@@ -83,14 +92,18 @@ static const struct dfs_m_made *replied(struct change *change, const struct dfs_
 {
     struct files_request *request = &change->base;
     struct files_node *const folders[] = {request->node, request->other};
+    const struct dfs_m_made *made = result->status == DFS_OK ? result->message : NULL;
 
     dfs_files_session_check(request->files, request->session, result->status);
     for (size_t i = 0; i < 2 && folders[i] != NULL; i++) {
         dfs_files_dircache_end_change(request->files, folders[i], result->number == DFS_MSG_MADE);
-        if (result->status == DFS_OK)
+        if (made == NULL)
+            continue;
+        dfs_files_folder_touch(folders[i], made->touched_ns);
+        if (made->touched_ns == 0)
             folders[i]->seen_at = 0; /* it has other times now */
     }
-    return result->status == DFS_OK ? result->message : NULL;
+    return made;
 }
 
 /* The node that has the name now, with a use; NULL: the reply to a retry does not say, or there are too many. */
@@ -162,8 +175,10 @@ static void on_made(struct files_call *call, const struct dfs_client_result *res
     } else if (node == NULL) {
         dfs_files_end_status(&change->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
     } else {
-        if (node->uses == 1 && dfs_files_dircache_accept(&change->base, node, &made->lease) != 0)
-            node->lease.is_complete = true;
+        if (node->uses == 1 && dfs_files_dircache_accept(&change->base, node, &made->lease) != 0) {
+            dfs_files_dircache_set_complete(files, node);
+            node->lease.has_times = true;
+        }
         dfs_files_end_node(&change->base, node, true);
         dfs_files_node_leave(&files->nodes, node);
     }

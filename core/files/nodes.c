@@ -36,11 +36,13 @@ static int by_name(const struct dfs_avl_node *a, const struct dfs_avl_node *b)
 
 void dfs_files_nodes_init(struct files_nodes *nodes, const char *root_path, uint32_t most, uint64_t seed)
 {
-    *nodes = (struct files_nodes){.root_path = root_path, .number_last = DFS_NODE_ROOT - 1, .turn = 1, .most = most};
+    *nodes = (struct files_nodes){
+        .root_path = root_path, .number_last = DFS_NODE_ROOT - 1, .turn = 1, .most = most, .wanted = most};
     dfs_map_init(&nodes->by_number, offsetof(struct files_node, number), sizeof(uint64_t), 0);
     dfs_map_init(&nodes->by_entry, offsetof(struct files_node, entry), sizeof(uint64_t), seed);
     dfs_avl_init(&nodes->by_name, by_name);
     dfs_list_init(&nodes->all);
+    dfs_list_init(&nodes->leased);
     nodes->root = dfs_files_node_new(nodes, DFS_KIND_FOLDER);
     DFS_ASSERT(nodes->root != NULL && nodes->root->number == DFS_NODE_ROOT);
     nodes->root->looks = 1;
@@ -51,6 +53,7 @@ static void node_free(struct files_nodes *nodes, struct files_node *node)
 {
     (void)dfs_map_remove(&nodes->by_number, &node->number);
     dfs_list_remove(&node->link);
+    dfs_list_remove(&node->lease.link);
     dfs_free(node->name);
     dfs_free(node->target);
     dfs_free(node);
@@ -121,6 +124,8 @@ struct files_node *dfs_files_node_new(struct files_nodes *nodes, enum dfs_kind k
     dfs_list_init(&node->due);
     dfs_list_init(&node->compacts);
     dfs_list_init(&node->siblings);
+    dfs_list_init(&node->lease.link);
+    nodes->excess += nodes->by_number.count >= nodes->wanted;
     dfs_list_init(&node->awaiting_pages);
     dfs_map_insert(&nodes->by_number, node);
     dfs_list_push(&nodes->all, &node->link);
@@ -179,14 +184,15 @@ void dfs_files_node_vacate(struct files_nodes *nodes, struct files_node *node)
 void dfs_files_node_unname(struct files_nodes *nodes, struct files_node *node)
 {
     if (node->is_named)
-        node->parent->lease.is_complete = false;
+        dfs_files_folder_gap(node->parent);
     dfs_files_node_vacate(nodes, node);
 }
 
 /* A primary node stays for its siblings, whose appends go to it. */
 static bool is_unused(const struct files_node *node)
 {
-    return node->uses == 0 && node->looks == 0 && (!node->is_primary || dfs_list_empty(&node->siblings));
+    return node->uses == 0 && node->looks == 0 && !(node->is_listed && node->is_named) &&
+           (!node->is_primary || dfs_list_empty(&node->siblings));
 }
 
 /* Frees the node, and the directories around it that only it has kept. */
@@ -281,6 +287,37 @@ struct files_node *dfs_files_node_at(const struct files_nodes *nodes, const stru
     struct files_node *node = at_least(nodes, name->parent, name->text, name->is_beside);
 
     return node != NULL && compare_names(name->parent, name->text, name->is_beside, node) == 0 ? node : NULL;
+}
+
+struct files_node *dfs_files_node_child(const struct files_nodes *nodes, const struct files_node *folder,
+                                        const struct files_node *after)
+{
+    struct dfs_avl_node *next = after != NULL ? dfs_avl_next(&after->at) : NULL;
+    struct files_node *node = next != NULL ? dfs_container_of(next, struct files_node, at) : NULL;
+
+    if (after == NULL)
+        node = at_least(nodes, folder, "", false);
+    return node != NULL && node->parent == folder ? node : NULL;
+}
+
+void dfs_files_folder_gap(struct files_node *folder)
+{
+    folder->lease.is_complete = false;
+    folder->lease.gaps++;
+}
+
+void dfs_files_folder_touch(struct files_node *folder, uint64_t at_ns)
+{
+    if ((int64_t)folder->attributes.modified_ns < (int64_t)at_ns)
+        folder->attributes.modified_ns = at_ns;
+    if (folder->changed_ns < at_ns)
+        folder->changed_ns = at_ns;
+}
+
+void dfs_files_node_touch(struct files_nodes *nodes, struct files_node *node)
+{
+    dfs_list_remove(&node->link);
+    dfs_list_push(&nodes->all, &node->link);
 }
 
 /* Stale names may say that the new parent lies within the node. They are cut, so that the parents form no cycle. */

@@ -29,11 +29,22 @@ struct files_lease {
     uint64_t turn;     /* of this machine's last change of a name in the directory */
     uint32_t changing; /* such changes that are in flight */
     bool is_complete;  /* every name in the directory has a node */
+    bool has_times;    /* the directory's own attributes were learned under this lease */
+    bool is_exclusive; /* this mount has the write lease (write_leases.h) */
+    bool is_fetching;  /* a listing is being fetched in the background (prefetch.h) */
+    uint32_t creating; /* CREATEs in flight */
+    uint32_t gaps;     /* counts the events that have made it incomplete */
+    dfs_time_ns complete_at;
+    dfs_time_ns missed_at; /* a lookup went to the server */
+    dfs_time_ns fetch_after;
+    dfs_time_ns write_after; /* the write lease was refused or recalled */
+    dfs_time_ns listed_at;   /* by a program */
+    struct dfs_list link;    /* nodes->leased */
 };
 
 struct files_node {
     uint64_t number;
-    struct dfs_list link;     /* nodes->all */
+    struct dfs_list link;     /* nodes->all, least recently used first */
     struct dfs_list due;      /* files->due_nodes */
     struct dfs_list compacts; /* files->compaction.queue */
     uint64_t looks;           /* that FORGET will take back */
@@ -52,7 +63,8 @@ struct files_node {
     struct files_node *parent;
     char *name;
     bool is_beside;
-    bool is_named; /* the name leads here */
+    bool is_named;  /* the name leads here */
+    bool is_listed; /* it stays while it has its name, even if the kernel does not know it */
     struct dfs_avl_node at;
     uint64_t cache; /* the parent's tag when the name and the attributes were learned */
     dfs_time_ns cached_at;
@@ -85,6 +97,13 @@ struct files_node {
     uint64_t pin_round;
     struct files_dirty *dirty; /* NULL: nothing is being written */
 
+    /* Write-behind (queue.h). */
+    uint32_t queued;  /* changes of it, or of names in it, that the server does not have yet */
+    uint32_t unready; /* those that an upload must wait for */
+    bool is_unborn;   /* they include its creation, so `file` is not known */
+    bool is_closing;  /* its close was answered, and its commit is queued */
+    bool is_lost;     /* one of these two has failed */
+
     /* The kernel's pages (pages.h). */
     uint64_t content;      /* grows whenever the bytes change behind the kernel's back */
     uint64_t pages;        /* its pages are valid for this value of `content` */
@@ -104,11 +123,14 @@ struct files_nodes {
     struct dfs_map by_entry; /* the primary ones */
     struct dfs_avl by_name;
     struct dfs_list all;
+    struct dfs_list leased; /* directories, in the order in which they were first leased */
     struct files_node *root;
     const char *root_path;
     uint64_t number_last;
     uint64_t turn; /* orders the questions to the metadata server, and this machine's changes */
     uint32_t most;
+    uint32_t wanted; /* evictions begin beyond this */
+    uint32_t excess; /* nodes that were made beyond it since the last evictions */
 };
 
 void dfs_files_nodes_init(struct files_nodes *nodes, const char *root_path, uint32_t most, uint64_t seed);
@@ -171,6 +193,15 @@ bool dfs_files_name_set(struct files_name *name, struct files_node *parent, cons
 /* The node that was last seen there, or NULL. */
 struct files_node *dfs_files_node_at(const struct files_nodes *nodes, const struct files_name *name);
 
+/* The known names of a directory, in byte order. `after` NULL: the first. Returns NULL at the end. */
+struct files_node *dfs_files_node_child(const struct files_nodes *nodes, const struct files_node *folder,
+                                        const struct files_node *after);
+/* The directory may have a name without a node. */
+void dfs_files_folder_gap(struct files_node *folder);
+/* A name has come or gone at this time. */
+void dfs_files_folder_touch(struct files_node *folder, uint64_t at_ns);
+/* Makes it the last to be evicted. */
+void dfs_files_node_touch(struct files_nodes *nodes, struct files_node *node);
 /* The name leads to the node from now on. The name is not cached until the caller tags it. */
 void dfs_files_node_place(struct files_nodes *nodes, struct files_node *node, const struct files_name *name);
 /* Its name no longer leads here, and it is not known what is there instead. */

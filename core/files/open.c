@@ -2,6 +2,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/files/barrier.h"
+#include "core/files/behind.h"
 #include "core/files/dircache.h"
 #include "core/files/folder.h"
 #include "core/files/locks.h"
@@ -98,7 +100,7 @@ static void open_now(struct files_request *request, enum dfs_status status, cons
     struct open *open = dfs_container_of(request, struct open, base);
 
     (void)status, (void)words;
-    if (may_open(open))
+    if ((!open->access.truncates || dfs_files_barrier_for_content(request, request->node)) && may_open(open))
         opened(open, request->node, false);
 }
 
@@ -187,17 +189,8 @@ static void created_current(struct files_request *request, enum dfs_status statu
         dfs_files_end_status(request, status == DFS_NOT_FOUND ? DFS_EXISTS : status, words);
     else if (!is_permitted(open, request->node))
         dfs_files_end_status(request, DFS_EXISTS, NULL);
-    else if (may_open(open))
+    else if (dfs_files_barrier_for_content(request, request->node) && may_open(open))
         opened(open, request->node, request->node->state.is_reserved != 0);
-}
-
-/* The directory has the time of the new file, so nobody needs to ask for it. */
-static void folder_touch(struct files_node *folder, uint64_t at_ns)
-{
-    if ((int64_t)folder->attributes.modified_ns < (int64_t)at_ns)
-        folder->attributes.modified_ns = at_ns;
-    if (folder->changed_ns < at_ns)
-        folder->changed_ns = at_ns;
 }
 
 static void on_reserved(struct files_call *call, const struct dfs_client_result *result)
@@ -207,22 +200,23 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
     const struct dfs_m_made *made = result->message;
     struct files_node *folder = open->name.parent;
 
+    folder->lease.creating--;
     dfs_files_session_check(files, open->base.session, result->status);
     if (result->status != DFS_OK || made->item.kind != DFS_KIND_FILE || open->base.session != files->session.id) {
-        /* The name may have a file that the cache does not know of. */
-        folder->lease.is_complete = folder->lease.is_complete && result->status == DFS_BAD_REQUEST;
+        if (result->status != DFS_BAD_REQUEST) /* the name may have a file that the cache does not know of */
+            dfs_files_folder_gap(folder);
         dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED, result->words);
         return;
     }
     if (made->lease.entry != folder->entry) /* the reply to a retry does not say where the file is now */
-        folder->lease.is_complete = false;
+        dfs_files_folder_gap(folder);
     const uint64_t tag = dfs_files_dircache_accept(&open->base, folder, &made->lease);
     const struct files_sighting seen = {&made->item, &made->state, ++files->nodes.turn, open->base.asked_at};
     struct files_node *node = made->lease.entry == folder->entry ? dfs_files_observe_at(files, &open->name, &seen, tag)
                                                                  : dfs_files_observe(files, &seen);
 
     if (node == NULL) {
-        folder->lease.is_complete = false;
+        dfs_files_folder_gap(folder);
         dfs_files_end_status(&open->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
         return;
     }
@@ -232,7 +226,7 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
     if (made->is_new != 0)
         dfs_files_lost_names_remove(&files->lost_names, &open->name);
     if (made->is_new != 0 && node->state.is_reserved != 0) {
-        folder_touch(folder, made->item.changed_ns);
+        dfs_files_folder_touch(folder, made->item.changed_ns);
         node->is_exclusive = open->make.exclusive;
     }
     if (made->is_new != 0 && !dfs_files_node_is_behind(node)) {
@@ -268,7 +262,12 @@ static void reserve(struct files_request *request, enum dfs_status status, const
                                         .durability = (uint8_t)files->config.durability,
                                         .attributes = dfs_files_attributes_new(open->name.parent, &open->make, false)};
 
-    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_CREATE, &create, on_reserved);
+    struct files_change change = {.code = DFS_CLIENT_CREATE, .message = &create, .name = &open->name};
+
+    if (!dfs_files_change_route(request, &change))
+        return;
+    open->name.parent->lease.creating++;
+    dfs_files_change_start(request, &change, on_reserved);
 }
 
 /* Without reservations, the file exists only here until its first commit. */
@@ -338,6 +337,20 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
 
 /* FLUSH, SYNC, RELEASE --------------------------------------------------------------------------------------------------------- */
 
+/* A file reports its own loss, and a directory any failure that is new to this handle. */
+static bool reports_queue(struct files_request *request)
+{
+    struct files_queue *queue = &request->files->queue;
+    struct files_handle *handle = request->handle;
+
+    if (handle->node->kind != DFS_KIND_FOLDER)
+        return handle->node->is_lost && handle->node->state.is_reserved != 0;
+    const bool is_new = handle->errors_seen != queue->errors;
+
+    handle->errors_seen = queue->reported = queue->errors;
+    return is_new;
+}
+
 static void flushed(struct files_request *request, enum dfs_status status, const char *words)
 {
     if (status == DFS_OK && !dfs_files_sibling_pages_are_valid(request))
@@ -346,8 +359,22 @@ static void flushed(struct files_request *request, enum dfs_status status, const
 
     if (status == DFS_OK && error != DFS_OK)
         dfs_files_end_status(request, error, "earlier writes to this file were lost; see the mount's log");
+    else if (status == DFS_OK && request->code == DFS_FILES_SYNC && reports_queue(request))
+        dfs_files_end_status(request, request->files->queue.error, FILES_BEHIND_FAILED);
     else
         dfs_files_end_status(request, status, words);
+}
+
+static void flush_go(struct files_request *request, enum dfs_status status, const char *words);
+
+static void close_later(struct files_request *request, struct files_node *node)
+{
+    request->go = flush_go;
+    if (!dfs_files_queue_admits(request))
+        return;
+    dfs_files_close_later(request->files, node);
+    request->go = flushed;
+    flushed(request, DFS_OK, NULL);
 }
 
 static void flush_go(struct files_request *request, enum dfs_status status, const char *words)
@@ -357,6 +384,8 @@ static void flush_go(struct files_request *request, enum dfs_status status, cons
     struct files_node *node = handle->target != NULL ? handle->target : handle->node;
     const bool is_sync = request->code == DFS_FILES_SYNC;
 
+    if (status == DFS_OK && is_sync && !dfs_files_barrier(request))
+        return;
     request->go = flushed;
     if (status == DFS_OK && is_sync && node->kind == DFS_KIND_FILE && !dfs_files_is_durable(files, node))
         (void)dfs_files_dirty_of(files, node); /* data servers may have it in memory only, so it is stored again */
@@ -364,8 +393,10 @@ static void flush_go(struct files_request *request, enum dfs_status status, cons
 
     /* A handle that has changed nothing does not commit what another one is writing. */
     if (status != DFS_OK || dirty == NULL || handle->is_broken ||
-        (!is_sync && (handle->change <= dirty->committed || node->is_scratch)))
+        (!is_sync && (handle->change <= dirty->committed || node->is_scratch || node->is_closing)))
         flushed(request, status, words);
+    else if (!is_sync && dfs_files_close_can_wait(files, node))
+        close_later(request, node);
     else
         dfs_files_commit(dirty, request, is_sync ? dirty->change : handle->change, is_sync);
 }

@@ -1,5 +1,6 @@
 #include "core/files/refresh.h"
 
+#include "core/files/barrier.h"
 #include "core/files/dircache.h"
 #include "core/files/fill.h"
 #include "core/files/pages.h"
@@ -143,6 +144,8 @@ static struct files_node *update(struct dfs_files *files, struct files_node *nod
     (void)dfs_files_node_use(node);
     if (seen->turn < node->turn && item->version <= node->version)
         return node; /* the reply was overtaken */
+    if (node->queued > 0 && files->queue.answering != node && (node->is_unborn || node->kind == DFS_KIND_FOLDER))
+        return node; /* the server is behind */
     if (node->kind == DFS_KIND_FOLDER) {
         take(node, seen);
     } else if (dfs_id_equal(&item->file, &node->file)) {
@@ -219,6 +222,21 @@ struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct fi
     dfs_files_node_place(&files->nodes, node, name);
     tag_if_current(files, node, seen, tag);
     return node;
+}
+
+bool dfs_files_is_abandoned(const struct dfs_files *files, uint64_t entry, bool is_reserved)
+{
+    const struct files_node *node = is_reserved ? dfs_files_node_primary(&files->nodes, entry) : NULL;
+
+    return is_reserved && (node == NULL || (node->state.is_reserved != 0 && !dfs_files_has_changes(node)));
+}
+
+void dfs_files_observe_folder(struct dfs_files *files, struct files_node *folder, const struct files_sighting *seen)
+{
+    if (seen->item->entry != folder->entry || folder->turn > seen->turn || folder->lease.creating > 0)
+        return;
+    dfs_files_node_leave(&files->nodes, update(files, folder, seen));
+    folder->lease.has_times = true;
 }
 
 /* This host must see its own commit at once, through every node that is not frozen. */
@@ -359,6 +377,13 @@ static void on_idle(struct files_request *request, enum dfs_status status, const
         request->go(request, status, words);
 }
 
+static void on_drained(struct files_request *request, enum dfs_status status, const char *words)
+{
+    (void)status, (void)words;
+    request->go = request->then;
+    dfs_files_refresh(request, (enum files_refresh)request->refresh);
+}
+
 void dfs_files_refresh(struct files_request *request, enum files_refresh how)
 {
     struct dfs_files *files = request->files;
@@ -367,6 +392,13 @@ void dfs_files_refresh(struct files_request *request, enum files_refresh how)
 
     if (how == FILES_REFRESH_CONTENT && dfs_files_dircache_left(files, node) > 0) {
         request->go(request, DFS_OK, NULL);
+        return;
+    }
+    if (how != FILES_REFRESH_CONFLICT &&
+        !dfs_files_barrier_for(request, node)) { /* the queue may wait for that commit */
+        request->refresh = how;
+        request->then = request->go;
+        request->go = on_drained;
         return;
     }
     const enum dfs_status status = dfs_files_address(files, node, "", &address);

@@ -29,6 +29,12 @@ struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct fi
 void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen,
                               bool has_foreign_part);
 
+/* A directory was seen under its own lease, which therefore covers its attributes too. */
+void dfs_files_observe_folder(struct dfs_files *files, struct files_node *folder, const struct files_sighting *seen);
+
+/* A reserved file that this machine has given up, but which the server may still show to it. */
+bool dfs_files_is_abandoned(const struct dfs_files *files, uint64_t entry, bool is_reserved);
+
 enum files_refresh {
     FILES_REFRESH_ATTRIBUTES, /* the content may stay behind while a commit is in flight */
     FILES_REFRESH_CONTENT,    /* waits for such a commit */

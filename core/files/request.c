@@ -143,6 +143,7 @@ struct files_handle *dfs_files_handle_new(struct dfs_files *files, struct files_
     handle = dfs_alloc_zero(sizeof *handle);
     handle->number = ++files->handle_last;
     handle->node = dfs_files_node_use(node);
+    handle->errors_seen = files->queue.reported;
     node->handles++;
     dfs_map_insert(&files->handles, handle);
     dfs_list_push(&files->handles_all, &handle->link);

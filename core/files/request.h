@@ -25,6 +25,7 @@ struct files_handle {
     uint64_t content;      /* of the node, when the kernel dropped its pages for this handle; 0: it kept them */
     enum dfs_status error; /* its writes were discarded, and the program has yet to be told */
     bool is_broken;        /* `error` stays until it is closed */
+    uint64_t errors_seen;  /* of the write-behind queue */
     bool is_released;
     bool is_fenced; /* it has lost a lock */
     struct files_reader *reader;
@@ -56,6 +57,7 @@ struct files_request {
     dfs_time_ns asked_at;
     uint64_t session; /* in which it was asked */
     uint64_t change;  /* of the dirty file, that has to be committed */
+    uint32_t leases_asked;
     bool is_interrupted;
     bool is_sync; /* on stable storage */
 };

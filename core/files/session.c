@@ -26,7 +26,8 @@ static struct dfs_files *files_of(struct files_session *session)
 
 static bool has_open_files(const struct dfs_files *files)
 {
-    return files->handles.count > 0 || !dfs_list_empty(&files->dirty_files) || files->compaction.rewrite != NULL;
+    return files->handles.count > 0 || !dfs_list_empty(&files->write_leases.all) ||
+           !dfs_list_empty(&files->dirty_files) || files->compaction.rewrite != NULL;
 }
 
 static void schedule(struct dfs_files *files)

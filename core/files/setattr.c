@@ -1,6 +1,8 @@
 #include "core/files/setattr.h"
 
 #include "core/base/minmax.h"
+#include "core/files/barrier.h"
+#include "core/files/behind.h"
 #include "core/files/dircache.h"
 #include "core/files/lookup.h"
 #include "core/files/pages.h"
@@ -77,6 +79,8 @@ static void truncate_node(struct set *set)
     struct files_handle *handle = dfs_files_handle_find(files, set->wanted.handle);
     const bool has_handle = handle != NULL && handle->access.writes && handle->node == node;
 
+    if (!dfs_files_barrier_for_content(&set->base, node))
+        return;
     if (files->fenced > 0 || (has_handle && handle->is_broken)) {
         set_end(&set->base, DFS_SESSION_ENDED, files->fenced > 0 ? dfs_files_fenced_words : NULL);
         return;
@@ -205,9 +209,13 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
     there.path = dfs_text_of(address.path);
     there.at = address.at;
     there.session = dfs_files_request_stamp(request);
+    struct files_change change = {.code = DFS_CLIENT_SET_ATTRIBUTES, .message = &there, .node = node};
+
+    if (!dfs_files_change_route(request, &change))
+        return;
     request->other = node->is_named ? dfs_files_node_use(node->parent) : NULL;
     dfs_files_dircache_begin_change(request->other);
-    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_SET_ATTRIBUTES, &there, set_there);
+    dfs_files_change_start(request, &change, set_there);
 }
 
 void dfs_files_on_set_attributes(struct dfs_files *files, uint64_t id, const struct dfs_files_set *wanted)

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/files/backpressure.h"
+#include "core/files/barrier.h"
 #include "core/files/pages.h"
 #include "core/files/session.h"
 #include "core/files/writeback.h"
@@ -198,6 +199,10 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
         answer(request, error != DFS_OK ? error : DFS_SESSION_ENDED,
                files->fenced > 0 ? dfs_files_fenced_words
                                  : "earlier writes to this file were lost; see the mount's log");
+        return;
+    }
+    if (status == DFS_OK && !dfs_files_barrier_for_content(request, request->node)) {
+        write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
         return;
     }
     struct files_dirty *dirty = dfs_files_dirty_of(files, target_of(write));

@@ -104,8 +104,8 @@ static bool wants_stream(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const struct files_extent *first = dfs_files_extents_find(&dirty->extents, 0);
 
-    if (files->config.is_mount &&
-        (only_appends(dirty) || dirty->node->is_scratch || !dfs_files_session_is_usable(files)))
+    if (files->config.is_mount && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0 ||
+                                   !dfs_files_session_is_usable(files)))
         return false;
     if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
         return false;
@@ -568,6 +568,8 @@ static void advance_preparing(struct files_dirty *dirty)
         const bool is_admitted = dfs_files_session_admits(preparation_new(dirty));
 
         DFS_ASSERT(!is_admitted);
+    } else if (dirty->node->unready > 0) {
+        files->queue.is_urgent = files->queue.is_due = true; /* the queue makes it due again */
     } else if (dirty->is_behind) {
         dirty->is_behind = false;
         dfs_files_refresh(preparation_new(dirty), FILES_REFRESH_CONFLICT);

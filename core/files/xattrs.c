@@ -1,5 +1,6 @@
 #include "core/files/xattrs.h"
 
+#include "core/files/barrier.h"
 #include "core/files/dircache.h"
 #include "core/files/session.h"
 #include "core/wire/xattrs.h"
@@ -32,25 +33,35 @@ static void on_got(struct files_call *call, const struct dfs_client_result *resu
         result->status == DFS_OK ? done->xattrs : dfs_text_of(""));
 }
 
+static void get_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct dfs_files *files = request->files;
+    const struct files_node *node = request->node;
+    struct files_address address;
+
+    if (status == DFS_OK)
+        status = dfs_files_address(files, node, "", &address);
+    if (status != DFS_OK || (node->state.has_xattrs == 0 && dfs_files_dircache_left(files, node) > 0)) {
+        dfs_files_end_status(request, status, words);
+    } else if (dfs_files_barrier_for(request, node)) {
+        const struct dfs_m_xattrs ask = {dfs_text_of(address.path), kind_of(node), dfs_files_request_stamp(request),
+                                         address.at};
+
+        dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_XATTRS, &ask, on_got);
+    }
+}
+
 void dfs_files_on_get_xattrs(struct dfs_files *files, uint64_t id, const struct dfs_files_node *wanted)
 {
     struct files_node *node = dfs_files_node_of(files, id, wanted->node);
-    struct files_address address;
 
     if (node == NULL)
         return;
-    const enum dfs_status status = dfs_files_address(files, node, "", &address);
-
-    if (status != DFS_OK || (node->state.has_xattrs == 0 && dfs_files_dircache_left(files, node) > 0)) {
-        dfs_files_answer_status(files, id, status, NULL);
-        return;
-    }
     struct files_request *request = dfs_files_request_new(files, id, DFS_FILES_GET_XATTRS, sizeof *request);
-    const struct dfs_m_xattrs ask = {dfs_text_of(address.path), kind_of(node), dfs_files_request_stamp(request),
-                                     address.at};
 
     request->node = dfs_files_node_use(node);
-    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_XATTRS, &ask, on_got);
+    request->go = get_go;
+    get_go(request, DFS_OK, NULL);
 }
 
 static void on_set(struct files_call *call, const struct dfs_client_result *result)
@@ -82,7 +93,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         dfs_files_end_status(request, status, words);
         return;
     }
-    if (!dfs_files_session_admits(request))
+    if (!dfs_files_session_admits(request) || !dfs_files_barrier(request))
         return;
     const struct dfs_m_set_xattr set = {.path = dfs_text_of(address.path),
                                         .kind = kind_of(node),

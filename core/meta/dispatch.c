@@ -13,6 +13,7 @@
 #include "core/meta/requests/handover.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/resolve.h"
+#include "core/meta/requests/write_lease.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
@@ -166,7 +167,7 @@ static void handle(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
     meta->parked->number = number;
     meta->parked->body = body;
     body = meta_resolve(meta, peer, request, number, body, &room);
-    if (body != NULL)
+    if (body != NULL && !meta_write_lease_blocks(meta, peer, request, number, body))
         handlers[number].call(meta, peer, request, body);
 }
 

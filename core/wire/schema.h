@@ -287,7 +287,14 @@
             QUOTAS_PAGE, ANY, DFS_QUIET, "quotas") \
     REPLY(210, QUOTAS_PAGE, quotas_page, V6, "A paginated list of quotas.") \
     MESSAGE(211, CONTROL, control, V6, "A new or existing control host asks another one for certificates, secrets or its state.") \
-    MESSAGE(212, CONTROL_DONE, control_done, V6, "The reply to CONTROL.")
+    MESSAGE(212, CONTROL_DONE, control_done, V6, "The reply to CONTROL.") \
+    /* Version 6: caching and write-behind */ \
+    REQUEST(213, LEASES, leases, V6, "A mount asks to keep caching directories that nobody else has changed.", \
+            LEASES_DONE, ANY, DFS_QUIET, "renew leases") \
+    REPLY(214, LEASES_DONE, leases_done, V6, "The directories that a mount may keep caching.") \
+    REQUEST(215, WRITE_LEASE, write_lease, V6, "A mount acquires or releases the right to change a directory with a delay.", \
+            WRITE_LEASED, ANY, DFS_QUIET, "write lease") \
+    REPLY(216, WRITE_LEASED, write_leased, V6, "The outcome of a request for a write lease.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -713,15 +720,19 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
-/* states: one for each item, for clients of version 6. */
+/* states: one for each item, for clients of version 6. folder: the directory itself, without its name.
+ * is_filtered: the scope may hide some names. */
 #define DFS_FIELDS_M_FOLDER_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, items, item, DFS_LIST_PAGE_MAX) \
-    LIST(S, states, state, DFS_LIST_PAGE_MAX) PART(S, lease, lease)
-/* Makes a folder or a symbolic link. Like the next three it is answered by MADE. */
+    LIST(S, states, state, DFS_LIST_PAGE_MAX) PART(S, lease, lease) \
+    PART(S, folder, item) PART(S, folder_state, state) DFS_BOOL(NUM, S, is_filtered)
+/* Makes a folder or a symbolic link. Like the next three it is answered by MADE.
+ * entry: an inode number from WRITE_LEASED, or 0. A directory that is made with one comes with its write lease. */
 #define DFS_FIELDS_M_MAKE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FOLDER, DFS_KIND_LINK) \
     PART(S, attributes, attributes) TEXT(S, target, DFS_TARGET_BYTES_MAX) DFS_BOOL(NUM, S, in_folder) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
+    DFS_U64(NUM, S, entry)
 /* sets: DFS_SETS_... entry: only if this is still at the path; 0: whatever is there. */
 #define DFS_FIELDS_M_SET_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) DFS_U64(NUM, S, entry) \
@@ -738,11 +749,13 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FILE, DFS_KIND_FOLDER) \
     DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
 /* item: as it is now; zeros after a refusal and after UNLINK. is_new: CREATE has made the file. lease: on a new directory, or on the parent of that file.
- * unlinked: the entry of a file that has lost this name, and has `names_left` others; 0: none, or this is a retry. */
+ * unlinked: the entry of a file that has lost this name, and has `names_left` others; 0: none, or this is a retry.
+ * touched_ns: the time that the change has given the directories around it; 0: not known. */
 #define DFS_FIELDS_M_MADE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) TEXT(S, words, DFS_WORDS_BYTES_MAX) PART(S, item, item) \
     PART(S, state, state) DFS_BOOL(NUM, S, is_new) PART(S, lease, lease) \
-    DFS_U64(NUM, S, unlinked) DFS_U16(NUM, S, names_left)
+    DFS_U64(NUM, S, unlinked) DFS_U16(NUM, S, names_left) \
+    DFS_U64(NUM, S, touched_ns)
 
 /* As PUT_OPEN. With in_folder the file is stored in the folder that is there now, even if that is moved during the upload. composed: the upload has
  * only the new blocks of a file, of any lengths up to block_size_bytes; size_bytes is unknown, and the commit says which blocks the file consists of. Answered
@@ -839,10 +852,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_BLOCK_DATA_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, offset) LIST(S, crcs, crc, DFS_CHUNKS_PER_FRAME_MAX + 1) \
     LIST(S, tags, tag, DFS_CHUNKS_PER_FRAME_MAX * DFS_REPLICAS_MAX)
-/* As BLOCK_READ, for a grant with DFS_GRANT_CHECKED. in_tls: the data server sends the bytes as if they were not sealed. */
+/* As BLOCK_READ, for a grant with DFS_GRANT_CHECKED. in_tls: the data server sends the bytes as if they were not sealed.
+ * is_exact: the reader needs no whole chunks. Older data servers send them anyway. */
 #define DFS_FIELDS_M_BLOCK_READ_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, grant, grant) NUM(S, hop, uint8_t, 1, 0, DFS_REPLICAS_MAX - 1) \
-    DFS_U32(NUM, S, offset) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_tls)
+    DFS_U32(NUM, S, offset) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_tls) \
+    DFS_BOOL(NUM, S, is_exact)
 
 /* Version 6: sessions, leases and locks ---------------------------------------------------------------------------------- */
 
@@ -884,11 +899,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* Makes an empty file that only the sessions which hold its reservation can see, until its first commit. Without
  * `exclusive`, it joins an existing reservation, or returns the file that is there. sequence: as in LOCK. With durability
- * async, a power failure of the metadata server may lose a new reservation. */
+ * async, a power failure of the metadata server may lose a new reservation. entry: as in MAKE. */
 #define DFS_FIELDS_M_CREATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, exclusive) PART(S, attributes, attributes) \
-    NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST)
+    NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) \
+    DFS_U64(NUM, S, entry)
 
 /* The file is removed when no session holds its reservation any more. sequence: as in LOCK. */
 #define DFS_FIELDS_M_ABANDON(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1013,6 +1029,27 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     TEXT(S, user, DFS_USER_BYTES_MAX) SECRET(S, secret, DFS_PASSWORD_BYTES_MAX) SECRET(S, json, DFS_CONTROL_BYTES_MAX)
 #define DFS_FIELDS_M_CONTROL_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     SECRET(S, json, DFS_CONTROL_BYTES_MAX)
+
+/* Version 6: caching and write-behind ------------------------------------------------------------------------------- */
+
+/* The reply has those leases that still had the same ID, and were extended. */
+#define DFS_FIELDS_M_LEASES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, session) LIST(S, leases, lease, DFS_LEASES_PAGE_MAX)
+#define DFS_FIELDS_M_LEASES_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    LIST(S, leases, lease, DFS_LEASES_PAGE_MAX)
+
+/* While a session has the write lease on a directory, all other clients wait before they read or change a name in it, and
+ * the holder gets a RECALL with this ID. The lease is journaled, and lasts like a lock.
+ * sequence: a release is ignored if the lease was acquired with a higher one. used_up: the session needs new inode
+ * numbers in place of the range that begins here. */
+#define DFS_WRITE_LEASE_ID UINT64_MAX
+#define DFS_FIELDS_M_WRITE_LEASE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, sequence) DFS_U64(NUM, S, entry) DFS_BOOL(NUM, S, releases) \
+    DFS_U64(NUM, S, used_up)
+/* lease: a read lease; ID 0: the write lease was not granted. item: the directory. first_entry: begins the session's
+ * DFS_ENTRY_RANGE inode numbers, for CREATE and MAKE. */
+#define DFS_FIELDS_M_WRITE_LEASED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, lease, lease) PART(S, item, item) PART(S, state, state) DFS_U64(NUM, S, first_entry)
 
 /* clang-format on */
 

@@ -119,6 +119,8 @@ static void on_client_answer(void *arg, uint64_t id, const void *answer)
     struct client *client = arg;
     struct sim_world *world = client->script->run->world;
 
+    if (id == DFS_FILES_EVICT) /* a hint */
+        return;
     if (id != DFS_FILES_INVALIDATE) {
         on_answer(client->script, id, answer);
         return;

@@ -252,6 +252,8 @@ bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const stru
     check_stage(kernel);
     if (kernel->take != NULL && kernel->take(kernel->take_arg, command, result))
         return true;
+    if (command == DFS_FILES_EVICT) /* a hint */
+        return true;
     if (command == DFS_FILES_INVALIDATE) {
         invalidate_later(kernel, result->attributes.node, result->attributes.size_bytes);
         return true;

@@ -237,7 +237,7 @@ static void local_answer(void *arg, uint64_t command, const void *result)
     struct sim_cluster *cluster = node->cluster;
     const struct dfs_client_result *answer = result;
 
-    if ((command & OWN_COMMAND) != 0 && command != DFS_FILES_INVALIDATE) {
+    if ((command & OWN_COMMAND) != 0 && command != DFS_FILES_INVALIDATE && command != DFS_FILES_EVICT) {
         if (answer->status == DFS_OK)
             cluster->clients_ready++;
         return;

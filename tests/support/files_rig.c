@@ -78,6 +78,8 @@ static void on_answer(void *arg, uint64_t command, const void *result)
 {
     struct rig_host *host = arg;
 
+    if (command == DFS_FILES_EVICT) /* a hint */
+        return;
     if (command == DFS_FILES_INVALIDATE) {
         on_invalidate(host, result);
         return;

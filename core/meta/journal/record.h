@@ -205,12 +205,15 @@
 #define META_FIELDS_R_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) LIST(S, properties, property, DFS_PROPERTIES_MAX)
 
-/* A session of a client with open files. bearer: the fingerprint of its certificate. An ended one loses its holds. */
+/* A session of a client with open files. bearer: the fingerprint of its certificate. An ended one loses its holds.
+ * first_entry: as in WRITE_LEASED; 0: it has never had a write lease. */
 #define META_FIELDS_R_SESSION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, id) DFS_BOOL(NUM, S, ended) TEXT(S, user, DFS_USER_BYTES_MAX) FIXED(S, bearer, DFS_FINGERPRINT_BYTES) \
-    TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_mount)
+    TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_mount) \
+    DFS_U64(NUM, S, first_entry)
 
-/* All that a known session holds on one file: a share in its reservation, and locks. */
+/* All that a known session holds on one file: a share in its reservation, and locks.
+ * The reservation of a directory is its write lease. */
 #define META_FIELDS_R_HOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_BOOL(NUM, S, reserves) LIST(S, locks, range, DFS_LOCK_RANGES_FILE_MAX)
 

@@ -13,6 +13,7 @@
 #include "core/meta/requests/put.h"
 #include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
+#include "core/meta/requests/write_lease.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/outcomes.h"
@@ -28,6 +29,9 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_se
         return DFS_BAD_REQUEST;
     *ret_words = "only a mount can reserve the name of a new file; other clients must upload the file";
     if (!session->is_mount)
+        return DFS_BAD_REQUEST;
+    *ret_words = META_ENTRY_NOT_FREE;
+    if (!meta_entry_is_free(meta, body->session, body->entry))
         return DFS_BAD_REQUEST;
     *ret_words = META_PATHS_FULL;
     if (meta_paths_are_full(&meta->ns->paths))
@@ -51,6 +55,7 @@ static void reserve(struct dfs_meta *meta, const struct meta_peer *peer, const s
     record.touched_ns = record.created_ms * DFS_MILLISECONDS;
     record.is_reserved = 1;
     record.account = dfs_text_of(peer->claims.subject);
+    record.entry = body->entry != 0 ? body->entry : record.entry;
     meta_folder_keep(meta, meta_folders_find(&meta->ns->folders, record.folder));
     meta_append(meta, META_RECORD_FILE_2, &record);
 }
@@ -130,6 +135,7 @@ void meta_on_create(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     }
     const struct meta_r_outcome outcome = {.operation = body->operation,
                                            .version = found.version != NULL ? found.version->entry
+                                                      : body->entry != 0    ? body->entry
                                                                             : meta_entry_of(meta->ns->sequence + 1),
                                            .blocks = found.version == NULL};
 

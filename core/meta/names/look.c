@@ -120,6 +120,10 @@ void meta_on_read_folder(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     page_fill(meta, peer, meta_order_above(&meta->ns->paths, found.folder->first, body->after.at, body->after.count),
               body, most, &page);
     page.states_count = peer->version >= DFS_PROTOCOL_6 ? page.items_count : 0;
+    meta_item_of(meta, peer, &found, &page.folder);
+    page.folder.name = dfs_text_of("");
+    page.folder_state = meta_state_of_found(meta, &found);
+    page.is_filtered = !dfs_scope_allows(peer->claims.scope, 'r', body->path.at, body->path.count);
     page.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session), found.folder);
     if (page.more == 0 || page.items_count > 0)
         meta_reply(meta, peer, request, DFS_MSG_FOLDER_PAGE, &page);

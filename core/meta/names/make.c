@@ -10,6 +10,7 @@
 #include "core/meta/requests/put.h"
 #include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
+#include "core/meta/requests/write_lease.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 
@@ -27,6 +28,10 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
     if (body->kind == DFS_KIND_FOLDER && body->path.count == DFS_PATH_BYTES_MAX) {
         *ret_words = "a directory path must not exceed 1023 bytes, because listings append a '/'";
         return DFS_TOO_LARGE;
+    }
+    if (!meta_entry_is_free(meta, body->session, body->entry) || (body->entry != 0 && body->in_folder == 0)) {
+        *ret_words = META_ENTRY_NOT_FREE;
+        return DFS_BAD_REQUEST;
     }
     if (meta_paths_are_full(&meta->ns->paths)) {
         *ret_words = META_PATHS_FULL;
@@ -51,7 +56,9 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
     const uint64_t fresh = meta->ns->folders.newest + 1;
     const bool is_new = before == NULL || !meta_folder_is_shown(before);
     const struct meta_r_folder record = {.number = before != NULL ? before->number : fresh,
-                                         .entry = is_new ? fresh : before->entry,
+                                         .entry = body->entry != 0 ? body->entry
+                                                  : is_new         ? fresh
+                                                                   : before->entry,
                                          .newest = is_new ? fresh : 0,
                                          .parent = spot.folder,
                                          .name = spot.name,
@@ -64,6 +71,8 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
                                          .touched_ns = meta->wall};
 
     meta_append(meta, META_RECORD_FOLDER, &record);
+    if (body->entry != 0)
+        meta_write_lease_append(meta, body->session, body->entry);
 }
 
 static void make_blockless(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_make *body,
@@ -80,6 +89,7 @@ static void make_blockless(struct dfs_meta *meta, const struct meta_peer *peer, 
     }
     record.target = body->target;
     record.account = dfs_text_of(peer->claims.subject);
+    record.entry = body->entry != 0 ? body->entry : record.entry;
     meta_append(meta, META_RECORD_FILE_2, &record);
     meta_trace_committed(meta, file, body->path, body->target.count, record.version);
 }
@@ -113,7 +123,7 @@ void meta_on_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     meta_audit(meta, peer, audited[body->kind], body->path.at, body->path.count);
     meta_change_outcome(meta, &body->operation, meta->ns->sequence);
     const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
-    struct dfs_m_made made = {.words = dfs_text_of(dfs_status_words(DFS_OK))};
+    struct dfs_m_made made = {.words = dfs_text_of(dfs_status_words(DFS_OK)), .touched_ns = meta->wall};
 
     if (found.folder == NULL || found.folder->first != 0) {
         meta_made_send(meta, peer, request, DFS_OK, &found, NULL);

@@ -44,6 +44,7 @@ void meta_made_send_unlinked(struct dfs_meta *meta, struct meta_peer *peer, uint
     struct dfs_m_made made = made_of(meta, peer, DFS_OK, found, NULL);
 
     made.unlinked = unlinked;
+    made.touched_ns = meta->wall;
     if (left != NULL && left->trash == 0)
         made.names_left = (uint16_t)(meta_version_aliases(meta->ns, left) + 1);
     meta_reply(meta, peer, request, DFS_MSG_MADE, &made);

@@ -134,6 +134,8 @@ void meta_on_rename(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         meta_change_outcome(meta, &body->operation, meta->ns->sequence);
     } else {
         meta_outcome_refused(meta, &body->operation, DFS_OK, 0); /* it is there already */
+        meta_made_send(meta, peer, request, DFS_OK, &source, NULL);
+        return;
     }
     meta_made_send_unlinked(meta, peer, request, &source,
                             target.version != NULL && target.version != source.version ? target.version->entry : 0);

@@ -8,7 +8,8 @@ struct meta_r_session meta_session_record(const struct meta_session *session)
     struct meta_r_session record = {.id = session->id,
                                     .user = dfs_text_of(session->user),
                                     .host = dfs_text_of(session->host),
-                                    .is_mount = session->is_mount};
+                                    .is_mount = session->is_mount,
+                                    .first_entry = session->first_entry};
 
     memcpy(record.bearer, session->bearer, sizeof record.bearer);
     return record;
@@ -37,6 +38,7 @@ enum dfs_status meta_session_apply(struct meta_sessions *sessions, const struct 
     (void)snprintf(session->host, sizeof session->host, "%.*s", (int)record->host.count, record->host.at);
     memcpy(session->bearer, record->bearer, sizeof session->bearer);
     session->is_mount = record->is_mount != 0;
+    session->first_entry = record->first_entry;
     return DFS_OK;
 }
 

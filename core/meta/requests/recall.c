@@ -1,6 +1,7 @@
 #include "core/meta/requests/recall.h"
 
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/space.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
@@ -46,7 +47,9 @@ struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *
     struct meta_leases *leases = &meta->clients->leases;
     struct dfs_w_lease granted = {.entry = folder->entry};
 
-    if (session == NULL || !session->is_mount)
+    const struct meta_hold *writer = meta_holds_of_entry(meta->sessions, folder->entry, 0);
+
+    if (session == NULL || !session->is_mount || (writer != NULL && writer->session != session->id))
         return granted;
     const struct meta_lease *contention = meta_leases_find(leases, folder->entry, 0);
     struct meta_lease *lease = meta_leases_find(leases, folder->entry, session->id);
@@ -72,6 +75,43 @@ static struct meta_lease *mark_contended(struct dfs_meta *meta, uint64_t folder)
     return contention;
 }
 
+void meta_lease_note_return(struct dfs_meta *meta, uint64_t folder)
+{
+    meta_leases_use(&meta->clients->leases, folder, 0, meta->now)->recalled_at = meta->now;
+    meta_parked_wake(meta);
+}
+
+bool meta_lease_is_shared(const struct dfs_meta *meta, uint64_t folder, uint64_t session)
+{
+    const struct meta_lease *lease;
+
+    for (uint64_t holder = 0; (lease = meta_leases_after(&meta->clients->leases, folder, holder)) != NULL;
+         holder = lease->session)
+        if (lease->session != session && meta->now - lease->used_at < LEASE_NS)
+            return true;
+    return meta->now < meta->clients->leases_end;
+}
+
+void meta_on_leases(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_leases *body)
+{
+    struct meta_session *session = meta_session_of(meta, peer, request, body->session);
+    struct dfs_w_lease extended[DFS_LEASES_PAGE_MAX];
+    struct dfs_m_leases_done done = {.leases = extended};
+
+    if (session == NULL)
+        return;
+    for (uint32_t i = 0; i < body->leases_count; i++) {
+        const struct dfs_w_lease *wanted = &body->leases[i];
+        const struct meta_lease *lease = meta_leases_find(&meta->clients->leases, wanted->entry, session->id);
+        const struct meta_folder *folder = meta_folders_find_entry(&meta->ns->folders, wanted->entry);
+
+        if (lease != NULL && lease->id == wanted->id && lease->recalled_at == 0 && folder != NULL &&
+            meta_lease_grant(meta, session, folder).id == wanted->id)
+            extended[done.leases_count++] = *wanted;
+    }
+    meta_reply(meta, peer, request, DFS_MSG_LEASES_DONE, &done);
+}
+
 void meta_on_lease_return(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                           const struct dfs_m_lease_return *body)
 {
@@ -82,8 +122,8 @@ void meta_on_lease_return(struct dfs_meta *meta, struct meta_peer *peer, uint32_
         return;
     if (lease != NULL && lease->id == body->lease) {
         lease_drop(meta, lease);
-        mark_contended(meta, body->entry)->recalled_at = meta->now;
-        meta_parked_wake(meta);
+        (void)mark_contended(meta, body->entry);
+        meta_lease_note_return(meta, body->entry);
     }
     meta_reply_status(meta, peer, request, DFS_OK, NULL);
 }
@@ -112,6 +152,26 @@ static dfs_time_ns moved_name_expiry(const struct dfs_meta *meta, const struct m
     return move->moved_at + DENTRY_NS;
 }
 
+dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint64_t session)
+{
+    struct meta_hold *hold = meta_holds_of_entry(meta->sessions, folder, 0);
+
+    if (hold == NULL || !hold->reserves || hold->session == session)
+        return 0;
+    struct meta_session *holder = meta_sessions_find(meta->sessions, hold->session);
+
+    if (holder->has_lapsed && meta_no_changes_now(meta) == NULL) {
+        meta_session_end(meta, holder);
+        return meta->now; /* that has changed the namespace */
+    }
+    if (hold->recalled_at == 0 || meta->now - hold->recalled_at >= RECALL_AGAIN_NS) {
+        hold->recalled_at = meta->now;
+        meta_session_recall(meta, holder, folder, DFS_WRITE_LEASE_ID);
+    }
+    (void)mark_contended(meta, folder);
+    return meta->now + RECALL_AGAIN_NS;
+}
+
 /* Recalls the leases of others. Returns when the change may be tried next; 0: now.
  * `child`: the subdirectory whose name changes, or NULL. */
 static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_t changer,
@@ -121,6 +181,9 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
     dfs_time_ns until = child != NULL ? moved_name_expiry(meta, child, changer) : 0;
     struct meta_lease *lease;
 
+    until = dfs_time_max(until, meta_write_lease_recall(meta, folder, changer));
+    if (child != NULL)
+        until = dfs_time_max(until, meta_write_lease_recall(meta, child->entry, changer));
     for (uint64_t holder = 0; (lease = meta_leases_after(leases, folder, holder)) != NULL;) {
         holder = lease->session;
         if (holder == changer)
@@ -234,7 +297,7 @@ bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_
 
     meta_reservations_reclaim(meta, touch.path, touch.session);
     meta_reservations_reclaim(meta, touch.to_path, touch.session);
-    if (meta->clients->leases.all.count > 0) {
+    if (meta->clients->leases.all.count > 0 || meta->sessions->holds_by_entry.count > 0) {
         until = dfs_time_max(until, recall_path(meta, touch.path, touch.session));
         until = dfs_time_max(until, recall_path(meta, touch.to_path, touch.session));
     }

@@ -29,6 +29,13 @@ void meta_lease_note_move(struct dfs_meta *meta, uint64_t session, const struct 
  * it. */
 void meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer);
 
+/* Recalls the directory's write lease, unless `session` has it. Returns when to try again; 0: nobody else has it. */
+dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint64_t session);
+/* Its holder has stopped caching the directory, but its kernel may still have the names of subdirectories. */
+void meta_lease_note_return(struct dfs_meta *meta, uint64_t folder);
+/* Whether another session may be caching the directory. */
+bool meta_lease_is_shared(const struct dfs_meta *meta, uint64_t folder, uint64_t session);
+
 /* Forgets leases that ended long ago. */
 void meta_leases_step(struct dfs_meta *meta);
 

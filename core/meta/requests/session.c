@@ -139,6 +139,7 @@ static void reservations_sweep(struct dfs_meta *meta, const struct meta_session 
     for (uint64_t entry = 0; (hold = meta_holds_of_session(meta->sessions, session->id, entry)) != NULL;) {
         entry = hold->entry;
         if (hold->reserves && hold->reserved_at < before &&
+            meta_folders_find_entry(&meta->ns->folders, entry) == NULL &&
             !meta_pins_have(meta->sessions, (struct meta_pin_key){.entry = entry}))
             meta_reservation_leave(meta, hold);
     }
@@ -223,6 +224,8 @@ void meta_on_session_close(struct dfs_meta *meta, struct meta_peer *peer, uint32
         return;
     if (!is_holder)
         meta_audit(meta, peer, "session ended", session->host, strlen(session->host));
+    if (!is_holder && session->first_entry != 0) /* it trusts its write leases for that long after a RENEW */
+        meta->clients->leases_end = meta->now + DFS_LEASE_NS + DFS_LEASE_NS / 10;
     /* A holder has dropped its cache. Otherwise the leases must run out. */
     dfs_list_each(at, &meta->clients->leases.by_age)
     {

@@ -34,6 +34,7 @@ struct meta_session {
     uint32_t ranges; /* of all its holds */
     uint32_t locked_files;
     uint32_t reservations;
+    uint64_t first_entry; /* of its own inode numbers; 0: it has none */
 
     uint64_t peer;           /* the connection that it used last, for recalls */
     uint64_t sequence;       /* the highest of its LOCK, CREATE and ABANDON requests */
@@ -60,6 +61,7 @@ struct meta_hold {
     bool is_exact;           /* as in LOCK */
     dfs_time_ns recalled_at; /* mono */
     dfs_time_ns reserved_at; /* mono */
+    uint64_t sequence;       /* of the WRITE_LEASE that acquired it */
 };
 
 struct meta_sessions {
