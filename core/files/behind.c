@@ -135,7 +135,7 @@ static struct files_node *make_node(struct dfs_files *files, const struct files_
     struct files_node *node =
         dfs_files_observe(files, &(struct files_sighting){item, &made->state, ++files->nodes.turn, files->clock.now});
 
-    node->is_listed = true; /* so that the directory stays complete */
+    node->is_listed = files->nodes.has_listed = true; /* so that the directory stays complete */
     if (node->kind == DFS_KIND_FOLDER)
         dfs_files_write_lease_assume(files, node);
     return node;

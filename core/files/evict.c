@@ -34,6 +34,26 @@ static bool may_evict(const struct files_nodes *nodes, const struct files_node *
            (node->kind != DFS_KIND_FOLDER || nodes->by_number.count > nodes->wanted + nodes->wanted / 4);
 }
 
+/* Freeing a node may free its parents, so the list is rotated instead of walked. */
+static struct files_node *next_node(struct files_nodes *nodes)
+{
+    struct files_node *node = dfs_container_of(dfs_list_first(&nodes->all), struct files_node, link);
+
+    dfs_files_node_touch(nodes, node);
+    return node;
+}
+
+static void drop_listed(struct files_nodes *nodes)
+{
+    nodes->has_listed = false;
+    for (uint64_t left = nodes->by_number.count; left > 0; left--) {
+        struct files_node *node = next_node(nodes);
+
+        node->is_listed = false;
+        dfs_files_node_forget(nodes, node, 0);
+    }
+}
+
 void dfs_files_evict(struct dfs_files *files)
 {
     struct files_nodes *nodes = &files->nodes;
@@ -41,10 +61,11 @@ void dfs_files_evict(struct dfs_files *files)
     uint64_t looks = dfs_min((uint64_t)nodes->excess * LOOKS, nodes->by_number.count / 2);
 
     nodes->excess = 0;
+    if (nodes->has_listed && files->session.id == 0) /* their leases have ended */
+        drop_listed(nodes);
     for (; left > 0 && looks > 0 && nodes->by_number.count > nodes->wanted; looks--) {
-        struct files_node *node = dfs_container_of(dfs_list_first(&nodes->all), struct files_node, link);
+        struct files_node *node = next_node(nodes);
 
-        dfs_files_node_touch(nodes, node);
         if (!may_evict(nodes, node))
             continue;
         left--;

@@ -129,6 +129,7 @@ struct files_nodes {
     uint64_t number_last;
     uint64_t turn; /* orders the questions to the metadata server, and this machine's changes */
     uint32_t most;
+    bool has_listed; /* some may be `is_listed` */
     uint32_t wanted; /* evictions begin beyond this */
     uint32_t excess; /* nodes that were made beyond it since the last evictions */
 };

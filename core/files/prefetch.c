@@ -59,7 +59,7 @@ static bool cache_item(const struct files_request *request, const struct dfs_m_f
         node != NULL && node->is_named && node->parent == name.parent && strcmp(node->name, name.text) == 0;
 
     if (is_placed) {
-        node->is_listed = true;
+        node->is_listed = files->nodes.has_listed = true;
         dfs_files_node_touch(&files->nodes, node);
     }
     dfs_files_node_leave(&files->nodes, node);
