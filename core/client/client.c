@@ -134,6 +134,7 @@ static void on_identity_changed(struct client_identity *identity, enum client_id
 {
     struct dfs_client *client = dfs_container_of(identity, struct dfs_client, identity);
 
+    dfs_client_plans_clear(&client->plans); /* the scope may be another */
     switch (change) {
     case CLIENT_TOKEN_RENEWED:
         dfs_client_nodes_retire(&client->nodes);
@@ -160,6 +161,7 @@ struct dfs_client *dfs_client_new(const struct dfs_client_config *config, const 
     env = &client->env;
     dfs_stall_init(&client->stall, config->request_timeout_ns);
     dfs_client_clock_init(&client->clock);
+    dfs_client_plans_init(&client->plans, &client->clock, config->plan_blocks);
     dfs_links_init(&client->links);
     dfs_client_budget_init(&client->budget, config);
     dfs_client_transfers_init(&client->transfers, env);
@@ -181,6 +183,7 @@ void dfs_client_free(struct dfs_client *client)
     dfs_client_session_close(&client->session);
     dfs_client_nodes_close(&client->nodes);
     dfs_client_transfers_close(&client->transfers);
+    dfs_client_plans_clear(&client->plans);
     dfs_links_close(&client->links);
     dfs_client_clock_close(&client->clock);
     dfs_client_budget_close(&client->budget);

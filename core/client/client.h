@@ -35,6 +35,7 @@ struct dfs_client_config {
         give_up_after_ns; /* a command without progress for this time fails with its last error; sooner if it never reached metadata */
     bool is_long_lived; /* once any command has succeeded, all wait for give_up_after_ns */
     enum dfs_client_unsealed unsealed;
+    uint32_t plan_blocks;   /* in the cache of plans */
     uint16_t least_version; /* of the protocol; with an older metadata server, every request ends with REFUSED */
     /* Called for each RECALL. It must not step the client. NULL: they are ignored. */
     void (*recall)(void *ctx, const struct dfs_m_recall *recall);
@@ -132,6 +133,13 @@ struct dfs_client_put_grew {
     struct dfs_w_attributes attributes;
     struct dfs_w_edit edit;
 };
+/* All but the first need `file`. They use cached plans, so the result's item may be stale, and read exact ranges. */
+enum dfs_get_use {
+    DFS_GET_DOWNLOAD,
+    DFS_GET_OPEN_FILE,
+    DFS_GET_AHEAD, /* one block at a time is exempt from `parallel`, so the caller must limit these */
+    DFS_GET_PLAN,  /* only caches the plan, and pushes nothing */
+};
 struct dfs_client_get {
     const char *path;
     uint64_t version; /* 0: newest */
@@ -142,6 +150,7 @@ struct dfs_client_get {
     bool skips_holes; /* not with `ordered`: what is never pushed reads as zeros. The last byte is always pushed */
     /* This one, wherever it is now, also in the trash; zeros: what is at the path. Older metadata: REFUSED. */
     struct dfs_id file;
+    enum dfs_get_use use;
 };
 struct dfs_client_cancel {
     uint64_t command;
@@ -176,6 +185,9 @@ bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct df
 
 /* What a running GET reads, without texts. NULL: no such command runs, or it is not known yet, or metadata did not say it. */
 const struct dfs_w_item *dfs_client_item(const struct dfs_client *client, uint64_t id);
+
+/* The blocks of this version are being replaced. It does not step the client. */
+void dfs_client_forget_plans(struct dfs_client *client, const struct dfs_id *file);
 
 /* The token that is in use, "": none, and when it ends in seconds since 1970; 0: not known. */
 const char *dfs_client_token(const struct dfs_client *client, uint64_t *ret_expires_s);

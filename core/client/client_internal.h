@@ -6,7 +6,7 @@
  *     session.h node.h                 connections to metadata and to data servers
  *     identity.h cause.h               the token, and logins; why no server serves
  *     command.h                        the commands under way
- *     budget.h local.h page.h timer.h text.h
+ *     budget.h local.h page.h plan_cache.h timer.h text.h
  *
  * A module includes only headers below its own line. What it reports upwards goes through a callback that it was given.
  */
@@ -19,6 +19,7 @@
 #include "core/client/identity.h"
 #include "core/client/local.h"
 #include "core/client/node.h"
+#include "core/client/plan_cache.h"
 #include "core/client/session.h"
 
 struct dfs_client {
@@ -33,6 +34,7 @@ struct dfs_client {
     struct client_identity identity;
     struct client_session session;
     struct client_nodes nodes;
+    struct client_plan_cache plans;
     struct dfs_tagger tagger;
     const char *warning;  /* static text; NULL: none so far */
     bool stores_unsealed; /* the newest PUT got no key, and the warning was traced */

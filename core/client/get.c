@@ -279,6 +279,8 @@ static void plan_ahead(struct client_get *get)
 void dfs_client_get_ask(const struct client_get *get, struct client_request *request, uint32_t first_block,
                         uint64_t offset)
 {
+    /* Many versions of a sliced file are read only once, so only a second request gets slices beyond its range. */
+    const bool is_wide = get->use != DFS_GET_DOWNLOAD && dfs_client_plans_have(&get->client->plans, &get->file_wanted);
     /* Once the client knows the id, it asks for that. So metadata finds the file also when another client has renamed it meanwhile. */
     const struct dfs_m_get_open m = {.is_extended = get->client->session.version >= DFS_PROTOCOL_5,
                                      .path = dfs_text_of(get->path),
@@ -286,7 +288,7 @@ void dfs_client_get_ask(const struct client_get *get, struct client_request *req
                                      .file = get->planned ? get->file : get->file_wanted,
                                      .first_block = first_block,
                                      .offset = offset,
-                                     .end = get->range_last + 1};
+                                     .end = is_wide ? 0 : get->range_last + 1};
 
     /* Before metadata has said its version it gets the older message, and answers with GET_PLAN_2 if it knows that. */
     dfs_client_request_send(request, DFS_MSG_GET_OPEN, &m);
@@ -427,7 +429,7 @@ static void take_page(struct client_get *get, const struct dfs_m_get_plan *m)
     struct client_page *page = dfs_client_page_of_plan(m);
 
     dfs_list_push(&get->pages, &page->link);
-    for (uint32_t i = 0; i < m->plan_count; i++)
+    for (uint32_t i = 0; i < m->plan_count && get->first == 0 && get->end == get->size_bytes; i++)
         get->digest_so_far = dfs_crc32c_combine(get->digest_so_far, m->plan[i].crc32c, m->plan[i].length_bytes);
     get->page_first = m->first_block + m->plan_count;
     get->planned_offset = m->first_offset + page_bytes(m);
@@ -448,6 +450,7 @@ void dfs_client_get_replan(struct client_get *get)
     const uint64_t offset = get->ordered ? get->first + get->pushed_end : head->offset;
 
     get_stop(get);
+    get->is_cached = false;
     dfs_client_pages_free(&get->pages);
     seek(get, offset);
     plan_ahead(get);
@@ -489,6 +492,17 @@ static void begin_reading(struct client_get *get, const struct dfs_m_get_plan *m
         take_page(get, m);
 }
 
+/* The plan was all that the command wanted. */
+static void skip_reading(struct client_get *get)
+{
+    get->end = get->first;
+    enter(get, CLIENT_GET_READING, "get_plan");
+    enter(get, CLIENT_GET_FINISHING, "get_plan");
+    dfs_client_finish(&get->finish, get->sink, true);
+}
+
+static void take_plan(struct client_get *get, const struct dfs_m_get_plan *m);
+
 static void open_answered(struct client_request *request, const struct dfs_incoming *in)
 {
     struct client_get *get = dfs_container_of(request, struct client_get, open);
@@ -507,9 +521,20 @@ static void open_answered(struct client_request *request, const struct dfs_incom
             "invalid GET_OPEN response from the metadata server; check that the dfs versions are compatible");
         return;
     }
+    if (get->use != DFS_GET_DOWNLOAD)
+        dfs_client_plans_add(&get->client->plans, m);
+    take_plan(get, m);
+}
+
+static void take_plan(struct client_get *get, const struct dfs_m_get_plan *m)
+{
     dfs_client_command_progress(&get->base);
     if (!get->planned && !take_figures(get, m))
         return;
+    if (get->use == DFS_GET_PLAN) {
+        skip_reading(get);
+        return;
+    }
     if (get->is_sliced && (get->phase == CLIENT_GET_OPENING || m->first_offset == get->planned_offset)) {
         take_slices(get, m);
     } else if (get->phase == CLIENT_GET_OPENING) {
@@ -523,7 +548,7 @@ static void open_answered(struct client_request *request, const struct dfs_incom
                 return;
             }
             DFS_GATE_STAY(&get->client->env, &dfs_client_get_gate, get->phase, "get_plan");
-            dfs_client_request_start(request);
+            dfs_client_request_start(&get->open);
             return;
         }
         begin_reading(get, m);
@@ -646,6 +671,23 @@ const struct dfs_w_item *dfs_client_item(const struct dfs_client *client, uint64
     return command != NULL && command->kind == &get_kind && get_of(command)->has_item ? &get_of(command)->item : NULL;
 }
 
+void dfs_client_forget_plans(struct dfs_client *client, const struct dfs_id *file)
+{
+    dfs_client_plans_forget(&client->plans, file);
+}
+
+static void open_first(struct client_get *get)
+{
+    struct dfs_m_get_plan plan;
+
+    get->is_cached = get->use != DFS_GET_DOWNLOAD &&
+                     dfs_client_plans_find(&get->client->plans, &get->file_wanted, get->first, get->range_last, &plan);
+    if (get->is_cached)
+        take_plan(get, &plan);
+    else
+        dfs_client_request_start(&get->open);
+}
+
 void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct dfs_client_get *wanted)
 {
     const char *fault = dfs_client_path_fault(wanted->path);
@@ -656,6 +698,7 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
     get->base.total_bytes = DFS_SIZE_UNKNOWN;
     get->path = dfs_client_copy_text(wanted->path);
     get->sink = wanted->sink;
+    get->use = wanted->use;
     get->ordered = wanted->ordered;
     get->skips_holes = wanted->skips_holes && !wanted->ordered;
     get->version = wanted->version;
@@ -675,5 +718,5 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
     else if (wanted->first > wanted->last)
         dfs_client_get_fail(get, DFS_BAD_REQUEST, "invalid byte range: it ends before it starts");
     else
-        dfs_client_request_start(&get->open);
+        open_first(get);
 }

@@ -34,6 +34,7 @@ struct client_get {
     uint64_t sink;
     bool ordered;
     bool skips_holes;
+    enum dfs_get_use use;
     uint64_t version_wanted;   /* 0: the newest */
     struct dfs_id file_wanted; /* zeros: what is at the path */
     uint64_t first;            /* byte of the range */
@@ -43,6 +44,7 @@ struct client_get {
     /* The plan */
     struct client_request open;
     bool planned;
+    bool is_cached; /* the first page came from the cache */
     bool is_sliced; /* pages are requested by offset, and the client numbers the slices itself */
     struct dfs_id file;
     uint64_t version; /* 0 until the first plan says which is the newest */

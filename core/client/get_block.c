@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/base/seal.h"
 #include "core/env/trace.h"
 #include "core/wire/grant.h"
@@ -67,7 +68,7 @@ static uint32_t chunk_down(uint32_t offset)
     return offset - offset % DFS_CHUNK_BYTES;
 }
 
-/* The client asks for whole chunks, as data servers have them, because checksums and keys cover these. */
+/* Widens a range to whole chunks, as data servers have them, because checksums and keys cover these. */
 static void read_part(bool is_sealed, uint32_t length, uint32_t *from, uint32_t *to)
 {
     const uint32_t piece = is_sealed ? DFS_SEAL_PIECE_BYTES : DFS_CHUNK_BYTES;
@@ -173,7 +174,7 @@ static void set_timer(struct client_get_block *block);
 static void reader_open(struct client_get_block *block, struct client_reader *reader, uint32_t replica)
 {
     const struct dfs_w_replica *server = &block->granted.replicas[replica];
-    const uint32_t from = chunk_down(block->next);
+    const uint32_t from = (uint32_t)dfs_max(chunk_down(block->next), block->read_from);
     const bool is_checked = dfs_grant_is_checked(&block->granted.grant);
     const bool in_tls = is_checked && block->wants_tls;
     const struct dfs_m_block_read m = {.is_extended = in_tls,
@@ -189,6 +190,7 @@ static void reader_open(struct client_get_block *block, struct client_reader *re
     reader->block = block;
     reader->replica = replica;
     reader->at = from;
+    reader->has_begun = false;
     reader->stays_closed = false;
     reader->is_exposed = is_checked && !block->wants_tls;
     reader->stream =
@@ -218,7 +220,8 @@ static void slot_give(struct client_get_block *block)
     DFS_ASSERT(block->has_slot);
     block->has_slot = false;
     dfs_client_unreserve(&client->budget, block->reserved);
-    dfs_client_slot_give(&client->budget);
+    if (!block->is_extra)
+        dfs_client_slot_give(&client->budget);
 }
 
 static void waiting_end(struct client_get *get)
@@ -242,7 +245,8 @@ static bool slot_acquire(struct client_get_block *block)
     DFS_ASSERT(!block->has_slot);
     if (!dfs_client_reserve(&client->budget, block->reserved))
         return false;
-    dfs_client_slot_take(&client->budget);
+    if (!block->is_extra)
+        dfs_client_slot_take(&client->budget);
     block->has_slot = true;
     waiting_end(block->get);
     dfs_client_command_ready(&block->get->base);
@@ -415,6 +419,7 @@ static void reader_failed(struct client_reader *reader, enum dfs_status status, 
     char host[DFS_HOST_TEXT_BYTES];
 
     DFS_ASSERT(status != DFS_OK && reader->stream == NULL);
+    dfs_client_plans_forget(&client->plans, &block->get->file);
     block->worst = status;
     dfs_client_say(block->worst_words, "data server at %s: %.250s", dfs_addr_text(&replica->addr, host), words);
     if (status == DFS_BLOCK_MISSING || status == DFS_BLOCK_CORRUPT) {
@@ -432,6 +437,10 @@ static void reader_failed(struct client_reader *reader, enum dfs_status status, 
     block->stale = block->stale || status == DFS_STALE_INCARNATION;
     if (status == DFS_GRANT_EXPIRED && block->plans == 0)
         block->replicas_tried = UINT32_MAX; /* the plan may be as old as the GET, so the others would refuse too */
+    if (status == DFS_BLOCK_MISSING && block->plans == 0 && block->get->is_cached && block->get->is_sliced) {
+        block->replicas_tried = UINT32_MAX; /* compaction has probably deleted all of them */
+        block->hopeful = true;
+    }
     next_replica(block, why);
 }
 
@@ -552,9 +561,11 @@ static void frame_is_wrong(struct client_reader *reader, bool stays_closed)
 static void on_data(struct client_reader *reader, const struct dfs_m_block_data *m, struct dfs_buf *buf)
 {
     struct client_get_block *block = reader->block;
-    const uint32_t from = reader->at;
+    /* Data servers before protocol 6 begin at the start of the chunk. */
+    const uint32_t from = !reader->has_begun && m->offset == chunk_down(reader->at) ? m->offset : reader->at;
     uint32_t crc = 0;
 
+    reader->has_begun = true;
     if (buf == NULL || buf->count == 0 || m->offset != from || buf->count > block->read_to - from ||
         (block->seal != NULL && buf->count % DFS_CHUNK_BYTES != 0 && buf->count < block->read_to - from)) {
         dfs_buf_unref(buf);
@@ -567,7 +578,7 @@ static void on_data(struct client_reader *reader, const struct dfs_m_block_data 
         frame_is_wrong(reader, false);
         return;
     }
-    reader->at += (uint32_t)buf->count;
+    reader->at = from + (uint32_t)buf->count;
     if (reader->at > block->next) {
         const uint32_t fresh = reader->at - block->next;
         const size_t skip = buf->count - fresh;
@@ -740,6 +751,7 @@ static void hedge(struct client_get_block *block)
     struct client_reader *free_reader = block->readers[0].stream == NULL ? &block->readers[0] : &block->readers[1];
     uint32_t replica = 0;
 
+    dfs_client_plans_forget(&client_of(block)->plans, &block->get->file); /* the server may have been evicted */
     if (choose(block, &replica))
         reader_open(block, free_reader, replica);
 }
@@ -813,7 +825,8 @@ void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_
     block->want_to = wanted.skip + wanted.length;
     block->read_from = block->want_from;
     block->read_to = block->want_to;
-    read_part(seal != NULL, block->length, &block->read_from, &block->read_to);
+    if (seal != NULL || get->use == DFS_GET_DOWNLOAD)
+        read_part(seal != NULL, block->length, &block->read_from, &block->read_to);
     if (seal != NULL) {
         struct dfs_key key;
 
@@ -828,8 +841,10 @@ void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_
     dfs_client_timer_init(&block->timer, &client->clock, on_timer);
     dfs_client_request_init(&block->plan, &client->session, &get->base, plan_send, plan_answered);
     block->plan.least = get->open.least;
+    block->is_extra = get->use == DFS_GET_AHEAD && dfs_list_empty(&get->running);
     dfs_list_push(&get->running, &block->link);
-    dfs_client_slot_take(&client->budget);
+    if (!block->is_extra)
+        dfs_client_slot_take(&client->budget);
     block->has_slot = true;
     next_replica(block, "command");
 }

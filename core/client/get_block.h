@@ -26,6 +26,7 @@ struct client_reader {
     struct client_stream *stream; /* NULL: none */
     uint32_t replica;             /* index in the grant */
     uint32_t at;                  /* of the next byte that it sends, as read_from */
+    bool has_begun;               /* a frame has arrived */
     bool is_exposed;   /* an attacker on the path can change its bytes: they come outside TLS, without tags */
     bool stays_closed; /* it has failed because its copy does not open */
 };
@@ -41,13 +42,14 @@ struct client_get_block {
     uint32_t crc_wanted;
     size_t reserved;           /* of the client's memory */
     bool has_slot;             /* and its memory; not while it waits for a plan */
+    bool is_extra;             /* its slot does not count against `parallel` */
     struct client_timer timer; /* READING: silence of the servers */
 
     /* Offsets in the block */
     uint32_t want_from; /* the sink gets want_from .. want_to */
     uint32_t want_to;
     /* Offsets in the block as data servers have it; a sealed one is longer there */
-    uint32_t read_from; /* the same in whole chunks, because servers verify and send those */
+    uint32_t read_from; /* the same; in whole chunks for a download or a sealed block */
     uint32_t read_to;
     uint32_t next; /* read_from .. next is here, and verified chunk by chunk */
     uint32_t crc;  /* of read_from .. next */

@@ -28,6 +28,9 @@
     X(read_ahead, 67108864, 0, \
       "Bytes that a mount reads ahead for each sequential reader. The default is large enough to read from many " \
       "data servers in parallel.") \
+    X(ahead_files, 64, 0, \
+      "Number of files that a mount reads ahead of a program that reads a directory or a tree in order.") \
+    X(plans, 16384, 0, "Maximum number of blocks whose locations a mount caches for reading (under a kilobyte each).") \
     X(fill, 1048576, 1, \
       "Minimum number of bytes that a mount downloads when it needs an uncached part of a file that it is modifying.") \
     X(behind, 512, 1, \

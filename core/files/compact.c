@@ -87,6 +87,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         rewrite->count += result->bytes;
         span->from += result->bytes;
     } else {
+        dfs_client_forget_plans(rewrite->files->adapter.client, &rewrite->node->file);
         rewrite->patches_count = 0;
         rewrite->count = 0;
         if (done->may_compact != 0)

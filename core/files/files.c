@@ -2,6 +2,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/files/ahead.h"
 #include "core/files/backpressure.h"
 #include "core/files/compact.h"
 #include "core/files/dircache.h"
@@ -68,6 +69,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     env->rng->random(env->ctx, DFS_RNG_ID, &files->seed, sizeof files->seed);
     client.kept_bytes = config->memory_bytes + KEPT_SLACK_BYTES;
     client.least_version = config->is_mount ? DFS_PROTOCOL_6 : 0;
+    client.plan_blocks = files->config.bounds.plans;
     client.is_long_lived = config->is_mount;
     dfs_client_clock_init(&files->clock);
     dfs_client_timer_init(&files->closing_timer, &files->clock, on_closing_timer);
@@ -109,6 +111,7 @@ void dfs_files_free(struct dfs_files *files)
     files->is_stopping = true;
     dfs_files_stages_abort(&files->stages);
     dfs_files_compaction_stop(files);
+    dfs_files_ahead_drop(files);
     dfs_files_locks_close(files);
     dfs_files_write_leases_close(files);
     dfs_client_timer_stop(&files->queue.timer);
@@ -148,6 +151,7 @@ static void on_stop(struct dfs_files *files, uint64_t id)
     files->is_stopping = true;
     files->stop = id;
     dfs_files_compaction_stop(files);
+    dfs_files_ahead_drop(files);
     dfs_files_pages_abandon(files);
     dfs_files_handles_release(files);
 }
@@ -198,6 +202,8 @@ static void on_forget(struct dfs_files *files, const struct dfs_files_forget *wa
 {
     struct files_node *node = dfs_files_node_find(&files->nodes, wanted->node);
 
+    if (node != NULL && wanted->times >= node->looks)
+        node->touched = 0;
     if (node != NULL)
         dfs_files_node_forget(&files->nodes, node, wanted->times);
 }
@@ -321,8 +327,10 @@ static void step_event(struct dfs_files *files, const struct dfs_event *event)
         if (event->kind == DFS_EV_START)
             dfs_files_stages_start(&files->stages);
         if (event->kind == DFS_EV_COMMAND &&
-            (event->command.code == DFS_CLIENT_SET_TOKEN || event->command.code == DFS_CLIENT_LOGIN))
+            (event->command.code == DFS_CLIENT_SET_TOKEN || event->command.code == DFS_CLIENT_LOGIN)) {
             dfs_files_session_doubt(files);
+            dfs_files_ahead_drop(files);
+        }
         dfs_files_adapter_step(&files->adapter, event);
     }
 }

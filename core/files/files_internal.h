@@ -11,7 +11,8 @@
  *     grants
  *     writeback
  *     compact folder lookup patch read
- *     backpressure prefetch
+ *     ahead
+ *     backpressure order prefetch
  *     refresh session
  *     barrier dircache fill pages upload
  *     dirty plan space
@@ -166,6 +167,9 @@ struct dfs_files {
     uint64_t ahead_bytes;  /* read ahead, and not given to a program yet */
     struct dfs_list ahead; /* files_segment: those that nobody has used for longest in front */
     uint32_t readers;      /* handles that read ahead */
+    uint32_t guesses;      /* segments in flight for files that were not open yet */
+
+    struct files_ahead *scans; /* NULL: no file was read lately */
     uint64_t seed;
     struct files_space space;
     bool is_over; /* it is being freed: nobody gets an answer */

@@ -145,7 +145,8 @@ void dfs_files_fill(struct files_dirty *dirty, uint64_t from, uint64_t to)
                                        .sink = fill->pipe.number,
                                        .first = fill->from,
                                        .last = fill->to - 1,
-                                       .ordered = true};
+                                       .ordered = true,
+                                       .use = DFS_GET_OPEN_FILE};
 
     dfs_files_call_start(&files->adapter, &fill->call, DFS_CLIENT_GET, &get, on_done);
 }

@@ -107,6 +107,7 @@ struct files_node {
     /* The kernel's pages (pages.h). */
     uint64_t content;      /* grows whenever the bytes change behind the kernel's back */
     uint64_t pages;        /* its pages are valid for this value of `content` */
+    uint64_t touched;      /* the value at which it last read or wrote any; 0: it has none */
     uint64_t invalidating; /* the value for which an invalidation is in progress; 0: none is */
     bool has_grown;        /* without the kernel's knowledge, so the next invalidation carries the size */
     struct dfs_list awaiting_pages;

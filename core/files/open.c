@@ -84,6 +84,8 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     }
     if (is_new || access.truncates)
         handle->change = node->dirty->change;
+    if (access.writes)
+        node->touched = node->content;
     result.keeps_data = node->pages == node->content;
     result.is_direct = dfs_files_is_direct(files, handle);
     handle->content = result.keeps_data ? 0 : node->content;

@@ -122,7 +122,7 @@ static void on_fetched(struct files_call *call, const struct dfs_client_result *
     dfs_files_wake(&files->prefetch.waiting, DFS_OK, NULL);
 }
 
-static void fetch(struct dfs_files *files, struct files_node *folder)
+void dfs_files_prefetch_listing(struct dfs_files *files, struct files_node *folder)
 {
     struct files_lease *lease = &folder->lease;
     struct files_address address;
@@ -153,7 +153,7 @@ static void fetch_folders(struct dfs_files *files, const struct files_node *pare
         if (node->kind == DFS_KIND_FOLDER && node->cache == parent->lease.cache) {
             found++;
             if (!node->lease.is_complete) /* otherwise it only needs its lease renewed */
-                fetch(files, node);
+                dfs_files_prefetch_listing(files, node);
         }
         node = dfs_files_node_child(&files->nodes, parent, node);
     }
@@ -234,6 +234,6 @@ void dfs_files_prefetch_on_miss(struct dfs_files *files, struct files_node *fold
 {
     dfs_files_prefetch_leases(files, folder);
     if (folder->lease.missed_at != 0 && files->clock.now - folder->lease.missed_at < WALK_NS)
-        fetch(files, folder);
+        dfs_files_prefetch_listing(files, folder);
     folder->lease.missed_at = files->clock.now;
 }

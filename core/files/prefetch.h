@@ -16,6 +16,8 @@ struct files_sweep {
 void dfs_files_listing_cache(const struct files_request *request, const struct dfs_m_folder_page *page, bool is_first,
                              struct files_sweep *sweep);
 
+/* Fetches the first page of its listing in the background, if that is allowed and useful. */
+void dfs_files_prefetch_listing(struct dfs_files *files, struct files_node *folder);
 /* A lookup in the directory has to ask the server. */
 void dfs_files_prefetch_on_miss(struct dfs_files *files, struct files_node *folder);
 /* The same for anything else that its lease would have covered. */

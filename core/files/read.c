@@ -2,6 +2,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/files/ahead.h"
 #include "core/files/dirty.h"
 #include "core/files/backpressure.h"
 #include "core/files/fill.h"
@@ -10,6 +12,9 @@
 
 /* Reads of one program may overtake each other by so much, and are sequential still: a kernel asks for several parts at once. */
 #define NEAR_BYTES (UINT64_C(1) << 20)
+
+/* A window opens only for a read within so many of its own lengths of the previous one. Random reads rarely are. */
+#define NEAR_READS 4
 
 /* The first window of a reader who goes on. */
 #define WINDOW_FIRST_BYTES (UINT64_C(256) << 10)
@@ -40,11 +45,12 @@ struct segment {
     struct dfs_files_piece *pieces;
     uint32_t pieces_count;
     uint32_t pieces_room;
+    bool is_guess; /* it is on its way, and began before the file was opened */
 };
 
 struct files_reader {
     struct dfs_files *files;
-    struct files_node *node; /* of the handle */
+    struct files_node *node; /* of the handle; NULL while ahead.c owns it */
     struct dfs_id file;      /* that the segments are of */
     uint64_t size_bytes;
     struct dfs_list segments;
@@ -63,6 +69,7 @@ static void segment_free(struct segment *segment)
     dfs_files_pipe_close(&files->adapter, &segment->pipe);
     for (uint32_t i = 0; i < segment->pieces_count; i++)
         dfs_buf_unref(segment->pieces[i].buf);
+    files->guesses -= segment->is_guess;
     files->ahead_bytes -= segment->capacity;
     dfs_list_remove(&segment->link);
     dfs_list_remove(&segment->ahead);
@@ -114,7 +121,15 @@ static void segment_failed(struct segment *segment, enum dfs_status status, cons
 static void on_done(struct files_call *call, const struct dfs_client_result *result)
 {
     struct segment *segment = dfs_container_of(call, struct segment, call);
+    struct files_reader *reader = segment->reader;
 
+    if (segment->is_guess && result->status != DFS_OK) { /* reads that wait make their own attempt */
+        segment_free(segment);
+        dfs_files_wake(&reader->waiting, DFS_OK, NULL);
+        return;
+    }
+    reader->files->guesses -= segment->is_guess;
+    segment->is_guess = false;
     dfs_files_pipe_close(&segment->reader->files->adapter, &segment->pipe);
     if (result->status == DFS_OK)
         return;
@@ -145,7 +160,8 @@ static bool make_room(struct files_reader *reader, uint64_t bytes)
     return files->ahead_bytes + bytes <= files->config.memory_bytes;
 }
 
-static void segment_new(struct files_reader *reader, uint64_t from, uint64_t to, struct dfs_list *before)
+static void segment_new(struct files_reader *reader, const struct files_node *node, uint64_t from, uint64_t to,
+                        struct dfs_list *before)
 {
     struct dfs_files *files = reader->files;
     struct segment *segment = dfs_alloc_zero(sizeof *segment);
@@ -155,18 +171,21 @@ static void segment_new(struct files_reader *reader, uint64_t from, uint64_t to,
     segment->from = from;
     segment->here = from;
     segment->to = to;
+    segment->is_guess = reader->node == NULL;
+    files->guesses += segment->is_guess;
     segment->capacity = to - from;
     (void)make_room(reader, segment->capacity); /* somebody waits for it, so it comes in any case */
     files->ahead_bytes += segment->capacity;
     dfs_list_insert(before, &segment->link);
     dfs_list_push(&files->ahead, &segment->ahead);
     dfs_files_pipe_open(&files->adapter, &segment->pipe, &pipe_ops);
-    const struct dfs_client_get get = {.path = dfs_files_path_said(&files->nodes, reader->node, path),
+    const struct dfs_client_get get = {.path = dfs_files_path_said(&files->nodes, node, path),
                                        .file = reader->file,
                                        .sink = segment->pipe.number,
                                        .first = from,
                                        .last = to - 1,
-                                       .ordered = true};
+                                       .ordered = true,
+                                       .use = segment->is_guess ? DFS_GET_AHEAD : DFS_GET_OPEN_FILE};
 
     dfs_files_call_start(&files->adapter, &segment->call, DFS_CLIENT_GET, &get, on_done);
 }
@@ -182,7 +201,7 @@ static uint64_t segments_cover(struct files_reader *reader, uint64_t from, uint6
         if (segment->from > from) {
             if (from >= to)
                 return from;
-            segment_new(reader, from, segment->from < to ? segment->from : to, at);
+            segment_new(reader, reader->node, from, segment->from < to ? segment->from : to, at);
             from = segment->from < to ? segment->from : to;
         }
         if (segment->from <= from && segment->to > from)
@@ -190,7 +209,7 @@ static uint64_t segments_cover(struct files_reader *reader, uint64_t from, uint6
         at = at->next;
     }
     if (from < to)
-        segment_new(reader, from, to, &reader->segments);
+        segment_new(reader, reader->node, from, to, &reader->segments);
     return from < to ? to : from;
 }
 
@@ -319,15 +338,19 @@ static void window_grow(struct files_reader *reader)
         reader->window = share + 1; /* never 0 */
 }
 
+/* Requests the bytes of the read, and then those of its window. */
 static void read_ahead(struct files_reader *reader, const struct read *read)
 {
-    const bool is_near = read->offset <= reader->next + NEAR_BYTES && read->offset + NEAR_BYTES >= reader->next;
+    const uint64_t near = dfs_min(NEAR_READS * (read->end - read->offset) + reader->window, NEAR_BYTES);
+    const bool is_near = read->offset <= reader->next + near && read->offset + near >= reader->next;
     const bool is_first = reader->next == 0;
     uint64_t end;
     uint64_t to;
 
-    if (!is_near) {
+    if (!is_near)
         window_end(reader);
+    (void)segments_cover(reader, read->offset, read->end);
+    if (!is_near) {
         reader->next = read->end;
         return;
     }
@@ -340,7 +363,7 @@ static void read_ahead(struct files_reader *reader, const struct read *read)
     window_grow(reader);
     to = reader->next + reader->window < reader->size_bytes ? reader->next + reader->window : reader->size_bytes;
     end = segments_cover(reader, reader->next, reader->next);
-    /* In large parts: each costs a question to metadata. */
+    /* In large parts: each is a request to a data server. */
     if (end < to && (end - reader->next <= reader->window / 2 || to == reader->size_bytes) &&
         make_room(reader, to - end))
         (void)segments_cover(reader, end, to);
@@ -360,27 +383,59 @@ static void file_changed(struct files_reader *reader)
     dfs_files_wake(&reader->waiting, DFS_OK, NULL);
 }
 
+static struct files_reader *reader_new(struct dfs_files *files)
+{
+    struct files_reader *reader = dfs_alloc_zero(sizeof *reader);
+
+    reader->files = files;
+    dfs_list_init(&reader->segments);
+    dfs_list_init(&reader->waiting);
+    return reader;
+}
+
+/* Guesses get half of the memory, and displace nothing. Until they arrive, their buffers' slack is not counted yet. */
+static struct files_reader *fetch_head(struct dfs_files *files, const struct files_node *node)
+{
+    const uint64_t bytes = dfs_min(node->size_bytes, files->config.bounds.read_whole);
+    const uint64_t slack = (uint64_t)(files->guesses + 1) * DFS_BULK_SLACK_BYTES;
+
+    if (files->ahead_bytes + bytes + slack > files->config.memory_bytes / 2)
+        return NULL;
+    struct files_reader *reader = reader_new(files);
+
+    reader->file = node->file;
+    reader->size_bytes = node->size_bytes;
+    segment_new(reader, node, 0, bytes, &reader->segments);
+    return reader;
+}
+
+static const struct files_ahead_ops ahead_ops = {.fetch = fetch_head, .free = dfs_files_reader_free};
+
 static void stored_read(struct read *read)
 {
+    struct dfs_files *files = read->base.files;
     struct files_handle *handle = read->base.handle;
+    struct files_node *node = handle->node;
+    const bool is_first = handle->reader == NULL;
+    struct files_reader *fetched = is_first ? dfs_files_ahead_take(files, dfs_files_base_of(node)) : NULL;
+
+    if (is_first)
+        handle->reader = fetched != NULL ? fetched : reader_new(files);
     struct files_reader *reader = handle->reader;
 
-    if (reader == NULL) {
-        reader = dfs_alloc_zero(sizeof *reader);
-        reader->files = read->base.files;
-        reader->node = handle->node;
-        dfs_list_init(&reader->segments);
-        dfs_list_init(&reader->waiting);
-        handle->reader = reader;
-    }
-    if (!dfs_id_equal(&reader->file, dfs_files_base_of(handle->node)))
+    reader->node = node;
+    node->touched = node->content;
+    if (!dfs_id_equal(&reader->file, dfs_files_base_of(node)))
         file_changed(reader);
-    read_ahead(reader, read);
-    if (reader->size_bytes <= reader->files->config.bounds.read_whole)
+    if (reader->size_bytes <= files->config.bounds.read_whole) {
+        window_close(reader);
         (void)segments_cover(reader, 0, reader->size_bytes);
-    else
-        (void)segments_cover(reader, read->offset, read->end);
+    } else {
+        read_ahead(reader, read);
+    }
     dfs_list_push(&reader->waiting, &read->base.waits);
+    if (is_first && read->offset < files->config.bounds.read_whole)
+        dfs_files_ahead_on_read(files, node, fetched != NULL, &ahead_ops);
     go(reader);
 }
 

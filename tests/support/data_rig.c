@@ -406,10 +406,13 @@ size_t rig_collect(struct data_rig *r, dfs_conn conn, uint32_t request, uint32_t
         assert_int_equal(m.request, request);
         assert_int_equal(m.body->block_data.offset, first + count);
         assert_true(count + m.bulk_count <= room);
-        assert_int_equal(m.body->block_data.crcs_count, (m.bulk_count + DFS_CHUNK_BYTES - 1) / DFS_CHUNK_BYTES);
+        const size_t skip = m.body->block_data.offset % DFS_CHUNK_BYTES;
+
+        assert_int_equal(m.body->block_data.crcs_count, (skip + m.bulk_count + DFS_CHUNK_BYTES - 1) / DFS_CHUNK_BYTES);
         for (uint32_t i = 0; i < m.body->block_data.crcs_count; i++) {
-            const size_t at = (size_t)i * DFS_CHUNK_BYTES;
-            const size_t piece = m.bulk_count - at < DFS_CHUNK_BYTES ? m.bulk_count - at : DFS_CHUNK_BYTES;
+            const size_t at = i == 0 ? 0 : (size_t)i * DFS_CHUNK_BYTES - skip;
+            const size_t end = (size_t)(i + 1) * DFS_CHUNK_BYTES - skip;
+            const size_t piece = (end < m.bulk_count ? end : m.bulk_count) - at;
 
             assert_int_equal(dfs_crc32c(0, m.bulk + at, piece), m.body->block_data.crcs[i].crc32c);
         }

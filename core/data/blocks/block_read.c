@@ -85,7 +85,8 @@ static void on_footer(struct data_footer *footer, enum dfs_status status)
     stream->request = read->request.number;
     stream->window = read->reads->server->config.bounds.read_window;
     data_stream_set_file(stream, read->name, footer);
-    stream->offset = read->begin;
+    stream->skip = read->begin % DFS_CHUNK_BYTES;
+    stream->offset = read->begin - stream->skip;
     stream->end = read->end;
     stream->sent_all = on_sent_all;
     stream->failed = on_stream_failed;
@@ -160,7 +161,7 @@ static void read_accept(struct data_reads *reads, struct data_peer *peer, uint32
     DFS_ASSERT(message->offset < block->length_bytes && count > 0);
     read->reads = reads;
     read->block = block->id;
-    read->begin = message->offset / DFS_CHUNK_BYTES * DFS_CHUNK_BYTES;
+    read->begin = message->offset;
     read->end = message->offset + count;
     read->progress = reads->server->now_fair;
     read->began = reads->server->now;

@@ -79,25 +79,29 @@ static void send_piece(struct data_stream *stream, struct dfs_buf *buf, uint32_t
     const uint32_t wanted = least(count, stream->end - stream->offset);
     const uint32_t chunks = data_chunks_of(wanted);
     const uint32_t tail = wanted - (chunks - 1) * DFS_CHUNK_BYTES;
+    const uint32_t skip = stream->skip;
     const struct data_guard *guard = &stream->guard;
     struct dfs_w_crc crcs[DFS_CHUNKS_PER_FRAME_MAX + 1];
     const struct dfs_m_block_data head = {.is_extended = guard->tags_each > 0,
-                                          .offset = stream->offset,
+                                          .offset = stream->offset + skip,
                                           .crcs = crcs,
                                           .crcs_count = chunks,
                                           .tags = guard->tags_each > 0 ? guard->tags + (size_t)first * guard->tags_each
                                                                        : NULL,
                                           .tags_count = chunks * guard->tags_each};
 
-    DFS_ASSERT(wanted > 0 && chunks <= sizeof crcs / sizeof crcs[0]);
+    DFS_ASSERT(wanted > skip && chunks <= sizeof crcs / sizeof crcs[0]);
     buf->is_sealed = guard->is_sealed;
     buf->is_checked = guard->is_checked;
     for (uint32_t i = 0; i < chunks; i++)
         crcs[i].crc32c = stream->crcs[first + i];
-    if (wanted < count)
+    if (skip > 0)
+        crcs[0].crc32c = dfs_crc32c(0, buf->bytes + buf_offset + skip, least(wanted, DFS_CHUNK_BYTES) - skip);
+    if (wanted < count && (skip == 0 || chunks > 1))
         crcs[chunks - 1].crc32c = dfs_crc32c(0, buf->bytes + buf_offset + wanted - tail, tail);
-    stream->sending->server->counters.reads_bytes += wanted;
-    data_frame_send(stream->peer, &stream->frames, stream->request, &head, buf, buf_offset, wanted);
+    stream->sending->server->counters.reads_bytes += wanted - skip;
+    stream->skip = 0;
+    data_frame_send(stream->peer, &stream->frames, stream->request, &head, buf, buf_offset + skip, wanted - skip);
 }
 
 /* A piece lies in `buf`: sends it, or gives the buffer back if the bytes were only to be verified. */

@@ -35,6 +35,7 @@ struct data_stream {
     const uint32_t *crcs;         /* owner, who keeps them: of the block's chunks, valid below `available` */
     struct dfs_buf *first;        /* owner: the whole block, read already; the stream gives it back. NULL otherwise */
     uint32_t offset;              /* owner: the first byte to send; then the next one */
+    uint32_t skip;                /* owner: bytes of the first chunk that are verified, but not sent */
     uint32_t available;           /* owner: bytes of the file that may be read */
     uint32_t end;                 /* owner */
     struct data_guard guard;      /* owner */

@@ -63,8 +63,7 @@ static size_t get(struct story *s, const struct dfs_block_id *block, uint32_t of
 {
     const uint32_t request = rig_read(&s->r, s->conn, block, offset, count);
 
-    return rig_collect(&s->r, s->conn, request, offset / DFS_CHUNK_BYTES * DFS_CHUNK_BYTES, s->got, sizeof s->got,
-                       &s->end);
+    return rig_collect(&s->r, s->conn, request, offset, s->got, sizeof s->got, &s->end);
 }
 
 static void test_small_block_is_one_disk_read(void **state)
@@ -93,7 +92,7 @@ static void test_large_block_comes_in_frames(void **state)
     down(s);
 }
 
-static void test_ranges_begin_at_a_chunk_and_end_where_asked(void **state)
+static void test_ranges_begin_and_end_where_asked(void **state)
 {
     static const uint32_t ranges[][2] = {{0, 1},
                                          {5, 10},
@@ -110,15 +109,15 @@ static void test_ranges_begin_at_a_chunk_and_end_where_asked(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
-        const uint32_t begin = ranges[i][0] / DFS_CHUNK_BYTES * DFS_CHUNK_BYTES;
+        const uint32_t begin = ranges[i][0];
         const uint32_t end = (uint64_t)ranges[i][0] + ranges[i][1] < LARGE ? ranges[i][0] + ranges[i][1] : LARGE;
 
         assert_int_equal(get(s, &s->large, ranges[i][0], ranges[i][1]), end - begin);
         assert_memory_equal(s->got, s->bytes + begin, end - begin);
         assert_int_equal(s->end.status, DFS_OK);
     }
-    assert_int_equal(get(s, &s->small, 70000, 10), 70010 - 65536);
-    assert_memory_equal(s->got, s->bytes + 65536, 70010 - 65536);
+    assert_int_equal(get(s, &s->small, 70000, 10), 10);
+    assert_memory_equal(s->got, s->bytes + 70000, 10);
     down(s);
 }
 
@@ -360,7 +359,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_small_block_is_one_disk_read),
         cmocka_unit_test(test_large_block_comes_in_frames),
-        cmocka_unit_test(test_ranges_begin_at_a_chunk_and_end_where_asked),
+        cmocka_unit_test(test_ranges_begin_and_end_where_asked),
         cmocka_unit_test(test_window_bounds_what_one_reader_holds),
         cmocka_unit_test(test_reader_that_takes_nothing_is_disconnected),
         cmocka_unit_test(test_read_ends_with_its_connection),

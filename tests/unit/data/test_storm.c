@@ -207,10 +207,12 @@ static void hear(struct storm *s)
             }
             if (m.number == DFS_MSG_BLOCK_DATA) {
                 for (uint32_t k = 0; k < m.body->block_data.crcs_count; k++) {
-                    const size_t at = (size_t)k * DFS_CHUNK_BYTES;
+                    const size_t skip = m.body->block_data.offset % DFS_CHUNK_BYTES;
+                    const size_t at = k == 0 ? 0 : (size_t)k * DFS_CHUNK_BYTES - skip;
+                    const size_t most = DFS_CHUNK_BYTES - (k == 0 ? skip : 0);
                     const size_t left = m.bulk_count - at;
 
-                    assert_int_equal(dfs_crc32c(0, m.bulk + at, left < DFS_CHUNK_BYTES ? left : DFS_CHUNK_BYTES),
+                    assert_int_equal(dfs_crc32c(0, m.bulk + at, left < most ? left : most),
                                      m.body->block_data.crcs[k].crc32c);
                 }
             }
