@@ -7,13 +7,21 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
+
+#ifdef SYS_openat2
+#include <linux/openat2.h>
+#endif
 
 /* A file with an operation under way or an open descriptor. The loop's thread makes and frees it; the jobs of its
  * strand change its descriptors. */
@@ -21,6 +29,7 @@ struct file {
     char name[DFS_FILE_NAME_BYTES_MAX]; /* padded with zeros: the map's key */
     struct dfs_pool_strand strand;
     unsigned pending; /* belongs to the loop's thread */
+    unsigned cached;  /* those of them that it has served itself */
 
     /* open between CREATE and PUBLISH, REMOVE or FORGET, otherwise -1; only exclusive jobs use it */
     int write_fd;
@@ -395,10 +404,12 @@ static int open_for_reading(struct operation *op)
 {
     const int fd = openat(op->disk->directory, op->file->name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
-    if (fd < 0)
+    if (fd < 0) {
         set_failed(op, errno);
-    else
-        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
+        return -1;
+    }
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
+    (void)fcntl(fd, F_SETFL, O_NOATIME); /* see open_cached */
     return fd;
 }
 
@@ -716,6 +727,59 @@ static bool has_name(enum dfs_disk_verb verb)
     return verb != DFS_DISK_SYNC_DIR && verb != DFS_DISK_LIST && verb != DFS_DISK_SPACE;
 }
 
+static bool is_local(int directory)
+{
+    struct statfs stat;
+
+    if (fstatfs(directory, &stat) != 0)
+        return false;
+    const uint32_t type = (uint32_t)stat.f_type;
+
+    return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC;
+}
+
+/* Returns -1 where it would have to wait, and before Linux 5.12. Updating the access time could wait for the journal. */
+static int open_cached(const struct operation *op)
+{
+#ifdef RESOLVE_CACHED
+    const struct open_how how = {.flags = O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NOATIME | O_NONBLOCK,
+                                 .resolve = RESOLVE_CACHED};
+    const int fd = (int)syscall(SYS_openat2, op->disk->directory, op->file->name, &how, sizeof how);
+
+    if (fd >= 0)
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
+    return fd;
+#else
+    (void)op;
+    return -1;
+#endif
+}
+
+/* Waking a thread, and being woken by it, costs more than copying from the page cache. Anything unusual is left to a
+ * thread, and so is a file for which one has work. */
+static bool read_cached(const struct operation *op)
+{
+    struct file *file = op->file;
+    const struct iovec into = {.iov_base = op->bytes, .iov_len = (size_t)op->length};
+
+    if (!op->disk->is_local || op->again || file->pending > file->cached + 1)
+        return false;
+    if (file->read_fd < 0)
+        file->read_fd = open_cached(op);
+    else if (is_displaced(op->disk->directory, file->name, file->read_fd))
+        return false;
+    return file->read_fd >= 0 && preadv2(file->read_fd, &into, 1, (off_t)op->offset, RWF_NOWAIT) == (ssize_t)op->length;
+}
+
+static void on_read_cached(struct dfs_pool_job *job)
+{
+    struct operation *op = operation_of(job);
+
+    op->file->cached--;
+    op->done.count = op->length;
+    operation_end(op);
+}
+
 void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op *what)
 {
     struct operation *op = dfs_alloc_zero(sizeof *op);
@@ -742,6 +806,12 @@ void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op
         op->file = file_take(disk, what->name);
     if (what->verb == DFS_DISK_PUBLISH)
         op->file2 = file_take(disk, what->name2);
+    if (what->verb == DFS_DISK_READ && read_cached(op)) {
+        op->file->cached++;
+        op->job.done = on_read_cached;
+        dfs_pool_complete(disk->pool, &op->job);
+        return;
+    }
     op->job.shared = what->verb == DFS_DISK_READ;
     op->job.slow = what->verb == DFS_DISK_SYNC || what->verb == DFS_DISK_SYNC_DIR || what->verb == DFS_DISK_LIST;
     op->job.brief = is_brief(what);
@@ -775,6 +845,7 @@ enum dfs_status dfs_disk_posix_open(struct dfs_disk_posix *disk, const char *dir
     }
     if (flock(disk->directory, LOCK_EX | LOCK_NB) == 0) {
         disk->path = directory;
+        disk->is_local = is_local(disk->directory);
         return DFS_OK;
     }
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%.150s: %s", directory,

@@ -20,7 +20,8 @@
  * SPACE     statvfs
  * FORGET    close; fchmod for the flag
  *
- * All of these run in pool threads. The directory is locked (flock), so that two daemons cannot share it by accident.
+ * All of these run in pool threads, except a READ that the kernel can serve from its caches.
+ * The directory is locked (flock), so that two daemons cannot share it by accident.
  */
 #ifndef DFS_NET_REAL_DISK_POSIX_H
 #define DFS_NET_REAL_DISK_POSIX_H
@@ -37,6 +38,7 @@ struct dfs_disk_posix {
     struct dfs_list active; /* files with an operation under way, and open temporary files */
     struct dfs_list idle;   /* files that are only open for reading, least recently read first */
     size_t idle_count;
+    bool is_local;              /* on this file system, opening a cached name does not block */
     pthread_mutex_t mutex;      /* protects the members below, and the files' read descriptors */
     struct dfs_list syncs;      /* SYNC_DIRs that wait for an fsync */
     struct dfs_list syncs_done; /* SYNC_DIRs of the fsync under way */

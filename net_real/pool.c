@@ -8,6 +8,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+/* A done() may complete the next job. After so many in a row, the rest of the loop gets its turn. */
+#define ROUNDS_MAX 2
+
 void dfs_pool_strand_init(struct dfs_pool_strand *strand)
 {
     *strand = (struct dfs_pool_strand){0};
@@ -162,6 +165,8 @@ static bool report(struct dfs_pool *pool)
     bool any = false;
 
     dfs_list_init(&batch);
+    while ((link = dfs_list_pop(&pool->completed)) != NULL)
+        dfs_list_push(&batch, link);
     pthread_mutex_lock(&pool->mutex);
     pool->woken = false;
     while ((link = dfs_list_pop(&pool->finished)) != NULL)
@@ -187,6 +192,24 @@ static void on_wake(uv_poll_t *handle, int status, int events)
     (void)eventfd_read(pool->event, &count);
     if (report(pool))
         pool->after(pool->ctx);
+}
+
+static void on_soon(uv_idle_t *handle)
+{
+    struct dfs_pool *pool = handle->data;
+
+    for (int i = 0; i < ROUNDS_MAX && !dfs_list_empty(&pool->completed); i++)
+        (void)report(pool);
+    if (dfs_list_empty(&pool->completed))
+        (void)uv_idle_stop(handle);
+    pool->after(pool->ctx);
+}
+
+void dfs_pool_complete(struct dfs_pool *pool, struct dfs_pool_job *job)
+{
+    pool->pending++;
+    dfs_list_push(&pool->completed, &job->link);
+    (void)uv_idle_start(&pool->soon, on_soon);
 }
 
 static int start_threads(struct dfs_pool *pool, unsigned threads)
@@ -219,11 +242,14 @@ int dfs_pool_init(struct dfs_pool *pool, uv_loop_t *loop, unsigned threads, void
     dfs_list_init(&pool->runnable);
     dfs_list_init(&pool->runnable_slow);
     dfs_list_init(&pool->finished);
+    dfs_list_init(&pool->completed);
     pthread_mutex_init(&pool->mutex, NULL);
     pthread_cond_init(&pool->work, NULL);
     rc = uv_poll_init(loop, &pool->wake, pool->event);
     DFS_ASSERT(rc == 0);
     pool->wake.data = pool;
+    (void)uv_idle_init(loop, &pool->soon);
+    pool->soon.data = pool;
     (void)uv_poll_start(&pool->wake, UV_READABLE, on_wake);
     pool->threads = dfs_alloc_zero_array(threads, sizeof pool->threads[0]);
     rc = start_threads(pool, threads);
@@ -280,5 +306,6 @@ void dfs_pool_close(struct dfs_pool *pool)
     pthread_cond_destroy(&pool->work);
     pthread_mutex_destroy(&pool->mutex);
     uv_close((uv_handle_t *)&pool->wake, NULL);
+    uv_close((uv_handle_t *)&pool->soon, NULL);
     (void)close(pool->event);
 }

@@ -62,6 +62,8 @@ struct dfs_pool {
     /* Tells the loop that there are finished jobs. Not uv_async_t: the loop would spin until the sender has run on. */
     int event;
     uv_poll_t wake;
+    struct dfs_list completed; /* by the loop's thread, which owns this list */
+    uv_idle_t soon;
     void (*after)(void *ctx); /* called after each batch of done() */
     void *ctx;
 };
@@ -75,6 +77,9 @@ int dfs_pool_init(struct dfs_pool *pool, uv_loop_t *loop, unsigned threads, void
 /* Either strand may be NULL. A strand must stay valid until done(). */
 void dfs_pool_submit(struct dfs_pool *pool, struct dfs_pool_job *job, struct dfs_pool_strand *strand,
                      struct dfs_pool_strand *second);
+
+/* The loop's thread has done the job's work itself. done() is called before the loop next waits. */
+void dfs_pool_complete(struct dfs_pool *pool, struct dfs_pool_job *job);
 
 /* Waits until all jobs have run, and reports each with done(), which may submit more. */
 void dfs_pool_drain(struct dfs_pool *pool);

@@ -410,6 +410,33 @@ static void a_file_removed_by_another_process_is_not_found(void **state)
     assert_string_equal(text, "new");
 }
 
+/* Reads that end within the file are served from the page cache, without a thread. */
+static void cached_reads_see_earlier_writes_and_removals(void **state)
+{
+    struct dfs_buf *buf = dfs_buf_new(&toy.pool, 4096);
+    char full[128];
+    char text[64];
+
+    (void)state;
+    assert_int_equal(verb(DFS_DISK_CREATE, "a", NULL), DFS_OK);
+    assert_int_equal(write_text("a", 0, "old"), DFS_OK);
+    const unsigned before = toy.seen[DFS_EV_DISK];
+
+    memcpy(buf->bytes, "new......", 10);
+    submit(&(struct dfs_disk_op){.verb = DFS_DISK_READ, .name = "a", .buf = buf, .buf_offset = 3, .length = 3});
+    submit(&(struct dfs_disk_op){.verb = DFS_DISK_SYNC, .name = "a"});
+    submit(&(struct dfs_disk_op){.verb = DFS_DISK_WRITE, .name = "a", .buf = buf, .length = 3});
+    submit(&(struct dfs_disk_op){.verb = DFS_DISK_READ, .name = "a", .buf = buf, .buf_offset = 6, .length = 3});
+    wait_for(before + 4);
+    assert_memory_equal(buf->bytes, "newoldnew", 9);
+    dfs_buf_unref(buf);
+    assert_int_equal(read_text("a", 0, text, 3), DFS_OK);
+    assert_string_equal(text, "new");
+    (void)snprintf(full, sizeof full, "%s/a", path);
+    assert_int_equal(unlink(full), 0);
+    assert_int_equal(read_text("a", 0, text, 3), DFS_NOT_FOUND);
+}
+
 /* Metadata then writes its files anew. A directory that somebody else made meanwhile is left alone. */
 static void a_removed_directory_is_made_anew(void **state)
 {
@@ -594,6 +621,7 @@ int main(void)
         TEST(many_files_are_read_with_few_descriptors),
         TEST(lack_of_descriptors_is_not_a_failed_disk),
         TEST(a_file_removed_by_another_process_is_not_found),
+        TEST(cached_reads_see_earlier_writes_and_removals),
         TEST(a_removed_directory_is_made_anew),
         TEST(a_sync_tells_when_the_name_is_gone),
         TEST(a_directory_is_locked_by_one_process),
