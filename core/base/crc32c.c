@@ -30,8 +30,6 @@ uint32_t dfs_crc32c(uint32_t crc, const void *bytes, size_t count)
  * followed by b is a * x^(8 * length of b) + b. The inversions cancel out.
  */
 
-#define POLYNOMIAL 0x82f63b78u
-
 /* x^(2^k) mod P. P is (x + 1) times a primitive polynomial of degree 31, so x^(2^31) is x again. */
 #define POWERS 31
 static const uint32_t powers[POWERS] = {
@@ -41,15 +39,24 @@ static const uint32_t powers[POWERS] = {
     0x734d5309, 0xbc1ac763, 0x7d0722cc, 0xd289cabe, 0xe94ca9bc, 0x05b74f3f, 0xa51e1f42,
 };
 
+/* A carry-less product out of integer ones: with only every fourth bit set, carries fall into the gaps. */
 static uint32_t multiply(uint32_t a, uint32_t b)
 {
-    uint32_t product = 0;
+    const uint64_t fourth = UINT64_C(0x1111111111111111);
+    uint64_t product = 0;
 
-    for (; a != 0; a <<= 1) {
-        product ^= b & (0 - (a >> 31));
-        b = b >> 1 ^ (POLYNOMIAL & (0 - (b & 1)));
+    for (unsigned i = 0; i < 4; i++) {
+        const uint64_t part = a & fourth << i;
+
+        product ^= (part * (b & fourth) & fourth << i) ^ (part * (b & fourth << 1) & fourth << (i + 1) % 4) ^
+                   (part * (b & fourth << 2) & fourth << (i + 2) % 4) ^
+                   (part * (b & fourth << 3) & fourth << (i + 3) % 4);
     }
-    return product;
+    product <<= 1;
+    /* The lower half has the terms from x^32 on, which a checksum reduces modulo P. */
+    uint8_t excess[] = {(uint8_t)product, (uint8_t)(product >> 8), (uint8_t)(product >> 16), (uint8_t)(product >> 24)};
+
+    return (uint32_t)(product >> 32) ^ crc32_iscsi(excess, sizeof excess, 0);
 }
 
 uint32_t dfs_crc32c_combine(uint32_t crc_a, uint32_t crc_b, uint64_t b_bytes)
@@ -57,11 +64,9 @@ uint32_t dfs_crc32c_combine(uint32_t crc_a, uint32_t crc_b, uint64_t b_bytes)
     uint32_t moved = crc_a;
 
     if (crc_a == 0)
-        return crc_b;                                        /* `a` is empty, or adds nothing */
-    for (unsigned k = 3; b_bytes != 0; k++, b_bytes >>= 1) { /* 3: bytes to bits */
-        if ((b_bytes & 1) != 0)
-            moved = multiply(powers[k % POWERS], moved);
-    }
+        return crc_b; /* `a` is empty, or adds nothing */
+    for (; b_bytes != 0; b_bytes &= b_bytes - 1)
+        moved = multiply(powers[(__builtin_ctzll(b_bytes) + 3) % POWERS], moved); /* 3: bytes to bits */
     return moved ^ crc_b;
 }
 
