@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/base/seal.h"
@@ -139,6 +140,24 @@ static bool may_ask(const struct client_get_block *block, uint32_t replica)
     return (block->replicas_tried >> replica & 1u) == 0 && !is_bad(block, &block->granted.replicas[replica]);
 }
 
+/* A client that reads an open file piece by piece stays with one replica, so only that server has to cache it. Different
+ * clients and files still spread over the replicas. */
+static uint32_t preferred(const struct dfs_w_grant *grant)
+{
+    const uint64_t seed =
+        dfs_hash64(dfs_hash64(0, grant->bearer, sizeof grant->bearer), &grant->block.file, sizeof grant->block.file);
+    uint64_t highest = 0;
+    uint32_t best = 0;
+
+    for (uint32_t i = 0; i < grant->replicas_count; i++) {
+        const uint64_t score = dfs_hash64(seed, &grant->replicas[i].node, sizeof grant->replicas[i].node);
+
+        best = score > highest ? i : best;
+        highest = dfs_max(highest, score);
+    }
+    return best;
+}
+
 /* The server to ask next: the one with the fewest streams, if possible one that did not just fail. Among equal ones it is random, so that the readers of a
  * file spread over its copies. false: none is left. */
 static bool choose(struct client_get_block *block, uint32_t *ret_replica)
@@ -150,7 +169,10 @@ static bool choose(struct client_get_block *block, uint32_t *ret_replica)
 
     if (grant->replicas_count == 0)
         return false;
-    client->env.rng->random(client->env.ctx, DFS_RNG_CHOICE, &random, sizeof random);
+    if (block->get->is_cached)
+        random = preferred(grant);
+    else
+        client->env.rng->random(client->env.ctx, DFS_RNG_CHOICE, &random, sizeof random);
     for (uint32_t i = 0; i < grant->replicas_count; i++) {
         const uint32_t replica = (random % grant->replicas_count + i) % grant->replicas_count;
         const struct client_node_view view = dfs_client_node_view(&client->nodes, &grant->replicas[replica].node);

@@ -25,6 +25,7 @@ struct scan {
     uint64_t node; /* that was read last; 0: the slot is free */
     dfs_time_ns read_at;
     uint32_t window; /* files; 0: only one was read so far */
+    uint32_t pause;  /* files until it is filled again, so that requests share packets and wakeups */
     enum files_order order;
     bool is_recursive;
 };
@@ -154,6 +155,7 @@ static bool scan_advance(struct files_ahead *ahead, struct scan *scan, const str
         *scan = (struct scan){.node = node->number,
                               .read_at = files->clock.now,
                               .window = (uint32_t)dfs_min(scan->window == 0 ? WINDOW_FIRST : 2 * scan->window, most),
+                              .pause = order == scan->order && scan->pause > 0 ? scan->pause - 1 : 0,
                               .order = order,
                               .is_recursive = scan->is_recursive || last->parent != node->parent};
         return true;
@@ -179,27 +181,26 @@ static struct scan *scan_of(struct files_ahead *ahead, const struct files_node *
     return &ahead->scans[0];
 }
 
-/* Waits until a quarter of the window is used, so that the requests share packets and wakeups. */
-static void window_fill(struct files_ahead *ahead, const struct scan *scan, struct files_node *node)
+/* Returns whether the window is full, and as large as it gets. */
+static bool window_fill(struct files_ahead *ahead, const struct scan *scan, struct files_node *node)
 {
     struct files_cursor cursor = {&ahead->files->nodes, &ahead->sorted, scan->order,
                                   scan->is_recursive,   WINDOW_LOOKS,   node};
-    uint32_t limit = scan->window - scan->window / 4;
+    bool is_listed = true;
+    uint32_t count = 0;
 
-    for (uint32_t count = 0; count < limit && (node = dfs_files_cursor_next(&cursor)) != NULL;) {
+    while (count < scan->window && (node = dfs_files_cursor_next(&cursor)) != NULL) {
         if (node->kind == DFS_KIND_FOLDER && scan->is_recursive && !node->lease.is_complete) {
             dfs_files_prefetch_listing(ahead->files, node);
+            is_listed = is_listed && !node->lease.is_fetching;
+            count++;
+        } else if (is_cold(node)) {
+            if (dfs_map_find(&ahead->by_file, &node->file) == NULL && !fetch(ahead, node))
+                return false;
             count++;
         }
-        if (!is_cold(node))
-            continue;
-        count++;
-        if (dfs_map_find(&ahead->by_file, &node->file) != NULL)
-            continue;
-        if (!fetch(ahead, node))
-            return;
-        limit = scan->window;
     }
+    return is_listed && count == ahead->files->config.bounds.ahead_files;
 }
 
 /* Shuffled reads --------------------------------------------------------------------------------------------------- */
@@ -321,11 +322,11 @@ void dfs_files_ahead_on_read(struct dfs_files *files, struct files_node *node, b
         return;
     if (files->scans == NULL)
         files->scans = ahead_new(files, ops);
-    const struct scan *scan = scan_of(files->scans, node);
+    files->scans->read_at = files->scans->sorted.now = files->clock.now;
+    struct scan *scan = scan_of(files->scans, node);
 
-    files->scans->read_at = files->clock.now;
-    if (scan->window > 0)
-        window_fill(files->scans, scan, node);
+    if (scan->window > 0 && (scan->pause == 0 || !was_fetched))
+        scan->pause = window_fill(files->scans, scan, node) ? scan->window / 4 : 0;
     else if (!was_fetched)
         plans_fetch(files->scans, node->parent);
 }

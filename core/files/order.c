@@ -6,6 +6,9 @@
 
 /* Sorting more would stall the mount noticeably. */
 #define SORTED_NAMES_MAX 131072
+/* Limits sorting to a small share of the time, also when programs jump between many large directories. */
+#define SORT_NAME_NS 5000
+#define SORT_CREDIT_NS DFS_SECONDS
 
 /* By inode --------------------------------------------------------------------------------------------------------- */
 
@@ -43,6 +46,7 @@ static void sort(const struct files_nodes *nodes, const struct files_node *folde
         qsort(slot->entries, slot->count, sizeof *slot->entries, by_value);
 }
 
+/* NULL: too much was sorted lately. */
 static const struct files_sorted_folder *sorted_of(const struct files_cursor *cursor, const struct files_node *folder)
 {
     struct files_sorted *sorted = cursor->sorted;
@@ -52,8 +56,12 @@ static const struct files_sorted_folder *sorted_of(const struct files_cursor *cu
         if (sorted->folders[i].number == folder->number || sorted->folders[i].used < slot->used)
             slot = &sorted->folders[i];
     }
-    if (slot->number != folder->number || slot->complete_at != folder->lease.complete_at)
+    if (slot->number != folder->number || slot->complete_at != folder->lease.complete_at) {
+        if (sorted->paid_at > sorted->now + SORT_CREDIT_NS)
+            return NULL;
         sort(cursor->nodes, folder, slot);
+        sorted->paid_at = dfs_time_max(sorted->paid_at, sorted->now) + (uint64_t)slot->count * SORT_NAME_NS;
+    }
     slot->used = ++sorted->uses;
     return slot;
 }
@@ -72,6 +80,10 @@ static struct files_node *next_by_inode(struct files_cursor *cursor, const struc
     const struct files_sorted_folder *sorted = sorted_of(cursor, folder);
     uint32_t low = 0;
 
+    if (sorted == NULL) {
+        cursor->looks = 0;
+        return NULL;
+    }
     for (uint32_t high = sorted->count; after != NULL && low < high;) {
         const uint32_t middle = low + (high - low) / 2;
 

@@ -25,6 +25,8 @@ struct files_sorted {
         uint32_t count;
     } folders[FILES_SORTED_FOLDERS];
     uint64_t uses;
+    dfs_time_ns now;     /* set by the owner */
+    dfs_time_ns paid_at; /* when the sorts so far will have been paid for */
 };
 void dfs_files_sorted_clear(struct files_sorted *sorted);
 
