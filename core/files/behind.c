@@ -15,6 +15,10 @@
 #define FILE_BYTES_MAX (UINT64_C(4) << 20)
 #define LEASES_MAX 2
 
+#define UNREPORTED_WORDS \
+    "cannot remove or rename anything yet, because write-behind has lost earlier changes; check the files that this " \
+    "log names, then run sync on a directory of the mount or wait 60 s"
+
 static bool is_enabled(const struct dfs_files *files)
 {
     return files->config.writes_behind && files->config.is_mount && !files->is_stopping &&
@@ -82,6 +86,13 @@ static bool will_succeed(const struct dfs_files *files, const struct files_chang
     return change->to == NULL || is_free(files, change->to);
 }
 
+/* A program that has not heard of a loss would go on to remove its originals, or to publish an incomplete tree. */
+static bool may_rely_on_lost(const struct dfs_files *files, const struct files_change *change)
+{
+    return files->queue.errors > files->queue.reported && files->clock.now < files->queue.paused_until &&
+           (change->code == DFS_CLIENT_UNLINK || change->to != NULL);
+}
+
 bool dfs_files_change_route(struct files_request *request, struct files_change *change)
 {
     struct dfs_files *files = request->files;
@@ -96,8 +107,15 @@ bool dfs_files_change_route(struct files_request *request, struct files_change *
     change->is_queued = count > 0 && held == count && will_succeed(files, change);
     if (change->is_queued)
         return dfs_files_queue_admits(request);
+    if (creates(change))
+        return dfs_files_barrier_for(request, change->name->parent);
     /* Any other change may publish what the queued ones have prepared. */
-    return creates(change) ? dfs_files_barrier_for(request, change->name->parent) : dfs_files_barrier(request);
+    if (!dfs_files_barrier(request))
+        return false;
+    if (!may_rely_on_lost(files, change))
+        return true;
+    request->go(request, DFS_IO, UNREPORTED_WORDS);
+    return false;
 }
 
 /* Replies ---------------------------------------------------------------------------------------------------------- */

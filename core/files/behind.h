@@ -9,7 +9,7 @@
 
 #include "core/files/queue.h"
 
-/* Sets change->is_queued. false: the change cannot be made yet, and request->go is called to try again. */
+/* Sets change->is_queued. false: the change cannot be made yet, and request->go is called to retry or fail. */
 bool dfs_files_change_route(struct files_request *request, struct files_change *change);
 
 /* Calls `done` with request->call: at once if the change is queued, otherwise with the server's reply. */

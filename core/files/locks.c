@@ -494,6 +494,8 @@ static void release(struct files_request *base, enum dfs_status status, const ch
         request->status = status;
         base->text = dfs_client_copy_text(words != NULL ? words : dfs_status_words(status));
     }
+    if (request->status == DFS_OK && base->id != 0 && base->handle->is_fenced) /* while it waited for the queue */
+        request->status = DFS_SESSION_ENDED;
     if (dirty != NULL && status != DFS_OK) {
         dfs_files_writeback_discard(dirty, status, base->text);
         dirty = uncommitted(request);

@@ -102,7 +102,7 @@ struct files_node {
     uint32_t unready; /* those that an upload must wait for */
     bool is_unborn;   /* they include its creation, so `file` is not known */
     bool is_closing;  /* its close was answered, and its commit is queued */
-    bool is_lost;     /* one of these two has failed */
+    bool is_lost;     /* a change of it has failed, which fsync must report */
 
     /* The kernel's pages (pages.h). */
     uint64_t content;      /* grows whenever the bytes change behind the kernel's back */

@@ -345,8 +345,12 @@ static bool reports_queue(struct files_request *request)
     struct files_queue *queue = &request->files->queue;
     struct files_handle *handle = request->handle;
 
-    if (handle->node->kind != DFS_KIND_FOLDER)
-        return handle->node->is_lost && handle->node->state.is_reserved != 0;
+    if (handle->node->kind != DFS_KIND_FOLDER) {
+        const bool is_lost = handle->node->is_lost;
+
+        handle->node->is_lost &= handle->node->state.is_reserved != 0;
+        return is_lost;
+    }
     const bool is_new = handle->errors_seen != queue->errors;
 
     handle->errors_seen = queue->reported = queue->errors;
@@ -385,8 +389,10 @@ static void flush_go(struct files_request *request, enum dfs_status status, cons
     const struct files_handle *handle = request->handle;
     struct files_node *node = handle->target != NULL ? handle->target : handle->node;
     const bool is_sync = request->code == DFS_FILES_SYNC;
+    /* The new content of an existing file may refer to queued files, or replace their originals. */
+    const bool edits = node->state.is_reserved == 0 && node->dirty != NULL && handle->change > node->dirty->committed;
 
-    if (status == DFS_OK && is_sync && !dfs_files_barrier(request))
+    if (status == DFS_OK && (is_sync || edits) && !dfs_files_barrier(request))
         return;
     request->go = flushed;
     if (status == DFS_OK && is_sync && node->kind == DFS_KIND_FILE && !dfs_files_is_durable(files, node))

@@ -123,7 +123,8 @@ static void undo(const struct queued *change)
 
     node->cache = 0;
     node->seen_at = 0;
-    node->is_lost |= creates(change) || is_commit(change);
+    node->is_lost |= change->code != DFS_CLIENT_UNLINK;
+    node->is_scratch &= node->state.is_reserved != 0; /* it was committed before its removal failed */
     if (creates(change))
         lose_node(change->base.files, node);
     for (size_t i = 0; i < 2 && change->folders[i] != NULL; i++)

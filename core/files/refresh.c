@@ -16,6 +16,8 @@ static void take(struct files_node *node, const struct files_sighting *seen)
     dfs_files_node_take(node, seen->item, seen->state);
     node->turn = seen->turn > node->turn ? seen->turn : node->turn;
     node->seen_at = seen->asked_at;
+    if (node->unready > 0) /* the server does not have them yet */
+        node->attributes = own;
     if (!dfs_files_has_changes(node))
         return;
     /* A commit in flight has taken its attributes along. */

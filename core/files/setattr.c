@@ -79,7 +79,7 @@ static void truncate_node(struct set *set)
     struct files_handle *handle = dfs_files_handle_find(files, set->wanted.handle);
     const bool has_handle = handle != NULL && handle->access.writes && handle->node == node;
 
-    if (!dfs_files_barrier_for_content(&set->base, node))
+    if ((node->is_closing || node->state.is_reserved == 0) && !dfs_files_barrier(&set->base))
         return;
     if (files->fenced > 0 || (has_handle && handle->is_broken)) {
         set_end(&set->base, DFS_SESSION_ENDED, files->fenced > 0 ? dfs_files_fenced_words : NULL);
