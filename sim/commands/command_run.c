@@ -24,6 +24,7 @@ struct run_options {
     uint32_t suffixes;
     uint32_t metadata;
     bool sealed;
+    bool write_behind;
     uint64_t time_ns;
     uint64_t timeout_ns;
     struct sim_job job;
@@ -145,6 +146,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_OWN_SEED(AT(job.seed), SIM_OPTION_SEEN_AT(struct run_options, seed_given)),
     SIM_OPTION_METADATA(AT(metadata)),
     SIM_OPTION_SEALED(AT(sealed)),
+    SIM_OPTION_WRITE_BEHIND(AT(write_behind)),
     SIM_OPTION_JSON(AT(json), "print the result as a JSON object"),
     SIM_OPTION_TRACE(AT(job.trace_file), ""),
     SIM_OPTION_HTML(AT(job.html_file), ""),
@@ -226,6 +228,7 @@ static int command_run(const struct sim_command *command, const char *program, i
         return sim_world_error("%s", why.text);
     source.metadata = run.metadata;
     source.sealed = run.sealed;
+    source.write_behind = run.write_behind;
     run.job.seconds_max = sim_command_seconds(run.timeout_ns);
     run.job.progress = isatty(STDERR_FILENO) == 1;
     if (!run.seed_given)
@@ -238,7 +241,7 @@ static int command_run(const struct sim_command *command, const char *program, i
 const struct sim_command sim_command_run = {
     .name = "run",
     .line =
-        "run SCENARIO [--seed N] [--metadata N] [--sealed] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] [--history FILE] [--record FILE] [--twice] [--real] [--why]",
+        "run SCENARIO [--seed N] [--metadata N] [--sealed] [--write-behind] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] [--history FILE] [--record FILE] [--twice] [--real] [--why]",
     .run = command_run,
     SIM_OPTIONS(options),
     .before = "dfs-sim run SCENARIO [options]         run a scenario file "

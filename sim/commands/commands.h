@@ -52,6 +52,12 @@
         .help = "turn on client-side encryption, overriding data_transport in SCENARIO" \
     }
 
+#define SIM_OPTION_WRITE_BEHIND(at) \
+    { \
+        .name = "write-behind", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "turn on write-behind in all mounts; the swarm then generates only clusters with mounts" \
+    }
+
 #define SIM_OPTION_FILE(word, at, what) \
     { \
         .name = word, .argument = "FILE", .type = SIM_OPTION_TEXT, .offset = (at), .help = what \

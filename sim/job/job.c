@@ -48,7 +48,8 @@ void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WOR
 
     if (source->metadata > 0)
         (void)snprintf(metadata, sizeof metadata, " --metadata %u", source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s", metadata, source->sealed ? " --sealed" : "");
+    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s", metadata, source->sealed ? " --sealed" : "",
+                   source->write_behind ? " --write-behind" : "");
 }
 
 /* Names a scenario after its file: "sim/scenarios/crash-one-node.json" gives "crash-one-node". */
@@ -80,6 +81,10 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
 {
     if (source->bytes == NULL) {
         sim_swarm_draw(seed, ret_scenario);
+        for (uint64_t i = 1; source->write_behind && sim_scenario_mounts(ret_scenario) == 0; i++) {
+            sim_scenario_close(ret_scenario);
+            sim_swarm_draw(seed + (i << 40), ret_scenario);
+        }
         if (source->metadata > 0)
             sim_swarm_metadata(seed, source->metadata, ret_scenario);
         bounds_raise(&ret_scenario->cluster.bounds);
@@ -98,6 +103,8 @@ enum dfs_status sim_source_read(const struct sim_source *source, uint64_t seed, 
 {
     const enum dfs_status status = source_read(source, seed, ret_scenario, ret_error);
 
+    if (source->write_behind)
+        ret_scenario->cluster.mount.write_behind = true;
     if (source->sealed)
         ret_scenario->cluster.settings.data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
     return status;

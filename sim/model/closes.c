@@ -18,6 +18,7 @@ struct file {
 void sim_closes_init(struct sim_closes *closes)
 {
     dfs_list_init(&closes->files);
+    closes->lost_since = DFS_NEVER;
 }
 
 void sim_closes_close(struct sim_closes *closes)
@@ -205,17 +206,20 @@ const char *sim_closes_read(struct sim_closes *closes, const char *path, uint32_
     struct file *file = file_of(closes, path);
     const struct sim_closed *first =
         dfs_list_empty(&file->versions) ? NULL : dfs_container_of(file->versions.next, struct sim_closed, link);
+    /* Changes of a file that was stored before are synchronous. */
+    const bool may_be_lost = newer_than(file, NULL, closes->lost_since) == NULL;
+    const dfs_time_ns due_at = may_be_lost ? 0 : opened_at;
 
     if (file->is_torn || file->writers[client] > 0 || file->written_at[client] >= opened_at)
         return NULL;
     if (status != DFS_OK) {
-        const struct sim_closed *newer = status == DFS_NOT_FOUND ? newer_than(file, NULL, opened_at) : NULL;
+        const struct sim_closed *newer = status == DFS_NOT_FOUND ? newer_than(file, NULL, due_at) : NULL;
 
         if (newer != NULL)
             dfs_why_set(ret_why, "nothing: the file was missing, although operation %llu had written and closed it",
                         (unsigned long long)newer->number);
         return newer != NULL ? "close_told" : NULL;
     }
-    return first != NULL && first->is_line ? log_read(file, bytes, count, opened_at, ret_why)
+    return first != NULL && first->is_line ? log_read(file, bytes, count, due_at, ret_why)
                                            : version_read(file, bytes, count, opened_at, ret_why);
 }

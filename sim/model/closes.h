@@ -31,6 +31,7 @@ struct sim_closed {
 
 struct sim_closes {
     struct dfs_list files;
+    dfs_time_ns lost_since; /* write-behind may have lost new files that were closed since then */
 };
 
 void sim_closes_init(struct sim_closes *closes);

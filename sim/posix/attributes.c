@@ -149,6 +149,8 @@ enum sim_posix_verdict sim_posix_check_attributes(const struct sim_posix_history
         const struct sim_posix_call *call = &history->calls[i];
         int64_t found = call->modified_ns > 0 ? RECENT : call->modified_ns;
 
+        if (call->ended >= history->losses_from)
+            continue;
         if (sim_posix_is_file_stat(call))
             verdict = check_register(history, call, stores, time_stores(history, call, stores), found, ret);
         else if (sim_posix_uses_xattr(call->request.kind) && xattr_found(call, &found))

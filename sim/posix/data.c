@@ -665,7 +665,7 @@ enum sim_posix_verdict sim_posix_check_data(const struct sim_posix_history *hist
         check.changes[i] = change_of(history, &history->calls[i]);
     for (const struct sim_posix_call *call = history->calls;
          call < history->calls + count && verdict == SIM_POSIX_HOLDS; call++) {
-        if (!is_read(call))
+        if (!is_read(call) || call->ended >= history->losses_from)
             continue;
         if (call->entry != selected)
             select_file(&check, call->entry);

@@ -29,7 +29,8 @@ static void *grow(void *array, size_t count, size_t size)
 
 void sim_posix_history_init(struct sim_posix_history *history)
 {
-    *history = (struct sim_posix_history){.faults_from = SIM_POSIX_NEVER, .delays_from = SIM_POSIX_NEVER};
+    *history = (struct sim_posix_history){
+        .faults_from = SIM_POSIX_NEVER, .delays_from = SIM_POSIX_NEVER, .losses_from = SIM_POSIX_NEVER};
 }
 
 void sim_posix_history_close(struct sim_posix_history *history)

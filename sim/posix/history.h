@@ -72,6 +72,7 @@ struct sim_posix_history {
     size_t steps_count;
     uint64_t faults_from;   /* before this, no host can lose its locks or reservations */
     uint64_t delays_from;   /* before this, the time limits of the contract hold */
+    uint64_t losses_from;   /* write-behind has lost changes since then, so later names and data are not judged */
     bool has_timed_commits; /* of all writes, not only of appends */
     uint64_t clock;
 };

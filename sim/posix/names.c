@@ -627,6 +627,8 @@ static enum sim_posix_verdict run_search(struct search *search)
     while (search->required > 0) {
         struct event *urgent = most_urgent(search);
 
+        if (urgent->step.ended >= search->history->losses_from)
+            break;
         if (search->visited_count > VISITS_MAX)
             return SIM_POSIX_UNDECIDED;
         if (order_observation(search, &tree, urgent->step.ended) || order_change(search, &tree, urgent))

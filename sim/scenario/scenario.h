@@ -174,6 +174,10 @@ struct sim_mount_words {
     int64_t memory_bytes;
     int64_t names_kept_ns;
     int64_t exercise;
+    int64_t bursts;
+    int64_t cached_names;
+    int64_t queue;
+    bool write_behind;
     bool timed_commit;
     bool all_calls;
     bool unmount;

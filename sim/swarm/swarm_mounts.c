@@ -19,7 +19,8 @@ static struct sim_work *add_mix(struct swarm *swarm, enum sim_operation_kind kin
     mix->clients.count = 0;
     sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
     mix->rate_millionths = 1000000 * rate;
-    mix->paths = between(swarm, DRAW_MOUNTS, 10, 1, 3);
+    /* Only a directory that one mount has to itself for a while gets a write lease, or stays cached. */
+    mix->paths = between(swarm, DRAW_MOUNTS, 10, 1, 3) * (chance(swarm, DRAW_MOUNTS, 11, 30) ? 6 : 1);
     for (unsigned other = 0; other < SIM_OP_COUNT; other++)
         mix->weights[other] = other == kind;
     return mix;
@@ -94,6 +95,7 @@ bool sim_swarm_mounts(struct swarm *swarm)
     cluster->clients = cluster->mounts + 1;
     cluster->mount.timed_commit = chance(swarm, DRAW_MOUNTS, 6, 20);
     cluster->mount.exercise = theme == LOST_SESSIONS ? 0 : 8;
+    cluster->mount.bursts = theme == LOST_SESSIONS ? 0 : 3;
     if (chance(swarm, DRAW_MOUNTS, 3, SMALL_STAGE_PERCENT)) {
         cluster->settings.block_min_bytes = 2000;
         cluster->settings.block_max_bytes = 8000;

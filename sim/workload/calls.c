@@ -753,6 +753,19 @@ static void check_directory(struct sim_run *run, struct directory *directory)
     }
 }
 
+static void note_losses(const struct sim_calls *calls, struct directory *directory)
+{
+    struct sim_posix_history *history = &directory->history;
+
+    for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
+        const uint32_t client = directory->hosts[call->host].client;
+
+        if (client < calls->run->cluster->options.mounts &&
+            call->ended + calls->run->zero >= sim_kernel_lost_since(calls->kernels[client]))
+            history->losses_from = dfs_time_min(history->losses_from, call->ended);
+    }
+}
+
 static void check_all(struct sim_run *run, void *state)
 {
     struct sim_calls *calls = state;
@@ -764,6 +777,7 @@ static void check_all(struct sim_run *run, void *state)
     for (size_t i = 0; i < calls->directories_count; i++) {
         struct directory *directory = calls->directories[i];
 
+        note_losses(calls, directory);
         if (is_complete(calls, directory))
             check_directory(run, directory);
         else if (run->settled) /* otherwise the run is stuck already */

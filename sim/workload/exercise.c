@@ -3,12 +3,14 @@
 #include "core/base/mem.h"
 #include "core/files/files_internal.h"
 #include "sim/nemesis/nemesis.h"
-#include "sim/workload/workload.h"
 
 #include <stdio.h>
 
 /* Longer than any request that a mount may still be retrying. */
 #define IDLE_NS (300 * DFS_SECONDS)
+
+/* Fewer bursts may be too short to use write-behind. */
+#define BURSTS_ENOUGH 5
 
 static void attach(struct exercise *exercise, struct exercise_mount *mount, uint32_t client)
 {
@@ -147,14 +149,21 @@ static void run_other_mode(struct exercise_mount *mount)
     config->bounds.folder_page = 1 + exercise_draw(mount, 3);
     config->bounds.memory_file = exercise_draw(mount, EXERCISE_FILE_BYTES / 2);
     sim_host_stop(exercise_host(mount));
-    sim_host_restart(exercise_host(mount));
-    for (dfs_duration_ns wait = SIM_RELEASE_NS; wait < IDLE_NS && sim_workload_login(run->workload, mount->client);
-         wait *= 2)
-        exercise_sleep(mount, wait);
+    exercise_restart(mount);
     run_round(mount, exercise_data);
     run_round(mount, mode == LIBRARY ? exercise_races : exercise_names);
     if (mode == LIBRARY && exercise_draw(mount, 2) == 0)
         exercise_status(mount, "LEAVE", exercise_call(mount, DFS_FILES_LEAVE, NULL, 0), DFS_OK);
+}
+
+static void run_bursts(struct exercise *exercise)
+{
+    const struct sim_mount_words *words = &exercise->run->scenario->cluster.mount;
+
+    for (int64_t i = 0; i < words->bursts; i++)
+        run_round(exercise_either(exercise->mounts), exercise_burst);
+    if (words->write_behind && words->bursts >= BURSTS_ENOUGH && exercise->queued == 0 && !exercise->is_over)
+        sim_run_verdict(exercise->run, SIM_VACUOUS, "write-behind has not delayed any change of the bursts");
 }
 
 static void run_rounds(struct exercise *exercise)
@@ -166,6 +175,7 @@ static void run_rounds(struct exercise *exercise)
 
     attach(exercise, mount, 0);
     attach(exercise, mount->other, 1);
+    run_bursts(exercise);
     for (int64_t i = 0; i < exercise->run->scenario->cluster.mount.exercise; i++) {
         mount = exercise_either(mount);
         run_round(mount, rounds[exercise_draw(mount, sizeof rounds / sizeof rounds[0])]);
@@ -187,9 +197,10 @@ void sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
 
     exercise->run = run;
     exercise->kernels = kernels;
-    if (words->exercise > 0 && mounts < 2)
-        sim_run_verdict(run, SIM_VACUOUS, "\"exercise\" needs two mounts; raise \"mounts\" in \"cluster\"");
-    else if (words->exercise > 0 && is_healthy(run))
+    if (words->exercise + words->bursts > 0 && mounts < 2)
+        sim_run_verdict(run, SIM_VACUOUS,
+                        "\"exercise\" and \"bursts\" need two mounts; raise \"mounts\" in \"cluster\"");
+    else if (words->exercise + words->bursts > 0 && is_healthy(run))
         run_rounds(exercise);
     for (uint32_t client = 0; client < mounts; client++) {
         if (words->unmount && is_reachable(run, client)) {

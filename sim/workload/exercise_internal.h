@@ -37,6 +37,7 @@ struct exercise {
     struct sim_run *run;
     struct sim_kernel *const *kernels;
     uint64_t draws;
+    uint64_t queued; /* by write-behind, in bursts */
     bool is_over;
     char directory[EXERCISE_NAME_BYTES]; /* of this round */
     struct exercise_mount mounts[2];
@@ -52,6 +53,7 @@ enum dfs_status exercise_wait(struct exercise_mount *mount, struct exercise_requ
 enum dfs_status exercise_call(struct exercise_mount *mount, uint32_t code, const void *argument, size_t bytes);
 void exercise_notify(struct exercise_mount *mount, uint32_t code, const void *argument, size_t bytes);
 void exercise_forget(struct exercise_mount *mount);
+void exercise_restart(struct exercise_mount *mount); /* its host is down */
 
 /* Both return whether all is well so far. */
 bool exercise_equal(struct exercise_mount *mount, const char *what, uint64_t found, uint64_t expected);
@@ -78,6 +80,7 @@ void exercise_check_attributes(struct exercise_mount *mount, const struct dfs_fi
                                const struct dfs_w_attributes *model);
 
 /* The rounds. Each begins in an empty directory, and closes what it opens. */
+void exercise_burst(struct exercise_mount *mount);
 void exercise_data(struct exercise_mount *mount);
 void exercise_races(struct exercise_mount *library);
 void exercise_names(struct exercise_mount *mount);

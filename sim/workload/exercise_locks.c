@@ -127,6 +127,8 @@ static void end_session(struct exercise_mount *mount)
     const struct dfs_files *files = sim_host_machine(exercise_host(mount));
     const struct dfs_m_session_close wanted = {.session = files->session.id};
 
+    if (files->queue.count > 0) /* bursts test the loss of queued changes */
+        exercise_sleep(mount, DFS_SECONDS);
     exercise_status(mount, "ending the session", exercise_call(mount, DFS_CLIENT_SESSION_CLOSE, &wanted, sizeof wanted),
                     DFS_OK);
     exercise_sleep(mount, 2 * DFS_LEASE_NS);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/workload/kernel_internal.h"
+#include "sim/workload/workload.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -140,6 +141,16 @@ void exercise_forget(struct exercise_mount *mount)
     dfs_free(mount->lookups);
     mount->lookups = NULL;
     mount->lookups_count = 0;
+}
+
+void exercise_restart(struct exercise_mount *mount)
+{
+    struct sim_run *run = mount->exercise->run;
+
+    sim_host_restart(exercise_host(mount));
+    for (dfs_duration_ns wait = SIM_RELEASE_NS; wait < ANSWER_NS && sim_workload_login(run->workload, mount->client);
+         wait *= 2)
+        exercise_sleep(mount, wait);
 }
 
 /* Files ------------------------------------------------------------------------------------------------------------ */

@@ -203,6 +203,18 @@ static void invalidate_later(struct sim_kernel *kernel, uint64_t node, uint64_t 
     timer->grown_to = grown_to;
 }
 
+static void evict(struct timer *timer)
+{
+    sim_dentries_evict(timer->kernel, timer->file.node);
+}
+
+/* The mount drops such hints when it has too many. */
+static void evict_later(struct sim_kernel *kernel, const struct dentry *dentry)
+{
+    if (dentry != NULL && sim_below(sim_mix(now_of(kernel), dentry->node), EVICT_ONE_IN) != 0)
+        timer_add(kernel, INVALIDATE_NS, evict)->file.node = dentry->node;
+}
+
 /* Interface ---------------------------------------------------------------------------------------------------------- */
 
 void sim_kernel_call(struct sim_kernel *kernel, struct sim_call *call)
@@ -252,8 +264,10 @@ bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const stru
     check_stage(kernel);
     if (kernel->take != NULL && kernel->take(kernel->take_arg, command, result))
         return true;
-    if (command == DFS_FILES_EVICT) /* a hint */
+    if (command == DFS_FILES_EVICT) {
+        evict_later(kernel, sim_dentry_find(kernel, result->attributes.node, result->text));
         return true;
+    }
     if (command == DFS_FILES_INVALIDATE) {
         invalidate_later(kernel, result->attributes.node, result->attributes.size_bytes);
         return true;
@@ -281,6 +295,7 @@ struct sim_kernel *sim_kernel_new(struct sim_run *run, uint32_t client)
 
     kernel->run = run;
     kernel->client = client;
+    kernel->queued_since = kernel->lost_since = DFS_NEVER;
     dfs_list_init(&kernel->dentries);
     dfs_list_init(&kernel->inodes);
     dfs_list_init(&kernel->calls);
@@ -303,6 +318,7 @@ static void drop_calls(struct sim_kernel *kernel)
 
 void sim_kernel_down(struct sim_kernel *kernel)
 {
+    kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
     dfs_list_each(at, &kernel->timers) dfs_container_of(at, struct timer, link)->fire = NULL;
     dfs_list_each(at, &kernel->calls)
     {

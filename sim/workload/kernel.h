@@ -157,6 +157,11 @@ void sim_kernel_intercept(struct sim_kernel *kernel,
  * That excuses NO_SPACE. */
 bool sim_kernel_stage_was_too_small(const struct sim_kernel *kernel);
 
+/* Makes sim_kernel_lost_since work. `kernels`: one for each mount, borrowed. */
+void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels);
+/* The world's time from which write-behind may have lost changes of this mount; usually DFS_NEVER. */
+dfs_time_ns sim_kernel_lost_since(const struct sim_kernel *kernel);
+
 /* Forgets all names and unused inodes. Returns whether only the root is left, and nothing is in progress. */
 bool sim_kernel_drop_caches(struct sim_kernel *kernel);
 

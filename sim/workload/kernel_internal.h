@@ -48,6 +48,9 @@ struct sim_kernel {
     struct dfs_buf_pool pool;
     bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result);
     void *take_arg;
+    dfs_time_ns queued_since; /* DFS_NEVER: the write-behind queue is empty */
+    dfs_time_ns lost_since;
+    uint64_t queue_errors;
     bool stage_was_too_small;
     uint64_t clock;   /* orders requests and changes of the caches */
     bool is_running;  /* calls are being advanced further up the stack */

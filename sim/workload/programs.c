@@ -354,6 +354,9 @@ static void judge(struct program *program, enum dfs_status status, const uint8_t
     const struct sim_programs_env *env = &program->programs->env;
     char message[SIM_CALL_PATH_BYTES + DFS_WHY_BYTES + 80];
     struct dfs_why why;
+
+    if (env->lost_since != NULL)
+        program->programs->closes.lost_since = env->lost_since(env->arg);
     const char *checker = sim_closes_read(&program->programs->closes, program->path, program->operation->client, status,
                                           bytes, count, program->opened_at, &why);
 

@@ -13,6 +13,7 @@
 struct sim_programs_env {
     void *arg;
     dfs_time_ns (*now)(void *arg);
+    dfs_time_ns (*lost_since)(void *arg); /* as in sim_closes; may be NULL */
     /* Starts a system call on the operation's client. */
     void (*call)(void *arg, const struct sim_operation *operation, struct sim_call *call);
     /* A `read` has returned something that breaks the rule of `checker`. */

@@ -490,6 +490,16 @@ static dfs_time_ns program_now(void *arg)
     return sim_world_now(workload->run->world);
 }
 
+static dfs_time_ns program_lost_since(void *arg)
+{
+    const struct sim_workload *workload = arg;
+    dfs_time_ns since = DFS_NEVER;
+
+    for (uint32_t i = 0; i < workload->mounts; i++)
+        since = dfs_time_min(since, sim_kernel_lost_since(workload->kernels[i]));
+    return since;
+}
+
 static void program_call(void *arg, const struct sim_operation *operation, struct sim_call *call)
 {
     const struct sim_workload *workload = arg;
@@ -513,6 +523,7 @@ static void mounts_init(struct sim_workload *workload)
     struct sim_run *run = workload->run;
     const struct sim_programs_env env = {.arg = workload,
                                          .now = program_now,
+                                         .lost_since = program_lost_since,
                                          .call = program_call,
                                          .misread = program_misread,
                                          .ended = program_ended,
@@ -525,6 +536,7 @@ static void mounts_init(struct sim_workload *workload)
     workload->kernels = dfs_alloc_zero_array(workload->mounts + 1, sizeof(struct sim_kernel *));
     for (uint32_t i = 0; i < workload->mounts; i++)
         workload->kernels[i] = sim_kernel_new(run, i);
+    sim_kernels_watch(run, workload->kernels);
     workload->programs = sim_programs_new(&env);
     workload->calls = sim_calls_new(run, workload->kernels, program_ended, workload);
 }

@@ -337,6 +337,7 @@ static struct dfs_files_bounds mount_bounds(const struct sim_cluster_mount *moun
             *thresholds[i] = (uint32_t)large_bytes;
     }
     bounds.patches = mount->patches > 0 ? mount->patches : bounds.patches;
+    bounds.behind = mount->queue > 0 ? mount->queue : bounds.behind;
     bounds.compact = mount->compact_bytes > 0 ? mount->compact_bytes : bounds.compact;
     return bounds;
 }
@@ -354,6 +355,8 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
                                      .uid = 1000,
                                      .gid = 1000,
                                      .keep_ns = cluster->options.mount.keep_ns,
+                                     .cached_names = cluster->options.mount.cached_names,
+                                     .writes_behind = cluster->options.mount.writes_behind,
                                      .commits_all_by_time = cluster->options.mount.commits_all_by_time,
                                      .is_mount = true};
 }

@@ -57,6 +57,9 @@ struct sim_cluster_mount {
     uint32_t compact_bytes;
     uint64_t memory_bytes;
     dfs_duration_ns keep_ns;
+    uint32_t cached_names;
+    uint32_t queue;
+    bool writes_behind;
     bool commits_all_by_time;
 };
 

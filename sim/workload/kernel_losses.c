@@ -1,0 +1,50 @@
+/* Notes when mounts with write-behind lose changes. Programs cannot see that, so this reads their private state. */
+#include "sim/workload/kernel_internal.h"
+
+#include "core/files/files_internal.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/world/listen.h"
+
+static void note_fault(void *arg, const struct sim_begun_fault *begun)
+{
+    (void)begun;
+    *(bool *)arg = true;
+}
+
+static void after_step(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_event *event,
+                       dfs_time_ns deadline)
+{
+    const size_t client = (size_t)((const struct sim_node *)sim_host_user(host) - run->cluster->clients);
+    struct sim_kernel *kernel = client < run->cluster->options.mounts ? ((struct sim_kernel **)state)[client] : NULL;
+    const struct dfs_files *files = sim_host_machine(host);
+    bool has_fault = false;
+
+    (void)event, (void)deadline;
+    if (kernel == NULL || files == NULL)
+        return;
+    /* The exerciser judges the losses that it causes. */
+    if (files->queue.errors > kernel->queue_errors && kernel->take == NULL) {
+        kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
+        sim_nemesis_each(run->nemesis, note_fault, &has_fault);
+        if (!has_fault && files->queue.error == DFS_IO && !run->options.no_checkers)
+            sim_run_violation(run, "close_told", host, "write-behind lost a change, although no fault was injected");
+    }
+    kernel->queue_errors = files->queue.errors;
+    kernel->queued_since = files->queue.count == 0 ? DFS_NEVER : dfs_time_min(kernel->queued_since, now_of(kernel));
+}
+
+void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels)
+{
+    static const struct sim_hooks hooks = {.steps = 1u << DFS_ROLE_CLIENT, .after_step = after_step};
+
+    if (run->scenario->cluster.mount.write_behind && sim_scenario_mounts(run->scenario) > 0)
+        sim_run_listen(run, "write-behind", &hooks, kernels);
+}
+
+dfs_time_ns sim_kernel_lost_since(const struct sim_kernel *kernel)
+{
+    /* Its session may have ended without its knowledge. */
+    if (kernel->queued_since != DFS_NEVER && now_of(kernel) - kernel->queued_since > DFS_SESSION_TIMEOUT_NS / 2)
+        return dfs_time_min(kernel->lost_since, kernel->queued_since);
+    return kernel->lost_since;
+}
