@@ -161,9 +161,11 @@ static bool page_from_cache(struct reading *reading)
     struct files_listing *listing = reading->base.handle->listing;
     const struct files_node *node = NULL;
     size_t count = 0;
+    /* No lease keeps another host from replacing a mounted subdirectory. */
+    const bool is_in_place =
+        folder == files->nodes.root ? files->root[0] == '\0' : dfs_files_dircache_left(files, folder) > 0;
 
-    if (!dfs_files_dircache_is_complete(files, folder) || folder->lease.creating > 0 ||
-        (folder != files->nodes.root && dfs_files_dircache_left(files, folder) == 0))
+    if (!dfs_files_dircache_is_complete(files, folder) || folder->lease.creating > 0 || !is_in_place)
         return false;
     for (; (node = dfs_files_node_child(&files->nodes, folder, node)) != NULL; count++)
         if (dfs_files_dircache_left(files, node) == 0)

@@ -176,16 +176,6 @@ static void overwrite(struct burst *burst, uint32_t item)
     burst->stored = burst->last;
 }
 
-static enum dfs_status sync_directory(struct exercise_mount *mount)
-{
-    EXPECT(mount, DFS_OK, OPEN_FOLDER, node, mount->top);
-    const uint64_t handle = mount->last.result.handle;
-    const enum dfs_status status = CALL(mount, SYNC, handle, .handle = handle);
-
-    exercise_notify(mount, DFS_FILES_RELEASE, ARGUMENT(handle, .handle = handle));
-    return status;
-}
-
 static void forget_nodes(struct exercise_mount *mount)
 {
     exercise_forget(mount);
@@ -196,7 +186,7 @@ static void interlude(struct burst *burst)
 {
     switch (draw(burst, 8)) {
     case 0:
-        exercise_status(burst->mount, "fsync of a directory", sync_directory(burst->mount), DFS_OK);
+        exercise_status(burst->mount, "fsync of a directory", exercise_sync_directory(burst->mount), DFS_OK);
         burst->stored = burst->last;
         return;
     case 1:
@@ -262,7 +252,7 @@ static uint32_t interrupt(struct burst *burst, bool crashes)
     exercise_sleep(mount, 2 * DFS_LEASE_NS);
     forget_nodes(mount);
     const uint32_t lost = burst_check(burst, mount->other, burst->stored);
-    const enum dfs_status reported = sync_directory(mount);
+    const enum dfs_status reported = exercise_sync_directory(mount);
 
     exercise_equal(mount, "the number of lost changes that this mount sees", burst_check(burst, mount, burst->stored),
                    lost);

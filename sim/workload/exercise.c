@@ -18,6 +18,11 @@ static void attach(struct exercise *exercise, struct exercise_mount *mount, uint
     mount->client = client;
     mount->other = &exercise->mounts[mount == exercise->mounts];
     sim_kernel_intercept(exercise->kernels[client], exercise_take, mount);
+    const struct dfs_files *files = sim_host_machine(exercise_host(mount));
+
+    /* Otherwise a loss during the run would make later calls fail. */
+    if (sim_kernel_lost_since(exercise->kernels[client]) != DFS_NEVER && !files->is_stopping)
+        (void)exercise_sync_directory(mount);
 }
 
 static bool is_reachable(const struct sim_run *run, uint32_t client)

@@ -71,6 +71,7 @@ uint64_t exercise_open(struct exercise_mount *mount, const char *name, struct df
 
 enum dfs_status exercise_write(struct exercise_mount *mount, struct dfs_files_write write, const void *bytes);
 enum dfs_status exercise_close(struct exercise_mount *mount, uint64_t handle); /* its lock owner is the handle */
+enum dfs_status exercise_sync_directory(struct exercise_mount *mount);
 void exercise_check_read(struct exercise_mount *mount, struct dfs_files_read read, const void *content, size_t size);
 void exercise_check_file(struct exercise_mount *mount, const char *name, const void *content, size_t size);
 

@@ -194,6 +194,16 @@ enum dfs_status exercise_close(struct exercise_mount *mount, uint64_t handle)
     return status;
 }
 
+enum dfs_status exercise_sync_directory(struct exercise_mount *mount)
+{
+    EXPECT(mount, DFS_OK, OPEN_FOLDER, node, DFS_NODE_ROOT);
+    const uint64_t handle = mount->last.result.handle;
+    const enum dfs_status status = CALL(mount, SYNC, handle, .handle = handle);
+
+    exercise_notify(mount, DFS_FILES_RELEASE, ARGUMENT(handle, .handle = handle));
+    return status;
+}
+
 void exercise_check_read(struct exercise_mount *mount, struct dfs_files_read read, const void *content, size_t size)
 {
     const size_t left = read.offset < size ? size - (size_t)read.offset : 0;

@@ -88,6 +88,21 @@ def end_silent_sessions(cluster: Any, running: int) -> None:
         cluster.good("sessions", "end", "--yes", session)
 
 
+def end_write_leases(cluster: Any, directory: str) -> None:
+    """Ends the sessions that hold a write lease or anything else in this directory or below it."""
+    for session in cluster.json("sessions"):
+        if any(hold["path"].startswith(f"{directory}/") for hold in session["holds"]):
+            cluster.good("sessions", "end", "--yes", session["id"])
+
+
+def sync_directory(path: str) -> None:
+    fd = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        os.fsync(fd)
+    finally:
+        os.close(fd)
+
+
 class Mount:
     """The cluster as the folder `path`. The program stays a child of the test, and its log is a file."""
 
@@ -187,5 +202,5 @@ def run_cases(cluster: Any, mounts: list[Mount], *cases: Callable[[Place], None]
     expect(not failures, "".join(failures) + logs)
 
 
-__all__ = ["Mount", "Place", "end_silent_sessions", "expect_content", "expect_error", "harness", "is_mounted", "read",
-           "run_cases", "skip_without_fuse", "unmounts", "write"]
+__all__ = ["Mount", "Place", "end_silent_sessions", "end_write_leases", "expect_content", "expect_error", "harness",
+           "is_mounted", "read", "run_cases", "skip_without_fuse", "sync_directory", "unmounts", "write"]

@@ -2,7 +2,8 @@
 """Linux as the oracle: generated system calls on three mounts must give the same results as in a local directory.
 
 A failing trace is shrunk and printed, one call on each line. Save these lines in a file to --replay them; the files in
-traces/ are such regression tests. Without options, they and a few seeds are run, with and without extents.
+traces/ are such regression tests. Without options, they and a few seeds are run, with and without extents, and
+with write-behind.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from typing import Any
 
 import harness
 from harness import Cluster
-from mount_rig import Mount, skip_without_fuse
+from mount_rig import Mount, end_write_leases, skip_without_fuse, sync_directory
 from releases import SECOND, old_programs
 from trace_generator import BLOCK, generate
 from trace_host import Call, Host, content
@@ -36,6 +37,9 @@ SAVED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "traces", "*.js
 
 # A lock that has not been released this long after its close never will be.
 RELEASE_HANG_S = 30
+
+# With write-behind, the mounts are synced and killed before the final comparison of one in so many seeds.
+KILL_ONE_IN = 8
 
 
 @dataclasses.dataclass
@@ -84,9 +88,11 @@ def difference(expected: Any, found: Any) -> str:
 class Runner:
     """Runs one trace at a time, each in a new directory. It has its own mounts, so each sees one call at a time."""
 
-    def __init__(self, stack: contextlib.ExitStack, cluster: Cluster, name: str) -> None:
+    def __init__(self, stack: contextlib.ExitStack, cluster: Cluster, name: str, write_behind: bool) -> None:
         self.cluster = cluster
-        self.mounts = mounts = [stack.enter_context(Mount(cluster, "--xattrs", name=f"{name}-{host}"))
+        self.write_behind = write_behind
+        options = ["--xattrs", *(["--write-behind"] if write_behind else [])]
+        self.mounts = mounts = [stack.enter_context(Mount(cluster, *options, name=f"{name}-{host}"))
                                 for host in range(HOSTS)]
         self.local = [stack.enter_context(Host()) for _ in mounts]
         self.remote = [stack.enter_context(Host()) for _ in mounts]
@@ -116,26 +122,44 @@ class Runner:
                 return found
             time.sleep(0.02)
 
-    def compare(self, steps: list[Step]) -> Mismatch | None:
-        directory = next(self.directories)
-        os.mkdir(self.mounts[0].file(directory))
+    def enter(self, directory: str) -> None:
         for host, mount in zip(self.remote, self.mounts):
             error = host.run({"call": "enter", "path": mount.file(directory)})
             harness.expect(error is None, f"cannot enter {mount.file(directory)}: {error}")
+
+    def kill_mounts(self, directory: str) -> None:
+        for mount in self.mounts:
+            sync_directory(mount.path)
+        for mount in self.mounts:
+            mount.kill()
+            harness.run("fusermount3", "-u", "-z", mount.path)
+        end_write_leases(self.cluster, os.path.dirname(directory))
+        for mount in self.mounts:
+            mount.start()
+        self.enter(directory)
+
+    def compare(self, steps: list[Step], kills: bool = False) -> Mismatch | None:
+        directory = next(self.directories)
+        os.mkdir(self.mounts[0].file(directory))
+        self.enter(directory)
         local, remote = Inodes(), Inodes()
         for index, step in enumerate(steps):
+            if kills and index == len(steps) - HOSTS:
+                self.kill_mounts(directory)
             expected, found = local.rename(step.result), remote.rename(self.result(step, directory))
             if found != expected:
                 calls = [each.call for each in steps[:index + 1] if "implied" not in each.call]
                 return Mismatch(calls, step.call, difference(expected, found))
         # Frees the space. A failure here is a bug as well.
         shutil.rmtree(self.mounts[0].file(directory))
+        for mount in self.mounts:
+            sync_directory(mount.path)  # reports what write-behind could not store
         return None
 
     def run_seed(self, seed: int, count: int) -> Mismatch | None:
         with self.reference() as reference:
-            generate(seed, reference, count)
-            return self.compare(reference.finish())
+            generate(seed, reference, count, self.write_behind)
+            return self.compare(reference.finish(), self.write_behind and seed % KILL_ONE_IN == 0)
 
     def replay(self, calls: list[Call]) -> Mismatch | None:
         with self.reference() as reference:
@@ -200,7 +224,7 @@ def run_traces(traces: list[int | str], options: argparse.Namespace, creator: st
         harness.expect(features["extents"] == (creator == harness.BIN), f"unexpected features: {features}")
         runners: queue.Queue[Runner] = queue.Queue()
         for job in range(options.jobs):
-            runners.put(Runner(stack, cluster, f"job{job}"))
+            runners.put(Runner(stack, cluster, f"job{job}", options.write_behind))
         stack.callback(pool.shutdown, wait=False, cancel_futures=True)
         failures = 0
         for done, passed in enumerate(pool.map(lambda trace: run_trace(runners, trace, options), traces), 1):
@@ -223,6 +247,7 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=4, help="traces that run at a time (default 4)")
     parser.add_argument("--shrink", type=float, default=120, metavar="SECONDS", help="for each failure (default 120)")
     parser.add_argument("--extents", choices=("on", "off"), help="off: in an upgraded cluster (default: both)")
+    parser.add_argument("--write-behind", action="store_true", help="mount with this option, and kill some mounts")
     options = parser.parse_args()
     skip_without_fuse()
     harness.end_in_order()
@@ -233,6 +258,10 @@ def main() -> int:
         creator = harness.BIN if extents == "on" else old_programs(SECOND)
         print(f"extents {extents}" if creator else "skipped without extents: this clone lacks the release", flush=True)
         failures += run_traces(traces, options, creator) if creator else 0
+    if not (options.replay or options.seeds or options.write_behind):
+        print("write-behind", flush=True)
+        options.write_behind = True
+        failures += run_traces([*seed_range("1..8")], options, harness.BIN)
     return 1 if failures else 0
 
 

@@ -171,6 +171,16 @@ class Generator:
     def xattr(self) -> Call:
         return {"path": self.existing_file(), "name": self.random.choice(XATTRS)}
 
+    def draw_queued(self) -> list[Call]:
+        """Calls of the first host that write-behind can delay."""
+        path = self.missing_file()
+        create = {"call": "create", "path": path, "size": self.size(), "tag": self.next_serial()}
+        untar = [create, {"call": "utime", "path": path, "ns": self.random.choice(TIMES_NS)}]
+        rsync = [*untar, {"call": "rename", "path": path, "to": self.missing_file()}]
+        renew = [{"call": "unlink", "path": "e/a"}, {"call": "rmdir", "path": "e"}, {"call": "mkdir", "path": "e"}]
+        remove = [{"call": "unlink", "path": self.existing_file()}]
+        return [{"host": 0, **call} for call in self.random.choice(([create], untar, rsync, renew, remove, remove))]
+
     def draw(self) -> list[Call]:
         name = self.random.choices(list(WEIGHTS), self.weights)[0]
         host = self.random.randrange(self.hosts)
@@ -213,11 +223,14 @@ class Generator:
         return self.open(host) if name == "open" else self.on_handle(name)
 
 
-def generate(seed: int, reference: Reference, count: int) -> None:
+def generate(seed: int, reference: Reference, count: int, write_behind: bool = False) -> None:
     """Runs at least `count` calls on the reference."""
     generator = Generator(seed, reference)
     for path in DIRECTORIES[:2]:
         reference.run(generator.spelled({"host": 0, "call": "mkdir", "path": path}))
+    # A recall stops write-behind in that directory for seconds, so the first host begins alone.
+    alone = generator.random.randrange(count // 2, count) if write_behind else 0
     while len(reference.steps) < count:
-        for call in generator.draw():
-            reference.run(generator.spelled(call))
+        for call in generator.draw_queued() if write_behind and generator.chance(0.3) else generator.draw():
+            if call.get("host") == 0 or len(reference.steps) >= alone:
+                reference.run(generator.spelled(call))

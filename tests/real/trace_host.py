@@ -176,6 +176,11 @@ class Calls:
     def fchmod(self, call: Call) -> None:
         os.fchmod(self.fd(call), int(call["mode"], 8))
 
+    def create(self, call: Call) -> None:
+        """A whole new file, without fsync."""
+        with open(call["path"], "xb", opener=open_file) as file:
+            file.write(content(call))
+
     def cat(self, call: Call) -> bytes:
         with open(call["path"], "rb", opener=open_file) as file:
             return file.read()

@@ -166,7 +166,7 @@ class Reference:
             self.changed(inode, call, name == "dfs put" or call.get("size") == 0)
             if name == "truncate":
                 self.commit_writers(call["host"], inode)
-        if name in ("open", "mkdir", "symlink", "mkfifo", "bind", "dfs put"):
+        if name in ("open", "create", "mkdir", "symlink", "mkfifo", "bind", "dfs put"):
             self.pin_inodes()
 
     def commit_writers(self, host: int, inode: int) -> None:

@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+"""A program writes through a mount with --write-behind while the mount and the servers fail.
+
+After each fault, another mount must find all that was synced, only whole files, and no removal that overtook a lost
+file. Without options, each kind of fault occurs once.
+"""
+
+from __future__ import annotations
+
+import argparse
+import concurrent.futures
+import os
+import random
+import shutil
+import signal
+import sys
+import threading
+import time
+
+import harness
+from harness import Cluster, expect, wait_until
+from mount_rig import Mount, end_write_leases, read, skip_without_fuse, sync_directory, write
+
+COVERS = ["apps/mount/*", "core/files/*", "core/meta/requests/write_lease.*"]
+
+FAULTS = ("kill the mount", "end its session", "pause the mount", "kill meta", "kill d1")
+QUEUE_MAX = 512
+FILES_PER_DIRECTORY = 10
+
+
+def name_of(number: int) -> str:
+    return f"{number // FILES_PER_DIRECTORY}/{number}"
+
+
+def content_of(number: int) -> bytes:
+    return random.Random(number).randbytes(1 + number * 7919 % 20_000)
+
+
+class Writer:
+    """Writes numbered files, and removes some that were synced."""
+
+    def __init__(self, top: str, seed: float) -> None:
+        self.top = top
+        self.random = random.Random(seed)
+        self.written = 0
+        self.synced = 0
+        self.removed: dict[int, int] = {}  # how many files had been written by then
+        self.stops = threading.Event()
+
+    def sync(self) -> None:
+        sync_directory(self.top)
+        self.synced = self.written
+
+    def step(self) -> None:
+        if self.synced and self.random.random() < 0.3:
+            if (number := self.random.randrange(self.synced)) not in self.removed:
+                self.removed[number] = self.written
+                os.unlink(os.path.join(self.top, name_of(number)))
+        path = os.path.join(self.top, name_of(self.written))
+        if self.written % FILES_PER_DIRECTORY == 0:
+            os.mkdir(os.path.dirname(path))
+        if self.random.random() < 0.5:
+            write(path, content_of(self.written))
+        else:
+            write(f"{path}.tmp", content_of(self.written), "xb")
+            os.chmod(f"{path}.tmp", 0o600)
+            os.rename(f"{path}.tmp", path)
+        self.written += 1
+        if self.random.random() < 0.08:
+            self.sync()
+
+    def run(self) -> OSError | None:
+        try:
+            while not self.stops.wait(0.01):
+                self.step()
+            self.sync()
+        except OSError as error:
+            return error
+        return None
+
+    def check(self, top: str) -> int:
+        """Returns the number of lost files."""
+        found = set()
+        for directory in os.listdir(top):
+            for name in os.listdir(os.path.join(top, directory)):
+                number = int(name.removesuffix(".tmp"))
+                expect(read(os.path.join(top, directory, name)) == content_of(number), f"{name} is not whole")
+                if name.isdigit():
+                    found.add(number)
+        lost = sorted(set(range(self.written)) - found - set(self.removed))
+        first = lost[0] if lost else self.written
+        expect(first >= self.synced, f"{self.synced} files were synced, but these are lost: {lost}")
+        expect(len(lost) <= QUEUE_MAX, f"{len(lost)} files are lost")
+        for number, written in self.removed.items():
+            expect(number in found or written <= first, f"the removal of {number} has overtaken the lost file {first}")
+            expect(number not in found or written >= self.synced, f"the synced removal of {number} is lost")
+        return len(lost)
+
+
+def inject(cluster: Cluster, mount: Mount, fault: str, directory: str) -> None:
+    if fault == "kill the mount":
+        mount.kill()
+        end_write_leases(cluster, directory)
+    elif fault.startswith("kill"):
+        cluster.kill(fault.split()[1])
+        cluster.up()
+    else:
+        mount.send(signal.SIGSTOP)
+        try:
+            if fault == "end its session":
+                end_write_leases(cluster, directory)
+            else:
+                time.sleep(3)
+        finally:
+            mount.send(signal.SIGCONT)
+    time.sleep(0.2)
+
+
+def run_round(cluster: Cluster, reader: Mount, directory: str, fault: str, draw: random.Random) -> None:
+    with Mount(cluster, "--write-behind", name="writer") as mount, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        writer = Writer(mount.file(directory), draw.random())
+        os.mkdir(writer.top)
+        running = pool.submit(writer.run)
+        goal = draw.randrange(20, 80)
+        try:
+            wait_until(lambda: writer.written >= goal or running.done(), 10, "the writer makes progress")
+            expect(not running.done(), f"the writer failed before the fault: {mount.log()[-2000:]}")
+            inject(cluster, mount, fault, directory)
+        finally:
+            writer.stops.set()
+        error = running.result()
+        expect(error is None or fault in FAULTS[:2], f"{fault}: {error}: {mount.log()[-2000:]}")
+        lost = writer.check(reader.file(directory))
+    print(f"{fault}: {writer.written} files written, {writer.synced} synced, {lost} lost", flush=True)
+    shutil.rmtree(reader.file(directory))
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seconds", type=float, default=0, help="go on with random faults for this long")
+    parser.add_argument("--seed", type=int, default=1)
+    options = parser.parse_args()
+    skip_without_fuse()
+    harness.end_in_order()
+    draw = random.Random(options.seed)
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="reader") as reader:
+        end = time.monotonic() + options.seconds
+        rounds = 0
+        while rounds < len(FAULTS) or time.monotonic() < end:
+            fault = FAULTS[rounds] if rounds < len(FAULTS) else draw.choice(FAULTS + FAULTS[:2])
+            run_round(cluster, reader, f"round-{rounds}", fault, draw)
+            rounds += 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
