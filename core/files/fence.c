@@ -17,6 +17,11 @@
 
 static bool is_reserved(const struct files_node *node)
 {
+    const struct files_dirty *dirty = node->dirty;
+
+    /* A lookup may have shown the end of the session as a removal of the file. */
+    if (dirty != NULL && dirty->unreserved_at > dirty->files->session.alive_at)
+        return true;
     return node->state.is_reserved != 0 && node->state.is_removed == 0;
 }
 

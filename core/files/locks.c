@@ -483,13 +483,15 @@ static struct files_dirty *uncommitted(const struct files_lock_request *request)
 /* Commits the file, and then releases. If that fails, the next holder must not get the changes later. */
 static void release(struct files_request *base, enum dfs_status status, const char *words)
 {
-    /* What was done under the lock must survive a crash once the unlock has returned. */
-    if (status == DFS_OK && !dfs_files_barrier(base))
-        return;
     struct files_lock_request *request = request_of(base);
     struct files_dirty *dirty = uncommitted(request);
     struct dfs_w_range range = request->wanted.range;
+    /* After the last close, a delayed commit would publish what other programs write meanwhile. */
+    const bool commits_first = dirty != NULL && base->id == 0 && request->caller == NULL;
 
+    /* What was done under the lock must survive a crash once the unlock has returned. */
+    if (status == DFS_OK && !commits_first && !dfs_files_barrier(base))
+        return;
     if (status != DFS_OK && request->status == DFS_OK) {
         request->status = status;
         base->text = dfs_client_copy_text(words != NULL ? words : dfs_status_words(status));

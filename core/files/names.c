@@ -28,7 +28,8 @@ struct change {
     bool is_unchecked; /* in a sticky directory, the kernel saw no target whose owner it could check */
     bool must_commit;  /* the server has refused to replace a file with a reserved one */
     bool has_committed;
-    uint64_t tag; /* of the directory that gets the name, when the change was sent */
+    uint64_t tag;                 /* of the directory that gets the name, when the change was sent */
+    struct files_node *bystander; /* see bystander_of; with a use, while the server is asked */
 };
 
 static struct change *change_new(struct dfs_files *files, uint64_t id, uint32_t code, const struct files_name *name,
@@ -68,6 +69,19 @@ static bool may_send(struct change *change, enum dfs_status status, const char *
     return status == DFS_OK && dfs_files_session_admits(&change->base);
 }
 
+/* A further directory in which nothing may be queued meanwhile: one that the change removes, or that has the file that
+ * it links. NULL: there is none. */
+static struct files_node *bystander_of(const struct change *change)
+{
+    const struct files_nodes *nodes = &change->base.files->nodes;
+    const struct files_node *linked = dfs_files_node_find(nodes, change->linked);
+    struct files_node *victim = dfs_files_node_at(nodes, change->base.other != NULL ? &change->to : &change->name);
+
+    if (linked != NULL)
+        return linked->parent;
+    return victim != NULL && victim->kind == DFS_KIND_FOLDER ? victim : NULL;
+}
+
 static void send(struct change *change, enum dfs_client_command code, const void *message,
                  void (*done)(struct files_call *call, const struct dfs_client_result *result))
 {
@@ -84,6 +98,9 @@ static void send(struct change *change, enum dfs_client_command code, const void
     change->tag = (request->other != NULL ? request->other : request->node)->lease.cache;
     dfs_files_dircache_begin_change(request->node);
     dfs_files_dircache_begin_change(request->other);
+    change->bystander = request->files->config.writes_behind ? bystander_of(change) : NULL;
+    if (change->bystander != NULL)
+        dfs_files_dircache_begin_change(dfs_files_node_use(change->bystander));
     dfs_files_change_start(request, &routed, done);
 }
 
@@ -95,6 +112,8 @@ static const struct dfs_m_made *replied(struct change *change, const struct dfs_
     const struct dfs_m_made *made = result->status == DFS_OK ? result->message : NULL;
 
     dfs_files_session_check(request->files, request->session, result->status);
+    dfs_files_dircache_end_change(request->files, change->bystander, result->number == DFS_MSG_MADE);
+    dfs_files_node_leave(&request->files->nodes, change->bystander);
     for (size_t i = 0; i < 2 && folders[i] != NULL; i++) {
         dfs_files_dircache_end_change(request->files, folders[i], result->number == DFS_MSG_MADE);
         if (made == NULL)

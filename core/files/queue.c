@@ -194,7 +194,7 @@ static void on_replied(struct files_call *call, const struct dfs_client_result *
     if (result->status == DFS_OK && creates(change) && made->item.entry == change->base.node->entry)
         born(change, made);
     if (result->status == DFS_OK && change->code == DFS_CLIENT_UNLINK) /* a commit before it has said otherwise */
-        change->base.node->state.is_removed = 1;
+        change->base.node->state.is_removed = made->names_left == 0;
     change->base.node->turn = ++files->nodes.turn;
     finish(&change->base, result->status, result->words);
 }

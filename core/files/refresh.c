@@ -338,6 +338,9 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     struct files_node *node = request->node;
     const struct dfs_m_looked *looked = result->message;
 
+    if (node->dirty != NULL && node->state.is_reserved != 0 && node->state.is_removed == 0 &&
+        (result->status == DFS_OK ? looked->state.is_removed != 0 : result->status == DFS_NOT_FOUND))
+        node->dirty->unreserved_at = request->asked_at;
     if (result->status != DFS_OK) {
         node->state.is_removed = node->state.is_removed || (result->status == DFS_NOT_FOUND && files->config.is_mount);
         request->go(request, result->status, result->words);

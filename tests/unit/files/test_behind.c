@@ -251,6 +251,35 @@ static void a_used_up_range_of_inode_numbers_is_replaced(void **state)
     assert_string_equal(host_get(bob, "d/e/next"), "next");
 }
 
+static void nothing_is_queued_in_a_directory_that_is_being_removed(void **state)
+{
+    const struct dfs_files_name name = {DFS_NODE_ROOT, "d"};
+    const struct dfs_files_make make = {.parent = directory, .name = "late", .target = "t"};
+
+    (void)state;
+    assert_ok(host_remove(ann, "d/old"));
+    assert_ok(sync_directory());
+    struct host_ask *removal = host_begin(ann, DFS_FILES_REMOVE_FOLDER, &name, sizeof name);
+
+    assert_status(host_end(host_begin(ann, DFS_FILES_MAKE_LINK, &make, sizeof make)), DFS_NOT_FOUND);
+    assert_ok(host_end(removal));
+}
+
+static void a_file_that_is_being_linked_is_removed_synchronously(void **state)
+{
+    const struct dfs_files_name name = {directory, "old"};
+    struct dfs_files_attributes old;
+
+    (void)state;
+    assert_ok(host_look(ann, "d/old", &old));
+    const struct dfs_files_link link = {old.node, DFS_NODE_ROOT, "link"};
+    struct host_ask *linking = host_begin(ann, DFS_FILES_LINK, &link, sizeof link);
+
+    assert_ok(host_end(host_begin(ann, DFS_FILES_REMOVE, &name, sizeof name)));
+    assert_int_equal(machine()->queue.count, 0);
+    assert_ok(host_end(linking));
+}
+
 #define leased(name) cmocka_unit_test_setup_teardown(name, set_up_leased, tear_down)
 
 int main(void)
@@ -271,6 +300,8 @@ int main(void)
         leased(fsync_reports_a_lost_rename_once),
         leased(a_failed_commit_cancels_later_removals),
         leased(a_used_up_range_of_inode_numbers_is_replaced),
+        leased(nothing_is_queued_in_a_directory_that_is_being_removed),
+        leased(a_file_that_is_being_linked_is_removed_synchronously),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
