@@ -89,7 +89,7 @@ def end_silent_sessions(cluster: Any, running: int) -> None:
 
 
 def end_write_leases(cluster: Any, directory: str) -> None:
-    """Ends the sessions that hold a write lease or anything else in this directory or below it."""
+    """Ends the sessions that hold a write lease, name or lock in this directory or below it."""
     for session in cluster.json("sessions"):
         if any(hold["path"].startswith(f"{directory}/") for hold in session["holds"]):
             cluster.good("sessions", "end", "--yes", session["id"])

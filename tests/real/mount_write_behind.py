@@ -135,6 +135,16 @@ def run_round(cluster: Cluster, reader: Mount, directory: str, fault: str, draw:
     shutil.rmtree(reader.file(directory))
 
 
+def check_listed(cluster: Cluster) -> None:
+    with Mount(cluster, "--write-behind", name="writer") as mount:
+        def is_listed() -> bool:
+            write(mount.file("listed", str(time.monotonic_ns())), b"")
+            return b"    listed/: write lease\n" in cluster.good("sessions")
+
+        os.mkdir(mount.file("listed"))
+        wait_until(is_listed, 10, "dfs sessions shows the write lease")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=0, help="go on with random faults for this long")
@@ -144,6 +154,7 @@ def main() -> int:
     harness.end_in_order()
     draw = random.Random(options.seed)
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="reader") as reader:
+        check_listed(cluster)
         end = time.monotonic() + options.seconds
         rounds = 0
         while rounds < len(FAULTS) or time.monotonic() < end:

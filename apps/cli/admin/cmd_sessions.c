@@ -28,15 +28,16 @@ static json_t *hold_json(const struct dfs_w_hold *hold)
 {
     const struct dfs_w_range *range = &hold->range;
     json_t *lock = json_null();
+    const bool is_lease = hold->path.count > 0 && hold->path.at[hold->path.count - 1] == '/';
 
     if (hold->ranges > 0)
         lock = json_pack("{s:s, s:s, s:o, s:o}", "class", range->lock_class == DFS_LOCK_FLOCK ? "flock" : "fcntl",
                          "type", range->type == DFS_LOCK_EXCLUSIVE ? "exclusive" : "shared", "first",
                          cli_json_number(range->first < INT64_MAX ? range->first : INT64_MAX), "last",
                          range->last < INT64_MAX ? cli_json_number(range->last) : json_null());
-    return json_pack("{s:o, s:o, s:b, s:o, s:o}", "entry", cli_json_number(hold->entry), "path",
-                     cli_json_text(&hold->path), "reserved", hold->reserves != 0, "locked_ranges",
-                     cli_json_number(hold->ranges), "first_lock", lock);
+    return json_pack("{s:o, s:o, s:b, s:b, s:o, s:o}", "entry", cli_json_number(hold->entry), "path",
+                     cli_json_text(&hold->path), "reserved", hold->reserves != 0 && !is_lease, "write_lease", is_lease,
+                     "locked_ranges", cli_json_number(hold->ranges), "first_lock", lock);
 }
 
 static void take_page(void *ctx, const struct dfs_client_result *result)
@@ -95,6 +96,8 @@ static void print_hold(json_t *hold)
     char shown[CLI_SHOWN_BYTES];
 
     (void)printf("    %s:", cli_shown(text_of(hold, "path"), shown));
+    if (json_is_true(json_object_get(hold, "write_lease")))
+        (void)printf(" write lease");
     if (json_is_true(json_object_get(hold, "reserved")))
         (void)printf(" name reserved%s", json_is_null(lock) ? "" : ",");
     if (!json_is_null(lock)) {

@@ -47,6 +47,20 @@ static void list_sessions(const struct dfs_meta *meta, uint64_t after, struct df
     page->more = session != NULL;
 }
 
+/* The trailing slash tells a write lease from a reserved name. */
+static struct dfs_text directory_path(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    char *text = dfs_arena_take(&meta->scratch, DFS_PATH_BYTES_MAX, 1);
+
+    if (text == NULL)
+        return dfs_text_of("");
+    size_t bytes = meta_path_write(meta->ns, meta_path_at(&meta->ns->paths, folder->path), text);
+
+    if (bytes < DFS_PATH_BYTES_MAX)
+        text[bytes++] = '/';
+    return (struct dfs_text){.at = text, .count = (uint32_t)bytes};
+}
+
 static void list_holds(struct dfs_meta *meta, uint64_t session, uint64_t after, struct dfs_m_sessions_page *page)
 {
     const struct meta_hold *hold = meta_holds_of_session(meta->sessions, session, after);
@@ -59,6 +73,10 @@ static void list_holds(struct dfs_meta *meta, uint64_t session, uint64_t after, 
         shown->path = path_of(meta, hold->entry);
         if (hold->locks.count > 0)
             shown->range = hold->locks.at[0];
+        const struct meta_folder *leased = meta_folders_find_entry(&meta->ns->folders, hold->entry);
+
+        if (leased != NULL && leased->path != 0)
+            shown->path = directory_path(meta, leased);
     }
     page->more = hold != NULL;
 }
