@@ -1,8 +1,8 @@
 /*
  * behind.h - write-behind: decides whether a change is queued or sent, and makes up the reply to a queued one.
  *
- * A change is queued if the cache proves that the server will accept it, and this mount has the write leases that keep it so.
- * The commands handle both kinds of reply alike.
+ * A change is queued if the cache proves that the server will accept it, and this mount has the write leases that keep
+ * it so. The commands handle both kinds of reply alike.
  */
 #ifndef DFS_CORE_FILES_BEHIND_H
 #define DFS_CORE_FILES_BEHIND_H

@@ -1,8 +1,8 @@
 /*
  * evict.h - keeps the number of nodes near `cached_names`.
  *
- * A node that only a listing has made is freed. For the others the kernel is asked to drop its name. Nothing waits for that,
- * so it cannot deadlock with the kernel's directory locks.
+ * A node that only a listing has made is freed. For the others the kernel is asked to drop its name. Nothing waits for
+ * that, so it cannot deadlock with the kernel's directory locks.
  */
 #ifndef DFS_CORE_FILES_EVICT_H
 #define DFS_CORE_FILES_EVICT_H

@@ -467,6 +467,19 @@ static struct owner *weakened(const struct files_lock_request *request)
     return wanted->type != DFS_LOCK_EXCLUSIVE && dfs_ranges_conflict(&owner->ranges, &probe) != NULL ? owner : NULL;
 }
 
+static uint64_t last_change(const struct files_node *first)
+{
+    const struct files_node *node = first;
+    uint64_t last = 0;
+
+    do {
+        if (node->dirty != NULL && node->dirty->change > last)
+            last = node->dirty->change;
+        node = dfs_files_node_sibling(node);
+    } while (node != first);
+    return last;
+}
+
 /* A dirty file of the entry with changes from before the request that are not committed; or NULL. */
 static struct files_dirty *uncommitted(const struct files_lock_request *request)
 {
@@ -531,7 +544,7 @@ static void start(struct files_handle *handle, struct files_locks *locks, uint64
     request->wanted = *wanted;
     request->wanted.waits = wanted->waits && code == DFS_FILES_LOCK;
     request->caller = caller;
-    request->commit_to = locks->files->change_last;
+    request->commit_to = last_change(handle->node);
     request->base.go = release;
     locks->uses++;
     /* An unlock promises a commit, so it must not succeed if the writes have been discarded. */

@@ -1,10 +1,10 @@
 /*
  * queue.h - changes that programs believe to be done, on their way to the metadata server.
  *
- * They are ordinary requests, released in batches and sent concurrently. A change waits for earlier ones that concern the same
- * name or node, and is dropped if one of those fails. A removal also waits for all earlier changes that are no removals, so that
- * a crash cannot keep the removal of a file and lose what was made from it. They touch only directories under this mount's write
- * leases, so the server never makes them wait for another host.
+ * They are ordinary requests, released in batches and sent concurrently. A change waits for earlier ones that concern
+ * the same name or node, and is dropped if one of those fails. A removal also waits for all earlier changes that are no
+ * removals, so that a crash cannot keep the removal of a file and lose what was made from it. They touch only
+ * directories under this mount's write leases, so the server never makes them wait for another host.
  */
 #ifndef DFS_CORE_FILES_QUEUE_H
 #define DFS_CORE_FILES_QUEUE_H

@@ -1,7 +1,8 @@
 /*
  * write_lease.h - write leases let a mount change a directory first and tell the server later (write-behind).
  *
- * A lease is a reservation on the directory's entry. Changes by others recall it in recall.c; this module does so for reads.
+ * A lease is a reservation on the directory's entry. Changes by others recall it in recall.c; this module does so for
+ * reads.
  */
 #ifndef DFS_CORE_META_REQUESTS_WRITE_LEASE_H
 #define DFS_CORE_META_REQUESTS_WRITE_LEASE_H
