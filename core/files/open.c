@@ -371,6 +371,12 @@ static void flushed(struct files_request *request, enum dfs_status status, const
         dfs_files_end_status(request, status, words);
 }
 
+static void streamed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    if (status != DFS_OK || dfs_files_barrier(request))
+        flushed(request, status, words);
+}
+
 static void flush_go(struct files_request *request, enum dfs_status status, const char *words);
 
 static void close_later(struct files_request *request, struct files_node *node)
@@ -391,10 +397,13 @@ static void flush_go(struct files_request *request, enum dfs_status status, cons
     const bool is_sync = request->code == DFS_FILES_SYNC;
     /* The new content of an existing file may refer to queued files, or replace their originals. */
     const bool edits = node->state.is_reserved == 0 && node->dirty != NULL && handle->change > node->dirty->committed;
+    const bool drains = status == DFS_OK && (is_sync || edits);
+    /* A stream ends first, because the queue may be waiting for its upload slot. */
+    const bool streams = node->dirty != NULL && node->dirty->phase == FILES_DIRTY_STREAMING;
 
-    if (status == DFS_OK && (is_sync || edits) && !dfs_files_barrier(request))
+    if (drains && !streams && !dfs_files_barrier(request))
         return;
-    request->go = flushed;
+    request->go = drains && streams ? streamed : flushed;
     if (status == DFS_OK && is_sync && node->kind == DFS_KIND_FILE && !dfs_files_is_durable(files, node))
         (void)dfs_files_dirty_of(files, node); /* data servers may have it in memory only, so it is stored again */
     struct files_dirty *dirty = node->dirty;

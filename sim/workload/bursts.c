@@ -182,6 +182,50 @@ static void forget_nodes(struct exercise_mount *mount)
     mount->top = exercise_lookup(mount, DFS_NODE_ROOT, mount->exercise->directory);
 }
 
+static size_t path_of(const struct burst *burst, uint32_t item, char path[DFS_PATH_BYTES_MAX])
+{
+    if (item == 0)
+        return (size_t)snprintf(path, DFS_PATH_BYTES_MAX, "%s", burst->mount->exercise->directory);
+    const size_t used = path_of(burst, burst->items[item].parent, path);
+
+    return used + (size_t)snprintf(path + used, DFS_PATH_BYTES_MAX - used, "/%s", burst->items[item].name);
+}
+
+/* The very first request of a client without a session must see the latest change. */
+static void probe(const struct burst *burst)
+{
+    struct exercise_mount *other = burst->mount->other;
+    const uint32_t item = burst->changes[burst->last].item;
+    const struct burst_item *model = &burst->items[item];
+    const uint32_t way = draw(burst, 4);
+    enum dfs_status expected = model->exists ? DFS_OK : DFS_NOT_FOUND;
+    enum dfs_status found;
+    char path[DFS_PATH_BYTES_MAX];
+
+    if (item == 0 || way == 0)
+        return;
+    (void)path_of(burst, item, path);
+    const struct dfs_m_look look = {.path = dfs_text_of(path)};
+    const struct dfs_m_stat stat = {.path = look.path};
+    const struct dfs_m_make make = {.path = look.path, .kind = DFS_KIND_FOLDER, .in_folder = true};
+
+    if (way == 1 && model->exists) {
+        expected = DFS_EXISTS;
+        found = exercise_call(other, DFS_CLIENT_MAKE, &make, sizeof make);
+    } else if (way == 2 && model->kind == DFS_KIND_FILE) {
+        found = exercise_call(other, DFS_CLIENT_STAT, &stat, sizeof stat);
+    } else {
+        found = exercise_call(other, DFS_CLIENT_LOOK, &look, sizeof look);
+    }
+    exercise_status(other, "a request for the path of the latest change", found, expected);
+}
+
+static uint32_t check_elsewhere(const struct burst *burst)
+{
+    probe(burst);
+    return burst_check(burst, burst->mount->other, burst->last);
+}
+
 static void interlude(struct burst *burst)
 {
     switch (draw(burst, 8)) {
@@ -193,7 +237,7 @@ static void interlude(struct burst *burst)
         overwrite(burst, draw_item(burst, DFS_KIND_FILE));
         return;
     case 2:
-        (void)burst_check(burst, burst->mount->other, burst->last);
+        (void)check_elsewhere(burst);
         exercise_sleep(burst->mount, UNSHARED_NS);
         burst->stored = burst->last;
         return;
@@ -280,7 +324,7 @@ void exercise_burst(struct exercise_mount *mount)
         step(burst);
     const uint64_t queued = machine_of(burst)->queue.newest - before;
     const uint32_t ending = mount->exercise->is_over ? 0 : draw(burst, 4);
-    const uint32_t lost = ending == 0 ? burst_check(burst, mount->other, burst->last) : interrupt(burst, ending > 1);
+    const uint32_t lost = ending == 0 ? check_elsewhere(burst) : interrupt(burst, ending > 1);
 
     mount->exercise->queued += queued;
     (void)snprintf(text, sizeof text, "burst: %u changes, %llu queued requests, %u lost changes", burst->last,
