@@ -68,7 +68,7 @@ static uint32_t leases_of(const struct dfs_files *files, const struct files_chan
     if (change->code == DFS_CLIENT_UNLINK &&
         is_folder == (((const struct dfs_m_unlink *)change->message)->kind == DFS_KIND_FOLDER))
         return is_folder ? 2 : node->handles == 0 && (node->dirty == NULL || node->is_closing);
-    return change->code == DFS_CLIENT_SET_ATTRIBUTES && node->dirty == NULL ? 1u + is_folder : 0;
+    return change->code == DFS_CLIENT_SET_ATTRIBUTES && node->dirty == NULL ? (is_folder ? 2 : 1) : 0;
 }
 
 static bool will_succeed(const struct dfs_files *files, const struct files_change *change)
@@ -96,7 +96,7 @@ static bool may_rely_on_lost(const struct dfs_files *files, const struct files_c
 bool dfs_files_change_route(struct files_request *request, struct files_change *change)
 {
     struct dfs_files *files = request->files;
-    struct files_node *folders[LEASES_MAX];
+    struct files_node *folders[LEASES_MAX] = {NULL};
     const uint32_t count = is_enabled(files) ? leases_of(files, change, folders) : 0;
     uint32_t held = 0;
 

@@ -88,6 +88,7 @@ struct state {
     struct member *members; /* indexed by data server */
     /* the journal file that was synced last; `segment_bytes` of it were searched */
     char segment[DFS_FILE_NAME_BYTES_MAX];
+    uint64_t segment_life; /* a server that starts on an older disk may use the same name again */
     uint64_t segment_bytes;
     uint8_t *bytes;
     size_t bytes_room;
@@ -272,7 +273,8 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
         file = sim_disk_find(event->disk, SIM_NOW, event->name);
     if (file == NULL)
         return;
-    if (strcmp(state->segment, event->name) != 0) {
+    if (strcmp(state->segment, event->name) != 0 || state->segment_life != sim_host_lives(event->host)) {
+        state->segment_life = sim_host_lives(event->host);
         memset(state->segment, 0, sizeof state->segment);
         strncpy(state->segment, event->name, sizeof state->segment - 1);
         state->segment_bytes = 0;
