@@ -1,7 +1,7 @@
 /*
  * cluster_map.h - what a machine has learned about its cluster, beyond its configuration.
  *
- * Addresses are hints: certificates decide whom a machine trusts. The struct is plain data, and all zeros is the empty map.
+ * Addresses are hints: certificates decide whom a machine trusts. The struct is plain data; all zeros is empty.
  */
 #ifndef DFS_CORE_ENV_CLUSTER_MAP_H
 #define DFS_CORE_ENV_CLUSTER_MAP_H

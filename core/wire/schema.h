@@ -529,8 +529,8 @@
     DFS_U32(NUM, S, attempt) \
     DFS_STATUS_FIELD(NUM, S, status) LIST(S, receipts, receipt, DFS_REPLICAS_MAX) \
     LIST(S, failures, failure, DFS_REPLICAS_MAX)
-/* Answered by BLOCK_DATA frames and BLOCK_END, or by BLOCK_END alone when refused. The data server begins at the chunk
- * that contains `offset`. */
+/* Answered by BLOCK_DATA frames and BLOCK_END, or by BLOCK_END alone when refused. An `offset` inside a chunk asks
+ * for the exact range. The data server may still begin at the start of that chunk, as released ones always do. */
 #define DFS_FIELDS_M_BLOCK_READ(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, grant, grant) \
     NUM(S, hop, uint8_t, 1, 0, DFS_REPLICAS_MAX - 1) \
@@ -852,12 +852,10 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_BLOCK_DATA_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, offset) LIST(S, crcs, crc, DFS_CHUNKS_PER_FRAME_MAX + 1) \
     LIST(S, tags, tag, DFS_CHUNKS_PER_FRAME_MAX * DFS_REPLICAS_MAX)
-/* As BLOCK_READ, for a grant with DFS_GRANT_CHECKED. in_tls: the data server sends the bytes as if they were not sealed.
- * is_exact: the reader needs no whole chunks. Older data servers send them anyway. */
+/* As BLOCK_READ, for a grant with DFS_GRANT_CHECKED. in_tls: the data server sends the bytes as if they were not sealed. */
 #define DFS_FIELDS_M_BLOCK_READ_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, grant, grant) NUM(S, hop, uint8_t, 1, 0, DFS_REPLICAS_MAX - 1) \
-    DFS_U32(NUM, S, offset) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_tls) \
-    DFS_BOOL(NUM, S, is_exact)
+    DFS_U32(NUM, S, offset) NUM(S, length_bytes, uint32_t, 4, 1, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_tls)
 
 /* Version 6: sessions, leases and locks ---------------------------------------------------------------------------------- */
 

@@ -372,7 +372,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_U64(NUM, S, value) DFS_BOOL(NUM, S, is_set) \
     DFS_U64(NUM, S, file_value)
 
-/* An auth server or etcd member, for operators. is_first: the primary, or etcd's leader. failure: empty if it responds. */
+/* An auth server or etcd member. is_first: the primary, or etcd's leader. failure: empty if it responds. */
 #define DFS_FIELDS_SERVICE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, name, DFS_WORDS_BYTES_MAX) DFS_BOOL(NUM, S, is_first) TEXT(S, failure, DFS_WORDS_BYTES_MAX)
 
