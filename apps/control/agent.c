@@ -249,7 +249,7 @@ static unsigned reconcile(struct agent *agent)
     if (is_current)
         (void)report(agent, AUTH, servers_tend_auth(local, hosts, agent->own, &agent->why));
     if (!local->is_witness)
-        (void)report(agent, META, servers_tend_meta(local, hosts, &agent->why));
+        (void)report(agent, META, servers_tend_meta(local, hosts, agent->own, &agent->why));
     if (is_current && dfs_id_equal(&hosts->leader, &local->node))
         (void)report(agent, PLAN, coordinator_step(&agent->coordinator, local, hosts, &has_acted, &agent->why));
     else if (is_current)

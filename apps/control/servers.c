@@ -67,7 +67,7 @@ enum dfs_status servers_tend_auth(const struct control_local *local, const struc
     return status;
 }
 
-enum dfs_status servers_tend_meta(const struct control_local *local, const struct control_hosts *hosts,
+enum dfs_status servers_tend_meta(const struct control_local *local, const struct control_hosts *hosts, int own,
                                   struct dfs_why *ret_why)
 {
     /* The server is about to replace the file. */
@@ -80,7 +80,7 @@ enum dfs_status servers_tend_meta(const struct control_local *local, const struc
     bool has_changed = set_key(config, "auth", control_auth_servers(hosts));
 
     if (json_object_get(config, "journal_servers") != NULL)
-        has_changed |= set_key(config, "journal_servers", control_journal_servers(hosts));
+        has_changed |= set_key(config, "journal_servers", control_journal_servers(hosts, own));
     if (has_changed)
         return control_write_json(local->directory, "meta.json", config, ret_why);
     json_decref(config);

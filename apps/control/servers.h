@@ -8,7 +8,7 @@
 enum dfs_status servers_tend_auth(const struct control_local *local, const struct control_hosts *hosts, int own,
                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
 /* Updates the addresses for the next start. A running metadata server learns them by itself. */
-enum dfs_status servers_tend_meta(const struct control_local *local, const struct control_hosts *hosts,
+enum dfs_status servers_tend_meta(const struct control_local *local, const struct control_hosts *hosts, int own,
                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
 /* EXISTS: the metadata server has this order already. */
 enum dfs_status servers_move_journal(const struct control_local *local, const struct control_hosts *hosts, int own,

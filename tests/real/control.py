@@ -204,6 +204,18 @@ def test_restores() -> None:
         wait_until(lambda: h1.hosts()["h2"]["state"] == "up", 10, "a host joins the restored one")
 
 
+def test_failover_right_after_joining() -> None:
+    """The standbys have had no time to learn etcd's new members."""
+    with Site() as site:
+        h1 = site.start()
+        h2, _ = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        site.client("mkdir", "before")
+        h1.kill()
+        site.client("mkdir", "after")
+        expect("before" in site.client("ls"), h2.log("meta"))
+
+
 def test_witness_and_secrets() -> None:
     with Site() as site:
         site.first.configure("auth", certificate_lifetime="2h")  # certificates are backdated by a day, so it is due

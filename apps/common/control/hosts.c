@@ -183,7 +183,7 @@ bool control_hosts_from_json(json_t *json, struct control_hosts *ret_hosts)
     return true;
 }
 
-static json_t *servers_json(const struct control_hosts *hosts, bool of_etcd)
+static json_t *servers_json(const struct control_hosts *hosts, bool of_etcd, int own)
 {
     struct dfs_conf_text list = {0};
 
@@ -191,7 +191,7 @@ static json_t *servers_json(const struct control_hosts *hosts, bool of_etcd)
         const struct control_host *host = &hosts->at[i];
         char text[DFS_ADDRESS_TEXT_BYTES];
 
-        if (of_etcd ? control_is(host, DFS_HOST_JOINING) : !control_serves(host))
+        if (of_etcd ? control_is(host, DFS_HOST_JOINING) && i != own : !control_serves(host))
             continue;
         dfs_address_print(of_etcd ? &host->etcd : &host->auth, text);
         dfs_conf_text_add(&list, "%s%s%s", list.count > 0 ? "," : "", of_etcd ? "https://" : "", text);
@@ -204,10 +204,10 @@ static json_t *servers_json(const struct control_hosts *hosts, bool of_etcd)
 
 json_t *control_auth_servers(const struct control_hosts *hosts)
 {
-    return servers_json(hosts, false);
+    return servers_json(hosts, false, -1);
 }
 
-json_t *control_journal_servers(const struct control_hosts *hosts)
+json_t *control_journal_servers(const struct control_hosts *hosts, int own)
 {
-    return servers_json(hosts, true);
+    return servers_json(hosts, true, own);
 }

@@ -79,7 +79,8 @@ bool control_hosts_from_json(json_t *json, struct control_hosts *ret_hosts);
 /* Values for configuration files. */
 json_t *control_address_json(const char *prefix, struct dfs_addr addr);
 json_t *control_auth_servers(const struct control_hosts *hosts);
-json_t *control_journal_servers(const struct control_hosts *hosts);
+/* Includes host `own` while it is still joining: the others may fail before its server has learned of its member. */
+json_t *control_journal_servers(const struct control_hosts *hosts, int own);
 
 /* A missing member is "" or 0. */
 const char *control_text(json_t *object, const char *key);

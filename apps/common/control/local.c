@@ -233,7 +233,7 @@ void control_use_etcd(json_t *meta_config, const struct control_hosts *hosts, in
         (void)json_object_set_new(meta_config, "listen", control_address_json("", hosts->at[own].meta));
     (void)json_object_update_new(meta_config, json_pack("{s:o, s:s, s:o, s:s, s:s, s:s}", "advertise",
                                                         control_address_json("", hosts->at[own].meta), "journal",
-                                                        "etcd", "journal_servers", control_journal_servers(hosts),
+                                                        "etcd", "journal_servers", control_journal_servers(hosts, own),
                                                         "journal_ca", CONTROL_ETCD_CA, "journal_certificate",
                                                         CONTROL_ETCD_CERTIFICATE, "journal_key", CONTROL_ETCD_KEY));
 }
