@@ -113,8 +113,8 @@ void meta_on_rename(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         status = words != NULL ? DFS_DENIED : DFS_OK;
     }
     if (status == DFS_OK)
-        status =
-            meta_quota_move(meta, peer, &(struct meta_renaming){body->path, body->to_path, source, target, false}, &words);
+        status = meta_quota_move(meta, peer, &(struct meta_renaming){body->path, body->to_path, source, target, false},
+                                 &words);
     if (status != DFS_OK) {
         meta_made_refused(meta, peer, request, &body->operation, status, words);
         return;
@@ -224,7 +224,8 @@ void meta_on_exchange(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         status = half_refusal(meta, peer, &halves[i], &halves[1 - i], &words);
     if (status == DFS_OK)
         status = meta_quota_move(
-            meta, peer, &(struct meta_renaming){body->path, body->to_path, halves[0].found, halves[1].found, true}, &words);
+            meta, peer, &(struct meta_renaming){body->path, body->to_path, halves[0].found, halves[1].found, true},
+            &words);
     if (status != DFS_OK ||
         (halves[0].found.folder == halves[1].found.folder && halves[0].found.version == halves[1].found.version)) {
         meta_made_refused(meta, peer, request, &body->operation, status, words);
