@@ -210,7 +210,13 @@ def test_failover_right_after_joining() -> None:
         h1 = site.start()
         h2, _ = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
-        site.client("mkdir", "before")
+
+        def has_a_snapshot() -> bool:
+            status = run(program("dfs"), "status", "--json", "--profile", site.top / "profile.json")[1]
+            servers = json.loads(status).get("metadata", [])
+            return any(not server["leads"] and server["unsaved"] is not None for server in servers)
+
+        wait_until(has_a_snapshot, 10, "a standby has fetched the metadata")
         h1.kill()
         site.client("mkdir", "after")
         expect("before" in site.client("ls"), h2.log("meta"))
