@@ -26,7 +26,7 @@ static unsigned round_at(struct dfs_etcd_member *member, const Etcd__StatusRespo
     unsigned calls = 0;
 
     dfs_etcd_journal_init(&journal, &(struct dfs_id){{7}});
-    dfs_etcd_member_begin(member, "https://e1");
+    dfs_etcd_member_begin(member, "https://e1", now);
     do {
         const struct dfs_etcd_message request = dfs_etcd_member_ask(member, &journal);
 
@@ -40,6 +40,7 @@ static unsigned round_at(struct dfs_etcd_member *member, const Etcd__StatusRespo
         dfs_free(request.bytes);
         calls++;
     } while (!dfs_etcd_member_take(member, &outcome, now));
+    dfs_etcd_member_close(member);
     return calls;
 }
 
@@ -48,12 +49,12 @@ static void a_member_that_refuses_status_is_present_and_has_a_size(void **state)
     struct dfs_etcd_member member = {.url = NULL};
 
     (void)state;
-    assert_int_equal(round_at(&member, NULL, 1), 3);
-    assert_int_equal(round_at(&member, NULL, 2), 2);
+    assert_int_equal(round_at(&member, NULL, 1), 4);
+    assert_int_equal(round_at(&member, NULL, 2), 3);
     assert_true(member.is_present);
     assert_int_equal(member.bytes, 20480);
     assert_int_equal(member.quota_bytes, UINT64_C(2) << 30);
-    assert_int_equal(round_at(&member, NULL, 1 + DFS_ETCD_METRICS_EVERY_NS), 3);
+    assert_int_equal(round_at(&member, NULL, 1 + DFS_ETCD_METRICS_EVERY_NS), 4);
 }
 
 static void a_status_with_a_quota_needs_no_metrics(void **state)
@@ -64,7 +65,7 @@ static void a_status_with_a_quota_needs_no_metrics(void **state)
     (void)state;
     status.db_size = 10;
     status.db_size_quota = 100;
-    assert_int_equal(round_at(&member, &status, 1), 2);
+    assert_int_equal(round_at(&member, &status, 1), 3);
     assert_int_equal(member.bytes, 10);
     assert_int_equal(member.quota_bytes, 100);
 }
