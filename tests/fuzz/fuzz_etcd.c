@@ -25,9 +25,10 @@ static void ask_member(const uint8_t *bytes, size_t count)
     const struct dfs_etcd_outcome outcome = {.status = DFS_OK, .bytes = bytes, .count = count};
     struct dfs_etcd_member member = {.url = NULL};
 
-    dfs_etcd_member_begin(&member, "https://e1");
+    dfs_etcd_member_begin(&member, "https://e1", 0);
     while (!dfs_etcd_member_take(&member, &outcome, 0))
         continue;
+    dfs_etcd_member_close(&member);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count)
