@@ -67,7 +67,7 @@ static const struct dfs_option list[] = {
                       "even if the file stays open; default: appends"},
     [WRITE_BEHIND] = {"write-behind", 0, NULL,
                       "do not wait for the servers when small files are created, renamed or removed;\n"
-                      "a crash of this host can lose its last second, and only fsync reports errors"},
+                      "a crash, an outage or lack of space can then lose closed files that were not synced"},
     [CACHED_NAMES] = {"cached-names", 0, "N",
                       "number of files and directories to cache, from 1000 to 2000000; default: 500000"},
     [XATTRS] = {"xattrs", 0, NULL, "support user.* extended attributes; slows down small writes"},
