@@ -265,6 +265,24 @@ static size_t move_find(struct walker *walker, const char *saved)
     return SIZE_MAX;
 }
 
+/* Schedules from earlier releases lack the cluster maps that precede some replies. Returns whether one was waiting. */
+static bool deliver_map(struct walker *walker, const struct sim_replay *replay)
+{
+    static const char prefix[] = "CLUSTER_MAP from ";
+    char words[SIM_MOVE_WORDS_BYTES];
+
+    for (size_t i = 0; i < walker->count; i++) {
+        sim_scope_words(walker->scope, walker->moves, i, words);
+        if (strncmp(words, prefix, sizeof prefix - 1) != 0)
+            continue;
+        if (!replay->json)
+            print_step(walker, i, true);
+        sim_scope_apply(walker->scope, &walker->moves[i]);
+        return true;
+    }
+    return false;
+}
+
 static int cannot_step(struct walker *walker, const char *file, size_t step, const char *wanted)
 {
     char words[SIM_MOVE_WORDS_BYTES];
@@ -287,8 +305,10 @@ static int replay_steps(struct walker *walker, const struct sim_replay *replay, 
         const char *wanted = json_string_value(json_object_get(json_array_get(steps, i), "do"));
         size_t at;
 
-        list_moves(walker);
-        at = wanted != NULL ? move_find(walker, wanted) : SIZE_MAX;
+        do {
+            list_moves(walker);
+            at = wanted != NULL ? move_find(walker, wanted) : SIZE_MAX;
+        } while (at == SIZE_MAX && deliver_map(walker, replay));
         if (at == SIZE_MAX)
             return cannot_step(walker, replay->file, i, wanted != NULL ? wanted : "?");
         if (!replay->json)
