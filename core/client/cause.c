@@ -18,7 +18,8 @@ static const struct {
      "start the etcd members that are down to restore a majority; if they are running, check the network"},
     {"auth server's public keys", "public keys of auth", RANK_LACKS,
      "start dfs-auth; if it is running, check the dfs-meta log for why dfs-meta cannot reach it"},
-    {"; the leader is at ", "; the one at ", RANK_RUNS, "check that this host can reach the leader"},
+    {"; the leader is at ", "; the one at ", RANK_RUNS,
+     "check the network, or list all metadata servers in the profile"},
 };
 
 /* A server that has trouble with etcd sends its own remedy, which is cut off `reason`. */
