@@ -97,6 +97,12 @@ static bool holds(const Etcd__Compare *compare)
            memcmp(etcd.entries[from].value, compare->value.data, compare->value.len) == 0;
 }
 
+/* A later part of the transaction may change the entry. */
+static ProtobufCBinaryData copy_of(const void *bytes, size_t count)
+{
+    return (ProtobufCBinaryData){count, count > 0 ? memcpy(dfs_alloc(count), bytes, count) : NULL};
+}
+
 static Etcd__RangeResponse *look(const Etcd__RangeRequest *request)
 {
     Etcd__RangeResponse *response = dfs_alloc(sizeof *response);
@@ -115,9 +121,9 @@ static Etcd__RangeResponse *look(const Etcd__RangeRequest *request)
         Etcd__KeyValue *kv = dfs_alloc(sizeof *kv);
 
         etcd__key_value__init(kv);
-        kv->key = (ProtobufCBinaryData){strlen(etcd.entries[i].key), (uint8_t *)etcd.entries[i].key};
+        kv->key = copy_of(etcd.entries[i].key, strlen(etcd.entries[i].key));
         if (!request->keys_only)
-            kv->value = (ProtobufCBinaryData){etcd.entries[i].count, etcd.entries[i].value};
+            kv->value = copy_of(etcd.entries[i].value, etcd.entries[i].count);
         response->kvs[response->n_kvs++] = kv;
     }
     return response;
@@ -145,8 +151,11 @@ static bool carry_out(const Etcd__RequestOp *request, Etcd__ResponseOp *response
 
 static void range_free(Etcd__RangeResponse *range)
 {
-    for (size_t k = 0; range != NULL && k < range->n_kvs; k++)
+    for (size_t k = 0; range != NULL && k < range->n_kvs; k++) {
+        dfs_free(range->kvs[k]->key.data);
+        dfs_free(range->kvs[k]->value.data);
         dfs_free(range->kvs[k]);
+    }
     if (range != NULL)
         dfs_free(range->kvs);
     dfs_free(range);
