@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define OBSERVE_NS (2 * DFS_SECONDS)
-/* A longer defragmentation goes on. Its member does not respond meanwhile, which holds back the next one. */
+/* A longer defragmentation continues. Its member does not respond meanwhile, which delays the next one. */
 #define CHANGE_NS (10 * DFS_SECONDS)
 #define POLL_MS 100
 

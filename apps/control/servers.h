@@ -13,7 +13,7 @@ enum dfs_status servers_tend_meta(const struct control_local *local, const struc
 /* EXISTS: the metadata server has this order already. */
 enum dfs_status servers_move_journal(const struct control_local *local, const struct control_hosts *hosts, int own,
                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
-/* After this host was removed: stops its servers for good. */
+/* After this host was removed: stops its servers permanently. */
 enum dfs_status servers_retire(const struct control_local *local, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

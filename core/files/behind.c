@@ -86,7 +86,7 @@ static bool will_succeed(const struct dfs_files *files, const struct files_chang
     return change->to == NULL || is_free(files, change->to);
 }
 
-/* A program that has not heard of a loss would go on to remove its originals, or to publish an incomplete tree. */
+/* A program that is unaware of a loss would remove its originals, or publish an incomplete tree. */
 static bool may_rely_on_lost(const struct dfs_files *files, const struct files_change *change)
 {
     return files->queue.errors > files->queue.reported && files->clock.now < files->queue.paused_until &&

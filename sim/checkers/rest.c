@@ -83,7 +83,7 @@ static bool members_at_rest(struct sim_run *run, const struct quiet *quiet, cons
 }
 
 /* Of several metadata servers, those that do not lead must be able to. Exempt: the journal was put back, which only an
- * operator can mend, or the server was removed. */
+ * operator can fix, or the server was removed. */
 static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char *why, size_t room)
 {
     const dfs_time_ns now = sim_world_now(run->world);

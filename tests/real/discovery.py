@@ -83,7 +83,7 @@ def test_only_the_standby_is_configured() -> None:
 
 
 def test_handover_and_a_clone() -> None:
-    """A server that leads again, in the same process, still has the secret that it loaded."""
+    """A server that becomes the leader again without a restart still has the secret that it loaded."""
     with Cluster(data=1, metadata=2, config=SMALL) as cluster:
         local = cluster.random_file("local", 1000)
 

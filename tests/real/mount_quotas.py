@@ -70,7 +70,7 @@ def df_shows_the_tightest(place: Place) -> None:
 
 
 def endless_writer_is_stopped(place: Place) -> None:
-    """It keeps its file open, and the mount must go on storing others."""
+    """It keeps its file open, and the mount must continue to store other files."""
     write(place.a("f"), b"old")
     place.cluster.good("quota", "set", place.name(), "--size", "25MB")
     file = os.open(place.a("f"), os.O_WRONLY | os.O_TRUNC)

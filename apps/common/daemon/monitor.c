@@ -108,7 +108,7 @@ void dfs_monitor_answer(const struct dfs_monitored *daemon, struct dfs_ask *ask,
         daemon->role->metrics(daemon->machine, emit, &emitting);
         emit_host(&emitting);
     } else if (strcmp(line, "/readyz") != 0 && strcmp(line, "/metrics") != 0) {
-        /* Whoever restarts a daemon that is not well must not restart one that only waits for another. */
+        /* A supervisor must not restart a daemon that is only waiting for another one. */
         dfs_conf_text_add(&text, "200 ok\n");
     } else if (daemon->machine == NULL || daemon->stopping) {
         dfs_conf_text_add(&text, "503 stopping\n");
