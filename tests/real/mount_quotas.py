@@ -6,6 +6,7 @@ from __future__ import annotations
 import concurrent.futures
 import errno
 import os
+import random
 import sys
 
 import harness
@@ -42,6 +43,30 @@ def writers_fill_an_account(place: Place) -> None:
     fill(place, appends=False)
     expect(os.statvfs(place.a()).f_bavail == 0, "df ignores the account's quota")
     place.cluster.good("quota", "unset", "--account", "admin")
+
+
+def overwrites_fill_an_account(place: Place) -> None:
+    def used() -> int:
+        return int(place.cluster.json("du", "--account", "admin")[0]["size"])
+
+    def overwrite(count: int) -> None:
+        for _ in range(count):
+            offset, data = draw.randrange(len(content) - RECORD), draw.randbytes(RECORD)
+            content[offset:offset + RECORD] = data
+            os.pwrite(file, data, offset)
+            os.fsync(file)
+
+    draw, content = random.Random(1), bytearray(b"x" * 2_000_000)
+    write(place.a("f"), bytes(content))
+    limit = used() + FITTING * RECORD
+    place.cluster.good("quota", "set", "--account", "admin", "--size", f"{limit}B")
+    file = os.open(place.a("f"), os.O_WRONLY)
+    expect_error(errno.EDQUOT, lambda: overwrite(10 * FITTING), "overwrite")
+    expect(used() <= limit, "overwrites or compaction exceed the quota")
+    place.cluster.good("quota", "unset", "--account", "admin")
+    os.fsync(file)
+    os.close(file)
+    expect_content(place.b("f"), bytes(content))
 
 
 def writers_fill_a_directory(place: Place) -> None:
@@ -87,7 +112,7 @@ def test_three_mounts() -> None:
             Mount(cluster, "--cache-size", "32MB", name="a") as a, Mount(cluster, name="b") as b, \
             Mount(cluster, name="c") as c:
         run_cases(cluster, [a, b, c], writers_fill_an_account, writers_fill_a_directory, appenders_fill_a_directory,
-                  df_shows_the_tightest, endless_writer_is_stopped)
+                  overwrites_fill_an_account, df_shows_the_tightest, endless_writer_is_stopped)
 
 
 if __name__ == "__main__":

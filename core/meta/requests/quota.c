@@ -108,10 +108,15 @@ static const char *explain(const struct change *change, const struct dfs_w_quota
     DFS_ASSERT(words != NULL);
     if (!meta_quota_is_visible(change->peer, quota))
         return "quota exceeded in a directory that has another hard link to this file";
-    if (quota->is_account != 0 && !of_files && change->pending_bytes > 0)
+    if (of_files) {
+        (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s", meta_quota_words(quota, true, state),
+                       quota->is_account != 0 ? " (including versions in the trash)" : "");
+        return words;
+    }
+    if (quota->is_account != 0 && change->pending_bytes > 0)
         (void)snprintf(pending, sizeof pending, ", uploading %s", meta_size_words(change->pending_bytes, size));
     (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s (%s %s in the trash)",
-                   meta_quota_words(quota, of_files, state), pending,
+                   meta_quota_words(quota, false, state), pending,
                    quota->is_account != 0 ? "including" : "not counting", meta_size_words(quota->trash_bytes, size));
     return words;
 }
