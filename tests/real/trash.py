@@ -39,6 +39,7 @@ def groups(text: bytes) -> list[list[str]]:
 def test_restore() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         earlier_removals(cluster)
+        stalled_removal(cluster)
         exact_undo(cluster)
         name_is_reused(cluster)
 
@@ -57,6 +58,17 @@ def test_many_versions() -> None:
         numbers = [version["version"] for version in versions]
         expect(len(set(numbers)) == 1010 and numbers == sorted(numbers, reverse=True), f"{len(numbers)} versions")
         expect(versions[-1].keys() == versions[1].keys() and versions[-1]["removed_ms"] > 0, f"{versions[-1]}")
+
+
+def stalled_removal(cluster: Any) -> None:
+    put(cluster, *(f"slow/{name}" for name in "abcdej"))
+    began = time.monotonic()
+    for name in "jabcde":
+        cluster.good("rm", f"slow/{name}")
+        time.sleep(0.02)
+    was_brief = time.monotonic() - began < 3
+    found = groups(cluster.good("restore", "-r", "slow", "--dry-run"))
+    expect(found[-1][2:] == ["1", "file:", "slow/j"] and (int(found[0][2]) >= 4 or not was_brief), f"{found}")
 
 
 def earlier_removals(cluster: Any) -> None:

@@ -12,6 +12,9 @@
 #define PAUSE_MEDIANS 5
 #define MEDIAN_GAPS_MIN 8
 
+/* One rm -r may stall for so long, as when a mount does not return a lease. */
+#define STALL_MS_MAX 3000
+
 #define PATHS_SHOWN 3
 
 static int by_removal(const void *a, const void *b)
@@ -21,7 +24,7 @@ static int by_removal(const void *a, const void *b)
 
     if (left->removed_ms != right->removed_ms)
         return left->removed_ms < right->removed_ms ? 1 : -1;
-    return strcmp(left->path, right->path);
+    return strcmp(right->path, left->path);
 }
 
 static int longest_first(const void *a, const void *b)
@@ -35,6 +38,19 @@ static int longest_first(const void *a, const void *b)
 static uint64_t gap_ms(const struct removals *removals, size_t index)
 {
     return removals->files[index]->removed_ms - removals->files[index + 1]->removed_ms;
+}
+
+/* Whether a file soon followed the previous one in the order of a listing, as with rm -r. */
+static bool is_in_order(const struct removals *removals, size_t index)
+{
+    return strcmp(removals->files[index]->path, removals->files[index + 1]->path) > 0 &&
+           gap_ms(removals, index) <= STALL_MS_MAX;
+}
+
+/* Two files are in order by chance half of the time, so it takes a third. */
+static bool continues_walk(const struct removals *removals, size_t index, size_t count)
+{
+    return is_in_order(removals, index) && index + 2 < count && is_in_order(removals, index + 1);
 }
 
 /* Longer gaps than this separate groups. */
@@ -64,7 +80,7 @@ void removals_init(struct removals *removals, const struct trash *trash)
     const uint64_t longer_ms = pause_ms(removals, trash->count - 1);
 
     for (size_t i = 0; i + 1 < trash->count && removals->groups + 1 < REMOVALS_GROUPS_MAX; i++)
-        if (gap_ms(removals, i) > longer_ms)
+        if (gap_ms(removals, i) > longer_ms && !continues_walk(removals, i, trash->count))
             removals->ends[removals->groups++] = i + 1;
     removals->ends[removals->groups++] = trash->count;
 }
@@ -85,7 +101,7 @@ void removals_print(const struct removals *removals, FILE *to)
             to, "  --since \"%s\"  %zu file%s:", cli_time_exact(removals->files[first + count - 1]->removed_ms, since),
             count, count == 1 ? "" : "s");
         for (size_t i = 0; i < count && i < PATHS_SHOWN; i++)
-            (void)fprintf(to, " %s", cli_shell_word(removals->files[first + i]->path, path));
+            (void)fprintf(to, " %s", cli_shell_word(removals->files[first + count - 1 - i]->path, path));
         (void)fprintf(to, "%s\n", count > PATHS_SHOWN ? " ..." : "");
     }
 }
