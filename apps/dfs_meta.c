@@ -1,4 +1,5 @@
 /* dfs-meta: the metadata server. */
+#include "apps/common/control/local.h"
 #include "apps/common/daemon/daemon.h"
 #include "apps/common/status/page.h"
 #include "core/setup/setup.h"
@@ -32,6 +33,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
 
     config.journal_move = move_of(start->move_journal);
     config.force = start->force;
+    config.has_agent = strstr(start->config->journal_ca, CONTROL_ETCD_CA) != NULL;
     dfs_setup_meta(&start->config->settings, &config);
     dfs_config_name(start->config, config.name);
     config.initial_features = DFS_FEATURES_ALL;

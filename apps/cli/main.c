@@ -57,7 +57,7 @@ static const struct cli_command commands[] = {
     {"bench", "[--size SIZE] [--files N]", "Measure upload and download speed with temporary files.", cli_bench},
     {"cluster", "init|backup|verify|restore|... [FILE]",
      "Create or back up a cluster. Also: token, secret, metadata|auth HOST.", cli_cluster},
-    {"control", "token|join|list|remove [HOST...]", "Add, list and remove control hosts, for high availability.",
+    {"control", "token|join|list|remove|recover [HOST...]", "Manage control hosts, for high availability.",
      cli_control},
     {"ca", "list|renew|issue|revoke|show [NAME]", "Manage server certificates.", cli_ca},
     {"local", "up|down|status [--data N] [--dir DIR]", "Run a complete cluster on this machine.", cli_local},

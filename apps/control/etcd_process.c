@@ -127,7 +127,8 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
         return DFS_OK;
     if (mode == CONTROL_ETCD_LOST) {
         dfs_why_set(ret_why,
-                    "etcd's data in %s is missing; mount its disk, or remove this control host and join it again",
+                    "etcd's data in %s is missing; mount its disk, or remove this control host and join it again. "
+                    "If most hosts have lost it, run dfs control recover",
                     data_dir.text);
         return DFS_STORE_LOST;
     }

@@ -1,4 +1,4 @@
-/* restored.h - completes `dfs cluster restore`: this host replaces all control hosts of the backup. */
+/* restored.h - completes `dfs cluster restore` and `dfs control recover`: this host replaces all control hosts. */
 #ifndef DFS_APPS_CONTROL_RESTORED_H
 #define DFS_APPS_CONTROL_RESTORED_H
 

@@ -14,7 +14,7 @@ _dfs() {
     elif [ "$command" = config ] && [ "$COMP_CWORD" -eq 3 ]; then
         COMPREPLY=($(compgen -W "$(timeout 2 dfs config list 2>/dev/null | grep -o '^[a-z_]*')" -- "$word"))
     elif [ "$command" = control ] && [ "$COMP_CWORD" -eq 2 ]; then
-        COMPREPLY=($(compgen -W "token join list remove" -- "$word"))
+        COMPREPLY=($(compgen -W "token join list remove recover" -- "$word"))
     elif [ "$command" = cluster ] && [ "$COMP_CWORD" -eq 2 ]; then
         COMPREPLY=($(compgen -W "init token secret metadata auth backup verify restore" -- "$word"))
     elif [ "$command" = features ]; then

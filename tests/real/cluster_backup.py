@@ -86,9 +86,11 @@ def test_restore_at_a_new_address() -> None:
         expect(run(program("dfs"), *restore, *new.layout, "--config-dir", new.etc)[0] == 3, "the restore fails")
         (new.etc / "restored.json").rmdir()
         new.good(*restore, *new.layout)
+        (new.top / "var/etcd/1/member/wal").mkdir(parents=True)
         new.bad("already configures", *restore, *new.layout)
         expect(new.config("meta")["trash_keep"] == "3d", "the settings of the files are restored")
         expect_service(site, new)
+        expect(not (new.top / "var/etcd").exists() and list(new.top.glob("var/etcd.old-*/1")), "old etcd data is aside")
 
 
 def test_passphrase_and_retention() -> None:

@@ -36,11 +36,11 @@ class Host:
         return json.loads(out)
 
     def bad(self, reason: str, *words: object, env: dict[str, str] | None = None) -> None:
-        before = None if self.processes else harness.tree(self.top)
+        before = None if self.processes else self.files()
         code, _, err = run(program("dfs"), *words, "--config-dir", self.etc, env=env)
         expect(code in (2, 3) and reason in err.decode() and err.count(b"\n") == 1,
                f"{self.name}: dfs {words}: expected {reason!r}, got exit {code}: {err.decode()}")
-        expect(before is None or before == harness.tree(self.top), f"dfs {words} changed files")
+        expect(before is None or before == self.files(), f"dfs {words} changed files")
 
     def token(self, name: str, *options: str) -> str:
         return str(self.good("control", "token", name, *options)[name])
@@ -64,6 +64,9 @@ class Host:
         for role in roles or list(self.processes):
             self.processes[role].kill()
             self.processes.pop(role).wait()
+
+    def files(self) -> dict[pathlib.Path, bytes]:
+        return {path: path.read_bytes() for path in self.top.rglob("*") if path.is_file()}
 
     def log(self, role: str) -> str:
         return (self.top / f"{role}.log").read_text()
@@ -210,16 +213,52 @@ def test_failover_right_after_joining() -> None:
         h1 = site.start()
         h2, _ = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
-
-        def has_a_snapshot() -> bool:
-            status = run(program("dfs"), "status", "--json", "--profile", site.top / "profile.json")[1]
-            servers = json.loads(status).get("metadata", [])
-            return any(not server["leads"] and server["unsaved"] is not None for server in servers)
-
-        wait_until(has_a_snapshot, 10, "a standby has fetched the metadata")
+        wait_until(lambda: " standby  " in site.client("control", "list"), 10, "a standby has fetched the metadata")
+        expect("--fresh-store" not in h2.log("meta"), h2.log("meta"))
         h1.kill()
         site.client("mkdir", "after")
         expect("before" in site.client("ls"), h2.log("meta"))
+
+
+def test_recovery_without_etcd() -> None:
+    """First all hosts lose etcd's data. Then the recovered leader is the only host that survives."""
+    with Site() as site:
+        h1 = site.start()
+        h1.bad("needs no recovery", "control", "recover")
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h3.kill("meta")
+        wait_until(lambda: h1.hosts()["h2"]["metadata"] == "standby", 30, "h2 has the metadata")
+        expect(h1.hosts()["h3"]["metadata"] != "standby", "a server without the metadata is no standby")
+        site.client("mkdir", "newest")
+        wait_until(lambda: any(b"newest" in file.read_bytes() for file in h2.top.glob("var/meta/batches-*")), 10,
+                   "h2 has the change")
+        h2.bad("this host is still running", "control", "recover", "--yes")
+        h2.kill()
+        h2.bad("h1 is still running", "control", "recover", "--yes")
+        for host in site.all:
+            host.kill()
+        for host in site.all:
+            shutil.rmtree(host.top / "var/etcd")
+        h2.bad("--yes", "control", "recover")
+        h3.bad("var/meta", "control", "recover", "--yes")
+        (h2.etc / "restored.json").mkdir()  # interrupts it just before the end
+        expect(run(program("dfs"), "control", "recover", "--yes", "--config-dir", h2.etc)[0] == 3, "it fails")
+        (h2.etc / "restored.json").rmdir()
+
+        for name in ("second", "third"):
+            h2.good("control", "recover", "--yes")
+            h2.start()
+            wait_until(lambda: "follow" not in h2.config("auth") and list(h2.hosts()) == ["h2"], 20, "h2 is alone")
+            h1.join(h2)
+            h3.join(h2)
+            h2.wait_for_voters(3)
+            site.client("mkdir", name)
+            listed = site.client("ls").split()
+            h2.processes["meta"].terminate()
+            h2.processes["meta"].wait()
+            for host in site.all:
+                host.kill()
+        expect(listed == ["before/", "newest/", "second/", "third/"], f"{listed}")
 
 
 def test_witness_and_secrets() -> None:

@@ -198,7 +198,8 @@ def test_relative_paths_start_at_the_working_directory() -> None:
                                            cwd=site.top, text=True, timeout=COMMAND_S)
 
         out = dfs("cluster", "init", "--address", site.address, "--data-dir", "data")
-        expect("dfs-meta --config first/meta.json" in out, f"it shows how to start without systemd: {out}")
+        expect("dfs-meta --config first/meta.json" in out and "dfs-control --config-dir first" in out,
+               f"it shows how to start without systemd: {out}")
         site.start_first_host()
         token = dfs("cluster", "token").strip()
         dfs("node", "join", site.address, "--token", token, "--disk", "data/disk1", "--port", str(site.port + 50))

@@ -13,7 +13,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -133,16 +132,7 @@ static enum dfs_status check_host(struct restore *restore)
 /* The archive's settings, with this host's addresses and files. */
 static json_t *config_of(const struct restore *restore, enum dfs_role role)
 {
-    static const char *const dropped[] = {"node",
-                                          "name",
-                                          "advertise",
-                                          "follow",
-                                          "data_secrets",
-                                          "journal",
-                                          "journal_servers",
-                                          "journal_ca",
-                                          "journal_certificate",
-                                          "journal_key"};
+    static const char *const dropped[] = {"node", "name", "advertise", "follow", "data_secrets"};
     static const uint8_t ipv4[12] = {[10] = 0xff, [11] = 0xff};
     const bool is_auth = role == DFS_ROLE_AUTH;
     const char *name = dfs_role_name(role);
@@ -158,6 +148,7 @@ static json_t *config_of(const struct restore *restore, enum dfs_role role)
             json_sprintf("%s:%d", strncmp(http, "0.0.0.0:", 8) == 0 ? "0.0.0.0" : "127.0.0.1", port + HTTP_STEP));
     for (size_t i = 0; i < sizeof dropped / sizeof dropped[0]; i++)
         (void)json_object_del(config, dropped[i]);
+    control_drop_etcd(config);
     (void)json_object_update_new(config,
                                  json_pack("{s:o, s:s, s:s+, s:s+, s:s}", "listen", json_sprintf("%s:%d", any, port),
                                            "ca", "ca.pem", "certificate", name, ".pem", "key", name, ".key", "data_dir",
@@ -241,16 +232,6 @@ static enum dfs_status write_files(struct restore *restore, int from)
     return status == DFS_OK ? write_certificate(restore, DFS_ROLE_META) : status;
 }
 
-static enum dfs_status sync_directory(struct restore *restore, const char *path)
-{
-    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const enum dfs_status status = fd >= 0 && fsync(fd) == 0 ? DFS_OK : dfs_file_failed(path, errno, &restore->why);
-
-    if (fd >= 0)
-        (void)close(fd);
-    return status;
-}
-
 static enum dfs_status commit(struct restore *restore)
 {
     static const char *const stale[] = {
@@ -270,11 +251,11 @@ static enum dfs_status commit(struct restore *restore)
                                     json_pack("{s:s, s:s}", "name", name, "address", restore->options->address),
                                     &restore->why);
     if (status == DFS_OK)
-        status = sync_directory(restore, restore->options->data_dir);
+        status = control_sync_directory(restore->options->data_dir, &restore->why);
     if (status == DFS_OK &&
         rename(control_path(directory, PENDING).text, control_path(directory, "meta.json").text) != 0)
         status = dfs_file_failed(directory, errno, &restore->why);
-    return status == DFS_OK ? sync_directory(restore, directory) : status;
+    return status == DFS_OK ? control_sync_directory(directory, &restore->why) : status;
 }
 
 static enum dfs_status run(struct restore *restore)

@@ -47,7 +47,9 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_ADDRESS] = {"address", 0, "HOST[:PORT]",
                          "init, auth, restore: the name at which others reach this host; default: its host "
                          "name.\n"
-                         "The auth server listens on PORT (default: " DFS_PORT_AUTH "), the metadata server on PORT+1"},
+                         "The auth server listens on PORT (default: " DFS_PORT_AUTH
+                         "), the metadata server on PORT+1.\n"
+                         "With several control hosts, etcd and dfs-control use PORT-3 to PORT-1"},
     [CLUSTER_CONFIG_DIR] = {"config-dir", 0, "DIR",
                             "directory for configuration files, keys and certificates; default: " SERVICE_CONFIG_DIR},
     [CLUSTER_DATA_DIR] = {"data-dir", 0, "DIR",
@@ -235,11 +237,12 @@ static void say(const struct plan *plan, const struct made *made)
                  "Next, on this host:     systemctl enable --now dfs-auth dfs-meta\n"
                  "or, without systemd:    dfs-auth --config %s/auth.json\n"
                  "                        dfs-meta --config %s/meta.json\n"
+                 "                        dfs-control --config-dir %s\n"
                  "on each data host:      dfs node join %s --disk DIR --token TOKEN\n"
                  "on a client:            dfs login " MAKING_ADMIN " --cluster %s --fingerprint FINGERPRINT\n",
                  plan->config_dir, made->fingerprint, made->password,
                  option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->token, plan->config_dir, plan->config_dir,
-                 host, host);
+                 plan->config_dir, host, host);
 }
 
 /* dfs cluster init ------------------------------------------------------------------------------------------------- */

@@ -1,5 +1,6 @@
 /* dfs control: adds, lists and removes control hosts. This host's agent does the work. */
 #include "apps/cli/setup/control_join.h"
+#include "apps/cli/setup/control_recover.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/cli/setup/service.h"
 #include "apps/common/auth/stored_rank.h"
@@ -28,6 +29,7 @@ enum {
     OPTION_TOKEN_FILE,
     OPTION_ADDRESS,
     OPTION_DATA_DIR,
+    OPTION_YES,
     OPTION_CONFIG_DIR,
     OPTION_COUNT
 };
@@ -41,6 +43,7 @@ static const struct dfs_option option_list[] = {
                         "join: where others reach this host; default: the address of its connection.\n"
                         "It uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"},
     [OPTION_DATA_DIR] = {"data-dir", 0, "DIR", "join: directory for the servers' data; default: " SERVICE_DATA_DIR},
+    [OPTION_YES] = {"yes", 0, NULL, "recover: do not ask for confirmation"},
     [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
     CLI_OPTIONS,
 };
@@ -271,7 +274,7 @@ static json_t *row_of(const struct control_hosts *hosts, const struct control_ho
 {
     const bool is_witness = control_is(host, DFS_HOST_WITNESS);
     const char *metadata = dfs_id_equal(&host->meta_node, &hosts->leader) ? "leader"
-                           : hosts->is_shared                             ? "standby"
+                           : host->has_metadata                           ? "standby"
                                                                           : "waiting";
     const char *auth = control_is(host, DFS_HOST_PRIMARY) ? "primary" : "secondary";
     const char *etcd = control_is(host, CONTROL_HOST_VOTER) ? "voter" : host->member != 0 ? "learner" : "waiting";
@@ -286,9 +289,12 @@ static void print_shortfall(const struct control_hosts *hosts)
 {
     const int missing = CONTROL_HOSTS_MIN - (hosts->count > 0 ? hosts->count : 1);
     int full = 0;
+    int ready = 0;
 
-    for (int i = 0; i < hosts->count; i++)
+    for (int i = 0; i < hosts->count; i++) {
         full += !control_is(&hosts->at[i], DFS_HOST_WITNESS);
+        ready += hosts->at[i].has_metadata;
+    }
     if (hosts->count == 0 && hosts->is_shared)
         (void)printf("This cluster has no control hosts: its journal is in an external etcd.\n");
     else if (missing > 0)
@@ -298,6 +304,8 @@ static void print_shortfall(const struct control_hosts *hosts)
         (void)printf("To survive the loss of a host, add a control host that is not a witness.\n");
     else if (!hosts->is_shared)
         (void)printf("No failover yet: the journal moves to etcd once three hosts are voters.\n");
+    else if (ready < 2)
+        (void)printf("No failover: no standby is running with a copy of the metadata.\n");
 }
 
 static void print_list(const struct command *command, const struct control_hosts *hosts, json_t *troubles)
@@ -420,7 +428,8 @@ static void print_removal(const struct command *command, const struct control_ho
     (void)printf("%s was removed, and its identity is revoked. It knew:\n", command->arguments[0]);
     for (size_t i = 0; i < json_array_size(known); i++)
         (void)printf("  %s\n", json_string_value(json_array_get(known, i)));
-    (void)printf("Erase its disk. If someone else may have read it, see \"After a leak\" in SECURITY.md.\n");
+    (void)printf("Erase its disk, and close etcd's ports to it: etcd accepts its certificate until that expires.\n"
+                 "If someone else may have read the disk, see \"After a leak\" in SECURITY.md.\n");
     if (primary >= 0)
         (void)printf("The primary auth server is on %s.\n", hosts->at[primary].name);
     print_shortfall(hosts);
@@ -454,9 +463,17 @@ static int run_remove(struct command *command)
     return status == DFS_OK ? 0 : cli_fail("control remove", status, command->why.text);
 }
 
+static int run_recover(struct command *command)
+{
+    const enum dfs_status status = open_local(command);
+
+    return status == DFS_OK ? control_recover(&command->cli, &command->local, command->given[OPTION_YES] != NULL)
+                            : cli_fail("control recover", status, command->why.text);
+}
+
 int cli_control(int argc, char **argv)
 {
-    static const char *const names[] = {"token", "join", "list", "remove"};
+    static const char *const names[] = {"token", "join", "list", "remove", "recover"};
     static const struct {
         int (*run)(struct command *command);
         int least;
@@ -466,9 +483,10 @@ int cli_control(int argc, char **argv)
     } verbs[] = {
         {run_token, 1, DFS_METADATA_MAX - 1, "argument NAME (of the new host)",
          1u << OPTION_EXPIRES | 1u << OPTION_WITNESS},
-        {run_join, 1, 1, "argument HOST (on which the token was created)", ~(1u << OPTION_EXPIRES)},
+        {run_join, 1, 1, "argument HOST (on which the token was created)", ~(1u << OPTION_EXPIRES | 1u << OPTION_YES)},
         {run_list, 0, 0, "", 0},
         {run_remove, 1, 1, "argument NAME", 0},
+        {run_recover, 0, 0, "", 1u << OPTION_YES},
     };
     const size_t count = sizeof verbs / sizeof verbs[0];
     struct command command = {0};
@@ -482,7 +500,7 @@ int cli_control(int argc, char **argv)
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     if (cli->options.arguments_count == 0)
-        return cli_check_arguments(cli, 1, 1, "subcommand (token, join, list or remove)");
+        return cli_check_arguments(cli, 1, 1, "subcommand (token, join, list, remove or recover)");
     const char *typed = cli->options.arguments[0];
 
     while (verb < count && strcmp(typed, names[verb]) != 0)

@@ -95,7 +95,8 @@ void control_hosts_from_wire(const struct dfs_m_hosts_done *message, struct cont
                                       .meta = from->meta,
                                       .auth = from->auth,
                                       .etcd = from->etcd,
-                                      .member = from->etcd_member};
+                                      .member = from->etcd_member,
+                                      .has_metadata = (message->ready >> i & 1) != 0};
         (void)snprintf(host->name, sizeof host->name, "%.*s", (int)from->name.count, from->name.at);
     }
     for (uint32_t i = 0; i < message->revoked_count; i++)
@@ -139,12 +140,13 @@ json_t *control_hosts_to_json(const struct control_hosts *hosts)
     for (int i = 0; i < hosts->count; i++) {
         const struct control_host *host = &hosts->at[i];
 
-        (void)json_array_append_new(list, json_pack("{s:s, s:I, s:o, s:o, s:i, s:i, s:o, s:o}", "name", host->name,
+        (void)json_array_append_new(list, json_pack("{s:s, s:I, s:o, s:o, s:i, s:i, s:o, s:o, s:b}", "name", host->name,
                                                     "flags", (json_int_t)host->flags, "meta_node",
                                                     id_json(&host->meta_node), "auth_node", id_json(&host->auth_node),
                                                     "meta_port", host->meta.port, "auth_port", host->auth.port, "etcd",
                                                     control_address_json("", host->etcd), "member",
-                                                    json_sprintf("%llx", (unsigned long long)host->member)));
+                                                    json_sprintf("%llx", (unsigned long long)host->member),
+                                                    "has_metadata", host->has_metadata));
     }
     return json_pack("{s:I, s:I, s:o, s:b, s:o}", "revision", (json_int_t)hosts->revision, "flags",
                      (json_int_t)hosts->flags, "leader", id_json(&hosts->leader), "shared", hosts->is_shared, "hosts",
@@ -161,6 +163,7 @@ static bool host_from_json(json_t *json, struct control_host *host)
     (void)snprintf(host->name, sizeof host->name, "%s", control_text(json, "name"));
     host->flags = (uint32_t)control_number(json, "flags");
     host->member = strtoull(control_text(json, "member"), NULL, 16);
+    host->has_metadata = json_is_true(json_object_get(json, "has_metadata"));
     host->meta = host->auth = host->etcd;
     host->meta.port = (uint16_t)control_number(json, "meta_port");
     host->auth.port = (uint16_t)control_number(json, "auth_port");

@@ -30,7 +30,8 @@ struct control_host {
     struct dfs_addr meta;
     struct dfs_addr auth;
     struct dfs_addr etcd;
-    uint64_t member; /* its ID in etcd; 0: none yet */
+    uint64_t member;   /* its ID in etcd; 0: none yet */
+    bool has_metadata; /* as the leader sees it; not journaled */
 };
 
 struct control_hosts {

@@ -6,6 +6,7 @@
 #include "net_real/ca.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,11 +88,23 @@ enum dfs_status control_write_json(const char *directory, const char *name, json
     return status;
 }
 
+enum dfs_status control_sync_directory(const char *path, struct dfs_why *ret_why)
+{
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const enum dfs_status status = fd >= 0 && fsync(fd) == 0 ? DFS_OK : dfs_file_failed(path, errno, ret_why);
+
+    if (fd >= 0)
+        (void)close(fd);
+    return status;
+}
+
 enum dfs_status control_set_aside(const char *path, struct dfs_why *ret_why)
 {
     struct dfs_conf_text to = {0};
 
     dfs_conf_text_add(&to, "%s.old-%lld", path, (long long)time(NULL));
+    while (dfs_file_exists(to.bytes)) /* twice in one second */
+        dfs_conf_text_add(&to, "+");
     const enum dfs_status status =
         rename(path, to.bytes) == 0 || errno == ENOENT ? DFS_OK : dfs_file_failed(path, errno, ret_why);
 
@@ -236,6 +249,15 @@ void control_use_etcd(json_t *meta_config, const struct control_hosts *hosts, in
                                                         "etcd", "journal_servers", control_journal_servers(hosts, own),
                                                         "journal_ca", CONTROL_ETCD_CA, "journal_certificate",
                                                         CONTROL_ETCD_CERTIFICATE, "journal_key", CONTROL_ETCD_KEY));
+}
+
+void control_drop_etcd(json_t *meta_config)
+{
+    static const char *const keys[] = {"journal", "journal_servers", "journal_ca", "journal_certificate",
+                                       "journal_key"};
+
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+        (void)json_object_del(meta_config, keys[i]);
 }
 
 bool control_has_external_etcd(const char *directory)

@@ -56,6 +56,7 @@ enum dfs_status control_write_json(const char *directory, const char *name, json
 
 /* Renames the path to PATH.old-TIME, if it exists. */
 enum dfs_status control_set_aside(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_sync_directory(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 /* Without CONTROL_HOST_FILE, the result describes the first host of a cluster. The caller keeps `directory`. */
 enum dfs_status control_local_read(const char *directory, struct control_local *ret_local,
@@ -74,6 +75,7 @@ bool control_has_peers(const char *directory);
 
 /* Sets the keys with which a metadata server keeps its journal in the control hosts' etcd. */
 void control_use_etcd(json_t *meta_config, const struct control_hosts *hosts, int own);
+void control_drop_etcd(json_t *meta_config);
 
 /* Whether the metadata server is configured for an etcd that the operator runs. */
 bool control_has_external_etcd(const char *directory);

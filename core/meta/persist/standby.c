@@ -362,8 +362,10 @@ static bool can_follow(struct dfs_meta *meta, const struct dfs_log_done *done)
     }
     if (done->term.count == 0 && !may_begin_new(meta)) {
         say(meta, DFS_BAD_CONFIG,
-            "the journal is empty; check that \"journal_servers\" is the same on all metadata servers. For a new "
-            "cluster only: start one of them once with --fresh-store");
+            meta->config.has_agent
+                ? "waiting for the first control host to move the journal to etcd; see dfs control list"
+                : "the journal is empty; check that \"journal_servers\" is the same on all metadata servers. For a new "
+                  "cluster only: start one of them once with --fresh-store");
         return false;
     }
     if (done->first > standby->next) {

@@ -63,7 +63,7 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_DUPLICATE_SERVER] =
         "stop one of the two processes; add hosts with dfs control join, not by copying one",
     [META_CHECK_JOURNAL_AWAY] =
-        "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs cluster restore on a new host",
+        "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs control recover",
     [META_CHECK_JOURNAL_MEMBERS] =
         OR_REMOVE("start dfs-control on that host, because dfs stops if etcd loses its majority"),
     [META_CHECK_JOURNAL_FULL] =

@@ -5,6 +5,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/hosts.h"
+#include "core/meta/persist/servers.h"
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/features.h"
 #include "core/meta/requests/hello.h"
@@ -13,6 +14,21 @@
 
 #include <stdio.h>
 #include <string.h>
+
+static uint32_t ready_hosts(const struct dfs_meta *meta, const struct meta_r_hosts *record)
+{
+    uint32_t ready = 0;
+
+    for (uint32_t i = 0; i < record->hosts_count; i++) {
+        const struct dfs_id *node = &record->hosts[i].meta_node;
+        const struct meta_server *server = meta_servers_find(meta->servers, node);
+
+        if (dfs_id_equal(node, &meta->config.node) ||
+            (server != NULL && meta_server_is_heard(meta, server) && server->told.checkpoint != 0))
+            ready |= 1u << i;
+    }
+    return ready;
+}
 
 void meta_on_hosts(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_hosts *body)
 {
@@ -24,7 +40,8 @@ void meta_on_hosts(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
                                           .revoked = record->revoked,
                                           .revoked_count = record->revoked_count,
                                           .leader = meta->config.node,
-                                          .is_shared = !meta_lead_is_alone(meta->lead)};
+                                          .is_shared = !meta_lead_is_alone(meta->lead),
+                                          .ready = ready_hosts(meta, record)};
 
     (void)body;
     meta_reply(meta, peer, request, DFS_MSG_HOSTS_DONE, &done);

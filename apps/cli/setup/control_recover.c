@@ -1,0 +1,144 @@
+#include "apps/cli/setup/control_recover.h"
+
+#include "apps/common/backup/restore.h"
+#include "apps/common/control/call.h"
+#include "apps/common/daemon/orders.h"
+#include "apps/common/os/file.h"
+#include "apps/control/restored.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+struct recovery {
+    const struct control_local *local;
+    struct control_hosts hosts;
+    int own;
+    struct dfs_why why;
+};
+
+static bool is_locked(const char *directory)
+{
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool is_taken = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0;
+
+    if (fd >= 0)
+        (void)close(fd);
+    return is_taken;
+}
+
+/* Each agent runs an etcd member, so the others could still form a second cluster. NULL: none responds. */
+static const char *running_host(const struct recovery *recovery)
+{
+    if (is_locked(recovery->local->directory) || is_locked(recovery->local->meta.data_dir))
+        return "this host";
+    for (int i = 0; i < recovery->hosts.count; i++) {
+        const struct control_route route = control_route_to(recovery->local, &recovery->hosts.at[i]);
+        json_t *reply = NULL;
+        const enum dfs_status status = control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, NULL);
+
+        json_decref(reply);
+        if (status != DFS_UNREACHABLE && status != DFS_TIMEOUT)
+            return recovery->hosts.at[i].name;
+    }
+    return NULL;
+}
+
+static enum dfs_status check(struct recovery *recovery)
+{
+    control_cached_hosts(recovery->local->directory, &recovery->hosts);
+    recovery->own = control_find_node(&recovery->hosts, &recovery->local->node);
+    if (recovery->own < 0 || recovery->local->meta.journal_ca[0] == '\0') {
+        dfs_why_set(&recovery->why, "this host does not depend on etcd, so it needs no recovery; start its servers");
+        return DFS_REFUSED;
+    }
+    const char *running = running_host(recovery);
+
+    if (running == NULL)
+        return DFS_OK;
+    dfs_why_set(&recovery->why, "%s is still running; stop dfs-auth, dfs-meta and dfs-control on all control hosts",
+                running);
+    return DFS_REFUSED;
+}
+
+static enum dfs_status copy_store(struct recovery *recovery, const char *copy)
+{
+    const char *store = recovery->local->meta.data_dir;
+    struct dfs_restored restored;
+    enum dfs_status status = control_set_aside(copy, &recovery->why);
+
+    if (status == DFS_OK)
+        status = dfs_restore_backup(store, copy, &restored, &recovery->why);
+    if (status == DFS_OK && restored.is_inconsistent) {
+        dfs_why_set(&recovery->why, "the metadata in %s is incomplete; use another control host, or a backup", store);
+        return DFS_STORE_LOST;
+    }
+    return status == DFS_OK ? control_set_aside(store, &recovery->why) : status;
+}
+
+/* Turns the copy of the shared journal into a local journal. The original directory is kept. */
+static enum dfs_status replace_store(struct recovery *recovery)
+{
+    const char *store = recovery->local->meta.data_dir;
+    struct control_path copy;
+
+    (void)snprintf(copy.text, sizeof copy.text, "%s.recovered", store);
+    const bool was_interrupted = !dfs_directory_exists(store) && dfs_directory_exists(copy.text);
+    const enum dfs_status status = was_interrupted ? DFS_OK : copy_store(recovery, copy.text);
+
+    if (status != DFS_OK)
+        return status;
+    if (rename(copy.text, store) != 0)
+        return dfs_file_failed(store, errno, &recovery->why);
+    return control_sync_directory(control_path(store, "..").text, &recovery->why);
+}
+
+/* meta.json changes last. Until then, the command can be repeated. */
+static enum dfs_status leave_etcd(struct recovery *recovery)
+{
+    const char *directory = recovery->local->directory;
+    const struct control_host *own = &recovery->hosts.at[recovery->own];
+    const enum dfs_status status = control_write_json(
+        directory, RESTORED_FILE,
+        json_pack("{s:s, s:o}", "name", own->name, "address", control_address_json("", own->auth)), &recovery->why);
+
+    if (status != DFS_OK)
+        return status;
+    json_t *config = control_read_json(directory, "meta.json");
+
+    if (config == NULL)
+        return dfs_file_failed(control_path(directory, "meta.json").text, EIO, &recovery->why);
+    control_remove(directory, "meta.json" DFS_ORDER_NEXT);
+    control_remove(directory, "meta.json" DFS_ORDER_MOVE);
+    control_drop_etcd(config);
+    return control_write_json(directory, "meta.json", config, &recovery->why);
+}
+
+int control_recover(const struct cli_options *cli, const struct control_local *local, bool is_confirmed)
+{
+    struct recovery recovery = {.local = local};
+    enum dfs_status status = check(&recovery);
+
+    if (status != DFS_OK)
+        return cli_fail("control recover", status, recovery.why.text);
+    const int rc = cli_can_ask(cli, is_confirmed, "this revokes all other control hosts");
+
+    if (rc >= 0)
+        return rc;
+    if (!is_confirmed && !cli_ask("Revoke all other control hosts, and discard the changes that only they have?"))
+        return cli_fail("control recover", DFS_REFUSED, "not confirmed; nothing was changed");
+    status = replace_store(&recovery);
+    if (status == DFS_OK)
+        status = leave_etcd(&recovery);
+    if (status != DFS_OK)
+        return cli_fail("control recover", status, recovery.why.text);
+    if (cli->json)
+        cli_print_json(json_pack("{s:s}", "recovered", local->name));
+    else
+        (void)printf("%s is now the only control host. Keep the others off until they have joined again.\n"
+                     "Start it: systemctl start dfs-auth dfs-meta dfs-control\n",
+                     local->name);
+    return 0;
+}
