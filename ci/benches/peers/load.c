@@ -1,8 +1,8 @@
 /*
- * load.c - the program that uses a mount in the comparison. It is C, because an interpreter would cost as much for a small file as the file system does.
+ * load.c - copies and reads files for the comparison. An interpreter would cost as much per file as the file system.
  *
- *     load write FROM TO [sync]     copies the files of folder FROM into folder TO; with "sync" each is synced before it is closed
- *     load read FROM                reads the files of FROM
+ *     load write FROM TO     copies the files of directory FROM into directory TO
+ *     load read FROM         reads the files of FROM
  *
  * Four threads take one file each at a time.
  */
@@ -31,7 +31,6 @@
 struct job {
     int from;
     int to; /* -1: the files are only read */
-    bool syncs;
     struct dirent **names;
     int count;
     atomic_int next;
@@ -47,7 +46,6 @@ static void copy(const struct job *job, const char *name, char *piece)
     while ((count = read(from, piece, PIECE_BYTES)) > 0)
         CHECK(to < 0 || write(to, piece, (size_t)count) == count);
     CHECK(count == 0 && close(from) == 0);
-    CHECK(!job->syncs || fsync(to) == 0);
     CHECK(to < 0 || close(to) == 0);
 }
 
@@ -70,12 +68,12 @@ static int is_file(const struct dirent *entry)
 
 int main(int argc, char **argv)
 {
-    const bool writes = argc >= 4 && strcmp(argv[1], "write") == 0;
-    struct job job = {.to = -1, .syncs = writes && argc > 4};
+    const bool writes = argc == 4 && strcmp(argv[1], "write") == 0;
+    struct job job = {.to = -1};
     pthread_t threads[THREADS];
 
     if (!writes && (argc != 3 || strcmp(argv[1], "read") != 0)) {
-        (void)fprintf(stderr, "usage: load write FROM TO [sync] | load read FROM\n");
+        (void)fprintf(stderr, "usage: load write FROM TO | load read FROM\n");
         return 2;
     }
     job.from = open(argv[2], O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -1,0 +1,122 @@
+"""Runs one system in network, mount and process namespaces of its own, which have no route out and end with it."""
+
+import contextlib
+import json
+import mmap
+import os
+import pathlib
+import select
+import subprocess
+import sys
+import time
+
+import systems
+from report import Sample
+from rows import Row
+from systems import HOST, Failed, run
+
+HANG_S = 300
+MADV_POPULATE_WRITE = 23  # of Linux 5.14; Python has no name for it
+
+
+class Worker:
+    """The outer side. Each request and reply is a line of JSON."""
+
+    def __init__(self, name: str, top: pathlib.Path, delay_ms: float) -> None:
+        spaces = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child",
+                  "--mount-proc", *([] if os.geteuid() == 0 else ["--map-root-user"])]
+        self.process = subprocess.Popen([*spaces, sys.executable, __file__, name, top, str(delay_ms)], text=True,
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
+
+    def reply(self) -> Sample:
+        assert self.process.stdout is not None
+        line = self.process.stdout.readline() if select.select([self.process.stdout], [], [], HANG_S)[0] else ""
+        reply = json.loads(line) if line else "it has ended or hangs"
+        if isinstance(reply, str):
+            raise Failed(reply)
+        return Sample(*reply)
+
+    def measure(self, row: Row, round_number: int) -> Sample:
+        print(json.dumps([round_number, row]), file=self.process.stdin, flush=True)
+        return self.reply()
+
+    def end(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
+def cpu_seconds() -> float:
+    """Of all processes in the namespace. This one inherits the times of those that have ended."""
+    ticks = 0
+    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            ticks += sum(map(int, stat.read_text(errors="replace").rsplit(")", 1)[1].split()[11:15]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def touch_memory(mib: int) -> None:
+    """On a virtual machine, the first use of a page costs more than the work that is measured."""
+    with mmap.mmap(-1, mib << 20, flags=mmap.MAP_PRIVATE) as memory, contextlib.suppress(OSError):
+        memory.madvise(mmap.MADV_HUGEPAGE)
+        memory.madvise(MADV_POPULATE_WRITE)
+
+
+def uncache_large_files(system: systems.System) -> None:
+    """Those of earlier rounds would make later ones reclaim memory."""
+    for path in run("find", system.top, "-xdev", "-ignore_readdir_race", "-type", "f", "-size", "+1M").splitlines():
+        with contextlib.suppress(OSError), open(path, "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def measure(system: systems.System, row: Row, round_number: int) -> Sample:
+    folder = system.mount / f"round{round_number}"
+    if row.is_cold:
+        system.remount()
+    folder.mkdir(exist_ok=True)
+    os.sync()
+    if row.memory_mib and not row.is_cold:
+        uncache_large_files(system)
+    if row.memory_mib:
+        touch_memory(row.memory_mib)
+    cpu, started = cpu_seconds(), time.monotonic()
+    output = run("bash", "-o", "pipefail", "-c", f"D={folder}; {row.command}").strip()
+    system.settle()
+    sample = Sample(time.monotonic() - started, cpu_seconds() - cpu)
+    if output != row.output:
+        raise Failed(f"{row.title}: printed {output[-300:]!r} instead of {row.output!r}")
+    return sample
+
+
+def add_delay(system: systems.System, delay_ms: float) -> None:
+    link = subprocess.Popen([system.top.parent / "delay", str(int(delay_ms * 500))], stdout=subprocess.PIPE)
+    assert link.stdout is not None
+    link.stdout.readline()
+    system.client = ("nsenter", f"--net=/proc/{link.pid}/ns/net")
+    for side, device, own, other in (((), "servers", 1, 2), (system.client, "client", 2, 1)):
+        run(*side, "ip", "address", "add", f"10.77.1.{own}", "peer", f"10.77.1.{other}", "dev", device)
+        run(*side, "ip", "link", "set", device, "mtu", "65000", "txqueuelen", "10000", "up")
+        run(*side, "sh", "-c", f"echo 1 > /proc/sys/net/ipv4/conf/{device}/route_localnet")
+    if system.address == HOST:
+        run(*system.client, "ip", "link", "set", "lo", "up")
+    run(*system.client, "ip", "route", "add", system.address, "dev", "client", "src", "10.77.1.2")
+
+
+def serve(name: str, top: str, delay_ms: str) -> None:
+    system = systems.ALL[name](pathlib.Path(top))
+    system.mount.mkdir(parents=True)
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "address", "add", f"{HOST}/32", "dev", "lo")
+    if float(delay_ms) > 0:
+        add_delay(system, float(delay_ms))
+    system.start()
+    print(json.dumps(Sample(0, 0)), flush=True)
+    for line in sys.stdin:
+        round_number, row = json.loads(line)
+        print(json.dumps(measure(system, Row(*row), round_number)), flush=True)
+
+
+if __name__ == "__main__":
+    try:
+        serve(*sys.argv[1:])
+    except (Failed, OSError) as error:
+        print(json.dumps(str(error)), flush=True)
