@@ -134,7 +134,7 @@ static enum dfs_status admit(struct data_reads *reads, const struct data_peer *p
     return message->offset < block->length_bytes ? DFS_OK : DFS_GRANT_INVALID;
 }
 
-/* Metadata counted on a copy here: it wants to know that there is none. */
+/* The reader's plan may be older than a move or a deletion. Only metadata knows whether the replica should be here. */
 static void report_missing(struct data_reads *reads, const struct dfs_block_id *id)
 {
     if (reads->control->phase != DATA_NODE_SERVING || data_busy_has(&reads->store->work.writes, id) ||
@@ -142,7 +142,6 @@ static void report_missing(struct data_reads *reads, const struct dfs_block_id *
         return;
     reads->missing_told = *id;
     (void)data_change(&reads->store->changes, DFS_CHANGE_BAD, id, 0, 0);
-    data_block_say_bad(reads->server, id, DFS_BLOCK_MISSING);
 }
 
 static void on_peer_lost(struct data_request *request, enum dfs_status status)

@@ -168,8 +168,9 @@ static void expect_bad(struct story *s, const struct dfs_block_id *block, enum d
     assert_int_equal(m.body->block_events.changes_count, 1);
     assert_int_equal(m.body->block_events.changes[0].kind, DFS_CHANGE_BAD);
     assert_int_equal(m.body->block_events.changes[0].block.index, block->index);
-    assert_int_equal(fake_traces(&s->r.f, DFS_TRACE_BLOCK_BAD), 1);
-    assert_int_equal(fake_trace_last(&s->r.f, DFS_TRACE_BLOCK_BAD)->status, status);
+    assert_int_equal(fake_traces(&s->r.f, DFS_TRACE_BLOCK_BAD), status != DFS_BLOCK_MISSING);
+    if (status != DFS_BLOCK_MISSING)
+        assert_int_equal(fake_trace_last(&s->r.f, DFS_TRACE_BLOCK_BAD)->status, status);
 }
 
 static void test_rotten_chunk_is_never_sent(void **state)
