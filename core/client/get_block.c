@@ -714,7 +714,7 @@ static void plan_answered(struct client_request *request, const struct dfs_incom
     dfs_client_grant_copy(&m->plan[0].grant, &block->granted);
     block->lost = m->plan[0].lost != 0;
     block->replicas_tried = 0;
-    block->hopeful = false;
+    block->hopeful = m->is_partial != 0;
     block->stale = false;
     enter(block, CLIENT_GET_BLOCK_READING, "get_plan");
     next_replica(block, "get_plan");

@@ -40,6 +40,7 @@ static void data_on_position_and_rejected(struct data_control *control, struct d
     X(REMOVE_BLOCK, remove_block, FROM_META, removals) \
     X(KEYS_UPDATE, keys_update, FROM_META, control) \
     X(VERIFY, verify, FROM_META, verifies) \
+    X(LOCATE, locate, FROM_META, control.inventory) \
     X(BLOCK_WRITE, block_write, FROM_IN, writes) \
     X(BLOCK_DATA, block_data, FROM_IN, writes) \
     X(BLOCK_COPY, block_copy, FROM_IN, writes) \

@@ -294,7 +294,10 @@
     REPLY(214, LEASES_DONE, leases_done, V6, "The directories that a mount may keep caching.") \
     REQUEST(215, WRITE_LEASE, write_lease, V6, "A mount acquires or releases the right to change a directory with a delay.", \
             WRITE_LEASED, ANY, DFS_QUIET, "write lease") \
-    REPLY(216, WRITE_LEASED, write_leased, V6, "The outcome of a request for a write lease.")
+    REPLY(216, WRITE_LEASED, write_leased, V6, "The outcome of a request for a write lease.") \
+    /* Reads during inventories */ \
+    MESSAGE(217, LOCATE, locate, V6, "A new leader asks a data server about blocks that readers are waiting for.") \
+    MESSAGE(218, LOCATED, located, V6, "A data server lists which of those blocks it has.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -471,6 +474,9 @@
     DFS_U32(NUM, S, page) LIST(S, blocks, stored, DFS_INVENTORY_PAGE_MAX)
 #define DFS_FIELDS_M_INVENTORY_END(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, pages) DFS_U64(NUM, S, count) DFS_U64(NUM, S, digest) DFS_U64(NUM, S, change)
+/* LOCATED names the good replicas among `blocks` that belong to the inventory under way. */
+#define DFS_FIELDS_M_LOCATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) LIST(S, blocks, block, DFS_INVENTORY_PAGE_MAX)
+#define DFS_FIELDS_M_LOCATED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) LIST(S, blocks, stored, DFS_INVENTORY_PAGE_MAX)
 /* Changes first, first+1, ..., without gaps within an incarnation. The request id is 0 and there is no answer.
  * BAD: the copy is damaged or gone. It stays on the list until metadata orders its removal and REMOVED follows. With
  * length_bytes 0 it was never in the inventory. With crc32c DFS_IO no checksum was wrong, but the copy cannot be read.
@@ -564,12 +570,13 @@
     TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem)
 /* journal: the newest synced position; 0 as long as this epoch has changed no file. wall_ms: metadata's wall clock, by
  * which tokens are judged (core/base/token_clock.h); 0: an older metadata server does not tell it. auth_away_ms: for how
- * long auth has not answered metadata; 0: it answers. */
+ * long auth has not answered metadata; 0: it answers.
+ * is_early: the server gets new blocks during its inventory, so it must not hold back BLOCK_EVENTS. */
 #define DFS_FIELDS_M_JOINED_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U16(NUM, S, version) DFS_U64(NUM, S, features) DFS_U64(NUM, S, incarnation) DFS_U64(NUM, S, epoch) \
     DFS_U64(NUM, S, mark) NUM(S, interval_ns, uint64_t, 8, 1, UINT64_MAX) DFS_U64(NUM, S, journal) KEY(S, heartbeat_key, 32) \
     LIST(S, grant_keys, grant_key, DFS_GRANT_KEYS_MAX) LIST(S, token_keys, token_key, DFS_TOKEN_KEYS_MAX) \
-    DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, auth_away_ms)
+    DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, auth_away_ms) DFS_BOOL(NUM, S, is_early)
 /* metadata -> data: the newest synced position, when the next heartbeat would bring it too late. That is so after the
  * first change of an epoch, and when metadata or the data server stops. Also sent when wall_ms and
  * auth_away_ms, as in JOINED_2, are not what the data server reckons. Not answered.
@@ -808,13 +815,15 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* As GET_PLAN. The blocks may have ids of other files, and any lengths. Lengths are those of the file's bytes; a sealed block is longer on data servers, and its
  * checksum is that of the bytes there. seals: one for each block of `plan`; empty: none of them is sealed.
  * is_sliced: the page describes first_offset..end_offset, with one slice for each block of `plan` and holes between them. There is no digest.
- * Compaction may change the slices of a version between two pages, but not its bytes. */
+ * Compaction may change the slices of a version between two pages, but not its bytes.
+ * is_partial: data servers are still reporting their blocks, so a later plan may name more replicas. */
 #define DFS_FIELDS_M_GET_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) DFS_U32(NUM, S, digest) DFS_U32(NUM, S, first_block) \
     DFS_U64(NUM, S, first_offset) LIST(S, plan, plan_block, DFS_PLACEMENT_PAGE_MAX) PART(S, item, item) \
     LIST(S, seals, seal, DFS_PLACEMENT_PAGE_MAX) \
-    DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, end_offset) LIST(S, slices, slice, DFS_PLACEMENT_PAGE_MAX)
+    DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, end_offset) LIST(S, slices, slice, DFS_PLACEMENT_PAGE_MAX) \
+    DFS_BOOL(NUM, S, is_partial)
 
 /* How much there is and can still be stored, with the copies that are wanted. For anybody.
  * seals: clients get keys to encrypt new files; 0: they do not, or the metadata server is too old to report it.

@@ -1,11 +1,11 @@
 /*
- * ring: the KeyRing is a balanced search tree of exactly the ACTIVE and SUSPECT nodes. It is the only private state
+ * ring: the KeyRing is a balanced search tree of exactly the ACTIVE, SUSPECT and early nodes. It is the only private state
  * that a checker reads. The check runs after every step of metadata that changed the membership, and at the end. It
  * takes as long as building the ring, so a ring of more than POSITIONS_MAX positions is only checked after every
  * LARGE_EVERY-th change.
  */
 #include "core/meta/nodes/keyring.h"
-#include "core/meta/nodes/membership.h"
+#include "core/meta/nodes/table.h"
 #include "sim/checkers/checkers.h"
 
 #define POSITIONS_MAX 4096
@@ -46,11 +46,11 @@ static void check_ring(struct sim_run *run)
         return;
     }
     for (size_t i = 0; dfs_meta_node_at(meta, i, &view); i++)
-        members += meta_member_in_ring(view.state);
+        members += meta_member_in_ring(view.state) || meta_nodes_is_early(meta, meta->nodes->by_id[i]);
     if (members != ring->members_count)
         sim_run_violation(run, "ring", sim_cluster_meta_host(run->cluster),
                           "the hash ring that places blocks contains %u data servers, but it should contain the %u "
-                          "that are ACTIVE or SUSPECT",
+                          "that are ACTIVE, SUSPECT or in use while joining",
                           ring->members_count, members);
 }
 

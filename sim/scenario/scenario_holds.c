@@ -47,7 +47,7 @@ static const struct dfs_key_synonym holds_synonyms[] = {
 };
 
 /* Copies of blocks that a run holds with some 2 GB of memory. */
-#define HOLDS_COPIES_MAX 1000000
+#define HOLDS_COPIES_MAX 3000000
 
 /* So many copies run within a minute: the message about too many proposes blocks that make no more. */
 #define HOLDS_COPIES_GOOD 300000

@@ -1,5 +1,7 @@
 #include "sim/swarm/swarm_control.h"
 
+#include "core/wire/message.h"
+
 #define SETTINGS_PERCENT 30
 #define SECRET_PERCENT 50 /* of the seeds that seal */
 #define HOSTS_PERCENT 20
@@ -7,6 +9,7 @@
 #define HAND_OVER_PERCENT 30
 #define ISOLATION_PERCENT 15
 #define ONE_ADDRESS_PERCENT 40
+#define SLOW_INVENTORY_PERCENT 25
 
 /* A stream of random values of its own. */
 struct dice {
@@ -92,6 +95,20 @@ static void change_setting(struct dice *dice)
         sim_swarm_fault(&dice->swarm, SIM_FAULT_SET, fault->at_ns + MS(roll(dice, 1, 4000)), 0)->stored = stored;
 }
 
+/* As with millions of blocks: after a restart or failover, clients work for seconds while data servers report. */
+static void slow_inventories(struct dice *dice)
+{
+    struct sim_cluster_words *cluster = &dice->swarm.scenario->cluster;
+    struct sim_fault *fault = sim_swarm_fault(&dice->swarm, SIM_FAULT_DELAY, S(1), S(19));
+
+    sim_host_refs_add(&fault->from, SIM_HOST_ALL_DATA, 0);
+    sim_host_refs_add(&fault->to, SIM_HOST_ALL_META, 0);
+    fault->message = DFS_MSG_INVENTORY;
+    fault->by_ns = MS(roll(dice, 20, 150));
+    cluster->settings.inventory_page = roll(dice, 1, 3);
+    cluster->bounds.data_inventory_window = 1;
+}
+
 void sim_swarm_control(const struct swarm *swarm)
 {
     struct dice dice = dice_of(swarm);
@@ -109,6 +126,8 @@ void sim_swarm_control(const struct swarm *swarm)
     }
     if (hits(&dice, HOSTS_PERCENT) && swarm->scenario->cluster.auth == 1)
         sim_host_refs_add(&add(&dice, SIM_FAULT_CONTROL_HOSTS)->hosts, SIM_HOST_ALL_META, 0);
+    if (hits(&dice, SLOW_INVENTORY_PERCENT))
+        slow_inventories(&dice);
 }
 
 static void remove_host(struct dice *dice, uint32_t removed)

@@ -49,13 +49,13 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_RESUMING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_REPORTING, "inventory_end", TO(SERVING)},
     {DATA_NODE_REPORTING, "status", TO(WAITING) | TO(STOPPED) | TO(REPORTING)},
-    {DATA_NODE_REPORTING, "closed timeout fenced disk", TO(WAITING)},
+    {DATA_NODE_REPORTING, "closed timeout fenced events disk", TO(WAITING)},
     {DATA_NODE_REPORTING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_SERVING, "status", TO(WAITING) | TO(STOPPED) | TO(SERVING)},
     {DATA_NODE_SERVING, "closed fenced events disk", TO(WAITING)},
     {DATA_NODE_SERVING, "command", TO(LEFT) | TO(WAITING)},
-    {DATA_NODE_REPORTING, "copy remove_block keys_update verify position", TO(REPORTING)},
-    {DATA_NODE_SERVING, "copy remove_block keys_update verify position", TO(SERVING)},
+    {DATA_NODE_REPORTING, "copy remove_block keys_update verify position locate", TO(REPORTING)},
+    {DATA_NODE_SERVING, "copy remove_block keys_update verify position locate", TO(SERVING)},
     {DATA_NODE_LOADING, "hello block_write block_read block_copy cluster_map", TO(LOADING)},
     {DATA_NODE_WAITING, "hello block_write block_read block_copy cluster_map", TO(WAITING)},
     {DATA_NODE_JOINING, "hello block_write block_read block_copy cluster_map", TO(JOINING)},
@@ -412,12 +412,17 @@ void data_control_left(struct data_control *control)
 
 /* News --------------------------------------------------------------------------------------------------- */
 
+static bool sends_events(const struct data_control *control)
+{
+    return data_control_serves(control) || (control->is_early && is_member(control) && control->peer != NULL);
+}
+
 void data_control_tell(struct data_control *control)
 {
     struct data_changes *changes = &control->store->changes;
     struct dfs_m_block_events message;
 
-    if (!data_control_serves(control) || changes->lost)
+    if (!sends_events(control) || changes->lost)
         return;
     while (data_changes_next(changes, control->server->config.events_page, &message)) {
         dfs_link_send(&control->peer->link, 0, DFS_MSG_BLOCK_EVENTS, &message);
@@ -435,7 +440,7 @@ void data_control_flush(struct data_control *control)
     const struct data_changes *changes = &control->store->changes;
     const dfs_time_ns next = dfs_time_add(control->told_at, NEWS_GAP_NS);
 
-    if (!data_control_serves(control) || changes->sent == changes->last)
+    if (!sends_events(control) || changes->sent == changes->last)
         return;
     if (changes->lost)
         data_control_again(control, false, "events");
@@ -611,6 +616,7 @@ static void join_done(struct data_control *control, const struct dfs_m_joined *j
     dfs_finder_found(&control->finder);
     control->server->incarnation = joined->incarnation;
     control->epoch = joined->epoch;
+    control->is_early = joined->is_early != 0;
     control->lease.interval_ns = joined->interval_ns < 64 ? 64 : joined->interval_ns;
     control->server->stall.tolerance_ns = control->lease.interval_ns / 10 < DFS_STALL_TOLERANCE_NS
                                               ? control->lease.interval_ns / 10

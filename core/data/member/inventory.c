@@ -98,6 +98,23 @@ void data_inventory_ended(struct data_inventory *inventory)
     data_inventory_report_bad(inventory);
 }
 
+void data_on_locate(const struct data_inventory *inventory, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    const struct dfs_m_locate *message = in->body;
+    struct dfs_w_stored found[DFS_INVENTORY_PAGE_MAX];
+    struct dfs_m_located reply = {.blocks = found};
+
+    for (uint32_t i = 0; i < message->blocks_count; i++) {
+        const struct dfs_block_id id = data_block_id(&message->blocks[i]);
+        const struct data_block *block = data_block_find(inventory->index, &id);
+
+        if (block != NULL && data_block_is_good(block) && !block->removing && block->change <= inventory->change)
+            found[reply.blocks_count++] =
+                (struct dfs_w_stored){.block = message->blocks[i], .length_bytes = block->length_bytes};
+    }
+    dfs_link_send(&peer->link, in->request, DFS_MSG_LOCATED, &reply);
+}
+
 void data_inventory_report_bad(struct data_inventory *inventory)
 {
     struct data_changes *changes = inventory->index->changes;

@@ -2,7 +2,8 @@
  * inventory.h - tells metadata what is stored here: once whole (INVENTORY, INVENTORY_END), then change by change (BLOCK_EVENTS).
  *
  * The inventory is exactly the state as of change N, the newest one when it begins. Blocks published meanwhile have higher numbers and are left out,
- * removals are refused until it is finished, and events after N are sent behind INVENTORY_END. Metadata answers each page, and the end, by STATUS. A few pages
+ * removals are refused until it is finished, and events after N are sent behind INVENTORY_END, unless JOINED says `is_early`.
+ * Metadata answers each page, and the end, by STATUS. A few pages
  * may be unanswered, so that neither side's queue grows.
  *
  * Pages list the blocks in the order in which they came, each once, and go on at a mark that keeps its place. A block that goes before its page all the same,
@@ -11,6 +12,7 @@
 #ifndef DFS_CORE_DATA_MEMBER_INVENTORY_H
 #define DFS_CORE_DATA_MEMBER_INVENTORY_H
 
+#include "core/data/net/peer.h"
 #include "core/data/store/index.h"
 #include "core/wire/link.h"
 
@@ -38,5 +40,7 @@ void data_inventory_ended(struct data_inventory *inventory);
  * the list of changes holds, the rest follows after metadata has applied some: call it again then.
  */
 void data_inventory_report_bad(struct data_inventory *inventory);
+
+void data_on_locate(const struct data_inventory *inventory, struct data_peer *peer, const struct dfs_incoming *in);
 
 #endif

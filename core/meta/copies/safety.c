@@ -103,13 +103,18 @@ static dfs_time_ns warm_up_ends_at(const struct dfs_meta *meta)
 {
     const struct meta_nodes *nodes = meta->nodes;
     dfs_time_ns until = meta->safety->warm_until;
+    uint32_t reporting = 0;
 
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct meta_node *node = nodes->by_index[i];
 
         if (node->expected && node->state == DFS_NODE_JOINING)
             until = dfs_time_max(until, node->counts_until);
+        reporting += node->is_early && node->inventory != NULL && node->inventory->pages > 0;
     }
+    /* The limit is for a straggler, or servers that keep rejoining. A large cluster takes as long as it needs. */
+    if (2 * reporting > nodes->count - nodes->states[DFS_NODE_EVICTED])
+        return until;
     return dfs_time_min(until, meta->safety->warm_until + intervals(meta, META_WARMUP_LISTING_INTERVALS));
 }
 

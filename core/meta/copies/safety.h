@@ -15,7 +15,7 @@
 /* After its longest pause a known server needs a moment to connect and to join: start-up safe mode lasts at least so many intervals more. */
 #define META_WARMUP_MARGIN_INTERVALS 2
 
-/* Known servers that are listing their blocks at the end of start-up safe mode are waited for, but no longer than this. */
+/* Known servers that are listing their blocks at the end of start-up safe mode are waited for, but a minority no longer than this. */
 #define META_WARMUP_LISTING_INTERVALS 300
 
 /* Servers that vanished within so many intervals count together. */

@@ -109,7 +109,7 @@ static bool scan_missing(struct dfs_meta *meta, struct meta_node_scan *scan, uin
         const meta_copy_no no = scan->cursor.at;
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
         const meta_block_no block = meta_copy_block(meta->map, no);
-        const bool seen = (copy->flags & META_COPY_SEEN) != 0;
+        const bool seen = (copy->flags & META_COPY_SEEN) != 0 || scan->node->is_early;
 
         if (count-- == 0)
             return false;

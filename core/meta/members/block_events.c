@@ -10,6 +10,7 @@
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/upload_copies.h"
 #include "core/meta/members/inventory.h"
+#include "core/meta/members/members.h"
 #include "core/meta/server/handlers.h"
 
 #include <string.h>
@@ -153,6 +154,16 @@ static void keep_early(struct dfs_meta *meta, struct meta_node *node, const stru
     inventory->early_count = count;
 }
 
+/* New blocks are in no page of the inventory, so they need not wait for its end. Other changes may concern one that is. */
+static bool may_apply_early(const struct meta_node *node, const struct dfs_m_block_events *events)
+{
+    for (uint32_t i = 0; i < events->changes_count; i++) {
+        if (events->changes[i].kind != DFS_CHANGE_ADDED)
+            return false;
+    }
+    return node->is_early && node->inventory->early_count == 0;
+}
+
 void meta_on_block_events(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                           const struct dfs_m_block_events *events)
 {
@@ -164,8 +175,9 @@ void meta_on_block_events(struct dfs_meta *meta, struct meta_peer *peer, uint32_
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "block_events");
         return;
     }
-    if (!node->member.inventory_done) {
+    if (!node->member.inventory_done && !may_apply_early(node, events)) {
         keep_early(meta, node, events);
+        meta_member_refresh(meta, node, "timeout"); /* it stops being a target */
         return;
     }
     if (events->first > node->report.applied + 1) {

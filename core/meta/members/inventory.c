@@ -12,6 +12,7 @@
 #include "core/meta/copies/deletion.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/upload_copies.h"
+#include "core/meta/members/locate.h"
 #include "core/meta/members/members.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
@@ -82,5 +83,6 @@ void meta_on_inventory(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     /* It goes on listing: its old copies count a while longer. */
     node->counts_until = meta->fair + META_JOINING_INTERVALS * meta->config.heartbeat_interval_ns;
     meta_member_refresh(meta, node, "inventory");
+    meta_locate_send(meta, node);
     meta_send_status(meta, peer, request, DFS_OK, NULL);
 }

@@ -2,6 +2,7 @@
  * inventory_end.c - INVENTORY_END: the inventory is complete if pages, count and digest say so. Then, some of them in each step, copies that it did not name
  * leave the map, blocks that no file has are examined, and changes that came meanwhile are applied.
  */
+#include "core/base/minmax.h"
 #include "core/meta/copies/rejected.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/scan.h"
@@ -13,7 +14,7 @@
 /* The inventory is the state as of change N: what is numbered above it comes on top, without a gap. */
 static bool apply_early(struct dfs_meta *meta, struct meta_node *node, const struct meta_inventory *inventory)
 {
-    if (inventory->early_count > 0 && inventory->early_first > inventory->change + 1)
+    if (inventory->early_count > 0 && inventory->early_first > node->report.applied + 1)
         return false;
     for (uint32_t i = 0; i < inventory->early_count; i++) {
         if (inventory->early_first + i > node->report.applied)
@@ -28,9 +29,10 @@ static void complete(struct dfs_meta *meta, struct meta_node *node)
     bool whole;
 
     DFS_ASSERT(inventory->ended && inventory->strays_done == inventory->strays_count && !node->member.inventory_done);
-    node->report.applied = inventory->change;
-    node->report.digest = inventory->digest;
-    node->report.blocks = inventory->count;
+    /* The report of an early server already includes its new blocks. */
+    node->report.applied = dfs_max(node->report.applied, inventory->change);
+    node->report.digest ^= inventory->digest;
+    node->report.blocks = inventory->count + (node->is_early ? node->report.blocks : 0);
     node->member.inventory_done = true;
     if (!inventory->strays_left) /* otherwise uploads have not heard of all their blocks in it */
         node->report.listed = node->member.incarnation;

@@ -123,6 +123,7 @@ static void send_joined(struct dfs_meta *meta, const struct meta_after *after)
     joined.grant_keys_count = meta_node_grant_keys(meta, node, keys);
     peer->heard_at = meta->fair; /* its silence counts from here on: until now it waited for metadata */
     joined.version = peer->version;
+    joined.is_early = node->is_early;
     joined.is_extended = peer->version >= DFS_PROTOCOL_5;
     if (!joined.is_extended) /* that data server compares the position with the one that it has seen */
         joined.journal = meta_journal_position(meta->journal);

@@ -30,8 +30,16 @@ void meta_member_removed(struct dfs_meta *meta, struct meta_node *node)
 
 /* Transitions -------------------------------------------------------------------------------------------- */
 
+/* Only during start-up, when no repair could choose it as a target. */
+static bool takes_early_writes(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    return !meta->nodes->warm && node->is_early && node->member.heartbeat_seen && !node->member.draining &&
+           meta_member_is_well(&node->member, meta->config.heartbeat_interval_ns, meta->fair) &&
+           !meta_nodes_has_backlog(meta, node->index);
+}
+
 /* A drained server may be switched off at any moment, so its copies stay in no state. */
-static uint8_t rights_of(const struct meta_node *node)
+static uint8_t rights_of(const struct dfs_meta *meta, const struct meta_node *node)
 {
     const uint8_t orders = node->member.linked && node->control.peer != NULL ? META_RIGHT_SOURCE : 0;
     const uint8_t target = node->member.fenced ? 0 : META_RIGHT_TARGET;
@@ -39,7 +47,7 @@ static uint8_t rights_of(const struct meta_node *node)
 
     switch (node->state) {
     case DFS_NODE_JOINING:
-        return node->counts ? copies : 0;
+        return (node->counts ? copies : 0) | (takes_early_writes(meta, node) ? target : 0);
     case DFS_NODE_ACTIVE:
         return copies | orders | target;
     case DFS_NODE_SUSPECT:
@@ -58,7 +66,7 @@ static uint8_t rights_of(const struct meta_node *node)
 static void rights_follow(struct dfs_meta *meta, struct meta_node *node)
 {
     const uint8_t before = meta_room_rights(&meta->nodes->rooms, node->index);
-    const uint8_t rights = rights_of(node);
+    const uint8_t rights = rights_of(meta, node);
 
     if (rights == before)
         return;
@@ -70,7 +78,7 @@ static void rights_follow(struct dfs_meta *meta, struct meta_node *node)
 static void set_in_ring(struct dfs_meta *meta, struct meta_node *node)
 {
     struct dfs_keyring *ring = &meta->nodes->ring;
-    const bool in = meta_member_in_ring(node->state);
+    const bool in = meta_member_in_ring(node->state) || meta_nodes_is_early(meta, node->index);
 
     if (in == dfs_keyring_has(ring, node->index))
         return;
@@ -218,7 +226,7 @@ void meta_member_refresh(struct dfs_meta *meta, struct meta_node *node, const ch
         rights_follow(meta, node);
         meta_scan_begin(meta, node, META_SCAN_EVALUATE, META_REPAIR_LOSS);
     }
-    DFS_ASSERT(dfs_keyring_has(&meta->nodes->ring, node->index) == meta_member_in_ring(node->state));
+    set_in_ring(meta, node);
     set_timer(meta, node);
 }
 
@@ -252,10 +260,14 @@ void meta_member_begin(struct dfs_meta *meta, struct meta_node *node, struct met
     node->inventory = dfs_alloc_zero(sizeof *node->inventory);
     node->counts = before == DFS_NODE_JOINING ? node->counts : before != DFS_NODE_EVICTED;
     node->counts_until = meta->fair + META_JOINING_INTERVALS * meta->config.heartbeat_interval_ns;
+    node->is_early =
+        node->expected && peer->version >= DFS_PROTOCOL_6 && meta_blockmap_node_first(meta->map, node->index) == 0;
     node->control.rejoin_asked = false;
     node->control.rejoin_since = 0;
     node->report.applied = 0;
     node->report.digest = 0;
+    if (node->is_early)
+        node->report.blocks = 0;
     node->heard_mono = meta->now;
     meta_node_keys_init(meta, node);
     meta_node_link(meta, node, peer);

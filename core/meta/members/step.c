@@ -78,8 +78,13 @@ static bool evaluate(struct dfs_meta *meta)
 
     while ((item = dfs_heap_pop(&meta->nodes->timers, meta->fair)) != NULL)
         meta_member_refresh(meta, dfs_container_of(item, struct meta_node, timer), "timeout");
-    if (meta_safety_step(meta))
+    if (meta_safety_step(meta)) {
         meta_scan_blocks_begin(meta);
+        for (uint32_t i = 0; i < meta->nodes->count; i++) {
+            if (meta_nodes_is_early(meta, (uint16_t)i)) /* it stops being a target */
+                meta_member_refresh(meta, meta->nodes->by_index[i], "timeout");
+        }
+    }
     meta_transfers_measure(meta);
     meta_key_rotation_step(meta);
     more |= scans_step(meta);

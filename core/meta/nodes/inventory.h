@@ -23,6 +23,14 @@ struct meta_stray {
     uint32_t length_bytes;
 };
 
+#define META_SOUGHT_MAX 4096
+
+/* The last blocks that readers needed during start-up (members/locate.h). */
+struct meta_sought {
+    uint64_t count;                   /* ever added */
+    uint32_t blocks[META_SOUGHT_MAX]; /* a ring of meta_block_no */
+};
+
 /* What a joining server has listed so far. */
 struct meta_inventory {
     uint32_t pages;
@@ -41,6 +49,8 @@ struct meta_inventory {
     uint64_t early_first; /* number of the first of them */
     uint32_t end_request;
     bool ended;
+    bool is_locating; /* a LOCATE is outstanding */
+    uint64_t sought;  /* how far the server was asked, as meta_sought.count */
 };
 
 /* Frees it; NULL is fine. */

@@ -56,13 +56,16 @@ enum meta_heard {
 enum meta_heard meta_member_hear(struct meta_member *member, uint64_t incarnation, uint64_t sequence, bool fenced,
                                  dfs_time_ns now);
 
+/* It is connected, and has missed no heartbeat. */
+bool meta_member_is_well(const struct meta_member *member, dfs_duration_ns interval_ns, dfs_time_ns now);
+
 /* The state that the facts and the time mean. */
 enum dfs_node_state meta_member_state(const struct meta_member *member, dfs_duration_ns interval_ns, dfs_time_ns now);
 
 /* When the state may change by the mere passing of time; DFS_NEVER if never. Later than `now`. */
 dfs_time_ns meta_member_deadline(const struct meta_member *member, dfs_duration_ns interval_ns, dfs_time_ns now);
 
-/* In the ring exactly as long as it is ACTIVE or SUSPECT. */
+/* The ring has the servers in these states, and the early ones (table.h). */
 static inline bool meta_member_in_ring(enum dfs_node_state state)
 {
     return state == DFS_NODE_ACTIVE || state == DFS_NODE_SUSPECT;

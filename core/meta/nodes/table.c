@@ -353,16 +353,30 @@ bool meta_nodes_is_present(const struct dfs_meta *meta, uint16_t index, uint64_t
 {
     const struct meta_node *node = meta_node_at(meta, index);
 
-    /* Before its inventory is complete nothing that it said counts: the end of the inventory may still take
-     * it back. */
-    return node->member.present && node->member.inventory_done && node->member.incarnation == incarnation;
+    /* The end of an inventory may take back what the server said before, unless the server is early. */
+    return node->member.present && (node->member.inventory_done || node->is_early) &&
+           node->member.incarnation == incarnation;
+}
+
+bool meta_nodes_is_early(const struct dfs_meta *meta, uint16_t index)
+{
+    const struct meta_node *node = meta_node_at(meta, index);
+
+    return node->state == DFS_NODE_JOINING && node->is_early && !node->member.join_pending;
+}
+
+bool meta_nodes_has_backlog(const struct dfs_meta *meta, uint16_t index)
+{
+    const struct meta_inventory *inventory = meta_node_at(meta, index)->inventory;
+
+    return inventory != NULL && inventory->early_count > 0;
 }
 
 bool meta_nodes_is_listing(const struct dfs_meta *meta, uint16_t index)
 {
     const struct meta_node *node = meta_node_at(meta, index);
 
-    return node->state == DFS_NODE_JOINING && node->counts;
+    return node->state == DFS_NODE_JOINING && (node->counts || node->is_early || node->expected);
 }
 
 bool meta_nodes_is_drained(const struct dfs_meta *meta, uint16_t index)

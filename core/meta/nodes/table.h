@@ -52,6 +52,7 @@ struct meta_node {
     bool expected;          /* known from the journal, not met since this start */
     dfs_time_ns away_until; /* fair: the end of a maintenance that began before this epoch; 0: none */
     uint64_t away_wall_ms;  /* the same by the wall clock, until this server leads */
+    bool is_early;          /* of this incarnation; see meta_nodes_is_early */
     bool has_past;          /* it had followed a journal before it joined: an empty store has not */
     bool udp_blocked;       /* evicted while its connection worked, and no heartbeat came since */
     bool store_away;        /* it joined without its store, which may come back with all copies */
@@ -88,6 +89,7 @@ struct meta_nodes {
 
     bool warm;         /* start-up safe mode is over: missing copies are missing (copies/safety.h) */
     uint32_t expected; /* servers not met since this start */
+    struct meta_sought sought;
 
     char *zones[DFS_ZONES_MAX]; /* by zone number */
     uint32_t zones_count;
@@ -150,9 +152,14 @@ bool meta_nodes_span_hosts(const struct meta_nodes *nodes);
 bool meta_nodes_serves(const struct dfs_meta *meta, uint16_t index);
 /* Id, incarnation and address of the server's present or (false: it was evicted) last incarnation; mac zeroed. */
 bool meta_nodes_replica(const struct dfs_meta *meta, uint16_t index, struct dfs_w_replica *ret_replica);
-/* Is this the server's present incarnation, is it a member (not evicted), and is its inventory complete? */
+/* Is this the server's present incarnation, is it a member (not evicted), and is it early or its inventory complete? */
 bool meta_nodes_is_present(const struct dfs_meta *meta, uint16_t index, uint64_t incarnation);
-/* It has come back so soon that its old copies count, and has not reported all of them yet. */
+/* It joined during start-up, and clients use it although it is still JOINING. The map had none of its replicas, so the
+ * end of the inventory takes nothing back. Until then its replicas do not count for repair, trimming or deletion. */
+bool meta_nodes_is_early(const struct dfs_meta *meta, uint16_t index);
+/* It has reported changes that wait for the end of its inventory, and these may contradict its receipts. */
+bool meta_nodes_has_backlog(const struct dfs_meta *meta, uint16_t index);
+/* It has joined during start-up or so soon that its old copies count, and has not reported all of them yet. */
 bool meta_nodes_is_listing(const struct dfs_meta *meta, uint16_t index);
 /* An operator empties the server: its copies are read, but count nowhere, whatever state it is in. */
 bool meta_nodes_is_drained(const struct dfs_meta *meta, uint16_t index);
@@ -166,7 +173,7 @@ bool meta_nodes_are_all_here(const struct dfs_meta *meta);
 /* Room for new uploads ----------------------------------------------------------------------------------- */
 
 /* Placement: up to `count` servers for a new block of at most length_bytes, the primary first and slow ones last, none of the
- * excluded; returns how many were found. Only servers that may take writes (ACTIVE, lease good, room over
+ * excluded; returns how many were found. Only servers that may take writes (ACTIVE or early, lease good, room over
  * the reserve). */
 uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *block, uint32_t length_bytes,
                           uint32_t count, const uint16_t *excluded, uint32_t excluded_count, uint16_t *ret_nodes);

@@ -171,6 +171,7 @@ const char *meta_following_trouble(const struct dfs_meta *meta)
     const uint32_t refusals = dfs_list_empty(&meta->following->refusals) ? 0 : meta_following_refusals(meta);
     uint32_t follow = 0;
     uint32_t joined = 0;
+    uint32_t absent = 0;
 
     if (refusals == 0 && nodes->warm)
         return NULL;
@@ -180,12 +181,13 @@ const char *meta_following_trouble(const struct dfs_meta *meta)
         /* An empty store has seen nothing: it says nothing about this journal. */
         follow += node->member.present && node->has_past;
         joined += node->member.present;
+        absent += node->expected && !node->member.present;
     }
     if (refusals > 0 && follow <= refusals)
         return "data servers have seen newer metadata than the metadata server has: "
                "changes and deletions are blocked until you put the newest metadata directory back or restore a backup";
     /* Data servers that have not joined yet may refuse this journal. */
-    if (!nodes->warm && joined < nodes->expected)
+    if (!nodes->warm && joined < absent)
         return "the metadata server has just started: changes are blocked until half of the data "
                "servers have joined";
     return NULL;

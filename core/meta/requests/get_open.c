@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
 #include "core/meta/copies/copymap.h"
+#include "core/meta/members/locate.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/slices.h"
@@ -12,9 +13,13 @@
 #include "core/meta/requests/put.h"
 #include "core/meta/requests/read.h"
 #include "core/meta/server/handlers.h"
+#include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 
 #include <stdio.h>
+
+/* How often a parked read checks whether an inventory has named its blocks. */
+#define REPORTED_POLL_NS (100 * DFS_MILLISECONDS)
 
 static void refuse_without_secret(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t secret)
 {
@@ -27,17 +32,41 @@ static void refuse_without_secret(struct dfs_meta *meta, struct meta_peer *peer,
     meta_reply_status(meta, peer, request, DFS_DATA_LOST, words);
 }
 
-/* Also true if there are no replicas. */
-static bool are_all_rejected(const struct dfs_meta *meta, meta_block_no number, const uint16_t *nodes, uint32_t count)
+/* An early server cannot verify a reader's complaint yet. */
+static bool has_usable_replica(const struct dfs_meta *meta, meta_block_no number)
 {
+    uint16_t nodes[DFS_REPLICAS_MAX];
+    const uint32_t count = meta_block_readable(meta, number, nodes);
+
     for (uint32_t i = 0; i < count; i++) {
-        if (!meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, number, nodes[i]))->stays_closed)
-            return false;
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, number, nodes[i]));
+
+        if (!copy->stays_closed && !((copy->flags & META_COPY_DOUBTED) != 0 && meta_nodes_is_early(meta, nodes[i])))
+            return true;
     }
-    return true;
+    return false;
 }
 
-/* false: it was answered that its secret is lost, or that its copies are not reported yet.
+/* Whether the read has to wait until more replicas are reported. Then it was answered or parked. */
+static bool must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const meta_block_no *blocks,
+                      uint32_t count)
+{
+    const bool may_park = !meta->nodes->warm && meta->nodes->states[DFS_NODE_JOINING] > 0;
+
+    if (meta->parked->again == NULL)
+        meta_locate(meta, blocks, count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (has_usable_replica(meta, blocks[i]))
+            continue;
+        if (!may_park || !meta_park(meta, peer, request, meta->now + REPORTED_POLL_NS, meta->now))
+            meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
+                              "cannot read the file until all data servers have reported their blocks; try again");
+        return true;
+    }
+    return false;
+}
+
+/* false: it was answered that its secret is lost.
  * `is_first`: the reader has not tried any copy yet. */
 static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, meta_block_no number,
                        bool is_first, struct dfs_w_plan_block *ret_plan)
@@ -49,11 +78,6 @@ static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
 
     if (meta_seal_is_lost(meta, meta_seal_number(block))) {
         refuse_without_secret(meta, peer, request, meta_seal_number(block));
-        return false;
-    }
-    if (are_all_rejected(meta, number, nodes, count) && !meta_nodes_have_reported(meta)) {
-        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
-                          "cannot read the file until all data servers have reported their blocks; try again");
         return false;
     }
     if (is_first)
@@ -194,6 +218,9 @@ void meta_on_get_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         page_of_slices(meta, version, body, &plan, blocks);
     else
         page_of_blocks(meta, version, body, &plan, blocks);
+    plan.is_partial = !meta_nodes_have_reported(meta);
+    if (plan.is_partial != 0 && must_wait(meta, peer, request, blocks, plan.plan_count))
+        return;
     if (!grants_make(meta, peer, request, blocks, body->version == 0 && !has_id, &plan))
         return;
     meta->counters.reads += plan.first_offset == 0;

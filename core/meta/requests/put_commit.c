@@ -177,7 +177,8 @@ static bool copy_is_proved(const struct dfs_meta *meta, const struct meta_placed
 static bool copy_counts(const struct dfs_meta *meta, const struct meta_placed_block *block,
                         const struct meta_placed_copy *copy)
 {
-    return copy_is_proved(meta, block, copy) && !meta_nodes_is_drained(meta, copy->node);
+    return copy_is_proved(meta, block, copy) && !meta_nodes_is_drained(meta, copy->node) &&
+           !meta_nodes_has_backlog(meta, copy->node);
 }
 
 struct tally {
@@ -198,7 +199,7 @@ static struct tally block_tally(const struct dfs_meta *meta, const struct meta_u
     for (uint32_t i = 0; i < block->copies_count; i++) {
         if ((copies[i].flags & META_PLACED_RECEIPT) != 0 && !copy_is_wrong(block, &copies[i])) {
             tally.stored += upload->durability != DFS_DURABILITY_SYNC || (copies[i].flags & META_PLACED_DURABLE) != 0;
-            tally.listed += meta_nodes_is_listing(meta, copies[i].node);
+            tally.listed += meta_nodes_is_listing(meta, copies[i].node) && !copy_counts(meta, block, &copies[i]);
         }
         if (!copy_counts(meta, block, &copies[i]))
             continue;
@@ -303,7 +304,8 @@ static enum dfs_status precondition_test(const struct meta_upload *upload, const
 static bool copy_is_reported(const struct dfs_meta *meta, const struct meta_placed_block *block,
                              const struct meta_placed_copy *copy, uint8_t *ret_flags)
 {
-    if ((copy->flags & (META_PLACED_STORED | META_PLACED_BAD)) == 0 || !meta_nodes_serves(meta, copy->node) ||
+    if ((copy->flags & (META_PLACED_STORED | META_PLACED_BAD)) == 0 ||
+        !(meta_nodes_serves(meta, copy->node) || meta_nodes_is_early(meta, copy->node)) ||
         !meta_nodes_is_present(meta, copy->node, copy->confirmed))
         return false;
     if ((copy->flags & META_PLACED_UNREAD) != 0)

@@ -95,7 +95,7 @@ uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, u
         for (; at != 0 && count < DFS_REPLICAS_MAX; at = meta_blockmap_next(meta->map, at)) {
             const struct meta_copy *copy = meta_blockmap_copy(meta->map, at);
 
-            if (rank_of(copy) == rank && meta_nodes_serves(meta, copy->node))
+            if (rank_of(copy) == rank && (meta_nodes_serves(meta, copy->node) || meta_nodes_is_early(meta, copy->node)))
                 ret_nodes[count++] = copy->node;
         }
     }

@@ -157,6 +157,11 @@ static void on_remove_done(void)
     nrig_send(&r, 0, DFS_MSG_REMOVE_DONE, &done);
 }
 
+static void on_located(void)
+{
+    nrig_send(&r, 0, DFS_MSG_LOCATED, &(struct dfs_m_located){.blocks_count = 0});
+}
+
 static void on_verify_done(void)
 {
     const struct dfs_m_verify_done done = {.block = some_block()};
@@ -249,6 +254,7 @@ static const struct {
     {"copy done", on_copy_done, /* */ "......."},
     {"remove done", on_remove_done, "......."},
     {"verify done", on_verify_done, "......."},
+    {"located", on_located, "......."},
     {"leave", leave, /*            */ "MMM.M.."}, /* a node without a connection cannot send it */
     {"status", on_status, /*       */ "......."},
     {"closed", on_closed, /*       */ ".U....."},
