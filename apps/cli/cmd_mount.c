@@ -7,8 +7,11 @@
 #include "core/base/mem.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* dfs mount -------------------------------------------------------------------------------------------------------- */
@@ -46,6 +49,44 @@ static const struct dfs_option umount_list[] = {
     CLI_OPTIONS,
 };
 
+/* Unmounting must also work during an outage. */
+#define SYNC_WAIT_S 5
+
+/* Stores the changes that write-behind has queued. Returns the errno of a loss, ETIMEDOUT or 0. During an outage only a
+ * fatal signal ends the calls, so a child makes them. */
+static int sync_mount(const char *place)
+{
+    const pid_t child = fork();
+    int state = 0;
+
+    if (child == 0) {
+        (void)signal(SIGALRM, SIG_DFL);
+        (void)alarm(SYNC_WAIT_S);
+        const int top = open(place, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+        _exit(top >= 0 && fsync(top) != 0 ? errno : 0);
+    }
+    if (child < 0 || waitpid(child, &state, 0) < 0 || !WIFEXITED(state))
+        return ETIMEDOUT;
+    return WEXITSTATUS(state);
+}
+
+static int unmount(const char *place, bool is_lazy)
+{
+    const int error = is_lazy ? 0 : sync_mount(place);
+    struct dfs_why why;
+    int rc = 0;
+
+    if (error == ETIMEDOUT) {
+        (void)fprintf(stderr, "dfs: umount: cannot confirm that all changes are stored; with --write-behind, check "
+                              "the mount's log\n");
+    } else if (error != 0) {
+        dfs_why_set(&why, "write-behind has lost changes (%s); the mount's log names the files", strerror(error));
+        rc = cli_fail("umount", DFS_IO, why.text);
+    }
+    return mount_unmount(place, is_lazy, &why) == DFS_OK ? rc : cli_fail("umount", DFS_IO, why.text);
+}
+
 int cli_umount(int argc, char **argv)
 {
     struct mount_entry entry;
@@ -68,10 +109,8 @@ int cli_umount(int argc, char **argv)
         return cli_bad_usage(&cli, "%s", why.text);
     if (!mount_find(place, &entry) || !entry.is_dfs)
         rc = cli_bad_usage(&cli, "%s is not a dfs mount; list the mounts with: findmnt -t fuse.dfs", place);
-    else if (mount_unmount(place, is_lazy, &why) != DFS_OK)
-        rc = cli_fail("umount", DFS_IO, why.text);
     else
-        rc = 0;
+        rc = unmount(place, is_lazy);
     dfs_free(place);
     return rc;
 }

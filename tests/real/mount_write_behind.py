@@ -145,6 +145,25 @@ def check_listed(cluster: Cluster) -> None:
         wait_until(is_listed, 10, "dfs sessions shows the write lease")
 
 
+def check_umount_reports_a_loss(cluster: Cluster) -> None:
+    with Mount(cluster, "--write-behind", name="writer") as mount:
+        os.mkdir(mount.file("limited"))
+        cluster.good("quota", "set", "limited", "--size", "1KB")
+
+        def is_queued() -> bool:
+            try:
+                write(mount.file("limited", str(time.monotonic_ns())), bytes(2000))
+            except OSError:
+                return False
+            return True
+
+        wait_until(is_queued, 30, "a close succeeds beyond the quota")
+        code, _, error = cluster.dfs("umount", mount.path)
+        expect((code == 3 and b"lost changes" in error) or b"cannot confirm" in error,
+               f"dfs umount reports the loss: {code} {error!r}")
+        expect(not os.path.ismount(mount.path), "it unmounts all the same")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=0, help="go on with random faults for this long")
@@ -155,6 +174,7 @@ def main() -> int:
     draw = random.Random(options.seed)
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="reader") as reader:
         check_listed(cluster)
+        check_umount_reports_a_loss(cluster)
         end = time.monotonic() + options.seconds
         rounds = 0
         while rounds < len(FAULTS) or time.monotonic() < end:
