@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 
 #include <errno.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -56,6 +57,11 @@ static void place_vacate(struct dfs_pool_place *place)
         place->strand->exclusive_running = false;
 }
 
+static bool is_long(const struct dfs_pool_job *job)
+{
+    return job->slow || !job->brief;
+}
+
 /* The caller holds the mutex, as for all static functions below. */
 static bool job_start(struct dfs_pool *pool, struct dfs_pool_job *job)
 {
@@ -64,6 +70,7 @@ static bool job_start(struct dfs_pool *pool, struct dfs_pool_job *job)
     place_occupy(&job->places[0]);
     place_occupy(&job->places[1]);
     dfs_list_push(job->slow ? &pool->runnable_slow : &pool->runnable, &job->link);
+    pool->runnable_long += is_long(job);
     pool->started++;
     pool->started_long |= !job->brief;
     return true;
@@ -82,10 +89,46 @@ static void strand_advance(struct dfs_pool *pool, struct dfs_pool_strand *strand
 
 /* Threads ---------------------------------------------------------------------------------------------------------- */
 
+struct sleeper {
+    struct dfs_list link;
+    sem_t wake;
+};
+
+static struct sleeper *take_sleeper(struct dfs_pool *pool)
+{
+    struct dfs_list *link = dfs_list_pop(&pool->sleepers);
+
+    return link == NULL ? NULL : dfs_container_of(link, struct sleeper, link);
+}
+
+/* Unlocks first, because the thread that wakes up needs the mutex. */
+static void unlock_and_wake(struct dfs_pool *pool, bool wakes)
+{
+    struct sleeper *sleeper = wakes ? take_sleeper(pool) : NULL;
+
+    pthread_mutex_unlock(&pool->mutex);
+    if (sleeper != NULL)
+        (void)sem_post(&sleeper->wake);
+}
+
+static void sleep_unlocked(struct dfs_pool *pool, struct sleeper *self)
+{
+    dfs_list_push_front(&pool->sleepers, &self->link);
+    pthread_mutex_unlock(&pool->mutex);
+    while (sem_wait(&self->wake) != 0)
+        continue;
+    pthread_mutex_lock(&pool->mutex);
+}
+
 /* One thread stays free for quick jobs, unless there is only one. */
 static bool slow_may_run(const struct dfs_pool *pool)
 {
     return pool->thread_count == 1 || pool->slow_running + 1 < pool->thread_count;
+}
+
+static bool has_work(const struct dfs_pool *pool)
+{
+    return !dfs_list_empty(&pool->runnable) || (!dfs_list_empty(&pool->runnable_slow) && slow_may_run(pool));
 }
 
 static struct dfs_pool_job *take_job(struct dfs_pool *pool)
@@ -114,8 +157,6 @@ static bool finish_job(struct dfs_pool *pool, struct dfs_pool_job *job)
         place_vacate(&job->places[i]);
     for (int i = 0; i < 2; i++)
         strand_advance(pool, job->places[i].strand);
-    for (unsigned i = 1; i < pool->started; i++) /* this thread takes one itself */
-        pthread_cond_signal(&pool->work);
     dfs_list_push(&pool->finished, &job->link);
     is_followed = job->brief && pool->started > 0 && !pool->started_long;
     if (pool->woken || is_followed)
@@ -127,7 +168,9 @@ static bool finish_job(struct dfs_pool *pool, struct dfs_pool_job *job)
 static void *thread_main(void *argument)
 {
     struct dfs_pool *pool = argument;
+    struct sleeper self;
 
+    (void)sem_init(&self.wake, 0, 0);
     (void)pthread_setname_np(pthread_self(), "dfs-files");
     pthread_mutex_lock(&pool->mutex);
     for (;;) {
@@ -136,23 +179,23 @@ static void *thread_main(void *argument)
         if (job == NULL) {
             if (pool->ending)
                 break;
-            pthread_cond_wait(&pool->work, &pool->mutex);
+            sleep_unlocked(pool, &self);
             continue;
         }
         pool->slow_running += job->slow;
-        pthread_mutex_unlock(&pool->mutex);
+        pool->runnable_long -= is_long(job);
+        unlock_and_wake(pool, has_work(pool) && (is_long(job) || pool->runnable_long > 0));
         job->run(job);
         pthread_mutex_lock(&pool->mutex);
         pool->slow_running -= job->slow;
-        if (job->slow && !dfs_list_empty(&pool->runnable_slow))
-            pthread_cond_signal(&pool->work);
         if (!finish_job(pool, job))
             continue;
         pthread_mutex_unlock(&pool->mutex); /* the loop needs it at once */
         (void)eventfd_write(pool->event, 1);
         pthread_mutex_lock(&pool->mutex);
     }
-    pthread_mutex_unlock(&pool->mutex);
+    unlock_and_wake(pool, true); /* the next one ends, too */
+    (void)sem_destroy(&self.wake);
     return NULL;
 }
 
@@ -194,12 +237,22 @@ static void on_wake(uv_poll_t *handle, int status, int events)
         pool->after(pool->ctx);
 }
 
+static void wake_for_brief(struct dfs_pool *pool)
+{
+    if (!pool->owes_wake)
+        return;
+    pool->owes_wake = false;
+    pthread_mutex_lock(&pool->mutex);
+    unlock_and_wake(pool, has_work(pool));
+}
+
 static void on_soon(uv_idle_t *handle)
 {
     struct dfs_pool *pool = handle->data;
 
     for (int i = 0; i < ROUNDS_MAX && !dfs_list_empty(&pool->completed); i++)
         (void)report(pool);
+    wake_for_brief(pool);
     if (dfs_list_empty(&pool->completed))
         (void)uv_idle_stop(handle);
     pool->after(pool->ctx);
@@ -244,7 +297,7 @@ int dfs_pool_init(struct dfs_pool *pool, uv_loop_t *loop, unsigned threads, void
     dfs_list_init(&pool->finished);
     dfs_list_init(&pool->completed);
     pthread_mutex_init(&pool->mutex, NULL);
-    pthread_cond_init(&pool->work, NULL);
+    dfs_list_init(&pool->sleepers);
     rc = uv_poll_init(loop, &pool->wake, pool->event);
     DFS_ASSERT(rc == 0);
     pool->wake.data = pool;
@@ -270,6 +323,7 @@ static void place_queue(struct dfs_pool_place *place, struct dfs_pool_job *job, 
 void dfs_pool_submit(struct dfs_pool *pool, struct dfs_pool_job *job, struct dfs_pool_strand *strand,
                      struct dfs_pool_strand *second)
 {
+    const bool is_urgent = is_long(job);
     bool started;
 
     DFS_ASSERT(second == NULL || (!job->shared && second != strand));
@@ -279,18 +333,22 @@ void dfs_pool_submit(struct dfs_pool *pool, struct dfs_pool_job *job, struct dfs
     place_queue(&job->places[0], job, strand);
     place_queue(&job->places[1], job, second);
     started = job_start(pool, job); /* if it cannot start yet, it starts when the jobs before it have ended */
-    pthread_mutex_unlock(&pool->mutex);
-    if (started) /* only now: the thread that wakes up needs the mutex */
-        pthread_cond_signal(&pool->work);
+    unlock_and_wake(pool, started && is_urgent);
+    if (started && !is_urgent) {
+        pool->owes_wake = true;
+        (void)uv_idle_start(&pool->soon, on_soon);
+    }
 }
 
 void dfs_pool_drain(struct dfs_pool *pool)
 {
     /* Waiting for the async handle would run the loop and all its other callbacks. This happens once, at the end, so
      * short sleeps are good enough. */
-    while (pool->pending > 0)
+    while (pool->pending > 0) {
+        wake_for_brief(pool);
         if (!report(pool))
             uv_sleep(1);
+    }
 }
 
 void dfs_pool_close(struct dfs_pool *pool)
@@ -298,12 +356,10 @@ void dfs_pool_close(struct dfs_pool *pool)
     dfs_pool_drain(pool);
     pthread_mutex_lock(&pool->mutex);
     pool->ending = true;
-    pthread_cond_broadcast(&pool->work);
-    pthread_mutex_unlock(&pool->mutex);
+    unlock_and_wake(pool, true);
     for (unsigned i = 0; i < pool->thread_count; i++)
         pthread_join(pool->threads[i], NULL);
     dfs_free(pool->threads);
-    pthread_cond_destroy(&pool->work);
     pthread_mutex_destroy(&pool->mutex);
     uv_close((uv_handle_t *)&pool->wake, NULL);
     uv_close((uv_handle_t *)&pool->soon, NULL);

@@ -7,6 +7,9 @@
  *
  * Slow jobs (syncs, listings) never take the last thread, so that reads do not wait for a disk that flushes.
  *
+ * Waking a thread costs more than a brief job. So one thread takes all brief jobs of a turn of the loop, after the
+ * loop has sent its messages. Other jobs get a thread each.
+ *
  * libuv's pool is not used: an environment variable sets its size for the whole process, it keeps no order, and a program
  * that uses libdfs may have filled it.
  */
@@ -46,7 +49,7 @@ struct dfs_pool_job {
 
 struct dfs_pool {
     pthread_mutex_t mutex;
-    pthread_cond_t work;
+    struct dfs_list sleepers; /* the last thread to fall asleep is woken first, because its caches are warm */
     pthread_t *threads;
     unsigned thread_count;
     unsigned slow_running;
@@ -54,9 +57,10 @@ struct dfs_pool {
     struct dfs_list runnable;
     struct dfs_list runnable_slow;
     struct dfs_list finished;
-    unsigned started;  /* jobs since it was set to 0 */
-    bool started_long; /* one of them is not brief */
-    bool woken;        /* the loop has been told that there are finished jobs */
+    unsigned runnable_long; /* of both lists: jobs that are slow, or not brief */
+    unsigned started;       /* jobs since it was set to 0 */
+    bool started_long;      /* one of them is not brief */
+    bool woken;             /* the loop has been told that there are finished jobs */
     bool ending;
     unsigned pending; /* jobs submitted and not yet reported; belongs to the loop's thread */
     /* Tells the loop that there are finished jobs. Not uv_async_t: the loop would spin until the sender has run on. */
@@ -64,6 +68,7 @@ struct dfs_pool {
     uv_poll_t wake;
     struct dfs_list completed; /* by the loop's thread, which owns this list */
     uv_idle_t soon;
+    bool owes_wake;           /* brief jobs were submitted in this turn of the loop; belongs to its thread */
     void (*after)(void *ctx); /* called after each batch of done() */
     void *ctx;
 };
