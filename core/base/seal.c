@@ -62,16 +62,12 @@ static void key_for(struct dfs_mac *mac, enum purpose purpose, struct dfs_key *r
 struct dfs_seal *dfs_seal_new(const struct dfs_key *block_key)
 {
     struct dfs_seal *seal = dfs_alloc_zero(sizeof *seal);
-    EVP_MAC *poly1305 = EVP_MAC_fetch(NULL, "POLY1305", NULL);
     struct dfs_key key;
 
     dfs_mac_init(&seal->mac, block_key);
-    key_for(&seal->mac, PURPOSE_HASH, &seal->hash_key);
     key_for(&seal->mac, PURPOSE_CIPHER, &key);
-    seal->hash = EVP_MAC_CTX_new(poly1305);
-    EVP_MAC_free(poly1305);
     seal->cipher = EVP_CIPHER_CTX_new();
-    DFS_ASSERT(seal->hash != NULL && seal->cipher != NULL);
+    DFS_ASSERT(seal->cipher != NULL);
     DFS_ASSERT(EVP_CipherInit_ex(seal->cipher, EVP_aes_256_gcm(), NULL, key.bytes, NULL, 1) == 1);
     dfs_wipe(&key, sizeof key);
     return seal;
@@ -90,6 +86,17 @@ void dfs_seal_free(struct dfs_seal *seal)
 
 /* Chunks ------------------------------------------------------------------------------------------------------------ */
 
+/* Readers do not need it. */
+static void hash_open(struct dfs_seal *seal)
+{
+    EVP_MAC *poly1305 = EVP_MAC_fetch(NULL, "POLY1305", NULL);
+
+    key_for(&seal->mac, PURPOSE_HASH, &seal->hash_key);
+    seal->hash = EVP_MAC_CTX_new(poly1305);
+    EVP_MAC_free(poly1305);
+    DFS_ASSERT(seal->hash != NULL);
+}
+
 static void nonce_make(struct dfs_seal *seal, uint32_t number, const uint8_t *piece, uint32_t count,
                        uint8_t ret_nonce[DFS_SEAL_NONCE_BYTES])
 {
@@ -97,6 +104,8 @@ static void nonce_make(struct dfs_seal *seal, uint32_t number, const uint8_t *pi
     uint8_t tag[DFS_MAC_BYTES];
     size_t hash_bytes = 0;
 
+    if (seal->hash == NULL)
+        hash_open(seal);
     dfs_store_be32(covered + 1, number);
     DFS_ASSERT(EVP_MAC_init(seal->hash, seal->hash_key.bytes, sizeof seal->hash_key.bytes, NULL) == 1 &&
                EVP_MAC_update(seal->hash, piece, count) == 1 &&
