@@ -59,6 +59,7 @@ static void close_all(struct dfs_client *client)
 {
     dfs_client_commands_fail(&client->commands, DFS_ABORTED,
                              "the operation was cancelled because the client is shutting down");
+    dfs_client_spares_clear(&client->spares, true);
     dfs_client_identity_disconnect(&client->identity);
     dfs_client_session_disconnect(&client->session);
     dfs_client_nodes_disconnect(&client->nodes);
@@ -151,6 +152,11 @@ static void on_identity_changed(struct client_identity *identity, enum client_id
     dfs_unreachable("unexpected change of login state");
 }
 
+static bool accepts_plan(struct client_session *session, const struct dfs_incoming *in)
+{
+    return dfs_client_spares_accept(&dfs_container_of(session, struct dfs_client, session)->spares, in);
+}
+
 struct dfs_client *dfs_client_new(const struct dfs_client_config *config, const struct dfs_env *env)
 {
     struct dfs_client *client = dfs_alloc_zero(sizeof *client);
@@ -169,6 +175,8 @@ struct dfs_client *dfs_client_new(const struct dfs_client_config *config, const 
     dfs_client_identity_init(&client->identity, env, config, &client->clock, &client->commands, &client->links,
                              on_identity_changed);
     dfs_client_session_init(&client->session, env, config, &client->clock, &client->links, &client->identity);
+    client->session.accepts_plan = accepts_plan;
+    dfs_client_spares_init(&client->spares, &client->session);
     dfs_client_nodes_init(&client->nodes, env, config, &client->clock, &client->links, &client->budget.pool,
                           &client->identity);
     return client;
@@ -180,6 +188,7 @@ void dfs_client_free(struct dfs_client *client)
         return;
     dfs_client_commands_close(&client->commands);
     dfs_client_identity_close(&client->identity);
+    dfs_client_spares_clear(&client->spares, false);
     dfs_client_session_close(&client->session);
     dfs_client_nodes_close(&client->nodes);
     dfs_client_transfers_close(&client->transfers);

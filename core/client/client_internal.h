@@ -3,6 +3,7 @@
  *
  *     client.c                         events and commands, dealt to the modules
  *     put.h get.h small.h              the kinds of commands: they use all that is below
+ *     spares.h                         upload plans that were requested in advance
  *     session.h node.h                 connections to metadata and to data servers
  *     identity.h cause.h               the token, and logins; why no server serves
  *     command.h                        the commands under way
@@ -21,6 +22,7 @@
 #include "core/client/node.h"
 #include "core/client/plan_cache.h"
 #include "core/client/session.h"
+#include "core/client/spares.h"
 
 struct dfs_client {
     struct dfs_env env;
@@ -33,6 +35,7 @@ struct dfs_client {
     struct client_commands commands;
     struct client_identity identity;
     struct client_session session;
+    struct client_spares spares;
     struct client_nodes nodes;
     struct client_plan_cache plans;
     struct dfs_tagger tagger;

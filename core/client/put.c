@@ -229,13 +229,14 @@ static void begin_again(struct client_put *put, const struct client_status *answ
 
 /* Going on after metadata has forgotten the upload ---------------------------------------------------------------------------- */
 
-static void open_with(struct client_put *put, struct client_request *request, const struct dfs_id *file);
+static struct dfs_m_put_open open_message(const struct client_put *put, const struct dfs_id *file);
 
 static void resume_send(struct client_request *request)
 {
     struct client_put *put = dfs_container_of(request, struct client_put, resume);
+    const struct dfs_m_put_open m = open_message(put, &put->file);
 
-    open_with(put, request, &put->file);
+    dfs_client_request_send(request, DFS_MSG_PUT_OPEN, &m);
 }
 
 /* A resumed upload keeps its `ack`, but gets the replication that is in effect then. */
@@ -545,33 +546,38 @@ static void source_grew(struct client_put *put);
 
 /* The plan ------------------------------------------------------------------------------------------------------------------- */
 
-static void open_with(struct client_put *put, struct client_request *request, const struct dfs_id *file)
+static struct dfs_m_put_open open_message(const struct client_put *put, const struct dfs_id *file)
 {
-    const struct dfs_m_put_open m = {.is_extended = dfs_client_put_is_new(put) || !dfs_id_is_zero(file),
-                                     .operation = put->operation,
-                                     .path = dfs_text_of(put->entry != 0 ? "" : put->path),
-                                     .size_bytes = put->size_wanted,
-                                     .ack = (uint8_t)put->ack,
-                                     .durability = (uint8_t)put->durability,
-                                     .precondition = (uint8_t)put->precondition,
-                                     .if_version = put->if_version,
-                                     .block_size_bytes =
-                                         put->parts != NULL ? put->parts->longest_bytes : put->block_size_wanted,
-                                     .in_folder = put->in_folder,
-                                     .composed = put->parts != NULL,
-                                     .file = *file,
-                                     .placed = put->placed,
-                                     .secret = dfs_id_is_zero(file) ? 0 : put->secret,
-                                     .session = put->session,
-                                     .at = put->entry,
-                                     .is_patch = put->is_patch};
-
-    dfs_client_request_send(request, DFS_MSG_PUT_OPEN, &m);
+    return (struct dfs_m_put_open){.is_extended = dfs_client_put_is_new(put) || !dfs_id_is_zero(file),
+                                   .operation = put->operation,
+                                   .path = dfs_text_of(put->entry != 0 ? "" : put->path),
+                                   .size_bytes = put->size_wanted,
+                                   .ack = (uint8_t)put->ack,
+                                   .durability = (uint8_t)put->durability,
+                                   .precondition = (uint8_t)put->precondition,
+                                   .if_version = put->if_version,
+                                   .block_size_bytes =
+                                       put->parts != NULL ? put->parts->longest_bytes : put->block_size_wanted,
+                                   .in_folder = put->in_folder,
+                                   .composed = put->parts != NULL,
+                                   .file = *file,
+                                   .placed = put->placed,
+                                   .secret = dfs_id_is_zero(file) ? 0 : put->secret,
+                                   .session = put->session,
+                                   .at = put->entry,
+                                   .is_patch = put->is_patch};
 }
 
 static void open_send(struct client_request *request)
 {
-    open_with(dfs_container_of(request, struct client_put, open), request, &(struct dfs_id){{0}});
+    struct client_put *put = dfs_container_of(request, struct client_put, open);
+    struct dfs_m_put_open m = open_message(put, &(struct dfs_id){{0}});
+
+    m.spare = put->phase == CLIENT_PUT_WRITING ? DFS_SPARE_USE : DFS_SPARE_NONE;
+    dfs_client_request_send(request, DFS_MSG_PUT_OPEN, &m);
+    if (put->wants_spare)
+        dfs_client_spares_request(&put->client->spares, &m);
+    put->wants_spare = false;
 }
 
 /* Whether the blocks of the plan can make up the file. */
@@ -622,17 +628,12 @@ const char *dfs_client_warning(const struct dfs_client *client)
     return client->warning;
 }
 
-static void open_answered(struct client_request *request, const struct dfs_incoming *in)
+/* May end the command. */
+static void take_plan(struct client_put *put, const struct dfs_incoming *in, bool is_spare)
 {
-    struct client_put *put = dfs_container_of(request, struct client_put, open);
     const struct dfs_m_put_plan *m = in->body;
     struct dfs_m_put_placed placed;
-    struct client_status answer;
 
-    if (dfs_client_is_status(in, &answer) && answer.status != DFS_OK) {
-        dfs_client_put_refused(put, request, &answer);
-        return;
-    }
     if (in->number != DFS_MSG_PUT_PLAN || !plan_is_good(put, m)) {
         dfs_client_put_fail(
             put, DFS_BAD_REQUEST,
@@ -669,10 +670,52 @@ static void open_answered(struct client_request *request, const struct dfs_incom
     dfs_client_put_lease_renewed(put);
     place_ahead(put);
     dfs_client_command_ready(&put->base);
-    if (put->grows)
+    if (is_spare)
+        dfs_client_request_start(&put->open);
+    else if (put->grows)
         source_grew(put);
     else
         dfs_client_put_moved_on(put, "put_plan");
+}
+
+/* After any refusal the PUT starts again without a spare, and gets the error that it would have had. */
+static void spare_answered(struct client_put *put, const struct dfs_incoming *in)
+{
+    const struct dfs_m_put_abort abort = {.file = put->file, .epoch = put->epoch};
+
+    if (in->number == DFS_MSG_PUT_PLAN) {
+        dfs_client_put_moved_on(put, "put_plan");
+        return;
+    }
+    dfs_client_session_notify(&put->client->session, DFS_MSG_PUT_ABORT, &abort);
+    begin_again(put, &(struct client_status){.status = DFS_UPLOAD_LOST, .words = "the upload had to be restarted"});
+}
+
+static void open_answered(struct client_request *request, const struct dfs_incoming *in)
+{
+    struct client_put *put = dfs_container_of(request, struct client_put, open);
+    struct client_status answer;
+
+    if (put->phase == CLIENT_PUT_WRITING)
+        spare_answered(put, in);
+    else if (dfs_client_is_status(in, &answer) && answer.status != DFS_OK)
+        dfs_client_put_refused(put, request, &answer);
+    else
+        take_plan(put, in, false);
+}
+
+static void open_start(struct client_put *put)
+{
+    const struct dfs_m_put_open wanted = open_message(put, &(struct dfs_id){{0}});
+    struct client_spare spare;
+
+    if (!put->wants_spare || !dfs_client_spares_take(&put->client->spares, &wanted, &spare)) {
+        dfs_client_request_start(&put->open);
+        return;
+    }
+    put->operation = spare.operation;
+    take_plan(put, &(struct dfs_incoming){.number = DFS_MSG_PUT_PLAN, .body = spare.plan}, true);
+    dfs_client_spare_close(&spare);
 }
 
 /* Blocks --------------------------------------------------------------------------------------------------------------------- */
@@ -699,7 +742,7 @@ void dfs_client_put_moved_on(struct client_put *put, const char *why)
     if (put->phase != CLIENT_PUT_WRITING)
         return;
     if (put->blocks != BLOCKS_UNKNOWN && put->started >= put->blocks && put->lost_count == 0 &&
-        dfs_list_empty(&put->running)) {
+        dfs_list_empty(&put->running) && !dfs_client_request_is_running(&put->open)) {
         dfs_client_put_enter(put, CLIENT_PUT_COMMITTING, why);
         dfs_client_put_commit_start(put);
         return;
@@ -904,6 +947,8 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     if (wanted->entry != 0 || wanted->is_patch)
         put->open.least = DFS_PROTOCOL_6;
     put->commit.least = put->open.least;
+    put->wants_spare =
+        wanted->is_awaited && put->parts == NULL && put->size_wanted > 0 && put->size_wanted <= CLIENT_SPARE_BYTES;
     begin(put);
-    dfs_client_request_start(&put->open);
+    open_start(put);
 }

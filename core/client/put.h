@@ -70,7 +70,8 @@ struct client_put {
 
     /* The plan */
     struct dfs_id operation;
-    struct client_request open;
+    struct client_request open;   /* while WRITING, it names the file of a spare plan */
+    bool wants_spare;             /* for a later PUT; it has not been requested yet */
     struct client_request resume; /* asks metadata to go on with an upload that it has forgotten */
     bool resumed;
     struct dfs_id file;

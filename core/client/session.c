@@ -731,7 +731,7 @@ static void on_message(struct client_session *session, const struct dfs_incoming
     struct refusal refusal;
 
     if (request == NULL) { /* its command has ended */
-        if (in->number == DFS_MSG_PUT_PLAN)
+        if (in->number == DFS_MSG_PUT_PLAN && !session->accepts_plan(session, in))
             abort_upload(session, in->body);
         return;
     }

@@ -31,6 +31,8 @@ struct client_session {
     struct client_clock *clock;
     struct dfs_links *links;
     struct client_identity *identity;
+    /* Is offered each PUT_PLAN that no request waits for. false: the upload is aborted. */
+    bool (*accepts_plan)(struct client_session *session, const struct dfs_incoming *in);
 
     enum client_session_phase phase;
     struct dfs_link link;

@@ -208,6 +208,7 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
 
     if (files->config.is_mount) {
         put.entry = dirty->node->entry;
+        put.is_awaited = !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
         put.session = upload->session = files->session.id;
     } else {
         set_precondition(upload, &put);

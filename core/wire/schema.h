@@ -776,7 +776,7 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U64(NUM, S, if_version) NUM(S, block_size_bytes, uint32_t, 4, 0, DFS_BLOCK_BYTES_MAX) DFS_BOOL(NUM, S, in_folder) DFS_BOOL(NUM, S, composed) \
     ID(S, file) NUM(S, placed, uint32_t, 4, 0, DFS_BLOCKS_PER_FILE_MAX) DFS_U32(NUM, S, secret) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    DFS_BOOL(NUM, S, is_patch)
+    DFS_BOOL(NUM, S, is_patch) NUM(S, spare, uint8_t, 1, 0, DFS_SPARE_LAST)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret
  * from which metadata has derived it. tag_keys: as in PUT_PLACED_2. */
 #define DFS_FIELDS_M_PUT_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -95,6 +95,14 @@ enum dfs_edit {
     DFS_EDIT_COMPACT, /* it has the same bytes as `base`, and replaces their extents; no version is created */
     DFS_EDIT_LAST = DFS_EDIT_COMPACT
 };
+
+/* A spare upload has one placed block but no file yet, so it cannot be committed. */
+enum dfs_spare {
+    DFS_SPARE_NONE,
+    DFS_SPARE_ASK, /* opens one for at most size_bytes; `at` only shows that the client may write somewhere */
+    DFS_SPARE_USE, /* the spare of this operation becomes the described upload; UPLOAD_LOST if it does not suit */
+    DFS_SPARE_LAST = DFS_SPARE_USE
+};
 /* Where the bytes of a patch come from: the next ones of the upload, nowhere, or the same offsets of `base`. */
 enum dfs_patch_source { DFS_PATCH_UPLOAD, DFS_PATCH_HOLE, DFS_PATCH_BASE, DFS_PATCH_LAST = DFS_PATCH_BASE };
 /* Which ranges EXTENTS lists: all but holes, those that were stored without a sync, or those worth compacting. */

@@ -289,7 +289,7 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
         if (m->at != 0)
             *ret = (struct sim_tree_request){.verb = SIM_TREE_OPEN, .operation = m->operation, .at = m->at};
         *ret_composed = m->composed != 0 || m->is_patch != 0;
-        return true;
+        return m->spare != DFS_SPARE_ASK; /* that one names no file yet */
     }
     case DFS_MSG_CREATE: {
         const struct dfs_m_create *m = body;

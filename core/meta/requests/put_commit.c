@@ -612,7 +612,7 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
         done_send(meta, asker, &(struct dfs_m_put_done){.status = DFS_UNAVAILABLE, .file = upload->file});
         return;
     }
-    status = receipts_take(meta, upload, body);
+    status = upload->is_spare ? DFS_BAD_REQUEST : receipts_take(meta, upload, body);
     if (status == DFS_OK)
         status = meta_patches_take(upload, body);
     if (status != DFS_OK) {

@@ -4,6 +4,7 @@
  */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/nodes/table.h"
@@ -192,10 +193,11 @@ static uint32_t clamp(uint32_t value, uint32_t low, uint32_t high)
  * metadata more than the file is worth. */
 static void cut(const struct dfs_meta_config *config, struct meta_upload *upload, uint32_t wanted_bytes)
 {
-    const uint64_t size = upload->size_bytes;
     const uint32_t longest = meta_upload_plain_bytes(upload, config->block_max_bytes);
     const uint32_t shortest = least(config->block_min_bytes, longest);
+    const uint64_t size = upload->is_spare ? dfs_min(upload->size_bytes, shortest) : upload->size_bytes;
 
+    upload->size_bytes = size;
     if (wanted_bytes != 0)
         wanted_bytes = clamp(wanted_bytes, shortest, longest);
     if (size == DFS_SIZE_UNKNOWN) {
@@ -207,18 +209,25 @@ static void cut(const struct dfs_meta_config *config, struct meta_upload *upload
         upload->block_size_bytes = (uint32_t)((size + upload->blocks - 1) / upload->blocks);
 }
 
-static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_peer *peer,
-                                      const struct dfs_m_put_open *body, const struct dfs_id *file)
+static uint8_t ack_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
 {
-    struct meta_upload *upload = dfs_alloc_zero(sizeof *upload);
+    return body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
+}
 
-    upload->file = *file;
-    upload->operation = body->operation;
-    memcpy(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer);
+static uint8_t durability_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    return body->durability == DFS_DURABILITY_DEFAULT ? (uint8_t)meta->config.durability : body->durability;
+}
+
+/* What the upload will store, and where. */
+static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const struct dfs_m_put_open *body)
+{
+    upload->is_spare = body->spare == DFS_SPARE_ASK;
+    dfs_free(upload->path);
     upload->path = dfs_alloc(body->path.count);
     memcpy(upload->path, body->path.at, body->path.count);
     upload->path_bytes = body->path.count;
-    upload->entry = body->at;
+    upload->entry = upload->is_spare ? 0 : body->at;
     upload->session = body->session;
     if (body->in_folder != 0 && body->at == 0) {
         struct meta_folder *around;
@@ -231,9 +240,21 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->is_patch = body->is_patch != 0;
     upload->precondition = body->precondition;
     upload->if_version = body->if_version;
-    upload->ack = body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
-    upload->durability =
-        body->durability == DFS_DURABILITY_DEFAULT ? (uint8_t)meta->config.durability : body->durability;
+    cut(&meta->config, upload, body->block_size_bytes);
+    if (upload->entry != 0)
+        meta_turn_note_upload(meta, upload);
+}
+
+static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_peer *peer,
+                                      const struct dfs_m_put_open *body, const struct dfs_id *file)
+{
+    struct meta_upload *upload = dfs_alloc_zero(sizeof *upload);
+
+    upload->file = *file;
+    upload->operation = body->operation;
+    memcpy(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer);
+    upload->ack = ack_for(meta, body);
+    upload->durability = durability_for(meta, body);
     upload->copies_wanted = (uint8_t)meta->config.replication;
     upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
     upload->resumed = !dfs_id_is_zero(&body->file);
@@ -241,11 +262,9 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     /* Blocks of a resumed upload may be days old. What their receipts say is compared with what data servers have. */
     upload->key_oldest = upload->resumed ? 1 : meta_nodes_key_oldest(meta);
     upload->secret = secret_for(meta, peer, body);
-    cut(&meta->config, upload, body->block_size_bytes);
+    set_target(meta, upload, body);
     meta_uploads_add(meta->uploads, upload, meta->fair, meta->config.upload_lease_ns);
     meta_upload_heard(meta, upload, peer);
-    if (upload->entry != 0)
-        meta_turn_note_upload(meta, upload);
     return upload;
 }
 
@@ -265,7 +284,8 @@ static enum dfs_status place_first(struct dfs_meta *meta, struct meta_upload *up
 /* Why this cannot be begun, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_put_open *body, const char **ret_words)
 {
-    const uint8_t ack = body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
+    const uint8_t ack = ack_for(meta, body);
+    const uint32_t uploads_max = meta->config.bounds.uploads / (body->spare == DFS_SPARE_ASK ? 2 : 1);
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
@@ -289,7 +309,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
     *ret_words = meta_no_changes_now(meta); /* its commit would have to wait */
     if (*ret_words != NULL)
         return DFS_UNAVAILABLE;
-    if (meta_uploads_is_full(meta->uploads, meta->config.bounds.uploads)) {
+    if (body->spare != DFS_SPARE_USE && meta_uploads_is_full(meta->uploads, uploads_max)) {
         *ret_words = "too many uploads are in progress; try again";
         return DFS_UNAVAILABLE;
     }
@@ -331,6 +351,45 @@ static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct meta
     return status;
 }
 
+/* The settings may have changed since the spare was placed. */
+static bool spare_suits(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *spare,
+                        const struct dfs_m_put_open *body)
+{
+    return memcmp(spare->bearer, peer->link.peer.fingerprint, sizeof spare->bearer) == 0 &&
+           spare->session == body->session && size_said(body) <= spare->size_bytes &&
+           spare->ack == ack_for(meta, body) && spare->durability == durability_for(meta, body) &&
+           spare->copies_wanted == meta->config.replication && spare->secret == secret_for(meta, peer, body) &&
+           may_have_key(meta, peer, body, spare->secret, &spare->file);
+}
+
+/* Its block may be stored already. It passes the same checks as a new upload. */
+static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_upload *spare,
+                      const struct dfs_m_put_open *body)
+{
+    const char *words;
+
+    if (spare == NULL || !spare_suits(meta, peer, spare, body)) {
+        meta_reply_status(meta, peer, request, DFS_UPLOAD_LOST, NULL);
+        return;
+    }
+    enum dfs_status status = refusal(meta, body, &words);
+
+    if (status == DFS_OK) {
+        set_target(meta, spare, body);
+        DFS_ASSERT(spare->blocks == 1);
+        status = meta_quota_open(meta, peer, spare, &words);
+    }
+    if (status != DFS_OK) {
+        meta_upload_end(meta, spare, false);
+        meta_reply_status(meta, peer, request, status, words);
+        return;
+    }
+    dfs_list_remove(&spare->all); /* its commit must overtake all uploads that were opened until now */
+    dfs_list_push(&meta->uploads->all, &spare->all);
+    meta_upload_heard(meta, spare, peer);
+    plan_send(meta, peer, request, spare);
+}
+
 void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                       const struct dfs_m_put_open *body)
 {
@@ -341,6 +400,15 @@ void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
 
     if (!meta_claims_allow(meta, peer, request, 'w', body->path.at, body->path.count))
         return;
+    if (body->spare != DFS_SPARE_NONE && (body->at == 0 || body->size_bytes == 0 || goes_on(body))) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST,
+                          "a spare upload must be a new, nonempty edit of a file");
+        return;
+    }
+    if (body->spare == DFS_SPARE_USE && (upload == NULL || upload->is_spare)) {
+        use_spare(meta, peer, request, upload, body);
+        return;
+    }
     if (upload != NULL) {
         open_again(meta, peer, request, upload, body);
         return;
@@ -358,7 +426,7 @@ void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     words = NULL;
     if (upload->blocks > DFS_BLOCKS_PER_FILE_MAX)
         status = DFS_TOO_LARGE; /* --block-size was too small for it */
-    else
+    else if (!upload->is_spare)
         status = meta_quota_open(meta, peer, upload, &words);
     if (status == DFS_OK)
         status = place_first(meta, upload);

@@ -84,6 +84,7 @@ struct meta_upload {
     uint8_t copies_wanted;
     bool composed; /* it has new blocks of a file, of any lengths; the commit says which blocks the file consists of */
     bool is_patch; /* the commit says where in the file its bytes go (requests/patch.h) */
+    bool is_spare; /* it has no file yet (enum dfs_spare) */
     bool is_overtaken; /* its session has committed a later upload to the same entry */
     struct dfs_w_patch *patches;
     uint32_t patches_count;

@@ -14,10 +14,20 @@
 struct budget {
     double round_trips;
     double syncs; /* of all servers */
-    double bytes; /* on all links */
+    double bytes; /* that the mounts send and receive */
 };
 
 static struct host_file large;
+static uint64_t mount_bytes;
+
+static void count_bytes(void *arg, const struct sim_message *message)
+{
+    (void)arg;
+    for (unsigned i = 0; i < RIG_HOSTS; i++) {
+        if (message->from == r.hosts[i].host || message->to == r.hosts[i].host)
+            mount_bytes += message->head_bytes + message->bulk_bytes;
+    }
+}
 
 static void start(bool writes_behind)
 {
@@ -28,10 +38,12 @@ static void start(bool writes_behind)
     r.options.settings.block_min_bytes = defaults.block_min_bytes;
     r.options.settings.block_max_bytes = defaults.block_max_bytes;
     r.options.settings.frame_bytes = defaults.frame_bytes;
+    r.options.features = DFS_FEATURES_ALL;
     r.config.bounds = DFS_FILES_BOUNDS;
     r.config.memory_bytes = r.config.stage_bytes;
     r.config.writes_behind = writes_behind;
     files_rig_start(&r);
+    sim_world_observe(r.world, &(struct sim_observer){.frame_delivered = count_bytes});
     slow.latency.min = slow.latency.max = ROUND_TRIP_NS / 2;
     for (unsigned i = 0; i < RIG_HOSTS; i++) {
         for (unsigned k = 0; k <= RIG_DATA; k++) {
@@ -44,12 +56,23 @@ static void start(bool writes_behind)
     assert_ok(host_make_folder(ann, "d"));
 }
 
-/* Keeps the directory's node, as the kernel does. */
-static void enter(struct rig_host *host)
+/* Keeps the node, as the kernel does. */
+static uint64_t keep(struct rig_host *host, uint64_t parent, const char *text)
 {
-    const struct dfs_files_name name = {.parent = DFS_NODE_ROOT, .name = "d"};
+    const struct dfs_files_name name = {.parent = parent, .name = text};
+    struct host_ask *ask = host_begin(host, DFS_FILES_LOOKUP, &name, sizeof name);
 
-    assert_ok(host_end(host_begin(host, DFS_FILES_LOOKUP, &name, sizeof name)));
+    host_wait(ask);
+    const uint64_t node = ask->attributes.node;
+
+    assert_ok(ask->status);
+    host_drop(ask);
+    return node;
+}
+
+static uint64_t enter(struct rig_host *host)
+{
+    return keep(host, DFS_NODE_ROOT, "d");
 }
 
 static void list(struct rig_host *host)
@@ -63,6 +86,7 @@ static void assert_within(const char *what, void (*work)(unsigned number, const 
 {
     const struct sim_counts before = *sim_world_counts(r.world);
     const dfs_time_ns began = sim_world_now(r.world);
+    const uint64_t bytes_before = mount_bytes;
 
     for (unsigned i = 0; i < FILES; i++) {
         char path[16];
@@ -74,7 +98,7 @@ static void assert_within(const char *what, void (*work)(unsigned number, const 
 
     files_rig_pass(&r, 2 * DFS_SECONDS); /* queued work counts, too */
     const double syncs = (double)(sim_world_counts(r.world)->syncs - before.syncs) / FILES;
-    const double bytes = (double)(sim_world_counts(r.world)->frame_bytes - before.frame_bytes) / FILES;
+    const double bytes = (double)(mount_bytes - bytes_before) / FILES;
 
     print_message("%s: %.3f round trips, %.2f syncs, %.0f bytes\n", what, round_trips, syncs, bytes);
     assert_true(round_trips <= budget.round_trips);
@@ -82,11 +106,66 @@ static void assert_within(const char *what, void (*work)(unsigned number, const 
     assert_true(bytes <= budget.bytes);
 }
 
-static void create_file(unsigned number, const char *path)
+static void set_attributes(uint64_t node)
 {
-    if (number == 0)
-        enter(ann);
-    assert_ok(host_put(ann, path, path));
+    static const uint32_t calls[] = {DFS_SETS_MODIFIED, DFS_SETS_UID | DFS_SETS_GID, DFS_SETS_MODE};
+
+    for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
+        const struct dfs_files_set set = {.node = node, .sets = calls[i], .attributes = {.mode = 0640}};
+
+        assert_ok(host_end(host_begin(ann, DFS_FILES_SET_ATTRIBUTES, &set, sizeof set)));
+    }
+}
+
+static struct host_file create_file(const char *path)
+{
+    const uint64_t folder = enter(ann);
+    struct host_file file;
+
+    assert_ok(host_open(ann, path, RIG_WRITES | RIG_CREATES | RIG_EXCLUSIVE, &file));
+    (void)keep(ann, folder, path + strlen("d/"));
+    assert_ok(host_write(&file, 0, path, strlen(path)));
+    return file;
+}
+
+static void untar_file(unsigned number, const char *path)
+{
+    const struct host_file file = create_file(path);
+
+    (void)number;
+    set_attributes(file.node);
+    assert_ok(host_close(&file));
+}
+
+static void rsync_file(unsigned number, const char *path)
+{
+    char temporary[16];
+
+    (void)snprintf(temporary, sizeof temporary, "d/.%04u", number);
+    const struct host_file file = create_file(temporary);
+
+    assert_ok(host_close(&file));
+    set_attributes(file.node);
+    assert_ok(host_rename(ann, temporary, path));
+}
+
+/* As git status does, without a listing. */
+static void look_at_file(unsigned number, const char *path)
+{
+    (void)number;
+    (void)keep(bob, enter(bob), path + strlen("d/"));
+}
+
+/* As a compiler does in each include directory. */
+static void search_file(unsigned number, const char *path)
+{
+    struct dfs_files_attributes attributes;
+    char header[24];
+
+    (void)number;
+    (void)snprintf(header, sizeof header, "%s.h", path);
+    (void)enter(bob);
+    assert_int_equal(host_look(bob, header, &attributes), DFS_NOT_FOUND);
 }
 
 static void read_file(unsigned number, const char *path)
@@ -143,18 +222,27 @@ static void small_files(void **state)
 {
     (void)state;
     start(false);
-    assert_within("create", create_file, (struct budget){5.3, 9, 7500});
+    assert_within("untar", untar_file, (struct budget){3.3, 9, 2600});
     assert_within("read", read_file, (struct budget){0.2, 0.1, 1100});
     assert_within("stat", stat_file, (struct budget){0.01, 0.1, 150});
+    host_crash(bob);
+    host_restart(bob);
+    assert_within("git status", look_at_file, (struct budget){0.2, 0.1, 150});
+    assert_within("git status again", look_at_file, (struct budget){0.02, 0.1, 150});
+    host_crash(bob);
+    host_restart(bob);
+    assert_within("absent names", search_file, (struct budget){0.1, 0.1, 150});
     assert_within("remove", remove_file, (struct budget){1.2, 1.1, 400});
+    assert_within("rsync", rsync_file, (struct budget){7.3, 13, 3800});
 }
 
 static void small_files_with_write_behind(void **state)
 {
     (void)state;
     start(true);
-    assert_within("create", create_file, (struct budget){0.1, 7, 3200});
+    assert_within("untar", untar_file, (struct budget){0.1, 7, 2100});
     assert_within("remove", remove_file, (struct budget){0.2, 0.7, 450});
+    assert_within("rsync", rsync_file, (struct budget){0.1, 8, 2400});
 }
 
 static void random_access(void **state)
@@ -168,7 +256,8 @@ static void random_access(void **state)
     dfs_free(bytes);
     assert_ok(host_open(bob, "large", RIG_WRITES, &large));
     assert_within("read", read_page, (struct budget){1.1, 0.1, 5000});
-    assert_within("write and fsync", write_page, (struct budget){5.3, 9.5, 520000});
+    /* Nearly all of the bytes are those that compaction reads and writes. */
+    assert_within("write and fsync", write_page, (struct budget){2.3, 8, 140000});
     assert_ok(host_close(&large));
 }
 
