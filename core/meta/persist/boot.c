@@ -50,6 +50,7 @@ struct meta_boot {
     struct meta_r_checkpoint head;
     uint64_t loaded; /* checkpoint; 0: none */
     uint64_t loaded_segment;
+    uint64_t loaded_bytes;
     uint64_t needed; /* the batch up to which that checkpoint must be replayed */
 
     struct meta_scan scan;
@@ -308,7 +309,7 @@ static void found(struct dfs_meta *meta, uint64_t segment_more)
         numbers[i] = boot->segments[i].number;
     numbers[boot->segments_count] = segment_more;
     meta_checkpoint_found(meta, numbers, boot->segments_count + (segment_more != 0), boot->checkpoints,
-                          boot->checkpoints_count, boot->loaded, boot->loaded_segment);
+                          boot->checkpoints_count, boot->loaded, boot->loaded_segment, boot->loaded_bytes);
     dfs_free(numbers);
 }
 
@@ -540,6 +541,7 @@ static void on_checkpoint(struct dfs_meta *meta, const uint8_t *bytes, size_t co
         }
         if (end) {
             boot->needed = batch.synced;
+            boot->loaded_bytes = boot->offset + meta_batch_room(batch.bytes);
             checkpoint_loaded(meta);
             return;
         }

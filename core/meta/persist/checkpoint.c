@@ -3,11 +3,14 @@
 #include "core/base/assert.h"
 #include "core/base/gate.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"
 
 #include <string.h>
+
+#define AUTOMATIC_INTERVAL_MIN_BYTES 64000000
 
 /* A segment reserves at most this; where checkpoints are rarer it grows by itself. */
 #define SEGMENT_RESERVE_BYTES_MAX (64u * 1024 * 1024)
@@ -59,6 +62,7 @@ void meta_checkpoint_init(struct dfs_meta *meta)
 {
     struct meta_checkpoint *checkpoint = dfs_alloc_zero(sizeof *checkpoint);
 
+    checkpoint->interval_min_bytes = AUTOMATIC_INTERVAL_MIN_BYTES;
     meta->checkpoint = checkpoint;
 }
 
@@ -88,7 +92,7 @@ static void numbers_push(struct numbers *numbers, uint64_t number)
 
 void meta_checkpoint_found(struct dfs_meta *meta, const uint64_t *segments, size_t segments_count,
                            const uint64_t *checkpoints, size_t checkpoints_count, uint64_t loaded,
-                           uint64_t loaded_segment)
+                           uint64_t loaded_segment, uint64_t loaded_bytes)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
 
@@ -100,6 +104,7 @@ void meta_checkpoint_found(struct dfs_meta *meta, const uint64_t *segments, size
     checkpoint->number = checkpoints_count == 0 ? 0 : checkpoints[checkpoints_count - 1];
     checkpoint->newest = loaded;
     checkpoint->newest_segment = loaded_segment;
+    checkpoint->newest_bytes = loaded_bytes;
 }
 
 uint64_t meta_checkpoint_batch(const struct dfs_meta *meta)
@@ -172,9 +177,17 @@ bool meta_checkpoint_take_end(struct dfs_meta *meta, enum dfs_status *ret_status
     return true;
 }
 
+/* Journal bytes between checkpoints. With a fixed interval, their total cost grows with the square of the state. */
+static uint64_t interval_bytes(const struct dfs_meta *meta)
+{
+    if (meta->config.checkpoint_every_bytes != 0)
+        return meta->config.checkpoint_every_bytes;
+    return dfs_max(meta->checkpoint->interval_min_bytes, meta->checkpoint->newest_bytes / 2);
+}
+
 uint64_t meta_segment_reserve(const struct dfs_meta *meta)
 {
-    const uint64_t every = meta->config.checkpoint_every_bytes;
+    const uint64_t every = interval_bytes(meta);
     const uint64_t most = SEGMENT_RESERVE_BYTES_MAX - SEGMENT_SLACK_BYTES;
     const uint64_t reserve = (every < most ? every : most) + SEGMENT_SLACK_BYTES;
     const uint64_t half = meta->space->free_bytes / 2; /* the checkpoint needs room too */
@@ -249,8 +262,8 @@ static bool is_due(const struct dfs_meta *meta)
     const bool repairs_mirror = meta->journal->mirror.broken && meta->now >= meta->checkpoint->repair_at;
 
     /* A standby may have the blocks of a file already, and not the file: the next batch has it. */
-    return !meta->records->halfway && (meta->checkpoint->asked || repairs_mirror ||
-                                       meta->journal->bytes_since >= meta->config.checkpoint_every_bytes);
+    return !meta->records->halfway &&
+           (meta->checkpoint->asked || repairs_mirror || meta->journal->bytes_since >= interval_bytes(meta));
 }
 
 /* The checkpoint is consistent only with the batches that were written meanwhile, so they must be on this disk too. */
@@ -371,6 +384,7 @@ static void published(struct dfs_meta *meta)
     checkpoint->newest = checkpoint->number;
     checkpoint->newest_segment = checkpoint->segment;
     checkpoint->newest_batch = checkpoint->batch;
+    checkpoint->newest_bytes = checkpoint->offset;
     dfs_trace_put(&meta->env, &trace);
     enter(meta, CHECKPOINT_CLEANING, "disk");
     if (checkpoint->older != 0 || meta_journal_is_shared(meta->journal))

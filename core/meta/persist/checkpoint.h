@@ -21,7 +21,7 @@ void meta_checkpoint_close(struct dfs_meta *meta);
  * follows it. */
 void meta_checkpoint_found(struct dfs_meta *meta, const uint64_t *segments, size_t segments_count,
                            const uint64_t *checkpoints, size_t checkpoints_count, uint64_t loaded,
-                           uint64_t loaded_segment);
+                           uint64_t loaded_segment, uint64_t loaded_bytes);
 
 /* With a shared journal: replay over the newest checkpoint begins with this batch; 0: there is none. */
 uint64_t meta_checkpoint_batch(const struct dfs_meta *meta);

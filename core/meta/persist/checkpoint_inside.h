@@ -49,6 +49,7 @@ struct numbers {
 
 struct meta_checkpoint {
     enum checkpoint_phase phase;
+    uint64_t interval_min_bytes; /* while checkpoint_every is 0 */
     bool asked;
     dfs_time_ns repair_at; /* a broken mirror starts no checkpoint before this */
     bool ended;            /* for meta_checkpoint_take_end */
@@ -95,6 +96,7 @@ struct meta_checkpoint {
     uint64_t older_segment;
     uint64_t older_batch;
     uint64_t newest;
+    uint64_t newest_bytes;
     uint64_t newest_segment;
     uint64_t newest_batch; /* the first one of the journal that is not in it */
     uint64_t pinned;       /* a backup reads this checkpoint; 0: none */

@@ -60,7 +60,7 @@ static void defaults_are_those_of_the_design(void **state)
     assert_true(s.token_leeway_ns == INT64_C(30000000000) && s.key_lifetime_ns == INT64_C(3600000000000));
     assert_true(s.scrypt_n == 16384 && s.data_transport == DFS_SETTING_DATA_TRANSPORT_TLS);
     assert_string_equal(s.congestion, "");
-    assert_true(s.checkpoint_every_bytes == 64000000 && s.pool_bytes == 67108864 && s.parallel == 8);
+    assert_true(s.checkpoint_every_bytes == 0 && s.pool_bytes == 67108864 && s.parallel == 8);
     assert_true(s.hop_timeout_ns == INT64_C(10000000000) && s.request_timeout_ns == INT64_C(30000000000));
     assert_true(s.connect_timeout_ns == INT64_C(5000000000) && s.hedge_after_ns == 1000000000);
     assert_true(s.list_page == 1000 && s.inventory_page == 1000 && s.placement_page == 64);

@@ -13,6 +13,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/checkpoint_inside.h"
 #include "core/meta/requests/change.h"
 
 static struct clients_rig r;
@@ -228,6 +229,50 @@ static void a_checkpoint_is_written_after_checkpoint_every(void **state)
     restart();
     assert_state(before);
     dfs_free(before);
+}
+
+#define SMALL_INTERVAL_BYTES 8000
+
+/* Creates files, and returns the bytes of all checkpoints as a percentage of the journal's. */
+static uint64_t checkpoint_cost(unsigned files, unsigned restart_every)
+{
+    uint64_t checkpoints_bytes = 0;
+    uint64_t journal_bytes = 0;
+
+    for (unsigned i = 1; i <= files; i++) {
+        const uint64_t newest = r.n.meta->checkpoint->newest;
+        const uint64_t written = r.n.meta->journal->bytes_written;
+        char name[DFS_FILE_NAME_BYTES_MAX];
+
+        r.n.meta->checkpoint->interval_min_bytes = SMALL_INTERVAL_BYTES;
+        (void)snprintf(name, sizeof name, "file-%u", r.operations);
+        assert_int_equal(crig_put(&r, ann, name, 0), DFS_OK);
+        journal_bytes += r.n.meta->journal->bytes_written - written;
+        if (r.n.meta->checkpoint->newest != newest) {
+            meta_checkpoint_name(r.n.meta->checkpoint->newest, name);
+            checkpoints_bytes += fake_disk_file(&r.n.f, name)->count;
+        }
+        if (i % restart_every == 0)
+            restart();
+    }
+    return 100 * checkpoints_bytes / journal_bytes;
+}
+
+/* Each costs twice the journal since the previous one, plus the new files. */
+static void by_default_checkpoint_bytes_are_linear_in_the_journal(void **state)
+{
+    tear_down(state);
+    begin(0);
+    assert_in_range(checkpoint_cost(400, 400), 150, 260);
+    assert_in_range(checkpoint_cost(3600, 3600), 150, 260);
+    assert_in_range(checkpoint_cost(4000, 200), 150, 260);
+}
+
+static void an_explicit_interval_does_not_grow(void **state)
+{
+    tear_down(state);
+    begin(SMALL_INTERVAL_BYTES);
+    assert_true(checkpoint_cost(1000, 1000) > 800);
 }
 
 static void a_failed_checkpoint_has_no_other_effect(void **state)
@@ -623,6 +668,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(without_a_valid_checkpoint_and_its_journal_metadata_does_not_start, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_checkpoint_is_written_after_checkpoint_every, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(by_default_checkpoint_bytes_are_linear_in_the_journal, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_explicit_interval_does_not_grow, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failed_checkpoint_has_no_other_effect, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_stop_writes_a_checkpoint_and_ends_all_answers, set_up, tear_down),
         cmocka_unit_test_setup_teardown(changes_made_during_a_checkpoint_are_neither_lost_nor_doubled, set_up,
