@@ -43,10 +43,13 @@ static inline uint32_t meta_index_first(const struct meta_index *index, uint64_t
 void meta_index_add(struct meta_index *index, uint64_t hash, uint32_t number);    /* not in it */
 void meta_index_remove(struct meta_index *index, uint64_t hash, uint32_t number); /* asserts that it is in */
 
-/* The hash of a number that no client chooses. So it needs no secret. */
+/* The hash of a number that no client chooses. So it needs no secret.
+ * Runs of 256 consecutive numbers get consecutive buckets, which saves cache misses. */
 static inline uint64_t meta_index_hash(uint64_t number)
 {
-    return (number ^ number >> 32) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+    const uint64_t run = (number >> 8) * UINT64_C(0x9e3779b97f4a7c15);
+
+    return number + ((run ^ run >> 32) * UINT64_C(0xc2b2ae3d27d4eb4f) >> 32);
 }
 
 /* For tests: every entry stands where its hash says, and their count is right. O(n). */

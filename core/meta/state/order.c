@@ -157,6 +157,17 @@ static void balance_up(const struct meta_paths *paths, meta_path_no *root, meta_
 
 /* The order -------------------------------------------------------------------------------------------------------- */
 
+/* A name often spans two cache lines, which would otherwise be loaded one after the other. */
+__attribute__((always_inline)) static inline void prefetch(const struct meta_paths *paths, meta_path_no number)
+{
+    if (number == 0)
+        return;
+    const struct meta_path *path = meta_path_at(paths, number);
+
+    __builtin_prefetch(path);
+    __builtin_prefetch(path->text);
+}
+
 void meta_order_enter(const struct meta_paths *paths, meta_path_no *root, meta_path_no number)
 {
     struct meta_path *path = meta_path_at(paths, number);
@@ -165,6 +176,10 @@ void meta_order_enter(const struct meta_paths *paths, meta_path_no *root, meta_p
 
     while (*place != 0) {
         struct meta_path *at = meta_path_at(paths, *place);
+
+        /* The search needs one child, and rebalancing the other. */
+        prefetch(paths, at->left);
+        prefetch(paths, at->right);
         const int order = compare(at, path);
 
         DFS_ASSERT(order != 0);

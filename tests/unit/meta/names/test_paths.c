@@ -203,6 +203,21 @@ static void thousands_come_and_go(void **state)
     }
 }
 
+/* Inode numbers are consecutive. With a random hash, a search takes 1.5 steps. */
+static void consecutive_numbers_make_short_chains(void **state)
+{
+    (void)state;
+    for (uint32_t buckets = 1u << 12; buckets <= 1u << 20; buckets *= 2) {
+        uint32_t *lengths = test_calloc(buckets, sizeof *lengths);
+        uint64_t steps = 0;
+
+        for (uint64_t number = 1; number <= buckets; number++)
+            steps += ++lengths[meta_index_hash(number) % buckets];
+        test_free(lengths);
+        assert_in_range(steps, buckets, 2 * buckets);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -210,6 +225,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_listed_names_are_visited, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_name_is_found_in_its_folder_and_of_its_kind, set_up, tear_down),
         cmocka_unit_test_setup_teardown(thousands_come_and_go, set_up, tear_down),
+        cmocka_unit_test(consecutive_numbers_make_short_chains),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
