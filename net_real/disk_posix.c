@@ -496,36 +496,42 @@ static void run_read(struct dfs_pool_job *job)
         close_if_open(&fd);
 }
 
-/* `names` holds all names one after the other, each with its NUL. `positions` are replaced by pointers at the end,
- * because `names` moves while it grows. */
+struct listed_name {
+    ino_t inode;
+    size_t position; /* in `names`, which moves while it grows */
+};
+
+/* `names` holds all names one after the other, each with its NUL. */
 struct listing {
     char *names;
     size_t names_count;
     size_t names_capacity;
+    struct listed_name *found;
+    size_t found_count;
     struct dfs_disk_entry *entries;
-    size_t *positions;
     size_t count;
-    size_t capacity;
 };
 
-static void listing_add(struct listing *list, const char *name, const struct stat *stat)
+static void listing_add(struct listing *list, const struct dirent *entry)
 {
-    const size_t length = strlen(name) + 1;
+    const size_t length = strlen(entry->d_name) + 1;
 
     if (list->names_count + length > list->names_capacity) {
         list->names_capacity = 2 * list->names_capacity + 4096;
         list->names = dfs_realloc_array(list->names, list->names_capacity, 1);
     }
-    if (list->count == list->capacity) {
-        list->capacity = 2 * list->capacity + 64;
-        list->entries = dfs_realloc_array(list->entries, list->capacity, sizeof list->entries[0]);
-        list->positions = dfs_realloc_array(list->positions, list->capacity, sizeof list->positions[0]);
-    }
-    memcpy(list->names + list->names_count, name, length);
-    list->positions[list->count] = list->names_count;
-    list->entries[list->count++] =
-        (struct dfs_disk_entry){.bytes = (uint64_t)stat->st_size, .suspect = (stat->st_mode & S_ISVTX) != 0};
+    memcpy(list->names + list->names_count, entry->d_name, length);
+    list->found = dfs_grow_array(list->found, list->found_count, sizeof list->found[0]);
+    list->found[list->found_count++] = (struct listed_name){.inode = entry->d_ino, .position = list->names_count};
     list->names_count += length;
+}
+
+static int compare_inodes(const void *a, const void *b)
+{
+    const ino_t left = ((const struct listed_name *)a)->inode;
+    const ino_t right = ((const struct listed_name *)b)->inode;
+
+    return (left > right) - (left < right);
 }
 
 static int compare_entries(const void *a, const void *b)
@@ -544,22 +550,38 @@ static DIR *open_listing(int directory)
 }
 
 /* Returns 0 or errno. A file that was removed between readdir and fstatat is left out. */
+static int stat_all(int directory, struct listing *list)
+{
+    if (list->found_count == 0)
+        return 0;
+    /* readdir returns names in hash order, which would read the inode tables at random. */
+    qsort(list->found, list->found_count, sizeof list->found[0], compare_inodes);
+    list->entries = dfs_alloc_zero_array(list->found_count, sizeof list->entries[0]);
+    for (size_t i = 0; i < list->found_count; i++) {
+        const char *name = list->names + list->found[i].position;
+        struct stat stat;
+
+        if (fstatat(directory, name, &stat, AT_SYMLINK_NOFOLLOW) == 0)
+            list->entries[list->count++] = (struct dfs_disk_entry){
+                .name = name, .bytes = (uint64_t)stat.st_size, .suspect = (stat.st_mode & S_ISVTX) != 0};
+        else if (errno != ENOENT)
+            return errno;
+    }
+    return 0;
+}
+
+/* Returns 0 or errno. */
 static int list_all(DIR *dir, int directory, struct listing *list)
 {
     for (;;) {
-        struct dirent *entry;
-        struct stat stat;
+        const struct dirent *entry;
 
         errno = 0;
         entry = readdir(dir);
         if (entry == NULL)
-            return errno;
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
-            continue;
-        if (fstatat(directory, entry->d_name, &stat, AT_SYMLINK_NOFOLLOW) == 0)
-            listing_add(list, entry->d_name, &stat);
-        else if (errno != ENOENT)
-            return errno;
+            return errno != 0 ? errno : stat_all(directory, list);
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+            listing_add(list, entry);
     }
 }
 
@@ -578,11 +600,9 @@ static void run_list(struct dfs_pool_job *job)
             op->done.status = DFS_IO; /* never NOT_FOUND: the caller would take a missing directory for an empty one */
         list.count = 0;
     }
-    for (size_t i = 0; i < list.count; i++)
-        list.entries[i].name = list.names + list.positions[i];
+    dfs_free(list.found);
     if (list.count > 0)
         qsort(list.entries, list.count, sizeof list.entries[0], compare_entries);
-    dfs_free(list.positions);
     op->names = list.names;
     op->entries = list.entries;
     op->done.entries = list.entries;

@@ -24,6 +24,9 @@
 /* The smallest etcd cluster that survives the loss of a member. */
 #define CONTROL_HOSTS_WANTED 3
 
+/* Without large_dir, the index of an ext4 directory is full at about 6.3 million block names. */
+#define MANY_REPLICAS 5000000
+
 static void *take(struct dfs_arena *arena, size_t count, size_t size)
 {
     void *memory = dfs_arena_take(arena, count, size);
@@ -171,6 +174,26 @@ static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS
     return misplaced > 0;
 }
 
+/* A note and not a check, because reading a file system's features requires access to its device. */
+static bool note_many_replicas(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct meta_node *first = NULL;
+    char label[META_LABEL_BYTES];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        if (meta_blockmap_node(meta->map, (uint16_t)i).count >= MANY_REPLICAS && count++ == 0)
+            first = meta_node_at(meta, (uint16_t)i);
+    if (first == NULL)
+        return false;
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "%s%s at least %d million replicas; ext4 holds only about 6 million unless large_dir is enabled "
+                   "(tune2fs -O large_dir DEVICE)",
+                   meta_node_label(meta, first, label), count > 1 ? " and other data servers each have" : " has",
+                   MANY_REPLICAS / 1000000);
+    return true;
+}
+
 static bool note_joining(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
     for (uint32_t i = 0; meta_has_control_hosts(meta) && i < meta->hosts->record.hosts_count; i++) {
@@ -206,8 +229,8 @@ static bool note_availability(const struct dfs_meta *meta, char ret_words[DFS_WO
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals,  note_history, note_stopped, note_unreadable,
-    note_few_hosts,  note_misplaced, note_plain,   note_joining, note_availability};
+    note_no_changes, note_refusals, note_history, note_stopped,      note_unreadable,   note_few_hosts,
+    note_misplaced,  note_plain,    note_joining, note_availability, note_many_replicas};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */

@@ -121,6 +121,23 @@ static void one_host_is_a_note_and_no_alarm(void **state)
     assert_int_equal(replicas_on(3, 3), 0);
 }
 
+static void a_note_precedes_the_directory_limit_of_ext4(void **state)
+{
+    (void)state;
+    start("123");
+    up(0, 2);
+    nrig_commit(&r, BLOCKS, 3, on_012, 3);
+    live(5);
+    r.meta->map->nodes[1].count = 4999999;
+    ask_health();
+    assert_string_equal(notes, "");
+    r.meta->map->nodes[1].count++;
+    ask_health();
+    assert_non_null(strstr(notes, "has at least 5 million replicas"));
+    assert_non_null(strstr(notes, "large_dir DEVICE)"));
+    r.meta->map->nodes[1].count = BLOCKS;
+}
+
 static void replicas_move_to_further_hosts_within_the_bandwidth(void **state)
 {
     (void)state;
@@ -240,6 +257,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_promised_before_the_servers_have_reported, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_block_with_the_fewest_replicas_decides, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_host_is_a_note_and_no_alarm, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_note_precedes_the_directory_limit_of_ext4, set_up, tear_down),
         cmocka_unit_test_setup_teardown(replicas_move_to_further_hosts_within_the_bandwidth, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_nearly_full_host_gets_none_until_it_has_space, set_up, tear_down),
         cmocka_unit_test_setup_teardown(moving_begins_as_soon_as_a_target_is_there, set_up, tear_down),
