@@ -89,6 +89,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "upgrade": ("upgrades in every order",
                     real("upgrade", "upgrade.py --order mixed data-first metadata-first auth-first")),
         "mount": ("third-party programs and test suites on a mount", suite.real("mount_soak", prefix="soak/")),
+        "mount-names": ("a mount that caches 10,000 names walks 200,000 files",
+                        real("mount-names", "mount_names.py --cached-names 10000 --files 200000")),
         "mount-traces": ("500 new system-call traces on three mounts, with and without extents",
                          real("mount-traces", f"mount_traces.py --seeds {now}..{now + 499}")),
         "write-behind": ("swarm seeds and traces with write-behind, and faults under a writing program for TIME",
