@@ -2,6 +2,7 @@
  * bench_meta.c - what metadata holds for a block, and what it costs to find a path, sum a directory and rename one.
  *
  *   bench_meta [FILES]     one-block files (default 1,000,000); the other rows have as many blocks
+ *   bench_meta --growth [FILES]    a whole server's cost per create at FILES files, and at ten times as many
  *
  * Builds the state that records build (names, block map, three copies on each of 100 nodes in turn), and asks malloc how many bytes
  * it has handed out, its own headers included. Ends with 1 when a block takes META_BENCH_LIMIT or more.
@@ -14,13 +15,16 @@
 #include <time.h>
 
 #include "core/base/mem.h"
+#include "core/meta/persist/checkpoint_inside.h"
 #include "core/meta/requests/usage.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/namespace.h"
+#include "tests/support/clients_rig.h"
 
 /* Bytes a block with three copies, of files of one block with paths of PATH_BYTES. */
 #define META_BENCH_LIMIT 290
 #define USAGE_LIMIT_NS 10e6
+#define GROWTH_LIMIT 1.2
 #define PATH_BYTES 40
 #define NODES 100
 #define COPIES 3
@@ -189,15 +193,150 @@ static void rename_measure(uint32_t files)
     meta_namespace_close(&ns);
 }
 
+/* Growth: a whole server, with fake peers and a disk that discards writes ---------------------------------- */
+
+#define GROWTH_FACTOR 10
+#define GROWTH_NODES 6
+#define GROWTH_TURNS 100
+
+struct server {
+    struct clients_rig rig;
+    dfs_conn client;
+    uint64_t files;
+    double cpu_ns;
+    double longest_step_ns;
+    double checkpoint_bytes;
+};
+
+static struct server *charged;
+static const struct dfs_disk_ops *fake_disk;
+static double clock_cost_ns;
+
+static double cpu_ns(void)
+{
+    struct timespec at;
+
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &at);
+    return (double)at.tv_sec * 1e9 + (double)at.tv_nsec;
+}
+
+/* The time of the fake peers and of the clock is constant, and would hide a rise. */
+static dfs_time_ns timed_step(void *machine, const struct dfs_event *event)
+{
+    const double begin = cpu_ns();
+    const dfs_time_ns deadline = nrig_step(machine, event);
+    const double took = cpu_ns() - begin - clock_cost_ns;
+
+    charged->cpu_ns += took;
+    if (took > charged->longest_step_ns)
+        charged->longest_step_ns = took;
+    return deadline;
+}
+
+static void discard_writes(void *ctx, const struct dfs_disk_op *op)
+{
+    struct dfs_disk_op empty = *op;
+
+    if (op->verb == DFS_DISK_WRITE && strstr(op->name, "checkpoint") != NULL)
+        charged->checkpoint_bytes += (double)op->length;
+    empty.length = 0;
+    fake_disk->submit(ctx, &empty);
+}
+
+static void server_start(struct server *server)
+{
+    static const struct dfs_disk_ops disk = {.submit = discard_writes};
+    struct nodes_rig *n = &server->rig.n;
+
+    crig_init(&server->rig);
+    n->config.checkpoint_every_bytes = 0;
+    n->f.disk_capacity_bytes = n->f.disk_free_bytes = UINT64_C(1) << 40;
+    for (unsigned i = 0; i < GROWTH_NODES; i++)
+        n->nodes[i].capacity_bytes = n->nodes[i].free_bytes = UINT64_C(1) << 44;
+    fake_disk = n->f.env.disk;
+    n->f.env.disk = &disk;
+    crig_start(&server->rig, GROWTH_NODES);
+    server->client = crig_client(&server->rig, 1, "rw:/");
+    fake_attach(&n->f, n->meta, timed_step);
+}
+
+/* Each file takes PUT_OPEN, a report from three data servers, and PUT_COMMIT. Then a second passes. */
+static void server_fill(struct server *server, uint64_t files)
+{
+    struct nodes_rig *n = &server->rig.n;
+    struct fake_conn *client = fake_conn_of(&n->f, server->client);
+    char path[64];
+
+    charged = server;
+    for (uint64_t i = 0; i < files; i++) {
+        path_of(server->files++, path);
+        if (crig_put(&server->rig, server->client, path, 4096) != DFS_OK) {
+            fprintf(stderr, "bench_meta: cannot create a file: %s\n", server->rig.words);
+            exit(1);
+        }
+        client->out_at = client->out_count = 0;
+        for (unsigned k = 0; k < GROWTH_NODES; k++)
+            nrig_fold(n, k);
+    }
+    nrig_live(n, NRIG_INTERVAL);
+    DFS_ASSERT(n->meta->map->copies_count == COPIES * server->files);
+}
+
+/* Prints its figures, and returns its memory per file. */
+static double server_finish(struct server *server)
+{
+    const double files = (double)server->files;
+    const uint64_t checkpoint_bytes = server->rig.n.meta->checkpoint->newest_bytes;
+    const uint64_t before = held_bytes();
+
+    crig_close(&server->rig);
+    const double bytes = (double)(before - held_bytes()) / files;
+
+    printf("%10.0f files, each: %.0f bytes of memory, %.2f us of CPU, %.0f checkpoint bytes written; "
+           "last checkpoint %" PRIu64 " MB, longest step %.1f ms\n",
+           files, bytes, server->cpu_ns / files / 1e3, server->checkpoint_bytes / files, checkpoint_bytes / 1000000,
+           server->longest_step_ns / 1e6);
+    return bytes;
+}
+
+/* The two servers take turns, so that other load on the machine affects both alike. */
+static int growth_measure(uint64_t files)
+{
+    static struct server small;
+    static struct server large;
+    const unsigned samples = 1000000;
+    const double begin = cpu_ns();
+
+    for (unsigned i = 0; i < samples; i++)
+        clock_cost_ns = (cpu_ns() - begin) / samples;
+    server_start(&small);
+    server_start(&large);
+    for (unsigned turn = 0; turn < GROWTH_TURNS; turn++) {
+        server_fill(&small, files / GROWTH_TURNS);
+        server_fill(&large, files / GROWTH_TURNS * GROWTH_FACTOR);
+    }
+    const double small_bytes = server_finish(&small);
+    const double memory = server_finish(&large) / small_bytes;
+    const double cpu = large.cpu_ns / small.cpu_ns / GROWTH_FACTOR;
+
+    printf("ratios: memory %.2f, CPU %.2f; the goal is at most %.2f\n", memory, cpu, GROWTH_LIMIT);
+    return memory <= GROWTH_LIMIT && cpu <= GROWTH_LIMIT ? 0 : 1;
+}
+
 int main(int argc, char **argv)
 {
-    const uint64_t blocks = argc > 1 ? strtoull(argv[1], NULL, 10) : 1000000;
+    const bool is_growth = argc > 1 && strcmp(argv[1], "--growth") == 0;
+    const char *count = argc > 1 + is_growth ? argv[1 + is_growth] : "1000000";
+    const uint64_t blocks = strtoull(count, NULL, 10);
+    const unsigned least = is_growth ? GROWTH_TURNS : BLOCKS_MAX;
     double worst;
 
-    if (blocks < BLOCKS_MAX) {
-        fprintf(stderr, "bench_meta: \"%s\": give at least %d files\n", argc > 1 ? argv[1] : "", BLOCKS_MAX);
+    if (blocks < least) {
+        fprintf(stderr, "bench_meta: \"%s\": give at least %u files\n", count, least);
         return 2;
     }
+    if (is_growth)
+        return growth_measure(blocks);
     worst = measure(blocks, 1);
     (void)measure(blocks, 4);
     (void)measure(blocks, BLOCKS_MAX);

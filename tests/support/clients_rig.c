@@ -192,6 +192,8 @@ static void grants_keep(struct crig_upload *upload, const struct dfs_w_grant *gr
         const uint32_t index = grants[i].block.index;
 
         assert_true(index < CRIG_BLOCKS_MAX);
+        if (index >= upload->grants_end)
+            upload->grants_end = index + 1;
         upload->grants[index] = grants[i];
         memcpy(upload->replicas[index], grants[i].replicas, grants[i].replicas_count * sizeof(struct dfs_w_replica));
         upload->grants[index].replicas = upload->replicas[index];
@@ -205,7 +207,12 @@ static enum dfs_status opened(struct clients_rig *r, const struct fake_message *
     if (r->status != DFS_OK)
         return r->status;
     assert_int_equal(in->number, DFS_MSG_PUT_PLAN);
-    memset(&r->upload, 0, sizeof r->upload);
+    /* Clearing the whole upload would flush the CPU's caches in benchmarks. */
+    memset(r->upload.grants, 0, r->upload.grants_end * sizeof r->upload.grants[0]);
+    memset(r->upload.lengths, 0, sizeof r->upload.lengths);
+    memset(r->upload.crcs, 0, sizeof r->upload.crcs);
+    r->upload.grants_end = 0;
+    r->upload.receipts_count = 0;
     r->upload.file = plan->file;
     r->upload.epoch = plan->epoch;
     r->upload.size_bytes = size_bytes;

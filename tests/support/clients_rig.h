@@ -26,6 +26,7 @@ struct crig_upload {
     uint32_t blocks;
     uint32_t block_size_bytes;
     uint8_t copies_wanted;
+    uint32_t grants_end;                        /* later ones are zero */
     struct dfs_w_grant grants[CRIG_BLOCKS_MAX]; /* the newest of each block; the replicas are below */
     struct dfs_w_replica replicas[CRIG_BLOCKS_MAX][DFS_REPLICAS_MAX];
     struct dfs_w_receipt receipts[CRIG_BLOCKS_MAX * DFS_REPLICAS_MAX];

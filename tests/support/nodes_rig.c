@@ -246,11 +246,20 @@ enum dfs_status nrig_join(struct nodes_rig *r, unsigned n)
 
 static uint64_t digest_of(const struct nrig_node *node)
 {
-    uint64_t digest = 0;
+    uint64_t digest = node->folded_digest;
 
     for (uint32_t i = 0; i < node->blocks_count; i++)
         digest ^= dfs_block_digest(&node->blocks[i].block, node->blocks[i].length_bytes);
     return digest;
+}
+
+void nrig_fold(struct nodes_rig *r, unsigned n)
+{
+    struct nrig_node *node = &r->nodes[n];
+
+    node->folded_digest = digest_of(node);
+    node->folded_count += node->blocks_count;
+    node->blocks_count = 0;
 }
 
 void nrig_tell(struct nodes_rig *r, unsigned n)
@@ -284,7 +293,7 @@ void nrig_beat_as(struct nodes_rig *r, unsigned n, uint64_t sequence)
         .free_bytes = node->free_bytes,
         .change = node->change,
         .digest = digest_of(node),
-        .blocks = node->blocks_count,
+        .blocks = node->folded_count + node->blocks_count,
         .fenced = node->fenced,
     };
     const struct fake_datagram *out;

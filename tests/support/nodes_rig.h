@@ -68,6 +68,8 @@ struct nrig_node {
     uint64_t journal_seen;
     struct nrig_block *blocks;
     uint32_t blocks_count;
+    uint32_t folded_count; /* see nrig_fold */
+    uint64_t folded_digest;
     dfs_time_ns beat_at; /* next heartbeat; 0: none yet */
     bool up;             /* joined, with its inventory sent */
     /* How it behaves */
@@ -128,6 +130,8 @@ void nrig_live(struct nodes_rig *r, dfs_duration_ns length);
 /* Puts a block on a puppet's disk. `tell`: it reports the block in an event; otherwise only an inventory shows it. */
 void nrig_put(struct nodes_rig *r, unsigned n, const struct nrig_block *block, bool tell);
 void nrig_take(struct nodes_rig *r, unsigned n, uint32_t index, bool tell);
+/* Makes space in `blocks`: from now on, the present ones only count in heartbeats. */
+void nrig_fold(struct nodes_rig *r, unsigned n);
 bool nrig_has(const struct nodes_rig *r, unsigned n, const struct dfs_w_block *block);
 struct nrig_block nrig_block(const struct nodes_rig *r, uint32_t file, uint32_t index);
 /* Adds file number r->files with `blocks` blocks and copies on these nodes. Returns its number. */
