@@ -35,6 +35,7 @@ struct file {
     int write_fd;
     bool lost;           /* a sync has failed: its contents cannot be trusted */
     bool never_sync;     /* no sync will wait for the write-back */
+    bool is_synced;      /* by the last WRITE */
     uint64_t early_from; /* start of the written bytes for which write-back was not requested yet */
     uint64_t early_to;
 
@@ -56,6 +57,7 @@ struct operation {
     uint64_t length;
     bool again;
     bool never_sync;
+    bool syncs_ahead;
     enum dfs_disk_flag suspect;
     int error; /* errno of a failure */
     struct dfs_disk_entry *entries;
@@ -276,6 +278,7 @@ static void run_create(struct dfs_pool_job *job)
     }
     file->write_fd = fd;
     file->lost = false;
+    file->is_synced = false;
     file->never_sync = op->never_sync;
     file->early_from = 0;
     file->early_to = 0;
@@ -308,11 +311,21 @@ static void write_back_early(struct file *file, uint64_t from, uint64_t to)
     file->early_from = file->early_to;
 }
 
+/* The SYNC that follows reports a failure. */
+static void sync_file_ahead(const struct operation *op)
+{
+    struct file *file = op->file;
+
+    file->lost = fdatasync(file->write_fd) != 0;
+    file->is_synced = !file->lost && !is_displaced(op->disk->directory, file->name, file->write_fd);
+}
+
 static void run_write(struct dfs_pool_job *job)
 {
     struct operation *op = operation_of(job);
     uint64_t at = 0;
 
+    op->file->is_synced = false;
     if (!needs_open(op))
         return;
     while (at < op->length) {
@@ -327,7 +340,9 @@ static void run_write(struct dfs_pool_job *job)
         }
         at += (uint64_t)count;
     }
-    if (!op->file->never_sync)
+    if (op->syncs_ahead)
+        sync_file_ahead(op);
+    else if (!op->file->never_sync)
         write_back_early(op->file, op->offset, op->offset + op->length);
 }
 
@@ -384,6 +399,8 @@ static void run_publish(struct dfs_pool_job *job)
     close_if_open(&op->file->write_fd);
     close_reading(op->disk, op->file);
     close_reading(op->disk, op->file2);
+    if (op->syncs_ahead && fsync(directory) != 0)
+        op->disk->directory_lost = true; /* the SYNC_DIR that follows reports it */
 }
 
 static void run_remove(struct dfs_pool_job *job)
@@ -681,15 +698,39 @@ static void operation_end(struct operation *op)
     dfs_free(op);
 }
 
-static void on_done(struct dfs_pool_job *job)
-{
-    operation_end(operation_of(job));
-}
-
 static void submit_sync_dir(struct dfs_disk_posix *disk)
 {
     disk->sync_submitted = true;
     dfs_pool_submit(disk->pool, &disk->sync_job, NULL, NULL);
+}
+
+static void sync_dir_ended(struct dfs_disk_posix *disk)
+{
+    pthread_mutex_lock(&disk->mutex);
+    const bool more = !dfs_list_empty(&disk->syncs);
+
+    pthread_mutex_unlock(&disk->mutex);
+    disk->sync_submitted = false;
+    if (more)
+        submit_sync_dir(disk);
+}
+
+static bool changes_name(enum dfs_disk_verb verb)
+{
+    return verb == DFS_DISK_CREATE || verb == DFS_DISK_PUBLISH || verb == DFS_DISK_REMOVE;
+}
+
+static void on_done(struct dfs_pool_job *job)
+{
+    struct operation *op = operation_of(job);
+    struct dfs_disk_posix *disk = op->disk;
+
+    disk->name_changes -= changes_name(op->done.verb);
+    if (op->syncs_ahead && op->done.verb == DFS_DISK_PUBLISH) {
+        disk->is_synced = disk->is_synced && op->done.status == DFS_OK && !disk->directory_lost;
+        sync_dir_ended(disk);
+    }
+    operation_end(op);
 }
 
 static void on_sync_dir_done(struct dfs_pool_job *job)
@@ -699,17 +740,11 @@ static void on_sync_dir_done(struct dfs_pool_job *job)
     const int error = disk->syncs_error;
     struct dfs_list batch;
     struct dfs_list *link;
-    bool more;
 
     dfs_list_init(&batch);
     while ((link = dfs_list_pop(&disk->syncs_done)) != NULL)
         dfs_list_push(&batch, link);
-    pthread_mutex_lock(&disk->mutex);
-    more = !dfs_list_empty(&disk->syncs);
-    pthread_mutex_unlock(&disk->mutex);
-    disk->sync_submitted = false;
-    if (more)
-        submit_sync_dir(disk);
+    sync_dir_ended(disk);
     while ((link = dfs_list_pop(&batch)) != NULL) {
         struct operation *op = dfs_container_of(link, struct operation, link);
 
@@ -721,6 +756,13 @@ static void on_sync_dir_done(struct dfs_pool_job *job)
 
 static void submit_to_directory(struct dfs_disk_posix *disk, struct operation *op)
 {
+    const bool is_done = disk->is_synced && !disk->sync_submitted;
+
+    disk->is_synced = false;
+    if (is_done) {
+        dfs_pool_complete(disk->pool, &op->job);
+        return;
+    }
     pthread_mutex_lock(&disk->mutex);
     dfs_list_push(&disk->syncs, &op->link);
     pthread_mutex_unlock(&disk->mutex);
@@ -800,6 +842,27 @@ static void on_read_cached(struct dfs_pool_job *job)
     operation_end(op);
 }
 
+/* Decides whether the operation also does the sync that follows it. */
+static bool begin_sync_ahead(struct dfs_disk_posix *disk, const struct dfs_disk_op *what)
+{
+    if (!changes_name(what->verb))
+        return what->sync_follows && is_brief(what);
+    disk->is_synced =
+        what->sync_follows && what->verb == DFS_DISK_PUBLISH && disk->name_changes == 0 && !disk->sync_submitted;
+    disk->sync_submitted |= disk->is_synced;
+    disk->name_changes++;
+    return disk->is_synced;
+}
+
+/* Only while no other operation on the file is pending may the loop's thread look at it. */
+static bool take_synced(struct file *file)
+{
+    if (file->pending > 1 || !file->is_synced || file->write_fd < 0 || file->lost)
+        return false;
+    file->is_synced = false;
+    return true;
+}
+
 void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op *what)
 {
     struct operation *op = dfs_alloc_zero(sizeof *op);
@@ -813,6 +876,8 @@ void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op
     op->again = what->again;
     op->never_sync = what->never_sync;
     op->suspect = what->suspect;
+    op->syncs_ahead = begin_sync_ahead(disk, what);
+    op->job.done = on_done;
     dfs_list_init(&op->link);
     if (what->verb == DFS_DISK_SYNC_DIR && !what->with_contents) {
         submit_to_directory(disk, op);
@@ -832,11 +897,15 @@ void dfs_disk_posix_submit(struct dfs_disk_posix *disk, const struct dfs_disk_op
         dfs_pool_complete(disk->pool, &op->job);
         return;
     }
+    if (what->verb == DFS_DISK_SYNC && take_synced(op->file)) {
+        dfs_pool_complete(disk->pool, &op->job);
+        return;
+    }
     op->job.shared = what->verb == DFS_DISK_READ;
-    op->job.slow = what->verb == DFS_DISK_SYNC || what->verb == DFS_DISK_SYNC_DIR || what->verb == DFS_DISK_LIST;
+    op->job.slow = op->syncs_ahead || what->verb == DFS_DISK_SYNC || what->verb == DFS_DISK_SYNC_DIR ||
+                   what->verb == DFS_DISK_LIST;
     op->job.brief = is_brief(what);
     op->job.run = runs[what->verb];
-    op->job.done = on_done;
     dfs_pool_submit(disk->pool, &op->job, op->file == NULL ? NULL : &op->file->strand,
                     op->file2 == NULL ? NULL : &op->file2->strand);
 }

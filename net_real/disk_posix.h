@@ -20,7 +20,8 @@
  * SPACE     statvfs
  * FORGET    close; fchmod for the flag
  *
- * All of these run in pool threads, except a READ that the kernel can serve from its caches.
+ * All of these run in pool threads, except a READ that the kernel can serve from its caches, and a sync that the
+ * previous operation has done in advance (`sync_follows`). Each saves two thread wakeups.
  * The directory is locked (flock), so that two daemons cannot share it by accident.
  */
 #ifndef DFS_NET_REAL_DISK_POSIX_H
@@ -46,7 +47,10 @@ struct dfs_disk_posix {
     int syncs_error;
     bool directory_lost; /* a sync of the directory has failed */
     struct dfs_pool_job sync_job;
-    bool sync_submitted; /* belongs to the loop's thread */
+    /* These belong to the loop's thread. */
+    bool sync_submitted;   /* only one fsync runs at a time, because the kernel reports an error to only one */
+    unsigned name_changes; /* CREATE, PUBLISH and REMOVE in progress */
+    bool is_synced;        /* by the newest of them, once that has ended */
 
     /* Called on the loop's thread. */
     void (*answer)(void *ctx, const struct dfs_disk_done *done);

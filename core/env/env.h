@@ -210,6 +210,9 @@ struct dfs_disk_op {
     uint64_t length;
     bool again;      /* READ */
     bool never_sync; /* CREATE: no SYNC will follow, so the disk may keep the file in memory for as long as it likes */
+    /* A hint for WRITE and PUBLISH: SYNC or SYNC_DIR will follow the answer at once, so the disk may do that work now.
+     * It guarantees nothing. */
+    bool sync_follows;
     bool with_contents;         /* SYNC_DIR */
     enum dfs_disk_flag suspect; /* FORGET */
 };

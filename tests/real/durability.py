@@ -68,12 +68,13 @@ def test_order_of_a_put():
         tracer = Trace(cluster, "d1")
         meta = Trace(cluster, "meta")
         cluster.good("put", cluster.random_file("x", 300_000), "traced")
+        cluster.good("put", cluster.random_file("y", 3_000), "small")  # its syncs are done in advance
         answered = time.time()
         calls = tracer.end()
         meta_calls = meta.end()
         store = cluster.path("d1")
         published = [(at, rest) for _, at, name, rest in calls if name in ("renameat2", "linkat") and ".tmp-" in rest]
-        expect(len(published) == 3, f"three blocks take their names: {published}")
+        expect(len(published) == 4, f"four blocks take their names: {published}")
         for at, rest in published:
             temporary = re.search(r'"([^"]*\.tmp-[^"]*)"', rest).group(1)
             before = [sync for sync, what in syncs(calls) if temporary in what and sync < at]

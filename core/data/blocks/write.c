@@ -415,8 +415,12 @@ static void write_frame(struct data_write *write, struct dfs_buf *bulk, uint32_t
     }
     write->writing++;
     data_io_submit(write->writes->server, &write->ios, on_disk_write_done, write, 0,
-                   (struct dfs_disk_op){
-                       .verb = DFS_DISK_WRITE, .name = write->temp, .buf = bulk, .offset = offset, .length = count});
+                   (struct dfs_disk_op){.verb = DFS_DISK_WRITE,
+                                        .name = write->temp,
+                                        .buf = bulk,
+                                        .offset = offset,
+                                        .length = count,
+                                        .sync_follows = write->sync && bulk->count == write->length_bytes});
 }
 
 static void take_frame(struct data_write *write, const struct dfs_m_block_data *message, struct dfs_buf *bulk)

@@ -226,8 +226,13 @@ static void on_published(const struct data_io *io, const struct dfs_disk_done *d
 
 static void submit_publish(struct data_write *write)
 {
+    const bool is_alone = write->writes->store->work.writes.count == 1; /* several writes share a directory sync */
+
     data_io_submit(write->writes->server, &write->ios, on_published, write, 0,
-                   (struct dfs_disk_op){.verb = DFS_DISK_PUBLISH, .name = write->temp, .name2 = write->name});
+                   (struct dfs_disk_op){.verb = DFS_DISK_PUBLISH,
+                                        .name = write->temp,
+                                        .name2 = write->name,
+                                        .sync_follows = write->sync && is_alone});
 }
 
 /* Another write of the block that removes the bad copy, or has put its own file there. */

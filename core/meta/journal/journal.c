@@ -196,7 +196,7 @@ static uint64_t sealed_number(const struct dfs_buf *buf)
     return batch.number;
 }
 
-static void batch_write(struct meta_journal *journal, struct dfs_buf *buf)
+static void batch_write(struct meta_journal *journal, struct dfs_buf *buf, bool sync_follows)
 {
     const struct meta_batch batch = meta_journal_header(journal, buf);
     const size_t padded = meta_batch_seal(&batch, buf->bytes, buf->capacity);
@@ -205,7 +205,8 @@ static void batch_write(struct meta_journal *journal, struct dfs_buf *buf)
                                    .name = journal->segment.name,
                                    .buf = buf,
                                    .offset = journal->segment.offset,
-                                   .length = padded};
+                                   .length = padded,
+                                   .sync_follows = sync_follows};
 
     DFS_ASSERT(batch.number > journal->synced);
     journal->env->disk->submit(journal->env->ctx, &op);
@@ -219,7 +220,7 @@ static void flight_write(struct meta_journal *journal)
 {
     journal->flight_number++;
     journal->segment.offset = journal->flight_offset;
-    dfs_list_each(at, &journal->flight) batch_write(journal, dfs_container_of(at, struct dfs_buf, link));
+    dfs_list_each(at, &journal->flight) batch_write(journal, dfs_container_of(at, struct dfs_buf, link), false);
 }
 
 static void flight_sync(struct meta_journal *journal)
@@ -265,21 +266,21 @@ static void zeros_write(struct meta_journal *journal)
 }
 
 /* Writes what is sealed behind the batches of the flight. */
-static void flight_grow(struct meta_journal *journal)
+static void flight_grow(struct meta_journal *journal, bool may_rest)
 {
     const uint64_t from = journal->segment.offset;
     struct dfs_list *at;
 
     while ((at = dfs_list_pop(&journal->sealed)) != NULL) {
         dfs_list_push(&journal->flight, at);
-        batch_write(journal, dfs_container_of(at, struct dfs_buf, link));
+        batch_write(journal, dfs_container_of(at, struct dfs_buf, link), !may_rest && dfs_list_empty(&journal->sealed));
     }
     journal->bytes_written += journal->segment.offset - from;
     journal->bytes_since += journal->segment.offset - from;
     zeros_write(journal);
 }
 
-static void flight_begin(struct meta_journal *journal, dfs_time_ns now)
+static void flight_begin(struct meta_journal *journal, dfs_time_ns now, bool may_rest)
 {
     if (meta_journal_is_shared(journal)) {
         dfs_list_move_all(&journal->flight, &journal->sealed);
@@ -289,7 +290,7 @@ static void flight_begin(struct meta_journal *journal, dfs_time_ns now)
     journal->flight_number++;
     journal->flight_offset = journal->segment.offset;
     journal->rest_until = dfs_time_add(now, REST_NS);
-    flight_grow(journal);
+    flight_grow(journal, may_rest);
 }
 
 dfs_time_ns meta_journal_flush(struct meta_journal *journal, dfs_time_ns now, bool may_rest)
@@ -299,9 +300,9 @@ dfs_time_ns meta_journal_flush(struct meta_journal *journal, dfs_time_ns now, bo
     if (dfs_list_empty(&journal->flight) || flight_rests(journal)) {
         open_seal(journal);
         if (!dfs_list_empty(&journal->flight))
-            flight_grow(journal);
+            flight_grow(journal, may_rest);
         else if (!dfs_list_empty(&journal->sealed))
-            flight_begin(journal, now);
+            flight_begin(journal, now, may_rest);
     }
     journal->may_rest = may_rest && now < journal->rest_until && journal->coming.phase == META_SEGMENT_NONE;
     if (flight_rests(journal) && !journal->may_rest)

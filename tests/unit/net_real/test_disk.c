@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 static struct toy_cluster home;
 static struct toy toy;
@@ -25,6 +26,28 @@ int sync_file_range(int fd, off_t offset, off_t length, unsigned flags)
     (void)flags;
     write_backs++;
     return 0;
+}
+
+static atomic_uint syncs;
+static atomic_bool fails_next_sync; /* Linux reports a failed write-back only once */
+
+static int counted_sync(long call, int fd)
+{
+    syncs++;
+    if (!atomic_exchange(&fails_next_sync, false))
+        return (int)syscall(call, fd);
+    errno = EIO;
+    return -1;
+}
+
+int fsync(int fd)
+{
+    return counted_sync(SYS_fsync, fd);
+}
+
+int fdatasync(int fd)
+{
+    return counted_sync(SYS_fdatasync, fd);
 }
 
 static int set_up_group(void **state)
@@ -601,6 +624,68 @@ static void a_file_that_is_never_synced_is_flagged_until_that_is_cleared(void **
     assert_int_equal(mode_of("a"), mode_of("synced") | S_ISVTX);
 }
 
+static void write_before_sync(const char *name)
+{
+    struct dfs_buf *buf = dfs_buf_new(&toy.pool, 1);
+
+    buf->bytes[0] = 'x';
+    assert_int_equal(carry_out(&(struct dfs_disk_op){
+                         .verb = DFS_DISK_WRITE, .name = name, .buf = buf, .length = 1, .sync_follows = true}),
+                     DFS_OK);
+    dfs_buf_unref(buf);
+}
+
+static enum dfs_status publish_before_sync(const char *name, const char *name2)
+{
+    return carry_out(
+        &(struct dfs_disk_op){.verb = DFS_DISK_PUBLISH, .name = name, .name2 = name2, .sync_follows = true});
+}
+
+/* The system calls that a successful SYNC, or SYNC_DIR without a name, takes. */
+static unsigned syncs_for(const char *name)
+{
+    const unsigned before = syncs;
+
+    assert_int_equal(verb(name != NULL ? DFS_DISK_SYNC : DFS_DISK_SYNC_DIR, name, NULL), DFS_OK);
+    return syncs - before;
+}
+
+static void a_sync_in_advance_covers_no_later_change(void **state)
+{
+    (void)state;
+    assert_int_equal(verb(DFS_DISK_CREATE, "a", NULL), DFS_OK);
+    syncs = 0;
+    write_before_sync("a");
+    assert_int_equal(syncs, 1);
+    assert_int_equal(syncs_for("a"), 0);
+    write_before_sync("a");
+    assert_int_equal(write_text("a", 1, "y"), DFS_OK);
+    assert_int_equal(syncs_for("a"), 1);
+
+    syncs = 0;
+    assert_int_equal(publish_before_sync("a", "b"), DFS_OK);
+    assert_int_equal(syncs, 1);
+    assert_int_equal(syncs_for(NULL), 0);
+    assert_int_equal(publish_before_sync("b", "c"), DFS_OK);
+    assert_int_equal(verb(DFS_DISK_CREATE, "d", NULL), DFS_OK);
+    assert_int_equal(syncs_for(NULL), 1);
+    assert_int_equal(publish_before_sync("c", "d"), DFS_EXISTS);
+    assert_int_equal(syncs_for(NULL), 1);
+}
+
+static void a_failed_sync_in_advance_is_reported(void **state)
+{
+    (void)state;
+    assert_int_equal(verb(DFS_DISK_CREATE, "a", NULL), DFS_OK);
+    fails_next_sync = true;
+    write_before_sync("a");
+    assert_int_equal(verb(DFS_DISK_SYNC, "a", NULL), DFS_IO);
+    assert_int_equal(verb(DFS_DISK_CREATE, "b", NULL), DFS_OK);
+    fails_next_sync = true;
+    assert_int_equal(publish_before_sync("b", "c"), DFS_OK);
+    assert_int_equal(verb(DFS_DISK_SYNC_DIR, NULL, NULL), DFS_IO);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -631,6 +716,8 @@ int main(void)
         TEST(a_failure_names_operation_file_and_reason),
         TEST(a_file_that_is_never_synced_is_flagged_until_that_is_cleared),
         TEST(write_back_starts_early_only_before_a_sync),
+        TEST(a_sync_in_advance_covers_no_later_change),
+        TEST(a_failed_sync_in_advance_is_reported),
     };
 
     return cmocka_run_group_tests_name("net_real/disk", tests, set_up_group, tear_down_group);
