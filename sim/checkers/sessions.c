@@ -14,13 +14,14 @@
 
 #include <stdio.h>
 
-/* The step of a RENEW may happen to end a reservation, or to expire a version. That cannot go on. */
+/* The step of a RENEW may happen to expire a version. That cannot go on. */
 #define WRITING_RENEWALS_MAX 8
 
 struct state {
     bool is_renewing; /* a RENEW has reached the leader in this step */
     uint64_t batch;   /* of the journal before it */
     uint64_t records;
+    uint64_t holds;
     uint32_t writing;        /* consecutive renewals that have written to the journal */
     dfs_time_ns waits_since; /* for hidden versions and reservations; 0: not yet */
 };
@@ -36,6 +37,7 @@ static void on_renew(struct sim_run *run, void *arg, const struct sim_seen *seen
     state->is_renewing = true;
     state->batch = meta_journal_newest(meta->journal);
     state->records = meta->journal->open_records;
+    state->holds = meta->sessions->holds_by_entry.count;
 }
 
 static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
@@ -48,6 +50,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     if (!state->is_renewing || host != sim_cluster_meta_host(run->cluster))
         return;
     state->is_renewing = false;
+    if (meta->sessions->holds_by_entry.count < state->holds)
+        return; /* it has ended reservations, which a busy mount keeps leaving behind */
     if (meta_journal_newest(meta->journal) == state->batch && meta->journal->open_records <= state->records)
         state->writing = 0;
     else if (++state->writing == WRITING_RENEWALS_MAX)
