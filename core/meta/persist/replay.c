@@ -103,13 +103,14 @@ void meta_epoch_begin(struct dfs_meta *meta)
                 &(struct meta_r_start){
                     .cluster = meta->config.cluster, .epoch = meta->epoch, .wall_ms = meta->wall / DFS_MILLISECONDS});
     if (last != NULL) {
+        /* The epoch may have continued after the backup. Data servers cannot tell once they have seen a later one. */
         const struct meta_r_epoch ended = {.mark = last->mark,
                                            .epoch = last->number,
                                            .batch_end = meta->recovered & META_BATCH_MASK,
                                            .ended_ms = meta->served_ms,
                                            .cut = last->cut,
                                            .released = last->released,
-                                           .beyond = last->beyond};
+                                           .beyond = last->beyond || meta->restored};
 
         meta_append(meta, META_RECORD_EPOCH, &ended);
     }
