@@ -61,6 +61,7 @@ static void add_folders(struct transfer *folders, const struct below *below, con
     if (below->top.kind != DFS_KIND_FOLDER)
         return;                   /* with older metadata, folders go with the last file in them */
     folders->gone_is_done = true; /* so do those here that nobody has made */
+    folders->is_bottom_up = true;
     for (size_t i = below->count; i > 0; i--) {
         const char *path = below->entries[i - 1].path;
         char name[DFS_PATH_BYTES_MAX + 1];

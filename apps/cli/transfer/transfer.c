@@ -222,6 +222,20 @@ static bool may_begin(const struct cli_session *session, const struct transfer *
            (first == NULL || first->state != TRANSFER_PENDING);
 }
 
+/* The server may answer requests out of order, for example while it recalls a mount's lease. */
+static bool has_job_below(const struct running *running, const char *directory)
+{
+    const size_t bytes = strlen(directory);
+
+    for (size_t i = 0; i < TRANSFER_AT_ONCE; i++) {
+        const struct transfer_job *job = &running->jobs[i];
+
+        if (job->is_used && strncmp(job->file->path, directory, bytes) == 0 && job->file->path[bytes] == '/')
+            return true;
+    }
+    return false;
+}
+
 int transfer_run(struct cli_session *session, struct transfer *transfer, transfer_start start, transfer_done done,
                  void *ctx, bool is_shown)
 {
@@ -243,7 +257,8 @@ int transfer_run(struct cli_session *session, struct transfer *transfer, transfe
         for (size_t i = 0; i < TRANSFER_AT_ONCE; i++) {
             struct transfer_job *job = &running->jobs[i];
 
-            while (!job->is_used && next < transfer->count && may_begin(session, transfer, next)) {
+            while (!job->is_used && next < transfer->count && may_begin(session, transfer, next) &&
+                   !(transfer->is_bottom_up && has_job_below(running, transfer->files[next].path))) {
                 int rc;
 
                 *job = (struct transfer_job){.file = &transfer->files[next++], .began = dfs_real_mono()};
