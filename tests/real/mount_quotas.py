@@ -67,6 +67,10 @@ def overwrites_fill_an_account(place: Place) -> None:
     os.fsync(file)
     os.close(file)
     expect_content(place.b("f"), bytes(content))
+    os.truncate(place.a("f"), 10**10)
+    os.unlink(place.a("f"))
+    usage = place.cluster.json("du", "--account", "admin")[0]
+    expect(0 < usage["trash"] <= usage["size"], f"the trash is a part of the account's usage: {usage}")
 
 
 def writers_fill_a_directory(place: Place) -> None:
@@ -94,6 +98,15 @@ def df_shows_the_tightest(place: Place) -> None:
     expect_content(place.a("in", "f"), bytes(4096))
 
 
+def a_cached_tree_is_removed(place: Place) -> None:
+    """A directory's removal waits for the mount's lease, and that of its parent must not overtake it."""
+    place.cluster.good("mkdir", "-p", place.name("p/b/a/in"))
+    place.cluster.good("quota", "set", place.name("p/b/a"), "--size", "1MB")
+    expect(os.listdir(place.a("p/b/a/in")) == [], "the mount lists the directory")
+    place.cluster.good("touch", place.name("other"), place.name("p/f"))  # recalls the leases of the upper directories
+    place.cluster.good("rm", "-r", "--yes", place.name("p"))
+
+
 def endless_writer_is_stopped(place: Place) -> None:
     """It keeps its file open, and the mount must continue to store other files."""
     write(place.a("f"), b"old")
@@ -112,7 +125,8 @@ def test_three_mounts() -> None:
             Mount(cluster, "--cache-size", "32MB", name="a") as a, Mount(cluster, name="b") as b, \
             Mount(cluster, name="c") as c:
         run_cases(cluster, [a, b, c], writers_fill_an_account, writers_fill_a_directory, appenders_fill_a_directory,
-                  overwrites_fill_an_account, df_shows_the_tightest, endless_writer_is_stopped)
+                  overwrites_fill_an_account, df_shows_the_tightest, a_cached_tree_is_removed,
+                  endless_writer_is_stopped)
 
 
 if __name__ == "__main__":

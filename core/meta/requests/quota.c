@@ -117,7 +117,8 @@ static const char *explain(const struct change *change, const struct dfs_w_quota
         (void)snprintf(pending, sizeof pending, ", uploading %s", meta_size_words(change->pending_bytes, size));
     (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s (%s %s in the trash)",
                    meta_quota_words(quota, false, state), pending,
-                   quota->is_account != 0 ? "including" : "not counting", meta_size_words(quota->trash_bytes, size));
+                   quota->is_account != 0 ? "including up to" : "not counting",
+                   meta_size_words(quota->trash_bytes, size));
     return words;
 }
 

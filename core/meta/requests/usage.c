@@ -38,6 +38,8 @@ struct dfs_w_quota meta_quota_of_account(const struct meta_account *account)
     struct dfs_w_quota quota = quota_of(dfs_text_of(account->name), &account->usage, account->limits);
 
     quota.is_account = 1;
+    if (quota.trash_bytes > quota.bytes) /* its versions share blocks, or have holes */
+        quota.trash_bytes = quota.bytes;
     return quota;
 }
 
