@@ -90,7 +90,7 @@ enum dfs_status dfs_address_name(const char *text, struct dfs_real *real, const 
     return DFS_OK;
 }
 
-static bool is_mapped(const struct dfs_addr *addr)
+bool dfs_address_is_ipv4(const struct dfs_addr *addr)
 {
     static const uint8_t prefix[12] = {[10] = 0xff, [11] = 0xff};
 
@@ -101,7 +101,7 @@ void dfs_address_print(const struct dfs_addr *addr, char ret_text[DFS_ADDRESS_TE
 {
     char host[INET6_ADDRSTRLEN] = "";
 
-    if (is_mapped(addr)) {
+    if (dfs_address_is_ipv4(addr)) {
         (void)inet_ntop(AF_INET, addr->ip + 12, host, sizeof host);
         (void)snprintf(ret_text, DFS_ADDRESS_TEXT_BYTES, "%s:%u", host, addr->port);
     } else {
@@ -114,5 +114,5 @@ bool dfs_address_is_loopback(const struct dfs_addr *addr)
 {
     static const uint8_t one[16] = {[15] = 1};
 
-    return is_mapped(addr) ? addr->ip[12] == 127 : memcmp(addr->ip, one, sizeof one) == 0;
+    return dfs_address_is_ipv4(addr) ? addr->ip[12] == 127 : memcmp(addr->ip, one, sizeof one) == 0;
 }

@@ -28,6 +28,8 @@ enum dfs_status dfs_address_name(const char *text, struct dfs_real *real, const 
 /* "127.0.0.1:7401", "[::1]:7401". */
 void dfs_address_print(const struct dfs_addr *addr, char ret_text[DFS_ADDRESS_TEXT_BYTES]);
 
+bool dfs_address_is_ipv4(const struct dfs_addr *addr);
+
 /* 127.0.0.0/8 or ::1. */
 bool dfs_address_is_loopback(const struct dfs_addr *addr);
 

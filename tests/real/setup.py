@@ -7,6 +7,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -206,6 +207,23 @@ def test_relative_paths_start_at_the_working_directory() -> None:
         expect(not os.path.exists(site.path("first", "data")), "no data is in the configuration directory")
         for name in ("auth", "meta", "disk1"):
             expect(os.listdir(site.path("data", name)) != [], f"data/{name} is initialized")
+
+
+def test_ipv6() -> None:
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError as error:
+        raise harness.Skipped("this machine has no IPv6") from error
+    with Site() as site:
+        site.address = f"[::1]:{site.port}"
+        site.init()
+        site.start_first_host()
+        for name in ("disk1", "disk2", "disk3"):
+            site.join(name, "--name", name)
+            site.start_data(name)
+        site.login()
+        wait_until(lambda: site.active() == 3, 10, "three data servers are active")
+        site.dfs("put", __file__, "file")
 
 
 def test_wrong_tokens_and_fingerprints() -> None:

@@ -133,14 +133,13 @@ static enum dfs_status check_host(struct restore *restore)
 static json_t *config_of(const struct restore *restore, enum dfs_role role)
 {
     static const char *const dropped[] = {"node", "name", "advertise", "follow", "data_secrets"};
-    static const uint8_t ipv4[12] = {[10] = 0xff, [11] = 0xff};
     const bool is_auth = role == DFS_ROLE_AUTH;
     const char *name = dfs_role_name(role);
     const int port = restore->addr.port + !is_auth;
     json_t *config =
         json_loads(restore->archive.bundle.files[is_auth ? BUNDLE_AUTH_CONFIG : BUNDLE_META_CONFIG].bytes, 0, NULL);
     const char *http = control_text(config, "http");
-    const char *any = memcmp(restore->addr.ip, ipv4, sizeof ipv4) == 0 ? "0.0.0.0" : "[::]";
+    const char *any = dfs_address_is_ipv4(&restore->addr) ? "0.0.0.0" : "[::]";
 
     if (strcmp(http, "off") != 0)
         (void)json_object_set_new(

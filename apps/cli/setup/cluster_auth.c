@@ -1,6 +1,7 @@
 #include "apps/cli/setup/cluster_auth.h"
 
 #include "apps/cli/setup/cluster_files.h"
+#include "apps/cli/setup/making.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/local.h"
@@ -39,7 +40,7 @@ static enum dfs_status make_all(struct cluster_files *files, const char *first, 
         status = cluster_files_copy(files, "ca_key", "ca.key", NULL, ret_why);
     if (status != DFS_OK)
         return status;
-    (void)snprintf(listen, sizeof listen, "0.0.0.0%s", strrchr(address, ':'));
+    (void)snprintf(listen, sizeof listen, "%s%s", making_wildcard(address), strrchr(address, ':'));
     (void)json_object_set_new(files->config, "listen", json_string(listen));
     (void)json_object_set_new(files->config, "follow", json_string(first));
     return cluster_files_write(files, DFS_ROLE_AUTH, ret_why);

@@ -149,7 +149,7 @@ static enum dfs_status make_server(const struct plan *plan, enum dfs_role role, 
         show_ca(plan, &cert);
     if (status == DFS_OK)
         status = making_cert(plan->config_dir, name, &cert, ret_why);
-    (void)snprintf(listen, sizeof listen, "0.0.0.0:%u", port);
+    (void)snprintf(listen, sizeof listen, "%s:%u", making_wildcard(plan->address), port);
     (void)snprintf(http, sizeof http, "127.0.0.1:%u", port + HTTP_STEP);
     (void)snprintf(auth, sizeof auth, "127.0.0.1:%u", plan->port);
     config = json_pack("{s:s, s:s, s:s, s:s+, s:s+, s:s}", "listen", listen, "http", http, "ca", "ca.pem",

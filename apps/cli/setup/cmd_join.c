@@ -190,7 +190,7 @@ static enum dfs_status write_config(const struct join *join, struct dfs_why *ret
     char http[32];
     json_t *config;
 
-    (void)snprintf(listen, sizeof listen, "0.0.0.0:%u", join->port);
+    (void)snprintf(listen, sizeof listen, "%s:%u", making_wildcard(join->advertise), join->port);
     (void)snprintf(http, sizeof http, "127.0.0.1:%u", join->port + HTTP_STEP);
     config = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s+, s:s+, s:s}", "listen", listen, "http", http, "advertise",
                        join->advertise, "auth", join->auth, "metadata", join->metadata, "ca", "ca.pem", "certificate",

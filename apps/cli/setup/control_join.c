@@ -113,13 +113,6 @@ static enum dfs_status resolve(const char *typed, struct dfs_addr *ret_addr, str
     return status;
 }
 
-static bool is_ipv4(const struct dfs_addr *addr)
-{
-    static const uint8_t prefix[12] = {[10] = 0xff, [11] = 0xff};
-
-    return memcmp(addr->ip, prefix, sizeof prefix) == 0;
-}
-
 int control_bind_error(const struct dfs_addr *addr)
 {
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(addr->port)};
@@ -128,15 +121,15 @@ int control_bind_error(const struct dfs_addr *addr)
 
     memcpy(&v4.sin_addr, addr->ip + 12, sizeof v4.sin_addr);
     memcpy(&v6.sin6_addr, addr->ip, sizeof v6.sin6_addr);
-    if (is_ipv4(addr) ? v4.sin_addr.s_addr == 0 : IN6_IS_ADDR_UNSPECIFIED(&v6.sin6_addr))
+    if (dfs_address_is_ipv4(addr) ? v4.sin_addr.s_addr == 0 : IN6_IS_ADDR_UNSPECIFIED(&v6.sin6_addr))
         return EADDRNOTAVAIL;
-    const int fd = socket(is_ipv4(addr) ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int fd = socket(dfs_address_is_ipv4(addr) ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     if (fd < 0)
         return errno;
     (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    const int rc =
-        is_ipv4(addr) ? bind(fd, (struct sockaddr *)&v4, sizeof v4) : bind(fd, (struct sockaddr *)&v6, sizeof v6);
+    const int rc = dfs_address_is_ipv4(addr) ? bind(fd, (struct sockaddr *)&v4, sizeof v4)
+                                             : bind(fd, (struct sockaddr *)&v6, sizeof v6);
     const int error = rc == 0 ? 0 : errno;
 
     (void)close(fd);
@@ -154,7 +147,8 @@ static enum dfs_status check_ports(struct join *join)
 
         if (error != 0) {
             dfs_address_print(&addr, text);
-            dfs_why_set(&join->why, "this host cannot listen on %s: %s; see --address", text, strerror(error));
+            dfs_why_set(&join->why, "this host cannot listen on %s: %s; %ssee --address", text, strerror(error),
+                        error == EADDRINUSE ? "if its dfs servers are running, stop them; otherwise " : "");
             return DFS_BAD_CONFIG;
         }
     }
@@ -343,7 +337,7 @@ static enum dfs_status write_server(struct join *join, enum dfs_role role)
     (void)json_object_del(config, "data_secrets");
     (void)json_object_update_new(
         config, json_pack("{s:o, s:o, s:s, s:s+, s:s+, s:s}", "listen",
-                          json_sprintf("%s:%d", is_ipv4(&join->own) ? "0.0.0.0" : "[::]", port), "http",
+                          json_sprintf("%s:%d", dfs_address_is_ipv4(&join->own) ? "0.0.0.0" : "[::]", port), "http",
                           json_sprintf("%s:%d", is_http_open ? "0.0.0.0" : "127.0.0.1", port + HTTP_STEP), "ca",
                           "ca.pem", "certificate", name, ".pem", "key", name, ".key", "data_dir",
                           control_path(join->data_dir, name).text));

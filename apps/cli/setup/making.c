@@ -1,5 +1,6 @@
 #include "apps/cli/setup/making.h"
 
+#include "apps/common/address.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/program.h"
 #include "core/base/mac.h"
@@ -45,6 +46,13 @@ void making_password(char ret_password[MAKING_PASSWORD_BYTES])
         ret_password[i] = letters[bytes[i] % (sizeof letters - 1)];
     ret_password[sizeof bytes] = '\0';
     dfs_wipe(bytes, sizeof bytes);
+}
+
+const char *making_wildcard(const char *address)
+{
+    struct dfs_addr addr;
+
+    return dfs_address_resolve(address, &addr, NULL) != DFS_OK || dfs_address_is_ipv4(&addr) ? "0.0.0.0" : "[::]";
 }
 
 json_t *making_id_json(const struct dfs_id *id)

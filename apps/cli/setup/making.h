@@ -30,6 +30,9 @@ void making_password(char ret_password[MAKING_PASSWORD_BYTES]);
 
 json_t *making_id_json(const struct dfs_id *id);
 
+/* The wildcard address for a server that others reach at HOST:PORT: "[::]" if that is IPv6, otherwise "0.0.0.0". */
+const char *making_wildcard(const char *address);
+
 /* Each writes the file DIRECTORY/NAMESUFFIX, which only its owner may read. */
 enum dfs_status making_text(const char *directory, const char *name, const char *suffix, const char *text,
                             struct dfs_why *ret_why) DFS_MUST_CHECK;
