@@ -34,6 +34,9 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     config.journal_move = move_of(start->move_journal);
     config.force = start->force;
     config.has_agent = strstr(start->config->journal_ca, CONTROL_ETCD_CA) != NULL;
+    if (config.has_agent && config.journal_move == DFS_META_RECOVER)
+        dfs_log(DFS_LOG_WARNING, "recovery",
+                "this waits for etcd; if etcd cannot start, use dfs control recover instead");
     dfs_setup_meta(&start->config->settings, &config);
     dfs_config_name(start->config, config.name);
     config.initial_features = DFS_FEATURES_ALL;

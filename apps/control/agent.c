@@ -132,7 +132,19 @@ static enum dfs_status ask_leader(struct agent *agent)
 
     if (status != DFS_OK)
         return status;
-    return hosts.revision < agent->hosts.revision ? reinstate(agent, &hosts) : adopt(agent, &hosts);
+    return control_hosts_are_outdated(&hosts, &agent->hosts) ? reinstate(agent, &hosts) : adopt(agent, &hosts);
+}
+
+/* A restore gives the host at this address a new identity. Of its reply, only this host's revocation counts. */
+static bool is_revoked_by_successor(struct control_route route)
+{
+    json_t *reply = NULL;
+
+    route.node = NULL;
+    const enum dfs_status status = control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, NULL);
+
+    json_decref(reply);
+    return status == DFS_FENCED;
 }
 
 static enum dfs_status ask_peer(struct agent *agent, const struct control_host *peer)
@@ -147,7 +159,7 @@ static enum dfs_status ask_peer(struct agent *agent, const struct control_host *
     if (status == DFS_OK)
         status = control_ask(&route, json_pack("{s:s, s:i}", "verb", "state", "highest_secret", (int)highest), &reply,
                              &agent->why);
-    agent->is_removed |= status == DFS_FENCED;
+    agent->is_removed |= status == DFS_FENCED || (status == DFS_UNREACHABLE && is_revoked_by_successor(route));
     if (status == DFS_OK && control_hosts_from_json(json_object_get(reply, "list"), &hosts) &&
         hosts.revision > agent->hosts.revision)
         status = adopt(agent, &hosts);

@@ -12,10 +12,10 @@
 
 enum dfs_status request_refresh(struct request *request)
 {
-    const uint64_t known = request->hosts.revision;
+    const struct control_hosts known = request->hosts;
     const enum dfs_status status = control_fetch_hosts(request->local, &request->hosts, &request->why);
 
-    if (status == DFS_OK && request->hosts.revision < known)
+    if (status == DFS_OK && control_hosts_are_outdated(&request->hosts, &known))
         return REQUEST_REFUSE(request, DFS_UNAVAILABLE, "the list of control hosts is being restored; try again");
     return status;
 }

@@ -14,7 +14,9 @@ import tarfile
 import harness
 import ports
 from control import Host, Site
+from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
+from mount_released import released
 
 COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/cli/setup/cmd_cluster.c", "apps/control/restored.*"]
 
@@ -113,6 +115,66 @@ def test_passphrase_and_retention() -> None:
         expect(new.good("cluster", "verify", archive, "--passphrase-file", phrase)["files"] == 1300, "all files count")
         phrase.write_text("wrong horse\n")
         new.bad("wrong passphrase", "cluster", "restore", archive, "--passphrase-file", phrase, *new.layout)
+
+
+def check_outdated_accounts(primary: Host, current: Host, behind: Host, recipient: str) -> None:
+    backup = ("cluster", "backup", primary.top / "accounts", "--recipient", recipient)
+    behind.good(*backup)
+    behind.kill("auth")
+    primary.good("cluster", "token")  # adds an account
+    primary.kill("auth")
+    behind.start("auth")
+    wait_until(lambda: behind.log("auth").count("started") == 2, 10, "the secondary starts")
+    behind.bad(f"{current.name} has newer accounts", *backup)
+    current.good(*backup)
+
+
+def test_former_host_returns() -> None:
+    if not is_installed():
+        raise harness.Skipped("etcd is not installed")
+    with Site() as site:
+        first, key, archive = site.start(), site.top / "key", site.top / "archive"
+        former = site.host("former").join(first)
+        wait_until(lambda: first.hosts()["former"]["state"] == "up", 10, "the second host starts")
+        first.good("cluster", "backup", archive, "--recipient", key_pair(key))
+        third = site.host("third").join(first)
+        first.wait_for_voters(3)
+        check_outdated_accounts(first, former, third, key_pair(key))
+        site.client("mkdir", "after")
+        third.kill()
+        former.kill("control")
+        first.processes["meta"].terminate()
+        first.processes["meta"].wait()
+        first.kill()
+        shutil.rmtree(first.etc)
+        (first.top / "var").rename(first.top / "original")
+        first.good("cluster", "restore", archive, "--identity", key, *first.layout)
+        first.start()
+        wait_until(lambda: not (first.etc / "restored.json").exists(), 10, "the agent completes the restore")
+        former.start("control")
+        wait_until(lambda: former.processes["meta"].poll() is not None, 10, "the former host stops")
+
+        former.kill()
+        first.kill("meta")
+        shutil.rmtree(first.top / "var/meta")
+        site.client("meta", "restore", str(first.top / "original/meta"), "--dir", str(first.top / "var/meta"))
+        first.start("meta")
+        wait_until(lambda: "outdated list" in first.log("control"), 10, "the original list of hosts is replaced")
+        former.join(first)
+        wait_until(lambda: [host["state"] for host in first.hosts().values()] == ["up", "up"], 10, "a host joins")
+        expect("after" in site.client("ls"), "the original directory has the later changes")
+
+
+def test_old_metadata_server() -> None:
+    programs = released()
+    with Site() as site:
+        old = site.host("old")
+        run(f"{programs}/dfs", "cluster", "init", *old.layout, "--config-dir", old.etc)
+        old.configure("meta", request_timeout="12s")
+        old.processes["meta"] = subprocess.Popen([f"{programs}/dfs-meta", "--config", old.etc / "meta.json"],
+                                                 stderr=subprocess.DEVNULL)
+        wait_until(lambda: harness.http_status(old.config("meta")["http"], "/healthz") == 200, 10, "it runs")
+        old.bad("dfs meta backup", "cluster", "backup", site.top / "archive", "--recipient", key_pair(site.top / "key"))
 
 
 def test_rebuild_from_a_metadata_backup() -> None:

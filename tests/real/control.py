@@ -17,6 +17,7 @@ import harness
 import ports
 from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
+from mount_released import released
 
 COVERS = ["apps/control/*", "apps/common/control/*", "apps/cli/setup/*control*", "apps/common/daemon/orders.*"]
 
@@ -149,7 +150,7 @@ def test_refusals() -> None:
         h2.bad("malformed", *h2.join_words(h1, token[:-1]))
         h2.bad("unknown", *h2.join_words(h1, f"{name}.{secret[::-1]}.{fingerprint}"))
         h2.bad("another cluster", *h2.join_words(h1, f"{name}.{secret}.{other}"))
-        h2.bad("cannot listen", *h2.join_words(h1, token), "--address", h1.address)
+        h2.bad("stop them", *h2.join_words(h1, token), "--address", h1.address)
         foreign.bad("another cluster", *foreign.join_words(h1, token))
         foreign.configure("meta", journal="etcd", journal_servers=f"http://{foreign.address}")
         foreign.bad("external etcd", "control", "token", "h2")
@@ -228,7 +229,8 @@ def test_recovery_without_etcd() -> None:
         h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
         h3.kill("meta")
         wait_until(lambda: h1.hosts()["h2"]["metadata"] == "standby", 30, "h2 has the metadata")
-        expect(h1.hosts()["h3"]["metadata"] != "standby", "a server without the metadata is no standby")
+        expect(h1.hosts()["h3"]["metadata"] != "standby" and "not ready" in site.client("control", "list"),
+               "a server without the metadata is no standby")
         site.client("mkdir", "newest")
         wait_until(lambda: any(b"newest" in file.read_bytes() for file in h2.top.glob("var/meta/batches-*")), 10,
                    "h2 has the change")
@@ -259,6 +261,19 @@ def test_recovery_without_etcd() -> None:
             for host in site.all:
                 host.kill()
         expect(listed == ["before/", "newest/", "second/", "third/"], f"{listed}")
+
+
+def test_old_data_server() -> None:
+    programs = released()
+    with Site() as site:
+        h1, data = site.start(), site.host("data")
+        data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
+                  "--name", "data", "--port", ports.reserve()[0])
+        data.processes["data"] = subprocess.Popen([f"{programs}/dfs-data", "--config", data.etc / "data.json"],
+                                                  stderr=subprocess.DEVNULL)
+        site.host("h2").join(h1)
+        status = (program("dfs"), "status", "--profile", site.top / "profile.json")
+        wait_until(lambda: b"1 data server is too old" in run(*status)[1], 10, "the status warns")
 
 
 def test_witness_and_secrets() -> None:
@@ -309,6 +324,9 @@ def test_crashes_and_removal_of_the_leader() -> None:
         site.client("mkdir", "after")
         expect("data secret 1" in h2.good("control", "remove", "h1")["secrets"], "the removal names the secrets")
         wait_until(lambda: [h1.processes[role].poll() for role in ("auth", "meta")].count(None) == 0, 10, "h1 stops")
+        for role in ("auth", "meta"):
+            unit = (pathlib.Path(__file__).resolve().parents[2] / f"apps/packages/dfs-{role}.service").read_text()
+            expect((h1.etc / re.findall("ConditionPathExists=!/etc/dfs/(.+)", unit)[0]).exists(), "systemd skips it")
         expect(list(h3.hosts()) == ["h2", "h3"] and h3.hosts()["h2"]["auth"] == "primary", f"{h3.hosts()}")
         h2.good("cluster", "token")
         wait_until(lambda: h3.config("auth")["follow"] == h2.address

@@ -2,6 +2,7 @@
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/backup/source.h"
 #include "apps/common/auth/stored_rank.h"
+#include "apps/common/control/call.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/output.h"
@@ -79,6 +80,43 @@ static enum dfs_status check_host(struct backup *backup)
                 "this host's accounts may be outdated, because its dfs-auth is not following the primary; "
                 "start it, or use another control host");
     return DFS_UNAVAILABLE;
+}
+
+static bool has_edition(const struct backup *backup, uint64_t edition)
+{
+    const struct dfs_auth_rank rank = dfs_stored_rank(&backup->local.auth);
+
+    return dfs_auth_edition(rank.turn, rank.changes) >= edition;
+}
+
+/* Secondaries copy only from the primary, so one that was down stays behind while the primary is down. */
+static enum dfs_status compare_accounts(struct backup *backup)
+{
+    struct control_hosts hosts;
+    bool misses_primary = false;
+
+    control_cached_hosts(backup->local.directory, &hosts);
+    for (int i = 0; i < hosts.count; i++) {
+        const struct control_host *host = &hosts.at[i];
+        const struct control_route route = control_route_to(&backup->local, host);
+        json_t *state = NULL;
+
+        if (control_serves(host) && control_ask(&route, json_pack("{s:s}", "verb", "state"), &state, NULL) != DFS_OK)
+            misses_primary |= control_is(host, DFS_HOST_PRIMARY);
+        const uint64_t edition = control_is(host, DFS_HOST_PRIMARY) ? 0 : control_number(state, "accounts");
+
+        json_decref(state);
+        if (!has_edition(backup, edition))
+            (void)sleep(1); /* the change may be on its way */
+        if (!has_edition(backup, edition)) {
+            dfs_why_set(&backup->why, "%s has newer accounts than this host; run the backup there", host->name);
+            return DFS_UNAVAILABLE;
+        }
+    }
+    if (misses_primary)
+        (void)fprintf(stderr, "dfs: warning: the primary auth server's host is not responding; the archive may lack "
+                              "its last changes to accounts\n");
+    return DFS_OK;
 }
 
 static enum dfs_status choose_key(struct backup *backup)
@@ -320,6 +358,8 @@ int cluster_backup(const struct cli_options *cli, const struct backup_options *o
     backup->options = options;
     enum dfs_status status = check_host(backup);
 
+    if (status == DFS_OK && dfs_stored_rank(&backup->local.auth).place == DFS_AUTH_FOLLOWS)
+        status = compare_accounts(backup);
     if (status == DFS_OK)
         status = choose_key(backup);
     if (status == DFS_OK)

@@ -114,8 +114,9 @@ static dfs_time_ns step(void *machine, const struct dfs_event *event)
         dfs_link_closed(&source->link);
         source->is_connected = false;
         finish(source, DFS_UNREACHABLE,
-               dfs_text_of(event->net.status != DFS_OK && event->net.words != NULL ? event->net.words
-                                                                                   : "connection closed"));
+               dfs_text_of(event->net.status != DFS_OK && event->net.words != NULL
+                               ? event->net.words
+                               : "connection closed; if it predates dfs cluster backup, use dfs meta backup"));
     }
     dfs_links_resume_due(&source->links);
     return DFS_NEVER;

@@ -258,7 +258,7 @@ static int list_as_client(const struct command *command, struct control_hosts *r
 }
 
 /* `troubles`: NULL if the hosts were not probed. */
-static const char *state_of(const struct control_host *host, json_t *troubles)
+static const char *state_of(const struct control_hosts *hosts, const struct control_host *host, json_t *troubles)
 {
     if (control_is(host, CONTROL_HOST_LEAVING))
         return "leaving";
@@ -266,6 +266,8 @@ static const char *state_of(const struct control_host *host, json_t *troubles)
         return "not started";
     if (json_object_get(troubles, host->name) != NULL)
         return control_text(troubles, host->name);
+    if (hosts->is_shared && !host->has_metadata && !control_is(host, DFS_HOST_WITNESS))
+        return "not ready";
     return troubles == NULL || (control_is(host, DFS_HOST_WITNESS) && !control_is(host, CONTROL_HOST_VOTER)) ? "joined"
                                                                                                              : "up";
 }
@@ -282,7 +284,7 @@ static json_t *row_of(const struct control_hosts *hosts, const struct control_ho
     return json_pack("{s:s, s:o, s:s, s:s, s:s, s:s}", "name", host->name, "address",
                      control_address_json("", is_witness ? host->etcd : host->auth), "metadata",
                      is_witness ? "none" : metadata, "auth", is_witness ? "none" : auth, "etcd", etcd, "state",
-                     state_of(host, troubles));
+                     state_of(hosts, host, troubles));
 }
 
 static void print_shortfall(const struct control_hosts *hosts)

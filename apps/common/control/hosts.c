@@ -64,6 +64,15 @@ bool control_is_revoked(const struct control_hosts *hosts, const struct dfs_id *
     return false;
 }
 
+/* Revisions from before and after a cluster's restore are not comparable. A restore starts a new generation, and gives
+ * the leader a new identity. */
+bool control_hosts_are_outdated(const struct control_hosts *fetched, const struct control_hosts *known)
+{
+    return fetched->revision < known->revision ||
+           fetched->flags / CONTROL_GENERATION < known->flags / CONTROL_GENERATION ||
+           (control_find_node(fetched, &fetched->leader) < 0 && control_find_node(known, &fetched->leader) >= 0);
+}
+
 void control_hosts_drop(struct control_hosts *hosts, int index)
 {
     hosts->count--;

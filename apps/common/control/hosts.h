@@ -69,6 +69,9 @@ int control_find_flag(const struct control_hosts *hosts, uint32_t flag);
 
 bool control_is_revoked(const struct control_hosts *hosts, const struct dfs_id *node);
 
+/* Whether the leader's list comes from restored metadata, and is older than the one that an agent already knows. */
+bool control_hosts_are_outdated(const struct control_hosts *fetched, const struct control_hosts *known);
+
 /* Until the journal is in etcd, this also discards etcd, which may have no majority without the host. */
 void control_hosts_drop(struct control_hosts *hosts, int index);
 
