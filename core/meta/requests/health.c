@@ -228,9 +228,26 @@ static bool note_availability(const struct dfs_meta *meta, char ret_words[DFS_WO
     return meta_lead_is_alone(meta->lead) || meta->servers->count == 1;
 }
 
+/* A note, because their configuration files may list all metadata servers. */
+static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
+
+        count += node->member.present && node->version != 0 && node->version < DFS_PROTOCOL_6;
+    }
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "failover is at risk: %u data server%s too old to learn the addresses of new control hosts; upgrade "
+                   "and restart all data servers",
+                   count, count == 1 ? " is" : "s are");
+    return count > 0 && meta_has_control_hosts(meta) && meta->hosts->record.hosts_count > 1;
+}
+
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals, note_history, note_stopped,      note_unreadable,   note_few_hosts,
-    note_misplaced,  note_plain,    note_joining, note_availability, note_many_replicas};
+    note_no_changes, note_refusals, note_history, note_stopped,      note_unreadable,  note_few_hosts,
+    note_misplaced,  note_plain,    note_joining, note_availability, note_old_servers, note_many_replicas};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */
