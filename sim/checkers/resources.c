@@ -11,13 +11,16 @@
 #include "core/data/data_internal.h"
 #include "core/files/dirty.h"
 #include "core/files/files_internal.h"
+#include "core/files/grants.h"
 #include "core/files/request.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/removals.h"
+#include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/requests/session.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/outcomes.h"
 #include "core/meta/state/uploads.h"
 #include "sim/checkers/checkers.h"
 
@@ -173,6 +176,12 @@ static void check_meta(struct recount *recount, const struct dfs_meta *meta)
     EQUAL(meta->answers->count, LENGTH(meta->answers->waiting));
     if (meta->answers->count == 0)
         EQUAL(meta->answers->unsynced | meta->answers->calls, 0);
+    EQUAL(meta->outcomes->by_operation.count, meta->outcomes->count);
+    EQUAL(meta->unfinished->by_id.count, LENGTH(meta->unfinished->all));
+    EQUAL(meta->clients->leases.all.count, LENGTH(meta->clients->leases.by_age));
+    EQUAL(meta->sessions->holds_by_entry.count, meta->sessions->holds_by_session.count);
+    if (meta->sessions->all.count == 0)
+        EQUAL(meta->sessions->pins.count, 0);
     check_members(recount, meta);
     check_uploads(recount, meta->uploads);
     check_sessions(recount, meta);
@@ -314,6 +323,8 @@ static void check_stage(struct recount *recount, const struct files_stage *stage
     for (uint32_t i = 0; i < stage->chunks_count; i++, recount->visited++) {
         const struct files_chunk *chunk = &stage->chunks[i];
 
+        if (i < stage->first && chunk->buf != NULL && !stage->is_stuck)
+            EQUAL(chunk->is_leaving, true);
         used += chunk->used;
         staying += chunk->buf != NULL && !chunk->is_leaving ? chunk->buf->capacity : 0;
     }
@@ -357,12 +368,135 @@ static void check_handles(struct recount *recount, const struct dfs_files *files
     EQUAL(cached.followers, counted.followers);
 }
 
+/* Each reference is weighted by the number of its node, so that two errors do not cancel. */
+static uint64_t weight(const struct files_node *node)
+{
+    return node != NULL ? node->number : 0;
+}
+
+/* Requests and rewrites have private references, so there must be none. */
+static void check_node_uses(struct recount *recount, const struct dfs_files *files)
+{
+    uint64_t uses = 0, references = 0, writers = 0, targets = 0, lockers = 0, owners = 0;
+
+    dfs_list_each(at, &files->nodes.all)
+    {
+        const struct files_node *node = dfs_container_of(at, struct files_node, link);
+
+        uses += weight(node) * node->uses;
+        writers += weight(node) * node->writers;
+        lockers += node->lockers;
+        references += weight(node->parent) + weight(node) * (node->handles + node->writers + node->lockers +
+                                                             (node->dirty != NULL) + (node->invalidating != 0));
+        EQUAL(node->lease.changing | node->lease.creating, 0);
+        EQUAL(node->is_refreshing, false);
+    }
+    dfs_list_each(at, &files->handles_all)
+    {
+        const struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
+
+        targets += weight(handle->target);
+        EQUAL(handle->uses, 0);
+    }
+    dfs_list_each(at, &files->locks_all)
+    {
+        const struct files_locks *locks = dfs_container_of(at, struct files_locks, link);
+
+        references += weight(locks->node);
+        owners += LENGTH(locks->owners);
+        EQUAL(locks->uses, 0);
+    }
+    EQUAL(writers, targets);
+    EQUAL(lockers, owners);
+    EQUAL(uses, references);
+}
+
+static void check_nodes(struct recount *recount, const struct dfs_files *files)
+{
+    uint64_t named = 0, primary = 0, fetching = 0, dirty = 0;
+
+    dfs_list_each(at, &files->nodes.all)
+    {
+        const struct files_node *node = dfs_container_of(at, struct files_node, link);
+
+        named += node->is_named;
+        primary += node->is_primary;
+        fetching += node->lease.is_fetching;
+        dirty += node->dirty != NULL;
+        EQUAL(node->siblings.next->prev == &node->siblings, true);
+        EQUAL(dfs_files_node_sibling(node)->entry, node->entry);
+        if (node->lease.is_exclusive)
+            EQUAL(dfs_map_find(&files->write_leases.by_entry, &node->entry) != NULL, true);
+        if (files->queue.count == 0)
+            EQUAL(node->queued | node->unready | node->is_unborn | node->is_closing, 0);
+    }
+    EQUAL(files->nodes.by_name.count, named);
+    EQUAL(files->nodes.by_entry.count, primary);
+    EQUAL(files->prefetch.running, fetching);
+    EQUAL(LENGTH(files->dirty_files), dirty);
+    if (dfs_list_empty(&files->requests) && dfs_list_empty(&files->released) && files->compaction.rewrite == NULL)
+        check_node_uses(recount, files);
+}
+
+static void check_locks(struct recount *recount, const struct dfs_files *files)
+{
+    uint64_t waits = 0, parked = 0;
+
+    dfs_list_each(at, &files->locks_all)
+    {
+        const struct files_locks *locks = dfs_container_of(at, struct files_locks, link);
+
+        waits += LENGTH(locks->queue);
+        parked += locks->may_be_parked;
+    }
+    EQUAL(files->lock_waits, waits);
+    EQUAL(files->lock_parked, parked);
+}
+
+static void check_write_behind(struct recount *recount, const struct files_queue *queue,
+                               const struct files_write_leases *leases)
+{
+    EQUAL(queue->count, LENGTH(queue->changes));
+    EQUAL(LENGTH(queue->ready), 0);
+    EQUAL(queue->is_due || queue->is_urgent || queue->answering != NULL, false);
+    if (queue->released < queue->newest)
+        EQUAL(dfs_heap_has(&queue->timer.item), true);
+    if (queue->count == 0) {
+        EQUAL(queue->bytes + LENGTH(queue->draining) + LENGTH(queue->blocked), 0);
+        EQUAL(queue->settled, queue->newest);
+    }
+    EQUAL(leases->by_entry.count, LENGTH(leases->all));
+    if (leases->by_entry.count > 0)
+        EQUAL(dfs_heap_has(&leases->timer.item), true);
+}
+
+/* What goes on without a request: reading ahead, prefetching and compaction. */
+static void check_background(struct recount *recount, const struct dfs_files *files)
+{
+    if (dfs_list_empty(&files->ahead))
+        EQUAL(files->ahead_bytes | files->guesses, 0);
+    if (files->handles.count == 0 && dfs_list_empty(&files->released) && files->scans == NULL)
+        EQUAL(files->readers + LENGTH(files->ahead), 0);
+    if (files->prefetch.running == 0)
+        EQUAL(LENGTH(files->prefetch.waiting), 0);
+    if (files->compaction.rewrite != NULL)
+        return;
+    EQUAL(LENGTH(files->compaction.queue), 0);
+    EQUAL(dfs_id_equal(&files->compaction.file, &(struct dfs_id){{0}}), true);
+    if (dfs_list_empty(&files->ahead) && dfs_list_empty(&files->dirty_files) && dfs_list_empty(&files->requests))
+        EQUAL(files->adapter.pipes.count, 0);
+}
+
 static void check_mount(struct recount *recount, const struct dfs_files *files)
 {
     check_client(recount, files->adapter.client);
     EQUAL(files->nodes.by_number.count, LENGTH(files->nodes.all));
     EQUAL(files->locks.count, LENGTH(files->locks_all));
     EQUAL(LENGTH(files->adapter.posts) + LENGTH(files->due) + LENGTH(files->due_locks), 0);
+    check_nodes(recount, files);
+    check_locks(recount, files);
+    check_write_behind(recount, &files->queue, &files->write_leases);
+    check_background(recount, files);
     if (dfs_list_empty(&files->released))
         check_handles(recount, files);
     dfs_list_each(at, &files->dirty_files)
@@ -370,6 +504,8 @@ static void check_mount(struct recount *recount, const struct dfs_files *files)
         const struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
 
         EQUAL(dirty->node->dirty == dirty, true);
+        if (dfs_list_empty(&files->stages.asked))
+            EQUAL(dirty->pins, 0);
         check_extents(recount, &dirty->extents);
         check_extents(recount, &dirty->edits.written);
         if (dirty->stage != NULL)
