@@ -1,15 +1,17 @@
 #!/usr/bin/env python3
 """Measures the simulator's reach with mutants that nobody chose: random small changes to the protocol code.
 
-Each mutant faces the same runs of the scenarios and the swarm, which cost --seconds of CPU time. Unit tests do not
-count. As in ci/test, some swarm seeds run under sanitizers, and an undeclared state machine path is a failure. A
-survivor is equivalent, harmless, dead code or a gap in the simulator; this program cannot tell which.
+A survey of the unmutated code finds the scenarios and swarm seeds that reach each mutant. The mutant faces those for
+--seconds of CPU time, partly under sanitizers. Unit tests do not count. As in ci/test, an undeclared state machine path
+is a failure. A survivor is equivalent, harmless, dead code or a gap in the simulator; this program cannot tell which.
 """
 
 from __future__ import annotations
 
 import argparse
+import collections
 import concurrent.futures
+import contextlib
 import dataclasses
 import functools
 import glob
@@ -24,6 +26,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
+import probes
 import table
 from build import SIMULATOR, Builder
 from table import ROOT, Mistake
@@ -41,11 +44,12 @@ STATEMENT = re.compile(r"^ +(?!return\b|break\b|continue\b|goto\b)((?:\(void\))?
                        r"(?:\(.*\)|\+\+|--| [-+|&]?= .*);)$", re.M)
 ASSERTION = re.compile(r"\b(?:DFS_ASSERT|dfs_unreachable)\([^;]*;")
 
-SWARM_MODES = ("", "--metadata 3", "--sealed", "--metadata 2")
-SWARM_CHUNK = 20
-SANITIZED_SWEEPS = ("--seeds 1001..1012", "--seeds 1013..1024 --metadata 3 --sealed")
-SANITIZERS = ("-O1", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
-SANITIZED_SHARE = 0.15  # of a mutant's time
+SWARM_MODES = ("", "--metadata 3", "--write-behind", "--sealed", "", "--metadata 2", "--write-behind --metadata 2",
+               "--metadata 3 --sealed")
+SCENARIO_SEEDS = 20  # ci/test and ci/soak require so many to pass
+SANITIZERS = ("-O1", "-fsanitize=address,undefined", "-fno-sanitize-recover=all", "-ftrivial-auto-var-init=pattern")
+SANITIZERS_AFTER_S = 4  # most mutants die before they need a second build
+SHARES = {"scenarios": 4, "swarm": 4, "variants": 1.5, "sanitized": 1}  # of a mutant's time
 HANG_S = 10
 MEMORY_BYTES = 8 << 30  # a mutant may allocate in an endless loop
 
@@ -96,78 +100,148 @@ def draw(tree: table.Tree, seed: int) -> list[Change]:
     return changes
 
 
-def run_sweep(program: str, arguments: list[str], sanitized: bool) -> tuple[str, float]:
-    """The first failing verdict, or "" if there is none, and the CPU time."""
-    command = [program, "sweep", *arguments, "--first", "--json", "-j", "1", "--timeout", f"{HANG_S}s"]
-    if sanitized:  # the runtime reserves terabytes, and may not start in a randomized address space
-        command = ["env", f"ASAN_OPTIONS=hard_rss_limit_mb={MEMORY_BYTES >> 20}", "setarch", "-R", *command]
-    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
-        assert process.stdout is not None
-        if not sanitized:
-            resource.prlimit(process.pid, resource.RLIMIT_AS, (MEMORY_BYTES, MEMORY_BYTES))
-        lines = process.stdout.readlines()
-        _, status, usage = os.wait4(process.pid, 0)
-        process.returncode = os.waitstatus_to_exitcode(status)
-    if not lines:
-        raise Mistake(f"{' '.join(command)} exited with {process.returncode} and printed nothing")
-    return (json.loads(lines[0])["verdict"] if len(lines) > 1 else ""), usage.ru_utime + usage.ru_stime
+@dataclasses.dataclass(frozen=True)
+class Run:
+    scenario: str
+    seed: str
+    mode: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.scenario} --seeds {self.seed} {self.mode}".strip()
 
 
-def sweep(program: str, declared: path_set.Declared, words: str, sanitized: bool = False) -> tuple[str, float]:
-    """The first failure, or "" if there is none, and the CPU time."""
+@dataclasses.dataclass(frozen=True)
+class Outcome:
+    failure: str  # "" if there is none
+    seconds: float
+    probes: collections.Counter[int]  # by mutant: the logarithm of how often it was reached
+
+
+def simulate(program: str, declared: path_set.Declared, run: Run, sanitized: bool = False) -> Outcome:
     taken = path_set.Taken()
-    with tempfile.NamedTemporaryFile(suffix=".paths") as paths:
-        failure, cost = run_sweep(program, [*words.split(), "--coverage", paths.name], sanitized)
-        taken.read(paths.name, words)
+    with tempfile.NamedTemporaryFile(suffix=".paths") as paths, tempfile.TemporaryFile("w+", errors="replace") as log:
+        command = [program, "sweep", *str(run).split(), "--json", "-j", "1", "--timeout", f"{HANG_S}s",
+                   "--coverage", paths.name]
+        if sanitized:  # the runtime reserves terabytes, and may not start in a randomized address space
+            command = ["env", f"ASAN_OPTIONS=hard_rss_limit_mb={MEMORY_BYTES >> 20}", "setarch", "-R", *command]
+        with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=log, text=True) as process:
+            assert process.stdout is not None
+            if not sanitized:
+                resource.prlimit(process.pid, resource.RLIMIT_AS, (MEMORY_BYTES, MEMORY_BYTES))
+            lines = process.stdout.readlines()
+            _, status, usage = os.wait4(process.pid, 0)
+            process.returncode = os.waitstatus_to_exitcode(status)
+        taken.read(paths.name, str(run))
+        log.seek(0)
+        reached = collections.Counter(map(int, probes.REPORT.findall(log.read())))
+    failure = ""
+    if not lines:
+        failure = f"exit code {process.returncode} without a result"
+    elif causes := json.loads(lines[-1])["causes"]:
+        failure = f"{causes[0]['verdict']} ({causes[0]['cause']})"
     # A path that is no longer taken does not count: it shows a difference, not an error.
-    if not failure and (undeclared := taken.undeclared(declared)):
+    elif undeclared := taken.undeclared(declared):
         failure = f"undeclared path ({' '.join(undeclared[0])})"
-    where = f"{words} with sanitizers" if sanitized else words
-    return (f"{failure} in {where}" if failure else ""), cost
+    return Outcome(failure, usage.ru_utime + usage.ru_stime, reached)
 
 
-def plan(program: str, declared: path_set.Declared, seconds: float) -> list[str]:
-    """Sweeps that pass without a mutant: half of the time for the cheapest scenarios, and half for the swarm."""
-    def timed(words: str) -> tuple[float, str]:
-        failure, cost = sweep(program, declared, words)
-        if failure:
-            raise Mistake(f"the simulator fails without a mutant: {failure}")
-        return cost, words
-
-    def scenarios(pattern: str, seeds: str) -> list[str]:
-        return [f"{path} --seeds {seeds}" for path in sorted(glob.glob(f"sim/scenarios/{pattern}", root_dir=ROOT))]
-
-    swarm = (timed(f"--seeds {1 + chunk * SWARM_CHUNK}..{(chunk + 1) * SWARM_CHUNK} {mode}")
-             for chunk, mode in enumerate(itertools.cycle(SWARM_MODES)))
-    chosen = []
-    files = scenarios("*.json", "1") + scenarios("scripts/*.json", "1") + scenarios("regressions/*.json", "own")
-    for runs in (sorted(map(timed, files)), swarm):
-        spent = 0.0
-        for cost, words in runs:
-            if (spent := spent + cost) > seconds / 2:
-                break
-            chosen.append((spent, words))
-    return [words for _, words in sorted(chosen)]
+def swarm(first: int) -> Iterator[Run]:
+    return (Run("swarm", str(seed), SWARM_MODES[seed % len(SWARM_MODES)]) for seed in itertools.count(first))
 
 
-def judge(builder: Builder, source: str, change: Change, sweeps: list[str], seconds: float) -> str | None:
-    """What killed it, or "" if it survives. None: it does not compile."""
-    with tempfile.TemporaryDirectory(prefix="dfs-mutant-") as out:
-        try:
-            program = builder.build(SIMULATOR, {change.path: change.apply(source)}, out)
-        except Mistake:
-            return None
-        declared = path_set.Declared(os.path.join(builder.folder, SIMULATOR))
-        with_sanitizers = functools.cache(lambda: builder.build(SIMULATOR, {change.path: change.apply(source)},
-                                                                os.path.join(out, "sanitized"), SANITIZERS))
-        early = len(sweeps) // 2  # most mutants die before they need a second build
-        for words in (*sweeps[:early], *SANITIZED_SWEEPS, *sweeps[early:]):
-            sanitized = words in SANITIZED_SWEEPS
-            failure, cost = sweep(with_sanitizers() if sanitized else program, declared, words, sanitized)
-            seconds -= cost
-            if failure or seconds < 0:
-                return failure if seconds >= 0 else ""
-        return ""
+def scenarios() -> list[Run]:
+    paths = sorted(glob.glob("sim/scenarios/**/*.json", root_dir=ROOT, recursive=True))
+    return [Run(path, "own" if "/regressions/" in path else "1") for path in paths]
+
+
+def variants(runs: list[Run]) -> Iterator[Run]:
+    """The same scenarios with other seeds, and the same swarm seeds in other modes."""
+    modes = sorted(set(SWARM_MODES))
+    for turn, run in itertools.product(range(SCENARIO_SEEDS - 1), runs):
+        if run.scenario != "swarm":
+            yield Run(run.scenario, str(turn + 2), "" if turn % 2 or "/scripts/" in run.scenario else "--sealed")
+        elif turn < len(modes) and modes[turn] != run.mode:
+            yield Run("swarm", run.seed, modes[turn])
+
+
+class Trial:
+    def __init__(self, tree: table.Tree, changes: list[Change], out: str) -> None:
+        self.tree, self.changes, self.out = tree, changes, out
+        self.builder = Builder("release", set())
+        self.original = os.path.join(self.builder.folder, SIMULATOR)
+        self.declared = path_set.Declared(self.original)
+        self.surveyed: dict[Run, Outcome] = {}
+        self.unprobed: set[str] = set()
+
+    def instrumented(self) -> str:
+        texts = {}
+        for path in sorted({change.path for change in self.changes}):
+            source = self.tree.sources[path].text
+            spans = {i: (change.start, change.end) for i, change in enumerate(self.changes) if change.path == path}
+            texts[path] = probes.instrument(source, code_only(source), spans)
+        with contextlib.suppress(Mistake):
+            return self.builder.build(SIMULATOR, texts, self.out)
+        for path in list(texts):
+            try:
+                self.builder.build(SIMULATOR, {path: texts[path]}, self.out)
+            except Mistake:  # a probe in a constant expression or an initializer
+                del texts[path]
+                self.unprobed.add(path)
+        return self.builder.build(SIMULATOR, texts, self.out)
+
+    def survey(self, runs: list[Run], pool: concurrent.futures.Executor) -> None:
+        outcomes = pool.map(functools.partial(simulate, self.instrumented(), self.declared), runs)
+        for run, outcome in zip(runs, outcomes):
+            if outcome.failure:
+                print(f"fails without a mutant: {outcome.failure} in {run}", flush=True)
+            elif outcome.seconds < HANG_S / 3:  # a longer one could be mistaken for a hang
+                self.surveyed[run] = outcome
+        seconds = sum(outcome.seconds for outcome in self.surveyed.values())
+        print(f"the survey has {len(self.surveyed)} runs, which took {seconds:.0f} CPU-seconds", flush=True)
+
+    def reaching(self, number: int) -> list[Run]:
+        """Cheap runs that reach the mutant often come first."""
+        costs = {run: outcome.seconds / max(1, outcome.probes[number]) for run, outcome in self.surveyed.items()
+                 if outcome.probes[number] or self.changes[number].path in self.unprobed}
+        return sorted(costs, key=costs.__getitem__)
+
+    def judge(self, number: int, seconds: float) -> str:
+        change, runs = self.changes[number], self.reaching(number)
+        source = self.tree.sources[change.path].text
+        queues = {"scenarios": (run for run in runs if run.scenario != "swarm"),
+                  "swarm": (run for run in runs if run.scenario == "swarm"),
+                  "variants": variants(runs), "sanitized": iter(runs)}
+        unsurveyed = (run for run in swarm(1) if run not in self.surveyed)
+        spent = dict.fromkeys(SHARES, 0.0)
+        with tempfile.TemporaryDirectory(dir=self.out) as out:
+            @functools.cache
+            def program(mutated: bool, sanitized: bool) -> str:
+                return self.builder.build(SIMULATOR, {change.path: change.apply(source) if mutated else source},
+                                          f"{out}/{mutated}-{sanitized}", SANITIZERS if sanitized else ())
+
+            try:
+                program(True, False)
+            except Mistake:
+                return "does not compile"
+            while (total := sum(spent.values())) < seconds:
+                queues = queues or {"swarm": unsurveyed}
+                name = min(queues, key=lambda name: (name == "sanitized" and total < SANITIZERS_AFTER_S,
+                                                     spent[name] / SHARES[name]))
+                if (run := next(queues[name], None)) is None:
+                    del queues[name]
+                    continue
+                sanitized = name == "sanitized"
+                outcome = simulate(program(True, sanitized), self.declared, run, sanitized)
+                spent[name] += outcome.seconds
+                if not outcome.failure or total + outcome.seconds > seconds:
+                    continue
+                where = f"{run} with sanitizers" if sanitized else run
+                control = simulate(program(False, True) if sanitized else self.original, self.declared, run, sanitized)
+                if control.failure:
+                    print(f"fails without a mutant: {control.failure} in {where}", flush=True)
+                elif control.seconds < HANG_S / 3:
+                    return f"killed after {total + outcome.seconds:.1f} s: {outcome.failure} in {where}"
+        return f"SURVIVED; {len(runs)} runs of the survey reach it"
 
 
 def main() -> int:
@@ -175,6 +249,7 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1, help="selects the mutants (default 1)")
     parser.add_argument("--count", type=int, default=100, help="how many (default 100)")
     parser.add_argument("--seconds", type=float, default=60, help="CPU time for a survivor (default 60)")
+    parser.add_argument("--survey", type=int, default=1200, metavar="N", help="swarm seeds to survey (default 1200)")
     parser.add_argument("--least", type=float, default=0, metavar="PERCENT", help="fail if fewer are killed")
     parser.add_argument("--show", action="store_true", help="only print the mutants")
     parser.add_argument("-j", type=int, default=len(os.sched_getaffinity(0)), help="mutants at a time")
@@ -184,24 +259,17 @@ def main() -> int:
     if options.show:
         print("\n".join(change.describe(tree.sources[change.path].text) for change in changes))
         return 0
-    builder = Builder("release", set())
-    program = os.path.join(builder.folder, SIMULATOR)
-    sweeps = plan(program, path_set.Declared(program), options.seconds * (1 - SANITIZED_SHARE))
-    nothing = Change(changes[0].path, 0, 0, "", "none")
-    if (failure := judge(builder, tree.sources[nothing.path].text, nothing, [], float("inf"))) != "":
-        raise Mistake(f"the simulator fails without a mutant: {failure or 'it does not build'}")
     verdicts = []
-
-    def try_one(change: Change) -> str | None:
-        return judge(builder, tree.sources[change.path].text, change, sweeps, options.seconds)
-
-    with concurrent.futures.ThreadPoolExecutor(options.j) as pool:
-        for change, verdict in zip(changes, pool.map(try_one, changes)):
-            words = "does not compile" if verdict is None else f"killed: {verdict}" if verdict else "SURVIVED"
-            print(f"{change.describe(tree.sources[change.path].text)}\n    {words}", flush=True)
-            verdicts += [] if verdict is None else [verdict]
-    killed = sum(map(bool, verdicts))
-    print(f"{killed} of {len(verdicts)} mutants of seed {options.seed} were killed by {len(sweeps)} sweeps")
+    with tempfile.TemporaryDirectory(prefix="dfs-mutant-") as out, \
+            concurrent.futures.ThreadPoolExecutor(options.j) as pool:
+        trial = Trial(tree, changes, out)
+        trial.survey([*scenarios(), *itertools.islice(swarm(1), options.survey)], pool)
+        judge = functools.partial(trial.judge, seconds=options.seconds)
+        for change, verdict in zip(changes, pool.map(judge, range(len(changes)))):
+            print(f"{change.describe(tree.sources[change.path].text)}\n    {verdict}", flush=True)
+            verdicts += [] if verdict == "does not compile" else [verdict]
+    killed = sum(verdict.startswith("killed") for verdict in verdicts)
+    print(f"{killed} of {len(verdicts)} mutants of seed {options.seed} were killed")
     return 0 if verdicts and 100 * killed >= options.least * len(verdicts) else 1
 
 
