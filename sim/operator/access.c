@@ -2,6 +2,7 @@
 #include "core/auth/auth_client.h"
 #include "core/auth/token.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "sim/operator/activities.h"
 #include "sim/world/figures.h"
 
@@ -221,7 +222,8 @@ static void check_rate(struct sim_console *console)
     const struct sim_cluster *cluster = console->run->cluster;
     const uint64_t rate = (uint64_t)cluster->options.settings.login_rate_per_minute;
     const dfs_time_ns begin = sim_run_time(console->run);
-    const uint64_t before = failed_logins(cluster->auth_primary);
+    const uint64_t before = failed_logins(&cluster->auth);
+    const uint64_t before2 = failed_logins(&cluster->auth2);
     uint64_t attempts_at_auth = 0;
     uint64_t attempts_at_auth2 = 0;
 
@@ -240,8 +242,10 @@ static void check_rate(struct sim_console *console)
         attempts_at_auth2 += failed_logins(&cluster->auth) == at_auth;
     }
     const uint64_t allowed = rate + rate * (sim_run_time(console->run) - begin) / (60 * DFS_SECONDS);
+    /* Clients ask the secondary first if only that one has answered the leader. */
+    const uint64_t rejected = dfs_max(failed_logins(&cluster->auth) - before, failed_logins(&cluster->auth2) - before2);
 
-    SIM_WITHIN(console, failed_logins(cluster->auth_primary) - before, rate, UINT64_MAX);
+    SIM_WITHIN(console, rejected, rate, UINT64_MAX);
     SIM_WITHIN(console, attempts_at_auth, 0, allowed);
     SIM_WITHIN(console, attempts_at_auth2, 0, allowed);
 }
