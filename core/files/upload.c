@@ -232,6 +232,7 @@ enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct f
     upload->dirty = dirty;
     upload->is_sync = is_sync || files->config.durability == DFS_DURABILITY_SYNC;
     upload->is_patch = plan != NULL && plan->is_patch;
+    upload->merges = upload->is_patch && plan->edit.merges != 0;
     upload->reuses_blocks = upload->is_patch || kind == DFS_EDIT_APPEND || (plan != NULL && plan->parts_count > 0);
     upload->done = done;
     dfs_files_extents_init(&upload->extents);

@@ -18,6 +18,7 @@ struct files_upload {
     uint64_t session;
     bool is_sync;
     bool reuses_blocks;
+    bool merges; /* the server may apply it to another host's edits */
     bool is_patch;
     uint64_t pulled_to; /* bytes below were asked for */
 

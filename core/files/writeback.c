@@ -234,8 +234,10 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     struct dfs_files *files = dirty->files;
     struct files_node *node = dirty->node;
     const bool is_durable = upload->is_sync || done->replicas_durable > 0;
+    const bool may_be_merged = upload->merges && done->state.generation == node->state.generation;
     /* The server accepts an edit of an empty file on top of any other empty version. */
-    const bool is_all_own = dirty->is_spilled && node->size_bytes == 0 && done->item.size_bytes == upload->size_bytes;
+    const bool is_all_own =
+        dirty->is_spilled && !may_be_merged && node->size_bytes == 0 && done->item.size_bytes == upload->size_bytes;
     const bool has_foreign_part = !is_all_own && files->config.is_mount && upload->kind != DFS_EDIT_REPLACE &&
                                   upload->reuses_blocks && !dfs_id_equal(&done->previous, &node->file);
     /* The server omits the item if another version has replaced this one already. */
