@@ -170,6 +170,28 @@ void meta_removals_resend(struct dfs_meta *meta, struct meta_node *node)
         meta_removals_recall_later(meta, node);
 }
 
+static struct meta_removal *find_sent(struct meta_node *node, const struct dfs_block_id *block)
+{
+    dfs_list_each(at, &node->removals->sent)
+    {
+        struct meta_removal *removal = dfs_container_of(at, struct meta_removal, link);
+
+        if (dfs_id_equal(&removal->block.file, &block->file) && removal->block.index == block->index &&
+            removal->block.generation == block->generation)
+            return removal;
+    }
+    return NULL;
+}
+
+/* A block that is reported after its file was deleted is queued twice. The data server would refuse the second order,
+ * and each refusal pauses the whole queue. */
+static bool is_repeated(struct meta_node *node, const struct meta_removal *removal)
+{
+    const struct meta_removal *first = find_sent(node, &removal->block);
+
+    return first != removal && first->reason != DFS_REMOVE_EXCESS;
+}
+
 static void send_batch(struct dfs_meta *meta, struct meta_node *node)
 {
     struct dfs_w_removal blocks[DFS_REMOVE_PAGE_MAX];
@@ -185,7 +207,7 @@ static void send_batch(struct dfs_meta *meta, struct meta_node *node)
         struct meta_removal *removal = dfs_container_of(link, struct meta_removal, link);
 
         dfs_list_push(&node->removals->sent, link);
-        if (!meta_deletion_holds(meta, node, removal)) {
+        if (!meta_deletion_holds(meta, node, removal) || is_repeated(node, removal)) {
             removal_end(meta, node, removal);
             continue;
         }
@@ -226,19 +248,6 @@ static bool refused(struct dfs_meta *meta, struct meta_node *node, const struct 
         meta_repair_evaluate(meta->repair, block, META_REPAIR_NEWS, meta->fair);
     }
     return false;
-}
-
-static struct meta_removal *find_sent(struct meta_node *node, const struct dfs_block_id *block)
-{
-    dfs_list_each(at, &node->removals->sent)
-    {
-        struct meta_removal *removal = dfs_container_of(at, struct meta_removal, link);
-
-        if (dfs_id_equal(&removal->block.file, &block->file) && removal->block.index == block->index &&
-            removal->block.generation == block->generation)
-            return removal;
-    }
-    return NULL;
 }
 
 bool meta_removal_is_sent(struct meta_node *node, const struct dfs_block_id *block)

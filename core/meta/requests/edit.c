@@ -84,6 +84,12 @@ enum dfs_status meta_edit_target(struct dfs_meta *meta, const struct meta_peer *
     return DFS_OK;
 }
 
+/* An edit that builds on a spill cannot be applied to another version, so its turn would only delay the others. */
+static bool can_be_retried(const struct dfs_w_edit *edit)
+{
+    return dfs_id_is_zero(&edit->base) || dfs_id_equal(&edit->base, &edit->expected);
+}
+
 /* One empty version is as good as another, as when two hosts open a new file. */
 static bool is_as_expected(const struct dfs_meta *meta, const struct dfs_w_edit *edit,
                            const struct meta_version *newest)
@@ -150,7 +156,7 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
         edit->appended <= composition->own ? rebasable(meta, upload, edit, newest, composition) : NULL;
 
     /* A host that only wanted to create the file has nothing to retry. Its turn would just delay the others. */
-    turn_pass(meta, upload, expected == NULL && composition->size_bytes > 0);
+    turn_pass(meta, upload, expected == NULL && composition->size_bytes > 0 && can_be_retried(edit));
     if (expected == NULL) {
         *ret_words = "another host has changed the file";
         return DFS_PRECONDITION_FAILED;
@@ -199,7 +205,7 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
     }
     if (edit->kind == DFS_EDIT_CHANGE && !is_as_expected(meta, edit, newest) &&
         (!merges || upload->is_overtaken || edit->generation != newest->generation)) {
-        turn_pass(meta, upload, true);
+        turn_pass(meta, upload, can_be_retried(edit));
         *ret_words = "another host has changed the file";
         return DFS_PRECONDITION_FAILED;
     }
