@@ -52,8 +52,8 @@ static const struct dfs_option umount_list[] = {
 /* Unmounting must also work during an outage. */
 #define SYNC_WAIT_S 5
 
-/* Stores the changes that write-behind has queued. Returns the errno of a loss, ETIMEDOUT or 0. During an outage only a
- * fatal signal ends the calls, so a child makes them. */
+/* Stores the changes that write-behind has queued. Returns 0, the errno of a loss, or ETIMEDOUT if the mount does not
+ * tell. During an outage only a fatal signal ends the calls, so a child makes them. */
 static int sync_mount(const char *place)
 {
     const pid_t child = fork();
@@ -64,7 +64,9 @@ static int sync_mount(const char *place)
         (void)alarm(SYNC_WAIT_S);
         const int top = open(place, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-        _exit(top >= 0 && fsync(top) != 0 ? errno : 0);
+        if (top < 0)
+            _exit(ETIMEDOUT);
+        _exit(fsync(top) == 0 ? 0 : errno == ENOTCONN ? ETIMEDOUT : errno);
     }
     if (child < 0 || waitpid(child, &state, 0) < 0 || !WIFEXITED(state))
         return ETIMEDOUT;

@@ -365,7 +365,7 @@ static void flushed(struct files_request *request, enum dfs_status status, const
 
     if (status == DFS_OK && error != DFS_OK)
         dfs_files_end_status(request, error, "earlier writes to this file were lost; see the mount's log");
-    else if (status == DFS_OK && request->code == DFS_FILES_SYNC && reports_queue(request))
+    else if (status == DFS_OK && request->code == DFS_FILES_SYNC && request->id != 0 && reports_queue(request))
         dfs_files_end_status(request, request->files->queue.error, FILES_BEHIND_FAILED);
     else
         dfs_files_end_status(request, status, words);
