@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import argparse
 import concurrent.futures
+import ctypes
 import os
 import random
 import shutil
@@ -116,10 +117,17 @@ def inject(cluster: Cluster, mount: Mount, fault: str, directory: str) -> None:
     time.sleep(0.2)
 
 
+def unshare_descriptors() -> None:
+    """Otherwise a child process would inherit this thread's open file, and hang closing it on a stopped mount."""
+    clone_files = 0x400
+    expect(ctypes.CDLL(None).unshare(clone_files) == 0, "the thread gets descriptors of its own")
+
+
 def run_round(cluster: Cluster, reader: Mount, directory: str, fault: str, draw: random.Random) -> None:
     with Mount(cluster, "--write-behind", name="writer") as mount, concurrent.futures.ThreadPoolExecutor(1) as pool:
         writer = Writer(mount.file(directory), draw.random())
         os.mkdir(writer.top)
+        pool.submit(unshare_descriptors).result()
         running = pool.submit(writer.run)
         goal = draw.randrange(20, 80)
         try:
