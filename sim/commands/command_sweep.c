@@ -189,5 +189,5 @@ const struct sim_command sim_command_sweep = {
     .after = "The exit code is that of the worst run. From worst to best: 6 aborted, 5 nondeterministic, 1 failed,\n"
              "4 no progress, 3 vacuous, 0 passed (see dfs-sim run --help). A sweep without a scenario also exits\n"
              "with 3 if it tested too little: fewer than 40% of its runs had a data server failure and a\n"
-             "completed repair.\n",
+             "completed repair (30% with --write-behind).\n",
 };

@@ -552,12 +552,15 @@ int sim_sweep_run(const struct sim_sweep *sweep)
     if (code != 0)
         return code;
     code = exit_code(&state.totals);
-    if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 5 < state.totals.seeds * 2) {
+    /* Of the clusters with mounts, only 37% have both. */
+    const unsigned percent = is_swarm(sweep) && sweep->sources[0].write_behind ? 30 : 40;
+
+    if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 100 < state.totals.seeds * percent) {
         (void)fprintf(stderr,
                       "dfs-sim: vacuous (too little was tested): only %" PRIu64 " of %" PRIu64
-                      " seeds had an evicted data server and a completed repair, but at least 40%% must; try more "
+                      " seeds had an evicted data server and a completed repair, but at least %u%% must; try more "
                       "seeds\n",
-                      state.totals.seeds_repaired, state.totals.seeds);
+                      state.totals.seeds_repaired, state.totals.seeds, percent);
         return sim_verdict_exit_code(SIM_VACUOUS);
     }
     return code;
