@@ -161,6 +161,15 @@ def test_old_clients_in_new_cluster() -> None:
         run_cases(cluster, [a, b], all_append, old_mount_cannot_read_extents)
 
 
+def test_old_command_removes_a_cached_tree() -> None:
+    old = released()
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
+        cluster.good("mkdir", "-p", "p/b/a/in")
+        expect(os.listdir(mount.file("p/b/a/in")) == [], "the mount lists the directory")
+        cluster.good("touch", "other", "p/f")  # recalls the leases of the upper directories
+        cluster.good("rm", "-r", "--yes", "p", folder=old)
+
+
 def test_old_servers() -> None:
     """The current mount refuses them and says what to do. The current libdfs works without a session."""
     with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=released()) as cluster:

@@ -10,6 +10,7 @@
 #include "core/meta/requests/quota.h"
 #include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
+#include "core/meta/server/parked.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -258,6 +259,10 @@ void meta_on_unlink(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         status = DFS_PRECONDITION_FAILED;
     else
         status = meta_quota_remove(peer, body->path, found.folder, &words);
+    /* An older `dfs rm -r` sends a directory's removal right after those of its subdirectories. */
+    if (status == DFS_NOT_EMPTY && peer->version < DFS_PROTOCOL_6 && meta_parked_is_overtaken(meta, peer) &&
+        meta_park(meta, peer, request, DFS_NEVER, meta->now))
+        return;
     if (status != DFS_OK) {
         meta_made_refused(meta, peer, request, &body->operation, status, words);
         return;
