@@ -41,7 +41,10 @@ static void poll_once(struct mount *mount)
 {
     const int wait_ms = mount_interrupts_tend(mount);
 
-    (void)dfs_real_poll(mount->real, wait_ms >= 0 ? wait_ms : IDLE_MS);
+    if (mount->receiver.watch != NULL && mount_spin(&mount->spin, mount->real))
+        (void)dfs_real_poll(mount->real, 0);
+    else
+        (void)dfs_real_poll(mount->real, wait_ms >= 0 ? wait_ms : IDLE_MS);
     mount_login_tend(&mount->login, mount->is_ending);
 }
 

@@ -13,6 +13,7 @@
 #include "apps/mount/invalidator.h"
 #include "apps/mount/login.h"
 #include "apps/mount/options.h"
+#include "apps/mount/spin.h"
 #include "apps/mount/stage.h"
 #include "core/base/map.h"
 #include "core/files/files.h"
@@ -59,6 +60,7 @@ struct mount {
     struct dfs_files *files;
     struct fuse_session *session;
     struct mount_receiver receiver;
+    struct mount_spin spin;
     struct mount_invalidator invalidator;
     struct mount_invalidator evictor; /* apart, because it waits for directory locks, and nothing may wait for it */
 
