@@ -145,7 +145,6 @@ ssize_t dfs_tls_send_parts(struct dfs_tls_stream *stream, const struct iovec *pa
         all[i + 1] = parts[i];
         wanted += parts[i].iov_len;
     }
-    cork(stream, true);
     do
         sent = kept == 0 && count == 1 ? send(stream->fd, parts->iov_base, parts->iov_len, MSG_NOSIGNAL)
                                        : sendmsg(stream->fd, &message, MSG_NOSIGNAL);
@@ -169,6 +168,8 @@ ssize_t dfs_tls_send_parts(struct dfs_tls_stream *stream, const struct iovec *pa
 static int send_record(struct dfs_tls_stream *stream, const char *bytes, int count)
 {
     const struct iovec record = {(void *)(uintptr_t)bytes, (size_t)count};
+
+    cork(stream, true);
     const ssize_t sent = dfs_tls_send_parts(stream, &record, 1);
 
     return sent < 0 ? -1 : count - (int)sent;
