@@ -113,8 +113,8 @@ def main() -> int:
         subprocess.run(["chattr", "+T", top], stderr=subprocess.DEVNULL, check=False)  # separate ext4 block groups
         systems.run("cc", "-O2", "-D_GNU_SOURCE", "-o", top / "delay", rows.HERE / "delay.c")
         work = rows.prepare(top, 1 if options.delay else options.size, options.files, 2 * options.files)
-        for number, name in enumerate(names):
-            workers[name] = Worker(name, top / f"system{number}", options.delay)
+        for name in names:  # a fixed name would get the block group in which the last run has just removed files
+            workers[name] = Worker(name, pathlib.Path(tempfile.mkdtemp(dir=top)), options.delay)
         samples = measure(workers, [row for row in work if row.with_delay or not options.delay], options.runs)
         if workers:
             write_report(samples, list(workers), options)
