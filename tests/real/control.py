@@ -226,20 +226,25 @@ def test_recovery_without_etcd() -> None:
     with Site() as site:
         h1 = site.start()
         h1.bad("needs no recovery", "control", "recover")
+        data = site.host("data")
+        data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
+                  "--name", "data", "--port", ports.reserve()[0])
+        data.start("data")
+        site.client("config", "set", "replication", "1")
         h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
         h3.kill("meta")
         wait_until(lambda: h1.hosts()["h2"]["metadata"] == "standby", 30, "h2 has the metadata")
         expect(h1.hosts()["h3"]["metadata"] != "standby" and "not ready" in site.client("control", "list"),
                "a server without the metadata is no standby")
-        site.client("mkdir", "newest")
-        wait_until(lambda: any(b"newest" in file.read_bytes() for file in h2.top.glob("var/meta/batches-*")), 10,
+        site.client("put", __file__, "newest/last-file")
+        wait_until(lambda: any(b"last-file" in file.read_bytes() for file in h2.top.glob("var/meta/batches-*")), 10,
                    "h2 has the change")
         h2.bad("this host is still running", "control", "recover", "--yes")
         h2.kill()
         h2.bad("h1 is still running", "control", "recover", "--yes")
         for host in site.all:
             host.kill()
-        for host in site.all:
+        for host in (h1, h2, h3):
             shutil.rmtree(host.top / "var/etcd")
         h2.bad("--yes", "control", "recover")
         h3.bad("var/meta", "control", "recover", "--yes")
@@ -250,7 +255,10 @@ def test_recovery_without_etcd() -> None:
         for name in ("second", "third"):
             h2.good("control", "recover", "--yes")
             h2.start()
+            wait_until(lambda: run(program("dfs"), "control", "list", "--config-dir", h2.etc)[0] == 0, 20, "it starts")
             wait_until(lambda: "follow" not in h2.config("auth") and list(h2.hosts()) == ["h2"], 20, "h2 is alone")
+            data.start("data")
+            expect(site.client("get", "newest/last-file", "-") == pathlib.Path(__file__).read_text(), "it is intact")
             h1.join(h2)
             h3.join(h2)
             h2.wait_for_voters(3)
