@@ -88,7 +88,9 @@ def test_accounts():
         code, _, err = auth(cluster, "key", "rotate", "--now")
         expect(code == 0, f"key rotate --now: {err.decode()}")
         expect(login(cluster, "ann", password, ann)[0] == 0, "login after the old keys have ended")
-        expect(cluster.good("get", "home/ann/x", "-", profile=ann) == b"1", "a token of the key that stands alone")
+        # The metadata server fetches keys at most once a second, and may just have done so.
+        harness.wait_until(lambda: cluster.dfs("get", "home/ann/x", "-", profile=ann)[1] == b"1", 10,
+                           "a token of the key that stands alone")
         cluster.bad(3, "TOKEN_", "get", "home/ann/x", "-", profile=old)
         expect(cluster.good("get", "home/ann/x", "-", profile=kept) == b"1", "dfs logs in again with the login that dfs login has kept")
         cluster.good("ls")  # with a password file in the profile, dfs logs in again

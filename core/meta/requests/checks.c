@@ -65,8 +65,8 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_JOURNAL_AWAY] =
         "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs control recover",
     [META_CHECK_JOURNAL_MEMBERS] =
-        "start dfs-control on that host, or check its log; if the host is lost or its etcd keeps crashing, run "
-        "dfs control remove NAME. dfs stops if etcd loses its majority",
+        ("start dfs-control on that host, or check its log; if the host is lost or its etcd keeps crashing, run "
+         "dfs control remove NAME. dfs stops if etcd loses its majority"),
     [META_CHECK_JOURNAL_FULL] =
         OR_REMOVE("start the metadata server that is down, so that old journal entries can be deleted"),
     [META_CHECK_ETCD_NEARLY_FULL] = MANAGED_ETCD,
