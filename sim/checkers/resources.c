@@ -470,7 +470,7 @@ static void check_write_behind(struct recount *recount, const struct files_queue
         EQUAL(dfs_heap_has(&leases->timer.item), true);
 }
 
-/* What goes on without a request: reading ahead, prefetching and compaction. */
+/* Background work: read-ahead, prefetching and compaction. */
 static void check_background(struct recount *recount, const struct dfs_files *files)
 {
     if (dfs_list_empty(&files->ahead))

@@ -14,7 +14,7 @@
 
 #include <stdio.h>
 
-/* The step of a RENEW may happen to expire a version. That cannot go on. */
+/* The step of a RENEW may also expire a version, but not this many times in a row. */
 #define WRITING_RENEWALS_MAX 8
 
 struct state {
