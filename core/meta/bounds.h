@@ -52,8 +52,9 @@
       "Maximum number of orphaned blocks (blocks that belong to no file) that the metadata server processes from " \
       "a data server's full block list. The rest wait until that server sends its list again.") \
     X(removals_per_node, 524288, 1, \
-      "Maximum number of block deletions that are queued for one data server (up to 24 MB of memory). If the " \
-      "queue overflows, the remaining blocks are deleted after that server next sends its full block list.") \
+      "Maximum number of block deletions that are queued for one data server (about 75 MB of memory). If the " \
+      "queue overflows, the remaining blocks are deleted after that server next sends its full block list. " \
+      "Surplus and corrupt replicas are always queued.") \
     X(verifies, 256, 9, \
       "Maximum number of replicas whose checksums are verified at a time in the cluster. It must be at least the " \
       "number of replicas of a block, because all of them are verified before a surplus replica is deleted.") \

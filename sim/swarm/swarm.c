@@ -136,13 +136,7 @@ static void cluster(struct swarm *swarm)
     limits(swarm, settings);
     if (chance(swarm, DRAW_SEALED, 0, SEALED_PERCENT))
         settings->data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
-    const struct sim_bounds usual = words->bounds;
-
     bounds(swarm, &words->bounds);
-    if (swarm->beyond) { /* while servers keep rejoining for removals, a lost block is rightly UNAVAILABLE */
-        words->bounds.meta_strays = usual.meta_strays;
-        words->bounds.meta_removals_per_node = usual.meta_removals_per_node;
-    }
     if (words->bounds.meta_strays < REMOVALS_FEW || words->bounds.meta_removals_per_node < REMOVALS_FEW ||
         settings->remove_page < REMOVALS_FEW || words->bounds.data_peers_out < STREAMS_FEW ||
         words->bounds.client_streams < STREAMS_FEW || settings->parallel < STREAMS_FEW ||

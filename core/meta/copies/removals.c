@@ -71,11 +71,14 @@ static void removal_end(struct dfs_meta *meta, struct meta_node *node, struct me
 static void removal_add(struct dfs_meta *meta, struct meta_node *node, const struct dfs_block_id *block,
                         enum dfs_remove_reason reason, const struct meta_kept *kept)
 {
+    /* The block map bounds the number of these. Dropping one would force a rejoin, during which repair creates more
+     * surplus replicas. */
+    const bool is_mapped = reason == DFS_REMOVE_EXCESS || reason == DFS_REMOVE_BAD;
     struct meta_removal *removal;
 
     if (!node->member.present)
         return;
-    if (node->removals->count >= meta->config.bounds.removals_per_node) {
+    if (!is_mapped && node->removals->count >= meta->config.bounds.removals_per_node) {
         node->removals->forgot = true;
         meta->counters.removals_forgotten++;
         return;
