@@ -4,10 +4,8 @@
 #include "apps/lib/open.h"
 #include "core/base/mem.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -44,17 +42,6 @@ static char *name_of(const char *place, unsigned number)
     return dfs_conf_text_take(&name);
 }
 
-/* The host locks the folder that it uses. */
-static bool is_used(const char *folder)
-{
-    const int file = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool is_locked = file >= 0 && flock(file, LOCK_EX | LOCK_NB) != 0;
-
-    if (file >= 0)
-        (void)close(file);
-    return is_locked;
-}
-
 /* The kernel's largest write, and old bytes that a commit has to fetch. */
 #define LEAST_BYTES (UINT64_C(2) * DFS_FRAME_BULK_BYTES_MAX)
 
@@ -82,7 +69,7 @@ enum dfs_status mount_stage_open(struct mount_stage *stage, const struct mount_o
         stage->folder = dfs_path_join(parent, name);
         dfs_free(name);
         status = dfs_directory_make(stage->folder, 0700, ret_why);
-        if (status != DFS_OK || !is_used(stage->folder))
+        if (status != DFS_OK || !dfs_directory_is_locked(stage->folder))
             break;
     }
     dfs_free(parent);

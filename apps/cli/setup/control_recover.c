@@ -7,9 +7,7 @@
 #include "apps/control/restored.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 struct recovery {
@@ -19,20 +17,10 @@ struct recovery {
     struct dfs_why why;
 };
 
-static bool is_locked(const char *directory)
-{
-    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool is_taken = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0;
-
-    if (fd >= 0)
-        (void)close(fd);
-    return is_taken;
-}
-
 /* Each agent runs an etcd member, so the others could still form a second cluster. NULL: none responds. */
 static const char *running_host(const struct recovery *recovery)
 {
-    if (is_locked(recovery->local->directory) || is_locked(recovery->local->meta.data_dir))
+    if (dfs_directory_is_locked(recovery->local->directory) || dfs_directory_is_locked(recovery->local->meta.data_dir))
         return "this host";
     for (int i = 0; i < recovery->hosts.count; i++) {
         const struct control_route route = control_route_to(recovery->local, &recovery->hosts.at[i]);

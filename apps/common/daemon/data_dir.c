@@ -7,9 +7,7 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 /* A marker has less than a hundred. */
@@ -107,11 +105,6 @@ static bool is_new_standby(const char *directory, enum dfs_role role)
 
 bool dfs_data_dir_is_in_use(const char *directory, enum dfs_role role, const struct dfs_id *node)
 {
-    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool in_use = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-
-    if (fd >= 0)
-        (void)close(fd); /* which ends the lock */
-    return in_use && (has_files_of(directory, role) || is_new_standby(directory, role)) &&
+    return dfs_directory_is_locked(directory) && (has_files_of(directory, role) || is_new_standby(directory, role)) &&
            (role != DFS_ROLE_DATA || names_node(directory, node));
 }

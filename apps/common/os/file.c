@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -239,6 +240,16 @@ bool dfs_file_exists(const char *path)
     struct stat stat_of;
 
     return stat(path, &stat_of) == 0;
+}
+
+bool dfs_directory_is_locked(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool is_locked = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+
+    if (fd >= 0)
+        (void)close(fd);
+    return is_locked;
 }
 
 char *dfs_path_join(const char *directory, const char *name)

@@ -53,6 +53,9 @@ bool dfs_file_exists(const char *path);
 /* true: it is a directory, or a link to one. */
 bool dfs_directory_exists(const char *path);
 
+/* true: a process holds a flock(2) on the directory, as servers and mounts do while they use it. */
+bool dfs_directory_is_locked(const char *path);
+
 /* Returns "DIR/NAME", to be freed with dfs_free. */
 char *dfs_path_join(const char *directory, const char *name);
 
