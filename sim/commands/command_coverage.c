@@ -14,7 +14,7 @@ static const struct sim_option options[] = {
     {.name = "output",
      .letter = 'o',
      .argument = "PAGE",
-     .type = SIM_OPTION_TEXT,
+     .type = SIM_OPTION_OUTPUT,
      .offset = offsetof(struct coverage_options, page),
      .help = "the output file (default: coverage.html)"},
 };

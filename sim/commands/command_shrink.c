@@ -20,7 +20,7 @@ static const struct sim_option options[] = {
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
-     .type = SIM_OPTION_TEXT,
+     .type = SIM_OPTION_TEXT, /* may be the input */
      .offset = AT(output),
      .help = "write the minimized scenario and its seed to FILE"},
     SIM_OPTION_JOBS(AT(workers), SIM_SHRINK_WORKERS_MAX),

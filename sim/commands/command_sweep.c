@@ -85,7 +85,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_JSON(AT(json), "print one line of JSON for each failing seed, followed by a summary"),
     {.name = "junit",
      .argument = "FILE",
-     .type = SIM_OPTION_TEXT,
+     .type = SIM_OPTION_OUTPUT,
      .offset = AT(junit_file),
      .help = "write a JUnit XML report to FILE;\n"
              "if GITHUB_ACTIONS is \"true\", up to ten failures are also printed as annotations"},

@@ -60,7 +60,7 @@
 
 #define SIM_OPTION_FILE(word, at, what) \
     { \
-        .name = word, .argument = "FILE", .type = SIM_OPTION_TEXT, .offset = (at), .help = what \
+        .name = word, .argument = "FILE", .type = SIM_OPTION_OUTPUT, .offset = (at), .help = what \
     }
 
 #define SIM_OPTION_TRACE(at, of) SIM_OPTION_FILE("trace", at, of "write every event to FILE, one per line")

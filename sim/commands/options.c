@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The exit codes for errors of the command line and of the system. */
@@ -185,6 +186,8 @@ static bool take(const struct sim_option *option, void *base, const char *text, 
         *(bool *)(void *)field = true;
         break;
     case SIM_OPTION_TEXT:
+    case SIM_OPTION_INPUT:
+    case SIM_OPTION_OUTPUT:
         *(const char **)(void *)field = text;
         break;
     case SIM_OPTION_NUMBER:
@@ -217,6 +220,42 @@ static bool take(const struct sim_option *option, void *base, const char *text, 
     return taken;
 }
 
+/* NULL if the option has another type or no value. */
+static const char *file_of(const struct sim_option *option, enum sim_option_type type, const void *base)
+{
+    return option->type == type ? *(const char *const *)(const void *)((const char *)base + option->offset) : NULL;
+}
+
+/* Only regular files count: /dev/stdin and /dev/stdout may be the same terminal. */
+static bool is_same_file(const char *a, const char *b)
+{
+    struct stat left;
+    struct stat right;
+
+    return a != NULL && b != NULL && stat(a, &left) == 0 && stat(b, &right) == 0 && S_ISREG(left.st_mode) &&
+           left.st_dev == right.st_dev && left.st_ino == right.st_ino;
+}
+
+static enum sim_options_end check_outputs(const struct sim_command *command, const void *base, char **arguments,
+                                          int count)
+{
+    for (size_t i = 0; i < command->options_count; i++) {
+        const char *output = file_of(&command->options[i], SIM_OPTION_OUTPUT, base);
+        bool is_input = false;
+
+        for (int k = 0; k < count; k++)
+            is_input |= is_same_file(output, arguments[k]);
+        for (size_t k = 0; k < command->options_count; k++)
+            is_input |= is_same_file(output, file_of(&command->options[k], SIM_OPTION_INPUT, base));
+        if (is_input) {
+            (void)sim_usage_error("--%s would overwrite the input file %s; choose another file name",
+                                  command->options[i].name, output);
+            return SIM_OPTIONS_WRONG;
+        }
+    }
+    return SIM_OPTIONS_READ;
+}
+
 enum sim_options_end sim_options_read(const struct sim_command *command, int argc, char **argv, void *base,
                                       int *ret_first)
 {
@@ -236,7 +275,8 @@ enum sim_options_end sim_options_read(const struct sim_command *command, int arg
         }
     }
     *ret_first = argc - options.arguments_count;
-    return at == DFS_OPTIONS_END ? SIM_OPTIONS_READ : SIM_OPTIONS_WRONG;
+    return at == DFS_OPTIONS_END ? check_outputs(command, base, argv + *ret_first, options.arguments_count)
+                                 : SIM_OPTIONS_WRONG;
 }
 
 unsigned sim_command_seconds(uint64_t timeout_ns)

@@ -18,6 +18,8 @@
 enum sim_option_type {
     SIM_OPTION_FLAG,      /* bool; no value */
     SIM_OPTION_TEXT,      /* const char *, points into argv */
+    SIM_OPTION_INPUT,     /* TEXT that names a file to read */
+    SIM_OPTION_OUTPUT,    /* TEXT that names a file to write; refused if an argument or INPUT is the same file */
     SIM_OPTION_NUMBER,    /* uint64_t */
     SIM_OPTION_NUMBER_32, /* uint32_t */
     SIM_OPTION_DURATION,  /* uint64_t, nanoseconds */

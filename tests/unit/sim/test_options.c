@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -64,8 +65,7 @@ static const struct sim_command bare = {.name = "bare", .before = "dfs-sim bare\
 static char *out;
 static char *err;
 
-static enum sim_options_end read_line(const struct sim_command *of, const char *line, struct wanted *wanted,
-                                      char *arguments)
+static enum sim_options_end read_line(const struct sim_command *of, const char *line, void *wanted, char *arguments)
 {
     static char copy[256];
     char *argv[32];
@@ -220,9 +220,57 @@ static void every_command_has_help_and_options(void **state)
     assert_true(count >= 11);
 }
 
+static void no_output_overwrites_an_input(void **state)
+{
+    static const struct {
+        const struct sim_command *command;
+        const char *before; /* the input */
+        const char *option;
+    } cases[] = {
+        {&sim_command_run, "", "trace"},
+        {&sim_command_run, "", "html"},
+        {&sim_command_run, "", "pcap"},
+        {&sim_command_run, "", "perfetto"},
+        {&sim_command_run, "", "history"},
+        {&sim_command_run, "", "record"},
+        {&sim_command_sweep, "other", "junit"},
+        {&sim_command_sweep, "", "coverage"},
+        {&sim_command_risk, "other", "html"},
+        {&sim_command_coverage, "", "output"},
+        {&sim_command_explore, "", "schedule"},
+        {&sim_command_explore, "--replay", "html"},
+        {&sim_command_explore, "--replay", "trace"},
+        {&sim_command_shrink, "", "output"},
+    };
+    char input[] = "/tmp/dfs-input-XXXXXX";
+    char other[] = "/tmp/dfs-other-XXXXXX";
+    char line[128];
+    char arguments[64];
+
+    (void)state;
+    assert_int_equal(close(mkstemp(input)), 0);
+    assert_int_equal(close(mkstemp(other)), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        for (int same = 0; same < 2; same++) {
+            const bool is_refused = same && cases[i].command != &sim_command_shrink;
+            void *wanted = calloc(1, 65536); /* larger than the options of any command */
+
+            (void)snprintf(line, sizeof line, "test %s %s --%s /.%s", cases[i].before, input, cases[i].option,
+                           same ? input : other);
+            assert_int_equal(read_line(cases[i].command, line, wanted, arguments),
+                             is_refused ? SIM_OPTIONS_WRONG : SIM_OPTIONS_READ);
+            assert_int_equal(strstr(err, "would overwrite the input file") != NULL, is_refused);
+            free(wanted);
+        }
+    }
+    assert_int_equal(unlink(input), 0);
+    assert_int_equal(unlink(other), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_output_overwrites_an_input),
         cmocka_unit_test(every_type_is_read),
         cmocka_unit_test(mistakes_are_reported),
         cmocka_unit_test(help_comes_from_the_table),
