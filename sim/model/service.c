@@ -77,9 +77,11 @@ void sim_service_answered(struct sim_service *service, const struct sim_operatio
                           dfs_time_ns now)
 {
     const bool is_late = operation->answered_at - operation->asked_at > within;
+    const enum sim_outcome outcome = sim_operation_outcome(operation);
 
     service->running--;
-    switch (sim_operation_outcome(operation)) {
+    service->refused += outcome == SIM_OUTCOME_REFUSED;
+    switch (outcome) {
     case SIM_OUTCOME_SUCCESS:
         service->succeeded += !is_late;
         service->late += is_late;

@@ -23,7 +23,8 @@ enum sim_outcome sim_operation_outcome(const struct sim_operation *operation);
 /* Zeroed, nothing was asked. Times are those of the caller. */
 struct sim_service {
     uint64_t asked;
-    uint64_t judged; /* of them */
+    uint64_t judged;  /* of them */
+    uint64_t refused; /* correctly, and therefore not judged */
     uint64_t succeeded;
     uint64_t late; /* succeeded, but not within the time */
     uint64_t failed[DFS_STATUS_COUNT];

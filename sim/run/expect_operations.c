@@ -4,6 +4,7 @@
 #include "net_sim/prf.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static bool has_client(const struct sim_host_refs *clients, uint32_t client)
 {
@@ -59,7 +60,7 @@ dfs_time_ns sim_expect_unserved_at(const struct sim_expect *expect, const struct
     return service->has_missed ? service->first_missed_at : DFS_NEVER;
 }
 
-bool sim_expect_served(const struct sim_expect *expect, const struct sim_service *service, char *text, size_t room)
+static bool judge(const struct sim_expect *expect, const struct sim_service *service, char *text, size_t room)
 {
     const char *kind = sim_operation_name((enum sim_operation_kind)expect->operations);
     const bool has_share = expect->succeed_seen || expect->within_seen || !expect->longest_gap_seen;
@@ -88,4 +89,15 @@ bool sim_expect_served(const struct sim_expect *expect, const struct sim_service
                    (unsigned long long)service->succeeded, (unsigned long long)service->judged, kind, within,
                    (double)expect->succeed_ppb / 1e7, causes);
     return false;
+}
+
+bool sim_expect_served(const struct sim_expect *expect, const struct sim_service *service, char *text, size_t room)
+{
+    const bool ok = judge(expect, service, text, room);
+    const size_t at = strlen(text);
+
+    if (service->refused > 0)
+        (void)snprintf(text + at, room - at, "; not counted: %llu refused with a correct error",
+                       (unsigned long long)service->refused);
+    return ok;
 }

@@ -282,9 +282,21 @@ static void a_failed_expectation_has_the_time_at_which_it_went_wrong(void **stat
     fails_between(STALLS("'readable':'missing','at':'5s'"), 5000, 5000);
 }
 
+static void an_expectation_reports_the_refusals_in_its_window(void **state)
+{
+    (void)state;
+    run("'duration':'6s','workload':[{'at':'1s','put':'a'},{'at':'2s','get':'a'},"
+        "{'at':'1s','repeat':'1s','until':'4s','get':'missing'}],"
+        "'expect':[{'operations':'get','succeed':1,'from':'1500ms'},{'operations':'put','succeed':1}]",
+        SIM_PASS);
+    reports("1 of 1 get succeeded; not counted: 3 refused with a correct error\n");
+    reports("1 of 1 put succeeded\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_expectation_reports_the_refusals_in_its_window),
         cmocka_unit_test(the_leader_is_whoever_leads_when_the_fault_starts),
         cmocka_unit_test(an_isolated_leader_leads_until_it_is_replaced),
         cmocka_unit_test(the_standby_is_another_server),
