@@ -9,6 +9,7 @@
  */
 #include <dfs.h>
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -520,6 +521,18 @@ static void check_statuses(void)
     CHECK(dfs_errno(DFS_TOKEN_WRONG_ISSUER) == EACCES && dfs_errno(DFS_TIMEOUT) == EIO);
 }
 
+static int entries_of(const char *path)
+{
+    DIR *directory = opendir(path);
+    int count = -2; /* "." and ".." */
+
+    CHECK(directory != NULL);
+    while (readdir(directory) != NULL)
+        count++;
+    CHECK(closedir(directory) == 0);
+    return count;
+}
+
 /* The cache may be a relative path, and is empty after the connection. */
 static void use_cache(void)
 {
@@ -536,7 +549,10 @@ static void use_cache(void)
     GOOD(dfs_open(other, "cached", DFS_OPEN_WRITE | DFS_OPEN_CREATE, 0644, &file, &fault));
     for (uint64_t i = 30; i > 0; i--) /* more than stays in memory */
         GOOD(dfs_write_at(file, piece, sizeof piece, i * sizeof piece, &fault));
-    CHECK(rmdir(folder) != 0 && errno == ENOTEMPTY);
+    for (int waited_ms = 0; entries_of(folder) == 0; waited_ms += 10) { /* another thread creates the file */
+        CHECK(waited_ms < 60000);
+        usleep(10000);
+    }
     GOOD(dfs_close(file, &fault));
     dfs_disconnect(other);
     CHECK(rmdir(folder) == 0);
