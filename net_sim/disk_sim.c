@@ -238,6 +238,18 @@ uint64_t sim_disk_rule_hits(const struct sim_disk *disk, sim_rule_id id)
     return sim_rules_hits(&disk->rules, id);
 }
 
+bool sim_disk_is_unreadable(const struct sim_disk *disk)
+{
+    for (struct sim_rule *at = disk->rules.first; at != NULL; at = at->next) {
+        const struct sim_disk_rule *rule = &dfs_container_of(at, struct sim_disk_active, base)->rule;
+
+        if (rule->fault == SIM_DISK_ERROR && rule->verb == DFS_DISK_READ && rule->status == DFS_IO &&
+            rule->count == 0 && (rule->ppb == 0 || rule->ppb == SIM_PPB_ONE))
+            return true;
+    }
+    return false;
+}
+
 static bool rule_hits(struct sim_disk *disk, struct sim_rule *rule, const struct sim_disk_pending *pending)
 {
     const struct sim_disk_rule *said = &dfs_container_of(rule, struct sim_disk_active, base)->rule;

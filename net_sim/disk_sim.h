@@ -149,6 +149,9 @@ size_t sim_disk_open_files(const struct sim_disk *disk);
 /* When the disk vanished; DFS_NEVER: it has not. */
 dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk);
 
+/* Whether a rule fails every read until it is removed. */
+bool sim_disk_is_unreadable(const struct sim_disk *disk);
+
 struct sim_disk_usage {
     uint64_t files;
     uint64_t capacity_bytes;

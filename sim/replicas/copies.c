@@ -71,6 +71,7 @@ static const struct sim_hooks hooks = {
     .asked = sim_versions_on_asked,
     .answered = sim_versions_on_answered,
     .host_changed = sim_servers_on_host,
+    .fault = sim_servers_on_fault,
     .metadata_changed = on_metadata,
 };
 

@@ -141,8 +141,8 @@ void sim_copies_shared_each(struct sim_run *run, void (*seen)(void *arg, const s
 /* NULL: the block was never seen. */
 const struct sim_block *sim_copies_block(const struct sim_copies *copies, const struct dfs_block_id *id);
 
-/* The data servers that run and are ACTIVE for metadata. While metadata is down, those that were last. Returns how
- * many. */
+/* The data servers that run, can read their disk, and are ACTIVE for metadata. While metadata is down, those that were
+ * last. Returns how many. */
 uint32_t sim_copies_active(struct sim_run *run, struct sim_host_set *ret_set);
 
 /* The host with this data server's identity. The fault `impersonate` may have given it to another host. */

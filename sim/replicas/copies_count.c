@@ -84,7 +84,7 @@ static void count_copies(struct sim_run *run, struct sim_block *block, const str
 
         if (!is_active && !is_maintained && !sim_host_is_up(run->copies->hosts[data]))
             continue;
-        if (!sim_copies_has(run, data, block))
+        if (!sim_copies_has(run, data, block) || sim_disk_is_unreadable(sim_host_disk(run->copies->hosts[data])))
             continue;
         ret_copies->anywhere++;
         if (is_active) {

@@ -113,6 +113,8 @@ void sim_servers_on_block_bad(struct sim_run *run, void *state, const struct sim
 void sim_servers_on_status(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_servers_on_renamed(struct sim_run *run, void *state, const struct sim_disk_event *event);
 void sim_servers_on_drain(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
+void sim_servers_on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
+                          struct sim_host *host, bool begins);
 void sim_servers_on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change);
 
 /* In copies_edits.c: the last page of an edit's commit has arrived; the leader has made a step. */

@@ -75,6 +75,26 @@ static void holder_gone(struct sim_copies *copies, const struct dfs_block_id *id
     sim_risk_copy_gone(copies->risks, block, data, sim_world_now(copies->run->world));
 }
 
+/* Blocks are at risk from the moment that a server or its disk fails, whether or not anyone has noticed. */
+static void risk_update(struct sim_copies *copies, uint32_t data)
+{
+    const struct sim_disk *disk = sim_host_disk(copies->hosts[data]);
+    const bool is_usable = copies->members[data].away_since == DFS_NEVER && sim_disk_vanished_at(disk) == DFS_NEVER &&
+                           !sim_disk_is_unreadable(disk);
+
+    sim_risk_server(copies->risks, data, is_usable, sim_world_now(copies->run->world));
+}
+
+void sim_servers_on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
+                          struct sim_host *host, bool begins)
+{
+    (void)index, (void)host, (void)begins;
+    if (fault->kind != SIM_FAULT_DISK_ERROR && fault->kind != SIM_FAULT_DISK_VANISH)
+        return;
+    for (uint32_t i = 0; i < run->cluster->options.data; i++)
+        risk_update(*(struct sim_copies **)state, i);
+}
+
 /* Metadata has made the data server a member, or has removed it. */
 static void on_member(struct sim_run *run, struct sim_copies *copies, const struct dfs_trace *trace)
 {
@@ -86,8 +106,7 @@ static void on_member(struct sim_run *run, struct sim_copies *copies, const stru
         trace->kind == DFS_TRACE_JOINED ? sim_world_now(run->world) : DFS_NEVER;
     sim_member_change(&copies->members[node - run->cluster->data], trace->kind == DFS_TRACE_JOINED,
                       sim_world_now(run->world));
-    sim_risk_server(copies->risks, (uint32_t)(node - run->cluster->data), trace->kind == DFS_TRACE_JOINED,
-                    sim_world_now(run->world));
+    risk_update(copies, (uint32_t)(node - run->cluster->data));
 }
 
 static void found_bad(struct sim_copies *copies, const struct dfs_trace *trace, uint32_t data)
@@ -192,7 +211,7 @@ void sim_servers_on_host(struct sim_run *run, void *state, struct sim_host *host
         if (change == SIM_HOST_CRASHED)
             copies->members[data_index(run, host)].crashed_at = sim_world_now(run->world);
         sim_member_change(&copies->members[data_index(run, host)], false, sim_world_now(run->world));
-        sim_risk_server(copies->risks, data_index(run, host), false, sim_world_now(run->world));
+        risk_update(copies, data_index(run, host));
     }
 }
 
@@ -278,7 +297,7 @@ uint32_t sim_copies_active(struct sim_run *run, struct sim_host_set *ret_set)
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         if (!sim_host_set_has(ret_set, 2 + i))
             continue;
-        if (sim_host_is_up(copies->hosts[i]))
+        if (sim_host_is_up(copies->hosts[i]) && !sim_disk_is_unreadable(sim_host_disk(copies->hosts[i])))
             count++;
         else
             sim_host_set_remove(ret_set, 2 + i);

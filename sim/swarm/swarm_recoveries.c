@@ -49,6 +49,17 @@ static void disk_replaced(struct swarm *swarm)
     crash(swarm, at_ns + MS(number(swarm, 4, -1000, 3000)), (struct sim_host_ref){.kind = SIM_HOST_LEADER});
 }
 
+/* A disk fails under a server that keeps running. */
+static void disk_failed(struct swarm *swarm)
+{
+    const struct sim_host_ref server = {SIM_HOST_DATA, (uint16_t)number(swarm, 2, 0, swarm->data - 1)};
+    const int64_t at_ns = MS(number(swarm, 3, 2000, 12000));
+
+    (void)fault_of(swarm, SIM_FAULT_DISK_ERROR, at_ns, 0, server);
+    crash(swarm, at_ns + MS(number(swarm, 4, -1000, 3000)), (struct sim_host_ref){.kind = SIM_HOST_LEADER});
+    swarm->scenario->settle_ns = SLOW_SETTLE_NS;
+}
+
 /* The disks of one role are full, and a server restarts before the operator frees some space. */
 static void disks_filled(struct swarm *swarm)
 {
@@ -106,8 +117,8 @@ static void datagrams_blocked(struct swarm *swarm)
 
 void sim_swarm_recovery(struct swarm *swarm)
 {
-    static void (*const kinds[])(struct swarm *) = {backup_restored, disk_replaced, disks_filled, long_break,
-                                                    datagrams_blocked};
+    static void (*const kinds[])(struct swarm *) = {backup_restored, disk_replaced,     disks_filled,
+                                                    long_break,      datagrams_blocked, disk_failed};
 
     for (uint32_t i = 0; i < swarm->data; i++)
         sim_swarm_occupy(swarm, i, 0, INT64_MAX);

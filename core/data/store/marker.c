@@ -48,7 +48,8 @@ bool data_marker_read(struct data_marker *marker, data_io_done *done, void *owne
     /* One byte more than a marker has: a longer file is none. */
     data_io_submit(
         server, &server->disk.store_ios, done, owner, 0,
-        (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = DATA_MARKER_NAME, .buf = buf, .length = MARKER_BYTES + 1});
+        (struct dfs_disk_op){
+            .verb = DFS_DISK_READ, .name = DATA_MARKER_NAME, .buf = buf, .length = MARKER_BYTES + 1, .again = true});
     dfs_buf_unref(buf);
     return true;
 }

@@ -26,7 +26,7 @@ struct data_marker {
     void *owner;
 };
 
-/* Reads the file. False: there is no memory for it, and done() is not called. */
+/* Reads the file, bypassing the cache. False: there is no memory for it, and done() is not called. */
 bool data_marker_read(struct data_marker *marker, data_io_done *done, void *owner);
 
 /* Is this a marker at all? *ret_ours: it is this cluster's and this node's. */

@@ -6,9 +6,16 @@
 #define MARKER_PAUSE_NS (300 * DFS_MILLISECONDS)
 #define AWAY_LOOK_NS DFS_SECONDS
 
+/* A disk has failed after this long, which outlasts a controller reset or a path failover, and this many checks. */
+#define FAILED_AFTER_NS (180 * DFS_SECONDS)
+#define FAILED_CHECKS_MIN 5
+
+#define VANISHED_WORDS \
+    "the file \"marker\" has disappeared from the data directory; check that the disk is mounted (retrying every second)"
+
 /* Marker ------------------------------------------------------------------------------------------------- */
 
-static void store_vanished(struct data_watch *watch)
+static void store_vanished(struct data_watch *watch, const char *words)
 {
     struct data_marker *marker = watch->marker;
 
@@ -16,9 +23,7 @@ static void store_vanished(struct data_watch *watch)
     marker->found = false;
     marker->away = true;
     data_index_forget(watch->listing->index);
-    dfs_trace_note(&watch->server->env, DFS_STORE_LOST,
-                   "the file \"marker\" has disappeared from the data directory; "
-                   "check that the disk is mounted (retrying every second)");
+    dfs_trace_note(&watch->server->env, DFS_STORE_LOST, words);
     watch->probe->events->gone(watch->probe->owner);
 }
 
@@ -45,8 +50,55 @@ static void on_list_back(const struct data_io *io, const struct dfs_disk_done *d
     marker->foreign = false;
     marker->misses = 0;
     marker->away = false;
+    watch->failures = 0;
     dfs_trace_note(&watch->server->env, DFS_OK, "the data directory and its blocks are available again");
     watch->probe->events->back(watch->probe->owner);
+}
+
+/* `status` is IO if the check could read nothing. */
+static void check_end(struct data_watch *watch, enum dfs_status status)
+{
+    struct data_marker *marker = watch->marker;
+
+    watch->looking = false;
+    if (status == DFS_OK) {
+        watch->failures = 0;
+    } else if (status == DFS_IO && marker->found) {
+        if (watch->failures++ == 0)
+            watch->failing_since = watch->server->now;
+        if (watch->failures >= FAILED_CHECKS_MIN && watch->server->now - watch->failing_since >= FAILED_AFTER_NS)
+            store_vanished(watch, "the data directory has been unreadable for three minutes, so its blocks will be "
+                                  "re-replicated; check the disk and the kernel log (retrying every second)");
+    }
+    if (marker->misses > 0 || marker->away)
+        look_later(watch);
+}
+
+static void on_sample(const struct data_io *io, const struct dfs_disk_done *done)
+{
+    /* An empty file can be read without the disk. */
+    check_end(io->owner, done->status == DFS_OK && done->count == 0 ? DFS_IO : done->status);
+}
+
+static void read_sample(struct data_watch *watch)
+{
+    struct data_server *server = watch->server;
+    char name[DFS_FILE_NAME_BYTES_MAX];
+
+    if (data_block_behind(&watch->sampled) == NULL)
+        dfs_mark_rewind(&watch->sampled);
+    struct data_block *block = data_block_behind(&watch->sampled);
+    struct dfs_buf *buf = block == NULL ? NULL : dfs_buf_new(&server->pool, 1);
+
+    if (buf == NULL) {
+        check_end(watch, block == NULL ? DFS_IO : DFS_UNAVAILABLE);
+        return;
+    }
+    dfs_mark_set(&watch->sampled, &block->order);
+    dfs_block_name(&block->id, name);
+    data_io_submit(server, &server->disk.store_ios, on_sample, watch, 0,
+                   (struct dfs_disk_op){.verb = DFS_DISK_READ, .name = name, .buf = buf, .length = 1, .again = true});
+    dfs_buf_unref(buf);
 }
 
 static void on_marker(const struct data_io *io, const struct dfs_disk_done *done)
@@ -57,9 +109,7 @@ static void on_marker(const struct data_io *io, const struct dfs_disk_done *done
     bool ours = false;
     const bool found = done->status == DFS_OK && data_marker_decode(marker, io->buf->bytes, done->count, &ours);
 
-    watch->looking = false;
     if (found && ours && marker->away) {
-        watch->looking = true; /* until it was listed */
         data_io_submit(server, &server->disk.store_ios, on_list_back, watch, 0,
                        (struct dfs_disk_op){.verb = DFS_DISK_LIST});
         return;
@@ -68,13 +118,14 @@ static void on_marker(const struct data_io *io, const struct dfs_disk_done *done
         marker->misses = 0;
     } else if (marker->found && found) { /* another disk is mounted here */
         marker->foreign = true;
-        store_vanished(watch);
+        store_vanished(watch, VANISHED_WORDS);
     } else if (marker->found && done->status == DFS_NOT_FOUND && ++marker->misses == DATA_MARKER_LOOKS) {
-        store_vanished(watch);
+        store_vanished(watch, VANISHED_WORDS);
     }
-    /* A disk that fails, or reads nonsense, is sick, which is not the same as gone. */
-    if (marker->misses > 0 || marker->away)
-        look_later(watch);
+    if (done->status == DFS_IO)
+        read_sample(watch);
+    else
+        check_end(watch, done->status);
 }
 
 static void look_for_marker(struct data_watch *watch)
@@ -129,6 +180,7 @@ void data_watch_init(struct data_watch *watch)
 {
     data_timer_init(&watch->check_timer, on_check_timer);
     data_timer_init(&watch->marker_timer, on_marker_timer);
+    dfs_mark_init(&watch->sampled, &watch->listing->index->blocks);
     watch->probe->check_timer = &watch->check_timer;
 }
 

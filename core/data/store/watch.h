@@ -3,6 +3,9 @@
  *
  * The marker is looked for every ten seconds, and whenever a file is missing or the disk fails. A mount may blink, so it has to be missed several
  * times. Then the store counts as away: its blocks are forgotten, and nothing is written until the same marker is back.
+ *
+ * A failed disk counts as away too, because the scrub would need weeks to report its blocks. An unreadable marker may
+ * be just one bad sector, so each such check also reads another block. Any successful read keeps the store in service.
  */
 #ifndef DFS_CORE_DATA_STORE_WATCH_H
 #define DFS_CORE_DATA_STORE_WATCH_H
@@ -17,7 +20,10 @@ struct data_watch {
     struct data_listing *listing;
     struct data_probe *probe;
     struct data_invalid *invalid;
-    bool looking; /* the marker is being read, or the store that is back is being listed */
+    bool looking;              /* the marker or a block is being read, or the store that is back is being listed */
+    uint32_t failures;         /* consecutive checks that could read nothing */
+    dfs_time_ns failing_since; /* the first of them */
+    struct dfs_mark sampled;   /* after the block that a check read last */
     struct data_timer
         check_timer; /* the next regular check; the probe sets it earlier while others wait for this store */
     struct data_timer marker_timer; /* the next look for a marker that was not there */

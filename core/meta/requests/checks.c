@@ -227,7 +227,7 @@ static void check_disk(const struct saying *saying, const struct meta_node *node
     const struct meta_room *room = &saying->meta->nodes->rooms.at[node->index];
 
     if (node->store_away)
-        say(saying, META_CHECK_SERVER_DISK, node, "the data server is running, but its disk is missing");
+        say(saying, META_CHECK_SERVER_DISK, node, "the data server is running, but its disk is missing or unreadable");
     else if (node->free_bytes == DFS_ROOM_NONE)
         say(saying, META_CHECK_SERVER_DISK, node,
             "the data server's disk rejects writes; its blocks can still be read");

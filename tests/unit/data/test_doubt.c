@@ -101,7 +101,7 @@ static void an_unreadable_copy_is_reported_and_kept(void **state)
     assert_int_equal(expect_change(&r, DFS_CHANGE_BAD, 1).crc32c, DFS_IO); /* no checksum was wrong */
     assert_int_equal(fake_trace_last(&r.f, DFS_TRACE_BLOCK_BAD)->status, DFS_IO);
 
-    rig_keep_alive(&r, 1000 * DFS_SECONDS);
+    rig_keep_alive(&r, 130 * DFS_SECONDS); /* after three minutes the whole disk would count as failed */
     assert_int_equal(fake_traces(&r.f, DFS_TRACE_BLOCK_BAD), 1);
     assert_int_equal(rig_metric(&r, "blocks"), 3);
     r.f.faults_count = 0;
@@ -124,7 +124,7 @@ static void when_one_copy_is_readable_again_the_others_are_checked(void **state)
     fake_disk_fail(&r.f, DFS_DISK_READ, 0, FOR_EVER, DFS_IO);
     for (unsigned number = 0; number < 10; number++)
         assert_int_equal(read_one(&r, number), DFS_IO);
-    rig_keep_alive(&r, 200 * DFS_SECONDS);
+    rig_keep_alive(&r, 170 * DFS_SECONDS);
     for (unsigned number = 0; number < 10; number++)
         assert_int_equal(expect_change(&r, DFS_CHANGE_BAD, number).crc32c, DFS_IO);
     r.f.faults_count = 0;
