@@ -1,6 +1,7 @@
 /*
  * Tracks which data servers are members, and which replicas each of them has published.
  */
+#include "core/data/data.h"
 #include "sim/replicas/copies_internal.h"
 
 #include "core/base/assert.h"
@@ -79,7 +80,9 @@ static void holder_gone(struct sim_copies *copies, const struct dfs_block_id *id
 static void risk_update(struct sim_copies *copies, uint32_t data)
 {
     const struct sim_disk *disk = sim_host_disk(copies->hosts[data]);
-    const bool is_usable = copies->members[data].away_since == DFS_NEVER && sim_disk_vanished_at(disk) == DFS_NEVER &&
+    const struct dfs_data *server = sim_host_machine(copies->hosts[data]);
+    const bool is_usable = copies->members[data].away_since == DFS_NEVER && server != NULL &&
+                           dfs_data_has_store(server) && sim_disk_vanished_at(disk) == DFS_NEVER &&
                            !sim_disk_is_unreadable(disk);
 
     sim_risk_server(copies->risks, data, is_usable, sim_world_now(copies->run->world));

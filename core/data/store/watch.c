@@ -55,22 +55,26 @@ static void on_list_back(const struct data_io *io, const struct dfs_disk_done *d
     watch->probe->events->back(watch->probe->owner);
 }
 
+static void check_failed(struct data_watch *watch)
+{
+    if (!watch->marker->found)
+        return;
+    if (watch->failures++ == 0)
+        watch->failing_since = watch->server->now;
+    if (watch->failures >= FAILED_CHECKS_MIN && watch->server->now - watch->failing_since >= FAILED_AFTER_NS)
+        store_vanished(watch, "the data directory has been unreadable for three minutes, so its blocks will be "
+                              "re-replicated; check the disk and the kernel log (retrying every second)");
+}
+
 /* `status` is IO if the check could read nothing. */
 static void check_end(struct data_watch *watch, enum dfs_status status)
 {
-    struct data_marker *marker = watch->marker;
-
     watch->looking = false;
-    if (status == DFS_OK) {
+    if (status == DFS_OK)
         watch->failures = 0;
-    } else if (status == DFS_IO && marker->found) {
-        if (watch->failures++ == 0)
-            watch->failing_since = watch->server->now;
-        if (watch->failures >= FAILED_CHECKS_MIN && watch->server->now - watch->failing_since >= FAILED_AFTER_NS)
-            store_vanished(watch, "the data directory has been unreadable for three minutes, so its blocks will be "
-                                  "re-replicated; check the disk and the kernel log (retrying every second)");
-    }
-    if (marker->misses > 0 || marker->away)
+    else if (status == DFS_IO)
+        check_failed(watch);
+    if (watch->marker->misses > 0 || watch->marker->away)
         look_later(watch);
 }
 
@@ -172,6 +176,8 @@ static void on_check_timer(struct data_timer *timer)
     data_io_submit(server, &server->disk.store_ios, on_space, watch, 0, (struct dfs_disk_op){.verb = DFS_DISK_SPACE});
     if (probe->refused && watch->marker->found)
         data_probe_run(probe);
+    if (watch->looking) /* a hung disk returns no errors */
+        check_failed(watch);
     data_store_check(watch);
     data_invalid_remove(watch->invalid);
 }

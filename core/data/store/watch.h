@@ -4,8 +4,8 @@
  * The marker is looked for every ten seconds, and whenever a file is missing or the disk fails. A mount may blink, so it has to be missed several
  * times. Then the store counts as away: its blocks are forgotten, and nothing is written until the same marker is back.
  *
- * A failed disk counts as away too, because the scrub would need weeks to report its blocks. An unreadable marker may
- * be just one bad sector, so each such check also reads another block. Any successful read keeps the store in service.
+ * A failed or hung disk counts as away too, because the scrub would need weeks to report its blocks. An unreadable
+ * marker may be just one bad sector, so such a check also reads a block, and passes if that succeeds.
  */
 #ifndef DFS_CORE_DATA_STORE_WATCH_H
 #define DFS_CORE_DATA_STORE_WATCH_H
