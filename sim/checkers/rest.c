@@ -394,7 +394,8 @@ static bool is_of_another_start(const struct sim_run *run, const struct state *s
 static bool is_visible(const struct sim_run *run, const struct sim_version *version)
 {
     (void)run;
-    return version->committed || version->uncertain;
+    /* A crash can lose the trace of a commit. That the version was moved to the trash proves it. */
+    return version->committed || version->removed || version->uncertain;
 }
 
 static bool check_block(void *arg, const char *name, const struct sim_file *file)

@@ -23,6 +23,8 @@ struct sim_member {
     dfs_time_ns drained_since; /* since an operator drains it; DFS_NEVER: it is not drained */
     uint64_t drain_conn;       /* of the DRAIN that has no reply yet */
     uint32_t drain_request;
+    struct dfs_id drain_operation;
+    struct dfs_id drained_by;    /* the last drain that was confirmed; a late duplicate of it has no effect */
     dfs_time_ns crashed_at;      /* its newest crash; 0: none */
     const struct sim_disk *disk; /* the disk of its last start */
     dfs_time_ns replaced_at;     /* when it first started on that disk */

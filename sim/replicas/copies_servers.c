@@ -257,6 +257,9 @@ void sim_servers_on_drain(struct sim_run *run, void *state, const struct sim_see
         return;
     struct sim_member *member = &copies->members[node - run->cluster->data];
 
+    if (!dfs_id_is_zero(&drain->operation) && dfs_id_equal(&drain->operation, &member->drained_by))
+        return;
+    member->drain_operation = drain->operation;
     member->drain_conn = seen->message->conn;
     member->drain_request = drain->on ? seen->request : 0;
     if (!drain->on)
@@ -272,8 +275,10 @@ void sim_servers_on_status(struct sim_run *run, void *state, const struct sim_se
     for (uint32_t i = 0; reply != NULL && reply->status == DFS_OK && i < run->cluster->options.data; i++) {
         struct sim_member *member = &copies->members[i];
 
-        if (member->drain_conn == seen->message->conn && member->drain_request == seen->request)
-            member->drained_since = dfs_time_min(member->drained_since, sim_world_now(run->world));
+        if (member->drain_conn != seen->message->conn || member->drain_request != seen->request)
+            continue;
+        member->drained_by = member->drain_operation;
+        member->drained_since = dfs_time_min(member->drained_since, sim_world_now(run->world));
     }
 }
 
