@@ -57,6 +57,7 @@ struct sim_log {
     struct sim_host *place; /* of the first member */
     struct sim_host *places[SIM_LOG_MEMBERS];
     bool is_spread;
+    bool is_down[SIM_LOG_MEMBERS];
     uint8_t *asks; /* by the index of a host: the member that it asks at present */
     size_t asks_count;
     struct sim_log_options options;

@@ -93,7 +93,8 @@ static struct sim_host *peer_of(const struct sim_log *log, uint32_t member)
     for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++) {
         struct sim_host *other = log->places[i];
 
-        if (i != member && (found == NULL || other->site == own->site) && are_in_contact(own, other))
+        if (i != member && !log->is_down[i] && (found == NULL || other->site == own->site) &&
+            are_in_contact(own, other))
             found = other;
     }
     return found;
@@ -101,7 +102,7 @@ static struct sim_host *peer_of(const struct sim_log *log, uint32_t member)
 
 static bool member_works(const struct sim_log *log, uint32_t member)
 {
-    return log->has_majority && (!log->is_spread || peer_of(log, member) != NULL);
+    return log->has_majority && !log->is_down[member] && (!log->is_spread || peer_of(log, member) != NULL);
 }
 
 static uint8_t *asked_by(struct sim_log *log, const struct sim_host *host)

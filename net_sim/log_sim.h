@@ -62,6 +62,9 @@ struct sim_host *sim_log_place(const struct sim_log *log);
 /* Without a majority nothing is carried out. What arrives waits, and is done later or never. */
 void sim_log_majority(struct sim_log *log, bool has);
 
+/* Stops or restarts one member of a log that is spread over sites. */
+void sim_log_member_down(struct sim_log *log, uint32_t member, bool is_down);
+
 /* Everything that would store something is refused with NO_SPACE. */
 void sim_log_full(struct sim_log *log, bool full);
 

@@ -155,6 +155,65 @@ static void restart(struct sim_injection *injection, uint32_t number, struct sim
     sim_injection_effect(injection, host);
 }
 
+/* The number of etcd members that can fail separately. */
+static uint32_t members_count(const struct sim_injection *injection)
+{
+    return counts_of(injection).sites > 1 ? sim_journal_places(counts_of(injection)) : 0;
+}
+
+/* An etcd member is down while any fault stops its site. */
+static void members_update(struct sim_injection *injection)
+{
+    const sim_fault_kinds stopping = SIM_FAULTS_DOWN | UINT64_C(1) << SIM_FAULT_PAUSE;
+
+    for (uint32_t member = 0; member < members_count(injection); member++) {
+        bool is_down = false;
+
+        dfs_list_each(at, &injection->plan->nemesis->injections)
+        {
+            const struct sim_injection *other = dfs_container_of(at, const struct sim_injection, link);
+
+            is_down |= !other->undone && sim_fault_kinds_have(stopping, other->fault->kind) &&
+                       sim_host_set_has(&other->touched, sim_host_journal(counts_of(injection)) + member);
+        }
+        sim_log_member_down(run_of(injection)->cluster->log, member, is_down);
+    }
+}
+
+static void members_stop(struct sim_injection *injection)
+{
+    const struct sim_host_counts counts = counts_of(injection);
+
+    for (uint32_t member = 0; member < members_count(injection); member++) {
+        if (!sim_host_refs_include_site(&injection->fault->hosts, member % counts.sites))
+            continue;
+        sim_injection_touch(injection, sim_host_journal(counts) + member);
+        sim_injection_effect(injection, sim_run_host(run_of(injection), sim_host_journal(counts) + member));
+    }
+    members_update(injection);
+}
+
+/* A member restarts with its site, or with the metadata server of its control host. */
+static void members_restart(struct sim_injection *injection)
+{
+    const struct sim_host_counts counts = counts_of(injection);
+    struct sim_nemesis *nemesis = injection->plan->nemesis;
+    struct sim_host_set hosts = {{0}};
+
+    sim_host_refs_expand(&injection->fault->hosts, counts, &hosts);
+    for (uint32_t member = 0; member < members_count(injection); member++) {
+        const uint32_t place = sim_host_journal(counts) + member;
+        const uint32_t before = nemesis->touches[place].in_force;
+
+        if (sim_host_refs_include_site(&injection->fault->hosts, member % counts.sites) ||
+            (member < sim_metas_count(counts) && sim_host_set_has(&hosts, sim_host_meta(counts, member))))
+            sim_nemesis_release(nemesis, place, SIM_FAULTS_DOWN);
+        if (nemesis->touches[place].in_force < before)
+            sim_injection_effect(injection, sim_run_host(nemesis->run, place));
+    }
+    members_update(injection);
+}
+
 static void pause_host(struct sim_injection *injection, uint32_t number, struct sim_host *host)
 {
     if (!sim_host_is_up(host))
@@ -685,11 +744,11 @@ struct action {
 };
 
 static const struct action actions[SIM_FAULT_COUNT] = {
-    [SIM_FAULT_CRASH] = {.host = crash, .end_host = crash_end},
-    [SIM_FAULT_RESTART] = {.host = restart},
-    [SIM_FAULT_PAUSE] = {.host = pause_host, .end_host = pause_end},
+    [SIM_FAULT_CRASH] = {.begin = members_stop, .host = crash, .end = members_update, .end_host = crash_end},
+    [SIM_FAULT_RESTART] = {.begin = members_restart, .host = restart},
+    [SIM_FAULT_PAUSE] = {.begin = members_stop, .host = pause_host, .end = members_update, .end_host = pause_end},
     [SIM_FAULT_SLOW] = {.host = slow, .end_host = slow_end},
-    [SIM_FAULT_LEAVE] = {.host = leave, .end_host = leave_end},
+    [SIM_FAULT_LEAVE] = {.begin = members_stop, .host = leave, .end = members_update, .end_host = leave_end},
     [SIM_FAULT_PARTITION] = {.begin = partition, .end = partition_end},
     [SIM_FAULT_LINK] = {.begin = link_hosts, .pair = link_begin, .end = link_end},
     [SIM_FAULT_DROP] = {.begin = sim_injection_filter, .end = filter_end},

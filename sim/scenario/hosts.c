@@ -235,8 +235,7 @@ static bool says_rest(const struct sim_host_refs *refs)
     return false;
 }
 
-/* Whether one of the references stands for this whole site, and so for the members of the journal in it. */
-static bool include_site(const struct sim_host_refs *refs, uint32_t site)
+bool sim_host_refs_include_site(const struct sim_host_refs *refs, uint32_t site)
 {
     for (uint32_t i = 0; i < refs->count; i++) {
         if (refs->refs[i].kind == SIM_HOST_ALL || (refs->refs[i].kind == SIM_HOST_SITE && refs->refs[i].index == site))
@@ -267,7 +266,7 @@ void sim_host_groups_expand(const struct sim_host_refs *groups, uint32_t count, 
 
         sim_host_refs_expand(&groups[g], counts, &named);
         for (uint32_t member = 0; member < sim_journal_places(counts); member++) {
-            if (include_site(&groups[g], member % sites_of(counts)))
+            if (sim_host_refs_include_site(&groups[g], member % sites_of(counts)))
                 sim_host_set_add(&named, sim_host_journal(counts) + member);
         }
         take_free(&sets[g], &named, &taken);

@@ -177,6 +177,9 @@ uint32_t sim_host_slot(struct sim_host_counts counts, uint32_t per_host, uint32_
  * server i (from 0) are in site i mod sites. */
 uint32_t sim_host_site(struct sim_host_counts counts, uint32_t number);
 
+/* Whether one of the references stands for this whole site, and so for the members of the journal in it. */
+bool sim_host_refs_include_site(const struct sim_host_refs *refs, uint32_t site);
+
 /* Reads "d3" as DATA 2, "zone-1" as ZONE 1. false: it names no host and no set. */
 bool sim_host_ref_parse(const char *text, struct sim_host_ref *ret_ref);
 
