@@ -161,6 +161,14 @@ static void on_trace(struct sim_run *run, void *state, struct sim_host *host, co
     row(state, run, dfs_trace_name(trace->kind), host_name(host), words);
 }
 
+static void on_not_rejoined(struct sim_run *run, void *state, struct sim_host *host)
+{
+    const struct sim_node *node = sim_host_user(host);
+
+    ring_note(state, run, host, &(struct dfs_trace){.kind = DFS_TRACE_EVICTED, .node = node->id});
+    row(state, run, "evicted", host_name(host), "did not rejoin after a metadata restart or failover");
+}
+
 /* Converts a time of the world into the scenario's. */
 static double operation_ms(const struct sim_run *run, dfs_time_ns at)
 {
@@ -381,6 +389,7 @@ static const struct sim_hooks hooks = {
     .fault = on_fault,
     .host_changed = on_host,
     .metadata_changed = on_leader,
+    .not_rejoined = on_not_rejoined,
     .end = on_end,
     .finish = on_finish};
 

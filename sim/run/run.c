@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/meta/nodes/table.h"
 #include "sim/run/audit.h"
 #include "sim/run/balance.h"
 #include "sim/replicas/copies.h"
@@ -168,6 +169,59 @@ static void on_leader(struct sim_run *run, void *state, struct sim_host *host, e
         sim_run_event(run, SIM_EVENT_FAILOVER, host);
 }
 
+/* A metadata server that has just started, or become the leader, traces no eviction when it gives up on a data server
+ * that has not rejoined. */
+struct rejoining {
+    struct sim_host_set members; /* joined, and not evicted since */
+    struct sim_host *leader;     /* NULL: it waits for no data server */
+};
+
+static void rejoining_trace(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_trace *trace)
+{
+    struct rejoining *rejoining = state;
+    const struct sim_node *node = sim_cluster_data_by_id(run->cluster, &trace->node);
+
+    (void)host;
+    if (node != NULL && trace->kind == DFS_TRACE_JOINED)
+        sim_host_set_add(&rejoining->members, sim_host_index(node->host));
+    else if (node != NULL)
+        sim_host_set_remove(&rejoining->members, sim_host_index(node->host));
+}
+
+static void rejoining_leader(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
+{
+    if (change == SIM_HOST_STARTED && run->zero != DFS_NEVER)
+        ((struct rejoining *)state)->leader = host;
+}
+
+static void rejoining_step(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_event *event,
+                           dfs_time_ns deadline)
+{
+    struct rejoining *rejoining = state;
+    const struct dfs_meta *meta = host == rejoining->leader ? sim_host_machine(host) : NULL;
+
+    (void)event, (void)deadline;
+    if (meta == NULL || !dfs_meta_is_ready(meta) || !meta->nodes->warm)
+        return;
+    rejoining->leader = NULL;
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *known = meta->nodes->by_index[i];
+        const struct sim_node *node =
+            known->state == DFS_NODE_EVICTED ? sim_cluster_data_by_id(run->cluster, &known->id) : NULL;
+
+        if (node == NULL || !sim_host_set_has(&rejoining->members, sim_host_index(node->host)))
+            continue;
+        if (known->away_until > 0) { /* still in maintenance */
+            rejoining->leader = host;
+            continue;
+        }
+        sim_host_set_remove(&rejoining->members, sim_host_index(node->host));
+        note_eviction(run, node->host);
+        sim_tell_not_rejoined(run, node->host);
+        sim_run_event(run, SIM_EVENT_EVICTED, node->host);
+    }
+}
+
 static void on_state(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_trace *trace)
 {
     (void)state, (void)host;
@@ -225,6 +279,11 @@ static const struct sim_hooks event_hooks = {.begun = on_begun,
                                              .trace = on_trace,
                                              .host_changed = on_host,
                                              .metadata_changed = on_leader};
+static const struct sim_hooks rejoining_hooks = {.traces = 1u << DFS_TRACE_JOINED | 1u << DFS_TRACE_EVICTED,
+                                                 .trace = rejoining_trace,
+                                                 .steps = 1u << DFS_ROLE_META,
+                                                 .after_step = rejoining_step,
+                                                 .metadata_changed = rejoining_leader};
 static const struct sim_hooks coverage_hooks = {.traces = 1u << DFS_TRACE_STATE | 1u << DFS_TRACE_STAY,
                                                 .trace = on_state};
 static const struct sim_hooks transition_hooks = {.traces = 1u << DFS_TRACE_STATE, .trace = on_transition};
@@ -346,6 +405,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     run->expects = sim_expects_new(run);
     run->admin = sim_operator_new(run);
     sim_run_listen(run, "events", &event_hooks, NULL);
+    (void)sim_listeners_add_owned(run, "rejoining", &rejoining_hooks, sizeof(struct rejoining));
     sim_run_listen(run, "progress", &copies_hooks, NULL);
     if (names_transitions(scenario))
         sim_run_listen(run, "transitions", &transition_hooks, NULL);

@@ -74,6 +74,8 @@ struct sim_hooks {
      * claimed the log, the former one counts as crashed, if it has not ended before, and the new one as started. Traces of
      * those that do not lead are not told, except STATE, NOTE and CHECKPOINT. */
     void (*metadata_changed)(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change);
+    /* This data server counts as evicted, because it did not rejoin after a metadata restart or failover. */
+    void (*not_rejoined)(struct sim_run *run, void *state, struct sim_host *host);
     /* The log of several metadata servers has carried out an operation. */
     void (*log_happened)(struct sim_run *run, void *state, const struct sim_log_event *event);
 

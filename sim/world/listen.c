@@ -47,7 +47,7 @@ struct sim_listeners {
     size_t count;
     struct trace_hearers traces[DFS_TRACE_COUNT];
     struct hearers before_step, after_step, disk_submitted, disk_done, datagram_lost, connection_opened,
-        connection_closed, host_changed, metadata_changed, log_happened, asked, answered, called, fault;
+        connection_closed, host_changed, metadata_changed, log_happened, asked, answered, called, fault, not_rejoined;
     struct sim_host *leader; /* of several metadata servers: whose claim is the newest one; NULL: nobody's */
     bool leads;              /* its machine has not ended since */
     bool any_trace;
@@ -87,6 +87,7 @@ void sim_listeners_free(struct sim_listeners *listeners)
         &listeners->fault,
         &listeners->metadata_changed,
         &listeners->log_happened,
+        &listeners->not_rejoined,
     };
 
     for (size_t i = 0; i < listeners->count; i++) {
@@ -184,6 +185,7 @@ static void add(struct sim_run *run, const struct listener *listener)
     HEAR(called);
     HEAR(answered);
     HEAR(fault);
+    HEAR(not_rejoined);
 #undef HEAR
 }
 
@@ -488,6 +490,11 @@ void sim_tell_begun(struct sim_run *run)
 void sim_tell_called(struct sim_run *run, struct sim_host *host, const char *text)
 {
     TELL(run->listeners, called, called, host, text);
+}
+
+void sim_tell_not_rejoined(struct sim_run *run, struct sim_host *host)
+{
+    TELL(run->listeners, not_rejoined, not_rejoined, host);
 }
 
 void sim_tell_asked(struct sim_run *run, const struct sim_operation *operation)
