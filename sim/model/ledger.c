@@ -746,7 +746,7 @@ static bool answer(struct sim_ledger *ledger, struct sim_operation *operation, d
     if (file != NULL && dfs_id_is_zero(&operation->file))
         operation->file = *file;
     if (!operation->audit)
-        sim_answers_add(&ledger->answers[operation->kind], status, now - operation->asked_at);
+        sim_answers_add(&ledger->answers[operation->kind], sim_operation_status(operation), now - operation->asked_at);
     if (!operation->audit && status == DFS_OK)
         ledger->ok[operation->kind]++;
     else if (!operation->audit)

@@ -68,6 +68,8 @@ struct sim_operation {
     uint32_t step; /* the step of the scenario, for expectations; UINT32_MAX: it comes from a mix */
     uint32_t work; /* the entry of the scenario's workload, a step or a mix; 0 for the audit */
     enum dfs_status status;
+    /* Metadata that was rolled back answered NOT_FOUND. That proves nothing to checkers, so `status` is UNAVAILABLE. */
+    bool is_forgotten;
     bool aborting;
     bool if_absent;
     bool maybe;   /* a change that failed but may have happened nevertheless */
@@ -100,6 +102,12 @@ struct sim_operation {
     uint64_t gone_version;
     uint64_t wanted_version; /* GET: the version that was requested; 0: the newest */
 };
+
+/* The status that the client received, for results and expectations. */
+static inline enum dfs_status sim_operation_status(const struct sim_operation *operation)
+{
+    return operation->is_forgotten ? DFS_NOT_FOUND : operation->status;
+}
 
 /* The key of a path in a map: a hash so long that no two paths of a run share one. */
 struct sim_path_key {

@@ -36,8 +36,8 @@ enum sim_outcome sim_operation_outcome(const struct sim_operation *operation)
         return SIM_OUTCOME_LOST;
     if (operation->status == DFS_OK || (operation->kind == SIM_OP_ABORT_PUT && operation->status == DFS_ABORTED))
         return SIM_OUTCOME_SUCCESS;
-    if (operation->token != SIM_TOKEN_GOOD || (operation->status == DFS_NOT_FOUND && is_absent(operation)) ||
-        is_refused_by_names(operation))
+    if (operation->token != SIM_TOKEN_GOOD ||
+        (sim_operation_status(operation) == DFS_NOT_FOUND && is_absent(operation)) || is_refused_by_names(operation))
         return SIM_OUTCOME_REFUSED;
     return SIM_OUTCOME_FAILURE;
 }
@@ -90,7 +90,7 @@ void sim_service_answered(struct sim_service *service, const struct sim_operatio
         gap_end(service, now);
         break;
     case SIM_OUTCOME_FAILURE:
-        service->failed[operation->status]++;
+        service->failed[sim_operation_status(operation)]++;
         note_miss(service, operation, now);
         service->has_failed = true;
         service->last = now;

@@ -145,7 +145,7 @@ static bool audit_judge(struct sim_run *run, const struct readers *readers, cons
     if (!readers->untouched && loss == SIM_LOSS_NONE &&
         !(status == DFS_DATA_LOST && sim_nemesis_has_restored(run->nemesis)))
         return false;
-    unread_add(run, get->path->name, status);
+    unread_add(run, get->path->name, answered ? sim_operation_status(get) : status);
     if (!readers->untouched || status == DFS_NOT_FOUND || status == DFS_DATA_LOST)
         return true; /* a wrong claim of loss was reported when the answer came */
     /* If all copies are lost, the client must get an answer. If they are only out of reach, it may still be waiting. */

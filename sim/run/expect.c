@@ -525,7 +525,7 @@ static void decide_readable(struct state *state)
                            state->readings[i].path->name,
                            operation == NULL                     ? "no client was up"
                            : operation->answered_at == DFS_NEVER ? "no answer"
-                                                                 : dfs_status_name(operation->status));
+                                                                 : dfs_status_name(sim_operation_status(operation)));
         }
     }
 }
@@ -596,10 +596,10 @@ static void decide_operation(struct state *state)
     }
     state->at = operation->answered_at - run->zero;
     for (uint32_t i = 0; i < expect->statuses_count; i++)
-        state->ok = state->ok || expect->statuses[i] == operation->status;
+        state->ok = state->ok || expect->statuses[i] == sim_operation_status(operation);
     if (!state->ok)
         (void)snprintf(state->message, sizeof state->message, "%s ended with %s instead of %s", expect->id,
-                       dfs_status_name(operation->status), dfs_status_name(expect->statuses[0]));
+                       dfs_status_name(sim_operation_status(operation)), dfs_status_name(expect->statuses[0]));
 }
 
 /* When the expectation's window closed. DFS_NEVER: it was open until the end of the run. */

@@ -345,8 +345,9 @@ static void operation_answered(struct sim_workload *workload, struct sim_operati
                           ((const struct dfs_m_put_done *)result->message)->replicas_durable == 0;
     /* If metadata runs on an older copy of its disk, NOT_FOUND proves nothing. Files that it finds and acknowledges
      * still count. */
-    const bool is_past = sim_nemesis_was_outdated(run->nemesis, operation->asked_at);
-    const enum dfs_status status = is_past && result->status == DFS_NOT_FOUND ? DFS_UNAVAILABLE : result->status;
+    operation->is_forgotten =
+        result->status == DFS_NOT_FOUND && sim_nemesis_was_outdated(run->nemesis, operation->asked_at);
+    const enum dfs_status status = operation->is_forgotten ? DFS_UNAVAILABLE : result->status;
     const bool kept =
         sim_ledger_answer(&run->ledger, operation, sim_world_now(run->world), status, version, file, &violation);
 
