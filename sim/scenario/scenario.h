@@ -385,6 +385,9 @@ struct sim_holds_plan {
 };
 struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario);
 
+/* The largest preloaded block, at full scale, that the slowest disk or link transfers without spurious timeouts. */
+int64_t sim_holds_block_max(const struct sim_scenario *scenario);
+
 /* Turns the keys into options for the simulated network. `base` has the values of keys that were not given. */
 struct sim_link_options sim_network_options(const struct sim_network *network, const struct sim_link_options *base);
 

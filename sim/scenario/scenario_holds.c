@@ -38,7 +38,8 @@ static const struct dfs_conf_key holds_rows[] = {
      .offset = AT(block_bytes),
      SIM_DRAWN(50, 5000, 40000),
      .help = "Block size of the preloaded files (default: as in `config`). The limit is 10MB multiplied by the "
-             "cluster's `scale`. Larger blocks simulate faster without changing the total repair time."},
+             "cluster's `scale`. Larger blocks simulate faster, but inflate latencies, and time out if one "
+             "takes more than about 4 s to transfer."},
 };
 
 static const struct dfs_key_synonym holds_synonyms[] = {
@@ -52,8 +53,11 @@ static const struct dfs_key_synonym holds_synonyms[] = {
 /* So many copies run within a minute: the message about too many proposes blocks that make no more. */
 #define HOLDS_COPIES_GOOD 300000
 
-/* The smallest that it proposes: each passes a port of 1 Gbps within a second. */
+/* The first size that it tries. */
 #define BLOCK_GOOD_BYTES 100000000
+
+/* Timeouts are not scaled. Blocks that take longer exceed the default ones when transfers share a disk or a link. */
+#define BLOCK_SECONDS_MAX 4
 
 static uint64_t at_scale(const struct sim_cluster_words *cluster, int64_t bytes)
 {
@@ -97,18 +101,52 @@ struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario)
     };
 }
 
+/* A `limit` of 0 means unlimited. */
+static int64_t slower(int64_t rate, int64_t limit)
+{
+    return limit > 0 && limit < rate ? limit : rate;
+}
+
+int64_t sim_holds_block_max(const struct sim_scenario *scenario)
+{
+    const struct sim_cluster_words *cluster = &scenario->cluster;
+    int64_t rate = DFS_BLOCK_BYTES_MAX * (int64_t)SIM_SCALE_MAX / BLOCK_SECONDS_MAX;
+
+    for (uint32_t i = 0; i < (uint32_t)cluster->data; i++) {
+        const struct sim_has has = sim_scenario_has(scenario, 2 + i);
+
+        rate = slower(rate, has.throughput_bytes_per_s);
+        rate = slower(rate, has.bandwidth_bytes_per_s > 0 ? has.bandwidth_bytes_per_s
+                                                          : scenario->network.bandwidth_bytes_per_s);
+    }
+    if (cluster->zones > 1)
+        rate = slower(rate, cluster->uplink_bytes_per_s / ((cluster->data - 1) / cluster->zones + 1));
+    if (cluster->sites > 1)
+        rate = slower(rate, scenario->between_sites.bandwidth_bytes_per_s / ((cluster->data - 1) / cluster->sites + 1));
+    return rate * BLOCK_SECONDS_MAX > DFS_BLOCK_BYTES_MAX ? rate * BLOCK_SECONDS_MAX : DFS_BLOCK_BYTES_MAX;
+}
+
 /* Refuses more copies than a run can hold, and says what to write. */
 static enum dfs_status refuse_copies(struct dfs_key_reader *reader, const struct dfs_json_node *node,
-                                     const struct sim_cluster_words *cluster, const struct sim_holds_plan *plan)
+                                     const struct sim_scenario *scenario, const struct sim_holds_plan *plan)
 {
+    const struct sim_cluster_words *cluster = &scenario->cluster;
+    const int64_t block_max = sim_holds_block_max(scenario);
     const sim_u128 copies = (sim_u128)plan->files * plan->blocks * (uint64_t)cluster->replication;
     const sim_u128 bytes =
         (sim_u128)plan->files * plan->file_bytes * (uint64_t)cluster->scale * (uint64_t)cluster->replication;
     int64_t block = BLOCK_GOOD_BYTES;
     int64_t scale = cluster->scale;
 
-    while (bytes / (uint64_t)block > HOLDS_COPIES_GOOD && block < DFS_BLOCK_BYTES_MAX / 5 * (int64_t)SIM_SCALE_MAX)
+    while (bytes / (uint64_t)block > HOLDS_COPIES_GOOD && block < block_max)
         block *= 5;
+    if (block > block_max)
+        block = block_max;
+    if (bytes / (uint64_t)block > HOLDS_COPIES_MAX)
+        return dfs_key_refuse(reader, node,
+                              "creates %llu block replicas, but the limit is %d, and blocks above %s would time out; "
+                              "preload less data and extrapolate, or use `dfs-sim risk`",
+                              (unsigned long long)copies, HOLDS_COPIES_MAX, dfs_size_text(block).text);
     while (scale * DFS_BLOCK_BYTES_MAX < block)
         scale *= 10;
     const struct dfs_unit_text size = dfs_size_text(block);
@@ -146,7 +184,7 @@ enum dfs_status sim_holds_check(struct dfs_key_reader *reader, const struct dfs_
     if (plan.files == 0)
         return dfs_key_refuse(reader, node, "the total size to preload is less than the size of one file (\"file\")");
     if (copies > HOLDS_COPIES_MAX && !((const struct sim_reading *)reader->draw_context)->is_sampled)
-        return refuse_copies(reader, node, cluster, &plan);
+        return refuse_copies(reader, node, scenario, &plan);
     if ((sim_u128)plan.files * plan.file_bytes * (uint64_t)cluster->replication * (uint64_t)cluster->scale > room)
         return dfs_key_refuse(reader, node,
                               "with all replicas, the preloaded data exceeds the disk capacity of the cluster (%llu "
