@@ -131,6 +131,7 @@ static dfs_time_ns asker_step(void *machine, const struct dfs_event *event)
     } else if ((is_own && dfs_auth_client_step(client, event, event->mono, &answer)) ||
                (!is_own && event->mono >= client->deadline &&
                 dfs_auth_client_step(client, NULL, event->mono, &answer))) {
+        assert_int_equal(client->phase, DFS_AUTH_CLIENT_IDLE);
         take_answer(&asker->town->person, &answer);
         dfs_auth_client_close(client);
     }
