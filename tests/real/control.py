@@ -253,7 +253,7 @@ def test_recovery_without_etcd() -> None:
         (h2.etc / "restored.json").rmdir()
 
         for name in ("second", "third"):
-            h2.good("control", "recover", "--yes")
+            h2.good("control", "recover", "--yes", "--force")  # a standby may lack the last batch
             h2.start()
             wait_until(lambda: run(program("dfs"), "control", "list", "--config-dir", h2.etc)[0] == 0, 20, "it starts")
             wait_until(lambda: "follow" not in h2.config("auth") and list(h2.hosts()) == ["h2"], 20, "h2 is alone")
@@ -269,6 +269,49 @@ def test_recovery_without_etcd() -> None:
             for host in site.all:
                 host.kill()
         expect(listed == ["before/", "newest/", "second/", "third/"], f"{listed}")
+
+
+def test_recovery_loses_nothing_unasked() -> None:
+    with Site() as site:
+        h1, data = site.start(), site.host("data")
+        data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
+                  "--name", "data", "--port", ports.reserve()[0])
+        data.start("data")
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until(lambda: site.client("control", "list").count(" standby  ") == 2, 30, "both have the metadata")
+        h2.kill("meta")
+        h3.kill("meta")
+        h1.kill("meta")
+        h1.start("meta")
+        site.client("config", "set", "replication", "1")
+        site.client("put", __file__, "last-file")
+        site.client("mkdir", "last-directory")
+        wait_until(lambda: any(b"last-directory" in file.read_bytes() for file in h1.top.glob("var/meta/batches-*")),
+                   10, "h1 has the change")
+        for host in (h1, h2, h3):
+            host.kill()
+
+        h3.good("control", "recover", "--yes")
+        h3.start()
+        status = (program("dfs"), "status", "--profile", site.top / "profile.json")
+        wait_until(lambda: b"lacks changes" in run(*status)[1], 30, "the status reports that h3 is outdated")
+        expect((h3.etc / "restored.json").exists(), "h3 has not revoked the others")
+        h3.kill()
+        h3.good("control", "recover", "--yes", "--force")
+        expect(not (h3.top / "var/meta/unconfirmed").exists(), "the operator can still accept the loss")
+
+        journal = next(file for file in h1.top.glob("var/meta/batches-*") if b"last-file" in file.read_bytes())
+        intact = journal.read_bytes()
+        journal.write_bytes(intact.replace(b"last-file", b"lost-file"))
+        h1.bad("is damaged", "control", "recover", "--yes")
+        journal.write_bytes(intact)
+        h1.good("control", "recover", "--yes")
+        h1.start()
+        wait_until(lambda: not (h1.etc / "restored.json").exists(), 30, "the data server confirms h1")
+        expect(site.client("get", "last-file", "-") == pathlib.Path(__file__).read_text(), "the file is intact")
+        h3.join(h1)
+        wait_until(lambda: h1.hosts()["h3"]["state"] == "up", 30, "a host with an abandoned recovery joins")
 
 
 def test_old_data_server() -> None:

@@ -334,6 +334,11 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
     status = dfs_restore_backup(from, directory, &restored, &why);
     if (status != DFS_OK)
         return cli_fail("RESTORE", status, why.text);
+    if (restored.has_gap)
+        (void)fprintf(stderr,
+                      "dfs: warning: the journal files (batches-*) in %s are damaged, so the newest changes are "
+                      "missing. If possible, restore from another metadata server's directory.\n",
+                      from);
     if (restored.is_inconsistent)
         (void)fprintf(stderr,
                       "dfs: warning: %s has a checkpoint (metadata snapshot) but not the journal files (batches-*) "

@@ -30,6 +30,7 @@ enum {
     OPTION_ADDRESS,
     OPTION_DATA_DIR,
     OPTION_YES,
+    OPTION_FORCE,
     OPTION_CONFIG_DIR,
     OPTION_COUNT
 };
@@ -44,6 +45,7 @@ static const struct dfs_option option_list[] = {
                         "It uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"},
     [OPTION_DATA_DIR] = {"data-dir", 0, "DIR", "join: directory for the servers' data; default: " SERVICE_DATA_DIR},
     [OPTION_YES] = {"yes", 0, NULL, "recover: do not ask for confirmation"},
+    [OPTION_FORCE] = {"force", 0, NULL, "recover: continue even if this host's metadata is damaged or outdated"},
     [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
     CLI_OPTIONS,
 };
@@ -469,7 +471,8 @@ static int run_recover(struct command *command)
 {
     const enum dfs_status status = open_local(command);
 
-    return status == DFS_OK ? control_recover(&command->cli, &command->local, command->given[OPTION_YES] != NULL)
+    return status == DFS_OK ? control_recover(&command->cli, &command->local, command->given[OPTION_YES] != NULL,
+                                              command->given[OPTION_FORCE] != NULL)
                             : cli_fail("control recover", status, command->why.text);
 }
 
@@ -485,10 +488,11 @@ int cli_control(int argc, char **argv)
     } verbs[] = {
         {run_token, 1, DFS_METADATA_MAX - 1, "argument NAME (of the new host)",
          1u << OPTION_EXPIRES | 1u << OPTION_WITNESS},
-        {run_join, 1, 1, "argument HOST (on which the token was created)", ~(1u << OPTION_EXPIRES | 1u << OPTION_YES)},
+        {run_join, 1, 1, "argument HOST (on which the token was created)",
+         ~(1u << OPTION_EXPIRES | 1u << OPTION_YES | 1u << OPTION_FORCE)},
         {run_list, 0, 0, "", 0},
         {run_remove, 1, 1, "argument NAME", 0},
-        {run_recover, 0, 0, "", 1u << OPTION_YES},
+        {run_recover, 0, 0, "", 1u << OPTION_YES | 1u << OPTION_FORCE},
     };
     const size_t count = sizeof verbs / sizeof verbs[0];
     struct command command = {0};

@@ -6,6 +6,7 @@
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
+#include "apps/control/restored.h"
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
@@ -260,6 +261,7 @@ static enum dfs_status clear_removed_host(struct join *join)
 {
     static const char *const files[] = {CONTROL_HOST_FILE,
                                         CONTROL_TOKENS_FILE,
+                                        RESTORED_FILE,
                                         "auth.json",
                                         "meta.json",
                                         "auth.json" DFS_ORDER_NEXT,

@@ -5,6 +5,7 @@
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "apps/control/restored.h"
+#include "core/meta/journal/journal.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@ struct recovery {
     const struct control_local *local;
     struct control_hosts hosts;
     int own;
+    bool accepts_loss;
     struct dfs_why why;
 };
 
@@ -38,7 +40,9 @@ static enum dfs_status check(struct recovery *recovery)
 {
     control_cached_hosts(recovery->local->directory, &recovery->hosts);
     recovery->own = control_find_node(&recovery->hosts, &recovery->local->node);
-    if (recovery->own < 0 || recovery->local->meta.journal_ca[0] == '\0') {
+    const bool is_pending = control_has(recovery->local->directory, RESTORED_FILE);
+
+    if (recovery->own < 0 || (recovery->local->meta.journal_ca[0] == '\0' && !is_pending)) {
         dfs_why_set(&recovery->why, "this host does not depend on etcd, so it needs no recovery; start its servers");
         return DFS_REFUSED;
     }
@@ -59,11 +63,19 @@ static enum dfs_status copy_store(struct recovery *recovery, const char *copy)
 
     if (status == DFS_OK)
         status = dfs_restore_backup(store, copy, &restored, &recovery->why);
-    if (status == DFS_OK && restored.is_inconsistent) {
+    if (status != DFS_OK)
+        return status;
+    if (restored.is_inconsistent)
         dfs_why_set(&recovery->why, "the metadata in %s is incomplete; use another control host, or a backup", store);
-        return DFS_STORE_LOST;
-    }
-    return status == DFS_OK ? control_set_aside(store, &recovery->why) : status;
+    else if (restored.has_gap && !recovery->accepts_loss)
+        dfs_why_set(
+            &recovery->why,
+            "the journal in %s is damaged; use another control host, or add --force to discard the newest changes",
+            store);
+    else
+        return control_set_aside(store, &recovery->why);
+    dfs_restore_discard(copy);
+    return DFS_STORE_LOST;
 }
 
 /* Turns the copy of the shared journal into a local journal. The original directory is kept. */
@@ -74,8 +86,12 @@ static enum dfs_status replace_store(struct recovery *recovery)
 
     (void)snprintf(copy.text, sizeof copy.text, "%s.recovered", store);
     const bool was_interrupted = !dfs_directory_exists(store) && dfs_directory_exists(copy.text);
-    const enum dfs_status status = was_interrupted ? DFS_OK : copy_store(recovery, copy.text);
+    enum dfs_status status = was_interrupted ? DFS_OK : copy_store(recovery, copy.text);
 
+    if (recovery->accepts_loss)
+        control_remove(copy.text, META_UNCONFIRMED_NAME);
+    else if (status == DFS_OK)
+        status = control_write_text(copy.text, META_UNCONFIRMED_NAME, "", &recovery->why);
     if (status != DFS_OK)
         return status;
     if (rename(copy.text, store) != 0)
@@ -83,7 +99,7 @@ static enum dfs_status replace_store(struct recovery *recovery)
     return control_sync_directory(control_path(store, "..").text, &recovery->why);
 }
 
-/* meta.json changes last. Until then, the command can be repeated. */
+/* The command can be repeated until the agent has removed RESTORED_FILE. */
 static enum dfs_status leave_etcd(struct recovery *recovery)
 {
     const char *directory = recovery->local->directory;
@@ -104,9 +120,10 @@ static enum dfs_status leave_etcd(struct recovery *recovery)
     return control_write_json(directory, "meta.json", config, &recovery->why);
 }
 
-int control_recover(const struct cli_options *cli, const struct control_local *local, bool is_confirmed)
+int control_recover(const struct cli_options *cli, const struct control_local *local, bool is_confirmed,
+                    bool accepts_loss)
 {
-    struct recovery recovery = {.local = local};
+    struct recovery recovery = {.local = local, .accepts_loss = accepts_loss};
     enum dfs_status status = check(&recovery);
 
     if (status != DFS_OK)
@@ -115,7 +132,9 @@ int control_recover(const struct cli_options *cli, const struct control_local *l
 
     if (rc >= 0)
         return rc;
-    if (!is_confirmed && !cli_ask("Revoke all other control hosts, and discard the changes that only they have?"))
+    if (!is_confirmed &&
+        !cli_ask(accepts_loss ? "Revoke all other control hosts, and discard the changes that this one lacks?"
+                              : "Revoke all other control hosts?"))
         return cli_fail("control recover", DFS_REFUSED, "not confirmed; nothing was changed");
     status = replace_store(&recovery);
     if (status == DFS_OK)
@@ -125,8 +144,10 @@ int control_recover(const struct cli_options *cli, const struct control_local *l
     if (cli->json)
         cli_print_json(json_pack("{s:s}", "recovered", local->name));
     else
-        (void)printf("%s is now the only control host. Keep the others off until they have joined again.\n"
-                     "Start it: systemctl start dfs-auth dfs-meta dfs-control\n",
-                     local->name);
+        (void)printf("%s will become the only control host%s.\n"
+                     "Keep the others' services stopped until they have joined again. Now run:\n"
+                     "    systemctl start dfs-auth dfs-meta dfs-control\n"
+                     "    dfs status\n",
+                     local->name, accepts_loss ? "" : ", once the data servers have confirmed its metadata");
     return 0;
 }

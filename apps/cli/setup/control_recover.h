@@ -6,6 +6,7 @@
 #include "apps/common/control/local.h"
 
 /* Returns the exit code. The agent does the rest when it starts (apps/control/restored.h). */
-int control_recover(const struct cli_options *cli, const struct control_local *local, bool is_confirmed);
+int control_recover(const struct cli_options *cli, const struct control_local *local, bool is_confirmed,
+                    bool accepts_loss);
 
 #endif

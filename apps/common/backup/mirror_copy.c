@@ -2,6 +2,7 @@
 
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/journal/batch.h"
 #include "core/meta/journal/names.h"
 
@@ -9,7 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* Holds any batch that begins at its start. */
+/* Holds any batch that begins in its first half. */
 #define PIECE_BYTES ((size_t)2 * META_BATCH_BYTES_MAX)
 
 static int put(struct dfs_mirror_copy *copy, const uint8_t *bytes, size_t count)
@@ -30,24 +31,29 @@ static int put_first(struct dfs_mirror_copy *copy)
 
 static int copy_file(struct dfs_mirror_copy *copy, int from, uint8_t *piece)
 {
+    bool is_damaged = false;
     int error = 0;
 
     for (off_t offset = 0; error == 0;) {
         const ssize_t count = pread(from, piece, PIECE_BYTES, offset);
-        struct meta_batch batch;
         size_t at = 0;
 
-        if (count < 0)
-            return errno;
-        while (error == 0 &&
-               meta_batch_parse(piece + at, (size_t)count - at, META_MAGIC_JOURNAL, &batch) == META_BATCH_GOOD &&
-               at + meta_batch_room(batch.bytes) <= (size_t)count && batch.number <= copy->next) {
-            if (batch.number == copy->next)
+        if (count <= 0)
+            return count < 0 ? errno : 0;
+        while (error == 0 && at < dfs_min((size_t)count, META_BATCH_BYTES_MAX)) {
+            struct meta_batch batch;
+
+            if (meta_batch_parse(piece + at, (size_t)count - at, META_MAGIC_JOURNAL, &batch) != META_BATCH_GOOD ||
+                at + meta_batch_room(batch.bytes) > (size_t)count) {
+                is_damaged = true; /* what follows may be user data that looks like a batch, so it is not copied */
+                at += META_SECTOR_BYTES;
+                continue;
+            }
+            if (batch.number == copy->next && !is_damaged)
                 error = put(copy, piece + at, meta_batch_room(batch.bytes));
+            copy->newest = dfs_max(copy->newest, batch.number);
             at += meta_batch_room(batch.bytes);
         }
-        if (at == 0)
-            break;
         offset += (off_t)at;
     }
     return error;
@@ -58,7 +64,7 @@ int dfs_mirror_copy(struct dfs_mirror_copy *copy)
     uint8_t *piece = dfs_alloc(PIECE_BYTES);
     int error = copy->next == 1 ? put_first(copy) : 0;
 
-    for (size_t i = 0; error == 0 && i < copy->files_count && copy->files[i] <= copy->next; i++) {
+    for (size_t i = 0; error == 0 && i < copy->files_count; i++) {
         char name[DFS_FILE_NAME_BYTES_MAX];
 
         meta_mirror_name(copy->files[i], name);

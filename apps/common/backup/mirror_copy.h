@@ -12,9 +12,10 @@ struct dfs_mirror_copy {
     int directory;         /* has the files */
     const uint64_t *files; /* their numbers, ascending */
     size_t files_count;
-    int to;         /* the segment, open for writing */
-    uint64_t next;  /* the first batch that is wanted, 1 without a checkpoint; afterwards the first that is missing */
-    uint64_t bytes; /* that were written */
+    int to;          /* the segment, open for writing */
+    uint64_t next;   /* the first batch that is wanted, 1 without a checkpoint; afterwards the first that is missing */
+    uint64_t bytes;  /* that were written */
+    uint64_t newest; /* the newest intact batch, even after a gap */
 };
 
 /* Copies consecutive batches until one is missing or damaged. Returns 0, or the errno of a failed read or write. */

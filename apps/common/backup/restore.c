@@ -346,6 +346,7 @@ static enum dfs_status take_mirror(struct restore *restore, int from)
         restore->done.bytes += copy.bytes;
     }
     restore->done.is_inconsistent = restore->newest.needed >= copy.next;
+    restore->done.has_gap = copy.newest >= copy.next;
     return status;
 }
 
@@ -415,4 +416,15 @@ enum dfs_status dfs_restore_backup(const char *from, const char *directory, stru
 
     (void)close(source);
     return status;
+}
+
+void dfs_restore_discard(const char *directory)
+{
+    struct restore restore = {.path = directory, .directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+
+    if (restore.directory < 0)
+        return;
+    remove_leftovers(&restore);
+    (void)close(restore.directory);
+    (void)rmdir(directory);
 }

@@ -20,6 +20,7 @@ struct dfs_restored {
     uint64_t files;
     uint64_t bytes;
     bool is_inconsistent; /* the checkpoint was written during changes, and the batches with those are missing */
+    bool has_gap;         /* batches were left out, because an earlier one is damaged or missing */
 };
 
 /*
@@ -35,5 +36,8 @@ enum dfs_status dfs_restore_backup(const char *from, const char *directory, stru
 /* The same from a descriptor, which stays open. `from` names it in messages. */
 enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
                                    struct dfs_restored *ret_restored, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Deletes a directory that a restore has just created, as far as possible. */
+void dfs_restore_discard(const char *directory);
 
 #endif

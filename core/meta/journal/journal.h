@@ -211,6 +211,9 @@ uint64_t meta_journal_switch(struct meta_journal *journal);
 /* The same file while the restore is not finished: metadata does not start then. */
 #define META_RESTORING_NAME "restoring"
 
+/* `dfs control recover` adds this file if no loss is acceptable. It stays until data servers confirm the journal. */
+#define META_UNCONFIRMED_NAME "unconfirmed"
+
 /* The header of a batch that waits, as it is written now. For journal.c and shared.c. */
 static inline struct meta_batch meta_journal_header(const struct meta_journal *journal, const struct dfs_buf *buf)
 {

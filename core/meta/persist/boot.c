@@ -214,6 +214,8 @@ static void on_list(struct dfs_meta *meta, const struct dfs_disk_done *done)
             meta->restored = true;
         else if (strcmp(name, META_RESTORING_NAME) == 0)
             boot->half = true;
+        else if (strcmp(name, META_UNCONFIRMED_NAME) == 0)
+            meta->unconfirmed = true;
     }
     boot->owner = dfs_directory_role(done->entries, done->count, DFS_ROLE_META);
     if (boot->segments_count > 1)

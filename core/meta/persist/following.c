@@ -138,10 +138,37 @@ bool meta_following_admit(struct dfs_meta *meta, const struct dfs_m_join *join)
     return true;
 }
 
+/* An empty store has seen nothing, so it says nothing about this journal. */
+static uint32_t count_followers(const struct meta_nodes *nodes)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < nodes->count; i++)
+        count += nodes->by_index[i]->member.present && nodes->by_index[i]->has_past;
+    return count;
+}
+
+static void try_confirm(struct dfs_meta *meta)
+{
+    const struct dfs_disk_op remove = {
+        .verb = DFS_DISK_REMOVE, .token = META_DISK_TOKEN(META_DISK_BOOT, 0), .name = META_UNCONFIRMED_NAME};
+    const uint32_t known = meta->nodes->count - meta->nodes->forgotten;
+
+    /* Refusals do not expire here: that server may have returned to the real leader. */
+    if (!meta->nodes->warm || !dfs_list_empty(&meta->following->refusals) ||
+        (known > 0 && 2 * count_followers(meta->nodes) <= known))
+        return;
+    meta->unconfirmed = false;
+    meta->env.disk->submit(meta->env.ctx, &remove);
+    dfs_trace_note(&meta->env, DFS_OK, "the data servers have confirmed the recovered metadata");
+}
+
 void meta_following_step(struct dfs_meta *meta)
 {
     const struct meta_epoch *epoch = meta->admits_newer ? meta_epochs_find(meta->epochs, meta->mark) : NULL;
 
+    if (meta->unconfirmed)
+        try_confirm(meta);
     if (epoch == NULL || !epoch->restoring || !meta->nodes->warm || meta->nodes->states[DFS_NODE_ACTIVE] == 0)
         return;
     meta_append_group(meta);
@@ -169,21 +196,22 @@ const char *meta_following_trouble(const struct dfs_meta *meta)
 {
     const struct meta_nodes *nodes = meta->nodes;
     const uint32_t refusals = dfs_list_empty(&meta->following->refusals) ? 0 : meta_following_refusals(meta);
-    uint32_t follow = 0;
     uint32_t joined = 0;
     uint32_t absent = 0;
 
+    if (meta->unconfirmed)
+        return dfs_list_empty(&meta->following->refusals)
+                   ? "changes are blocked until more than half of the data servers have confirmed the recovered metadata"
+                   : "changes are blocked, because the recovered metadata lacks changes that data servers have seen";
     if (refusals == 0 && nodes->warm)
         return NULL;
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
 
-        /* An empty store has seen nothing: it says nothing about this journal. */
-        follow += node->member.present && node->has_past;
         joined += node->member.present;
         absent += node->expected && !node->member.present;
     }
-    if (refusals > 0 && follow <= refusals)
+    if (refusals > 0 && count_followers(nodes) <= refusals)
         return "data servers have seen newer metadata than the metadata server has: "
                "changes and deletions are blocked until you put the newest metadata directory back or restore a backup";
     /* Data servers that have not joined yet may refuse this journal. */

@@ -5,6 +5,9 @@
  * position. A data server that has seen more than this journal has is refused, keeps its blocks and asks again. While as many refuse as follow, nothing is
  * changed or deleted: the newest journal is most likely elsewhere. Nor is anything changed after a start before half of the known data servers have joined, or
  * had time to: what the others have seen is not known yet.
+ *
+ * A recovered copy of a shared journal may be stale, or the other servers may still be running. It is unconfirmed, and
+ * accepts no changes, until more than half of all data servers follow it and none refuses.
  */
 #ifndef DFS_CORE_META_PERSIST_FOLLOWING_H
 #define DFS_CORE_META_PERSIST_FOLLOWING_H
@@ -34,7 +37,8 @@ void meta_following_close(struct dfs_meta *meta);
  */
 bool meta_following_admit(struct dfs_meta *meta, const struct dfs_m_join *join);
 
-/* Once data servers have joined after a restore, makes this epoch the last one that admits those of a newer journal. */
+/* Once data servers have joined after a restore, confirms the journal, or makes this epoch the last one that admits
+ * those of a newer journal. */
 void meta_following_step(struct dfs_meta *meta);
 
 /* NULL when changes can be taken; otherwise why not, for people. */

@@ -95,7 +95,7 @@ void meta_epoch_begin(struct dfs_meta *meta)
     const struct meta_epoch *last = meta_epochs_find(meta->epochs, meta->mark);
     const bool is_new_cluster = last == NULL && meta->nodes->count == 0 && meta->ns->sequence == 0;
 
-    meta->admits_newer = meta->restored || (last != NULL && last->restoring);
+    meta->admits_newer = !meta->unconfirmed && (meta->restored || (last != NULL && last->restoring));
     meta_numbers_begin(meta);
     meta_append(meta, META_RECORD_FORMAT,
                 &(struct meta_r_format){.format = META_FORMAT, .least_reader = meta_seal_format(meta)});

@@ -98,6 +98,9 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_LOST_BLOCKS && (servers_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
+    if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed)
+        return "start all data servers. If that does not help, stop this control host, and recover a more recent one, "
+               "or accept the loss with dfs control recover --force";
     if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
         return control_remedies[check];
     return checks[check].remedy;
@@ -325,7 +328,9 @@ static void check_metadata(const struct saying *saying)
         say(saying, META_CHECK_METADATA_FILES_GONE, NULL, "%s", META_WORDS_FILES_REMOVED);
     if (meta->space->is_short)
         say(saying, META_CHECK_METADATA_DISK_FULL, NULL, "%s", META_WORDS_DISK_FULL);
-    if (refusals > 0)
+    if (meta->unconfirmed)
+        say(saying, META_CHECK_OTHER_JOURNAL, NULL, "%s", meta_following_trouble(meta));
+    else if (refusals > 0)
         say(saying, META_CHECK_OTHER_JOURNAL, NULL,
             "%u data servers cannot join: they have seen newer metadata than the metadata server has%s", refusals,
             meta_following_trouble(meta) != NULL ? "; changes and deletions are blocked" : "");

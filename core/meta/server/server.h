@@ -81,6 +81,7 @@ struct dfs_meta {
     uint64_t mark;            /* of the newest epoch that the journal names; while serving: of this one */
     uint64_t recovered;       /* the position up to which this start has read the journal */
     bool restored;            /* the directory comes from a backup, and this is its first start */
+    bool unconfirmed;         /* the directory has META_UNCONFIRMED_NAME */
     bool admits_newer;        /* this epoch began with `restoring` set (journal/epochs.h) */
     bool moves_local_journal; /* to a shared one, of which this directory has nothing yet */
     uint64_t served_ms;       /* by the newest SERVED record */
