@@ -73,15 +73,14 @@ static int sync_mount(const char *place)
     return WEXITSTATUS(state);
 }
 
-static int unmount(const char *place, bool is_lazy)
+static int unmount(const char *place, bool is_lazy, bool writes_behind)
 {
-    const int error = is_lazy ? 0 : sync_mount(place);
+    const int error = writes_behind && !is_lazy ? sync_mount(place) : 0;
     struct dfs_why why;
     int rc = 0;
 
     if (error == ETIMEDOUT) {
-        (void)fprintf(stderr, "dfs: umount: cannot confirm that all changes are stored; with --write-behind, check "
-                              "the mount's log\n");
+        rc = cli_fail("umount", DFS_IO, "cannot confirm that write-behind has stored all changes; see the mount's log");
     } else if (error != 0) {
         dfs_why_set(&why, "write-behind has lost changes (%s); the mount's log names the files", strerror(error));
         rc = cli_fail("umount", DFS_IO, why.text);
@@ -112,7 +111,7 @@ int cli_umount(int argc, char **argv)
     if (!mount_find(place, &entry) || !entry.is_dfs)
         rc = cli_bad_usage(&cli, "%s is not a dfs mount; list the mounts with: findmnt -t fuse.dfs", place);
     else
-        rc = unmount(place, is_lazy);
+        rc = unmount(place, is_lazy, entry.writes_behind);
     dfs_free(place);
     return rc;
 }

@@ -68,8 +68,16 @@ static void reply_attributes(struct mount_call *call, const struct dfs_files_res
 static void on_getattr(fuse_req_t request, fuse_ino_t node, struct fuse_file_info *file)
 {
     const struct dfs_files_node argument = {.node = node};
+    const struct mount *mount = fuse_req_userdata(request);
 
     (void)file;
+    /* After a signal, the mount opens its own root to sync it. That must not wait for the metadata server. */
+    if (mount->is_signalled && node == DFS_NODE_ROOT) {
+        const struct stat attributes = stat_of(mount, &mount->root);
+
+        (void)fuse_reply_attr(request, &attributes, 0);
+        return;
+    }
     mount_call_start(mount_call_of(request, reply_attributes), DFS_FILES_GET_ATTRIBUTES, &argument);
 }
 

@@ -138,6 +138,8 @@ void mount_on_answer(void *ctx, uint64_t id, const void *answer)
     dfs_list_remove(&call->link);
     dfs_list_remove(&call->interrupted);
     mount_login_judge(&mount->login, result->status);
+    if (result->status == DFS_OK && result->attributes.node == DFS_NODE_ROOT)
+        mount->root = result->attributes;
     if (call->node != 0 && result->status == DFS_OK && result->pieces_count == 0) {
         fuse_req_interrupt_func(call->request, NULL, NULL);
         dfs_list_push(&mount->empty_reads, &call->link);

@@ -109,8 +109,12 @@ static void on_signal(void *ctx, int number)
 {
     struct mount *mount = ctx;
 
-    if (number == SIGHUP && mount->ignores_hangup)
+    if (mount->is_over || (number == SIGHUP && mount->ignores_hangup))
         return;
+    if (mount->is_signalled) {
+        dfs_log(DFS_LOG_ERROR, "lost", "stopped by a second signal; any changes that were not stored yet are lost");
+        mount->is_lost = true;
+    }
     if (mount->is_signalled || !mount->is_answering) {
         mount->is_ending = true;
         mount->is_over = true;
@@ -194,6 +198,8 @@ static char *session_options(const struct mount_options *options)
     dfs_conf_text_add(&text, "subtype=dfs%s%s%s%s", options->read_only ? ",ro" : "",
                       geteuid() == 0 ? ",allow_other" : "",
                       geteuid() == 0 || strstr(kernel, "allow_") != NULL ? ",default_permissions" : "", kernel);
+    if (options->writes_behind)
+        dfs_conf_text_add(&text, MOUNT_WRITE_BEHIND_MARK "%u", (unsigned)MOUNT_TRANSFER_BYTES);
     (void)fuse_opt_add_opt(&list, text.bytes);
     dfs_conf_text_close(&text);
     return list;

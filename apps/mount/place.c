@@ -48,6 +48,7 @@ static bool parse(const char *line, const char *path, struct mount_entry *entry)
     unescape(place);
     (void)sscanf(behind, " - %63s", type);
     entry->is_dfs = strcmp(type, "fuse.dfs") == 0;
+    entry->writes_behind = strstr(strrchr(behind, ' '), MOUNT_WRITE_BEHIND_MARK) != NULL;
     return strcmp(place, path) == 0;
 }
 
@@ -82,13 +83,10 @@ bool mount_is_dead(const char *path)
 static char *place_of_dead(const char *typed)
 {
     char *path = dfs_path_absolute(typed);
-    size_t bytes = strlen(path);
     char *place = NULL;
     char *folder;
     char *name;
 
-    while (bytes > 1 && path[bytes - 1] == '/')
-        path[--bytes] = '\0';
     name = strrchr(path, '/');
     *name++ = '\0';
     folder = realpath(path[0] != '\0' ? path : "/", NULL);
@@ -101,16 +99,22 @@ static char *place_of_dead(const char *typed)
 
 char *mount_place(const char *typed, struct dfs_why *ret_why)
 {
-    char *found = realpath(typed, NULL);
+    size_t bytes = strlen(typed);
+
+    while (bytes > 1 && typed[bytes - 1] == '/') /* or realpath would ask the mount, which blocks in an outage */
+        bytes--;
+    char *path = memcpy(dfs_alloc_zero(bytes + 1), typed, bytes);
+    char *found = realpath(path, NULL);
     char *place = NULL;
 
     if (found != NULL)
         place = dfs_path_absolute(found);
     else if (errno == ENOTCONN)
-        place = place_of_dead(typed);
+        place = place_of_dead(path);
     if (place == NULL)
         dfs_why_set(ret_why, "%s: %s", dfs_quote_text(typed).text, strerror(errno));
     free(found);
+    dfs_free(path);
     return place;
 }
 

@@ -7,9 +7,14 @@
 
 #include <stdbool.h>
 
+/* Marks a mount with --write-behind in the mount table, which is readable even if the mount hangs or has died. FUSE has
+ * no custom options, so this one is set to the limit that applies anyway. Users cannot pass it. */
+#define MOUNT_WRITE_BEHIND_MARK ",max_read="
+
 struct mount_entry {
     char device[24]; /* "0:52", as in /sys/class/bdi */
     bool is_dfs;
+    bool writes_behind;
 };
 
 /* The mount at this place that programs see, from /proc/self/mountinfo. It asks no file system, so it never waits. `path` is absolute, without links. */

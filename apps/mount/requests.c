@@ -12,6 +12,8 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
     /* Not AUTO_INVAL_DATA: it misses a change that keeps size and time, so the machine invalidates pages itself. */
     kernel->want = kernel->capable & wanted;
     kernel->max_write = MOUNT_TRANSFER_BYTES;
+    if (mount->options->writes_behind) /* libfuse requires the same value as in MOUNT_WRITE_BEHIND_MARK */
+        kernel->max_read = MOUNT_TRANSFER_BYTES;
     kernel->max_readahead = MOUNT_TRANSFER_BYTES;
     kernel->max_background = 64;
     kernel->congestion_threshold = 48;

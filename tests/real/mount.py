@@ -12,6 +12,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -231,6 +232,20 @@ def lost_at_the_end(cluster: Any, hasty: str) -> None:
         mount.send(signal.SIGTERM)
         expect(mount.wait() == 3 and "could not be stored" in mount.log(), f"SIGTERM while all servers are away: {mount.log()}")
         expect_error(errno.ENOTCONN, lambda: os.close(file), "the close of a file that is lost")
+
+
+def test_idle_in_outage() -> None:
+    """An idle mount stops without the metadata server, for which these would wait longer than the test does."""
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        patient = profile_with(cluster, "patient.json", request_timeout="10m")
+        with Mount(cluster, profile=patient) as one, Mount(cluster, name="two", profile=patient) as two:
+            cluster.kill("meta")
+            time.sleep(1.5)  # the cached attributes of the top directory expire
+            one.send(signal.SIGTERM)
+            code, _, err = cluster.dfs("umount", f"{two.path}/")
+            expect(code == 0 and not err, f"dfs umount: exit {code}: {err.decode()}")
+            for mount in one, two:
+                expect(mount.wait() == 0 and not is_mounted(mount.path), f"{mount.path} stops: {mount.log()}")
 
 
 def test_ends() -> None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 import argparse
 import concurrent.futures
 import ctypes
+import errno
 import os
 import random
 import shutil
@@ -20,9 +21,9 @@ import time
 
 import harness
 from harness import Cluster, expect, wait_until
-from mount_rig import Mount, end_write_leases, read, skip_without_fuse, sync_directory, write
+from mount_rig import Mount, end_write_leases, expect_error, is_mounted, read, skip_without_fuse, sync_directory, write
 
-COVERS = ["apps/mount/*", "core/files/*", "core/meta/requests/write_lease.*"]
+COVERS = ["apps/mount/*", "apps/cli/cmd_mount.c", "core/files/*", "core/meta/requests/write_lease.*"]
 
 FAULTS = ("kill the mount", "end its session", "pause the mount", "kill meta", "kill d1")
 QUEUE_MAX = 512
@@ -167,9 +168,34 @@ def check_umount_reports_a_loss(cluster: Cluster) -> None:
 
         wait_until(is_queued, 30, "a close succeeds beyond the quota")
         code, _, error = cluster.dfs("umount", mount.path)
-        expect((code == 3 and b"lost changes" in error) or b"cannot confirm" in error,
+        expect(code == 3 and (b"lost changes" in error or b"cannot confirm" in error),
                f"dfs umount reports the loss: {code} {error!r}")
         expect(not os.path.ismount(mount.path), "it unmounts all the same")
+
+
+def check_umount_needs_confirmation(cluster: Cluster) -> None:
+    with Mount(cluster, "--write-behind", name="writer") as mount:
+        cluster.good("umount", mount.path)
+        expect(mount.wait() == 0, f"a clean unmount: {mount.log()}")
+        mount.start()
+        mount.kill()
+        expect("cannot confirm" in cluster.bad(3, "IO", "umount", mount.path), "dfs umount of a killed mount")
+        expect(not is_mounted(mount.path), "it unmounts all the same")
+
+
+def check_second_signal(cluster: Cluster) -> None:
+    with Mount(cluster, "--write-behind", name="writer") as mount:
+        file = os.open(mount.file("abandoned"), os.O_WRONLY | os.O_CREAT)
+        cluster.kill("meta", signal.SIGSTOP)
+        try:
+            os.write(file, b"lost")
+            mount.send(signal.SIGTERM)
+            wait_until(lambda: "remain to be uploaded" in mount.log(), 10, "the mount starts to store the file")
+            mount.send(signal.SIGTERM)
+            expect(mount.wait() == 3 and "second signal" in mount.log(), f"the mount reports the loss: {mount.log()}")
+        finally:
+            cluster.kill("meta", signal.SIGCONT)
+        expect_error(errno.ENOTCONN, lambda: os.close(file), "closing the lost file")
 
 
 def main() -> int:
@@ -183,6 +209,8 @@ def main() -> int:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, name="reader") as reader:
         check_listed(cluster)
         check_umount_reports_a_loss(cluster)
+        check_umount_needs_confirmation(cluster)
+        check_second_signal(cluster)
         end = time.monotonic() + options.seconds
         rounds = 0
         while rounds < len(FAULTS) or time.monotonic() < end:
