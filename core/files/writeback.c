@@ -366,6 +366,8 @@ static void on_uploaded(struct files_upload *upload, const struct dfs_client_res
         enter(dirty, FILES_DIRTY_IDLE, "failed");
         if (dirty->is_over_quota)
             fail(dirty, result->status, result->words);
+        else if (result->words != NULL) /* a failing close would blame the cache */
+            dfs_trace_note(&dirty->files->env, result->status, result->words);
         return;
     }
     if (result->status != DFS_OK) {
