@@ -111,7 +111,7 @@ static void on_signal(void *ctx, int number)
 
     if (mount->is_over || (number == SIGHUP && mount->ignores_hangup))
         return;
-    if (mount->is_signalled) {
+    if (mount->is_signalled && (mount->options->writes_behind || dfs_files_unstored_bytes(mount->files) > 0)) {
         dfs_log(DFS_LOG_ERROR, "lost", "stopped by a second signal; any changes that were not stored yet are lost");
         mount->is_lost = true;
     }
