@@ -21,8 +21,11 @@ static const struct figure of_operations[] = {
     {"p50", "ms", {"operations", NULL, "p50_us"}, 1e3},
     {"p99", "ms", {"operations", NULL, "p99_us"}, 1e3},
     {"longest", "ms", {"operations", NULL, "longest_us"}, 1e3},
-    {"failed", "", {"operations", NULL, "failed"}, 1},
 };
+
+/* In a result, "failed" includes "refused". */
+static const struct figure failed = {"failed", "", {"operations", NULL, "failed"}, 1};
+static const struct figure refused = {"refused", "", {"operations", NULL, "refused"}, 1};
 
 static const struct figure of_runs[] = {
     {"copies by repair", "", {"repairs", "copies"}, 1},
@@ -68,17 +71,20 @@ static const json_t *value_at(const json_t *result, const struct figure *figure,
     return value;
 }
 
-static struct values values_of(const json_t *results, const struct figure *figure, const char *kind)
+static struct values values_of(const json_t *results, const struct figure *figure, const struct figure *minus,
+                               const char *kind)
 {
     struct values values = {.sorted = dfs_alloc_zero_array(json_array_size(results) + 1, sizeof(double))};
 
     for (size_t i = 0; i < json_array_size(results); i++) {
         const json_t *value = value_at(json_array_get(results, i), figure, kind);
+        const json_t *less = minus != NULL ? value_at(json_array_get(results, i), minus, kind) : NULL;
 
         if (json_is_array(value))
             values.sorted[values.count++] = (double)json_array_size(value);
         else if (json_is_integer(value))
-            values.sorted[values.count++] = (double)json_integer_value(value) / figure->divisor;
+            values.sorted[values.count++] =
+                (double)(json_integer_value(value) - json_integer_value(less)) / figure->divisor;
     }
     qsort(values.sorted, values.count, sizeof *values.sorted, by_size);
     return values;
@@ -104,11 +110,12 @@ static json_t *median_json(const struct values *values)
     return values->count > 0 ? json_real(median(values)) : json_null();
 }
 
-/* Adds the figure unless both sides have none. */
-static void add(json_t *figures, const json_t *a, const json_t *b, const struct figure *figure, const char *kind)
+/* Adds the figure, less `minus` if that is not NULL, unless both sides have none. */
+static void add(json_t *figures, const json_t *a, const json_t *b, const struct figure *figure,
+                const struct figure *minus, const char *kind)
 {
-    const struct values left = values_of(a, figure, kind);
-    const struct values right = values_of(b, figure, kind);
+    const struct values left = values_of(a, figure, minus, kind);
+    const struct values right = values_of(b, figure, minus, kind);
     const double wider = spread(&left) > spread(&right) ? spread(&left) : spread(&right);
     char name[64];
 
@@ -135,16 +142,32 @@ static json_int_t not_passed(const json_t *results)
     return count;
 }
 
+/* The first release does not. A comparison with it counts refusals as failures on both sides. */
+static bool counts_refusals(const json_t *results, const char *kind)
+{
+    for (size_t i = 0; i < json_array_size(results); i++) {
+        const json_t *result = json_array_get(results, i);
+
+        if (value_at(result, &failed, kind) != NULL && value_at(result, &refused, kind) == NULL)
+            return false;
+    }
+    return true;
+}
+
 json_t *sim_compare(const json_t *a, const json_t *b)
 {
     json_t *figures = json_array();
 
     for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++) {
+        const char *name = sim_operation_name((enum sim_operation_kind)kind);
+
         for (size_t i = 0; i < sizeof of_operations / sizeof of_operations[0]; i++)
-            add(figures, a, b, &of_operations[i], sim_operation_name((enum sim_operation_kind)kind));
+            add(figures, a, b, &of_operations[i], NULL, name);
+        add(figures, a, b, &failed, counts_refusals(a, name) && counts_refusals(b, name) ? &refused : NULL, name);
+        add(figures, a, b, &refused, NULL, name);
     }
     for (size_t i = 0; i < sizeof of_runs / sizeof of_runs[0]; i++)
-        add(figures, a, b, &of_runs[i], NULL);
+        add(figures, a, b, &of_runs[i], NULL, NULL);
     return json_pack("{s:{s:I, s:I}, s:{s:I, s:I}, s:o}", "runs", "a", (json_int_t)json_array_size(a), "b",
                      (json_int_t)json_array_size(b), "not_passed", "a", not_passed(a), "b", not_passed(b), "figures",
                      figures);

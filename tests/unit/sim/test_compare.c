@@ -84,9 +84,28 @@ static void one_run_shows_no_difference(void **state)
     json_decref(left);
 }
 
+static void refusals_are_not_failures(void **state)
+{
+    json_t *now = json_pack("[{s:{s:{s:i, s:i}}}]", "operations", "get", "failed", 7, "refused", 5);
+    json_t *old = json_pack("[{s:{s:{s:i}}}]", "operations", "get", "failed", 7);
+    json_t *comparison = sim_compare(now, now);
+
+    (void)state;
+    assert_true(number(figure(comparison, "get failed"), "a") == 2);
+    assert_true(number(figure(comparison, "get refused"), "b") == 5);
+    json_decref(comparison);
+    comparison = sim_compare(now, old);
+    assert_true(number(figure(comparison, "get failed"), "a") == 7);
+    assert_true(number(figure(comparison, "get failed"), "b") == 7);
+    json_decref(comparison);
+    json_decref(old);
+    json_decref(now);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(refusals_are_not_failures),
         cmocka_unit_test(a_difference_is_larger_than_the_spread),
         cmocka_unit_test(one_run_shows_no_difference),
     };
