@@ -18,6 +18,7 @@
   const put = (where, ...inside) => at(where).replaceChildren(...inside);
   const count = (n, one, more) => `${n.toLocaleString('en')} ${n === 1 ? one : more || one + 's'}`;
   const said = us => us >= 1e6 ? `${(us / 1e6).toFixed(6)} s` : us >= 1000 ? `${(us / 1000).toFixed(3)} ms` : `${us} us`;
+  const time = us => us < 1e6 ? `${(us / 1000).toFixed(1)} ms` : `${(us / 1e6).toFixed(3)} s`;
   const hostName = h => data.hosts[h] ?? '';
 
   // What failed -----------------------------------------------------------------------------------------------------------
@@ -60,13 +61,12 @@
     at('description').append(data.description, element('br'), `Seed ${result.seed}, trace hash ${result.trace_hash}.`);
     const cards = [[result.messages.toLocaleString('en'), 'messages'], [result.events.toLocaleString('en'), 'events'],
       [ops[0].toLocaleString('en'), 'operations succeeded'], [ops[1].toLocaleString('en'), 'failed'],
-      ...(ops[2] ? [[ops[2].toLocaleString('en'), 'correctly refused']] : []), [`${result.stats.under_replicated.longest_ms} ms`, 'longest under-replication']];
+      ...(ops[2] ? [[ops[2].toLocaleString('en'), 'correctly refused']] : []), [time(result.stats.under_replicated.longest_ms * 1000), 'longest under-replication']];
     put('cards', ...cards.map(([a, b]) => element('div', { class: 'card' }, element('b', {}, String(a)), element('span', {}, b))));
   }
 
   // How long the clients waited, and why operations failed.
   function showTimes() {
-    const time = us => us < 1e6 ? `${(us / 1000).toFixed(1)} ms` : `${(us / 1e6).toFixed(3)} s`;
     const rows = Object.entries(result.operations).filter(([, x]) => x.ok + x.failed).map(([kind, x]) => {
       const causes = Object.entries(x.statuses).filter(([status]) => status !== 'OK').map(([status, n]) => `${n.toLocaleString('en')} ${status}`);
       if (x.unanswered) causes.push(`${x.unanswered.toLocaleString('en')} never answered`);

@@ -129,7 +129,8 @@ static json_t *transfers_json(const struct sim_transfers *transfers)
                      milliseconds(transfers->copies > 0 ? transfers->last_at : DFS_NEVER));
 }
 
-/* How full the disks of data servers are at the end: the fullest and the emptiest. */
+/* How full the disks of data servers are at the end: the fullest and the emptiest. Servers that are down count
+ * only if all are. */
 static json_t *disks_json(const struct sim_run *run)
 {
     const struct sim_cluster *cluster = run->cluster;
@@ -138,11 +139,16 @@ static json_t *disks_json(const struct sim_run *run)
     double least = 2;
     uint32_t fullest = 0;
     uint32_t emptiest = 0;
+    bool any_is_up = false;
 
+    for (uint32_t i = 0; i < cluster->options.data; i++)
+        any_is_up |= sim_host_is_up(cluster->data[i].host);
     for (uint32_t i = 0; i < cluster->options.data; i++) {
         const struct sim_disk_usage usage = sim_disk_usage(cluster->data[i].disk);
         const double used = (double)usage.used_bytes / (double)usage.capacity_bytes;
 
+        if (any_is_up && !sim_host_is_up(cluster->data[i].host))
+            continue;
         fullest = used > most ? i : fullest;
         most = used > most ? used : most;
         emptiest = used < least ? i : emptiest;
@@ -155,6 +161,20 @@ static json_t *disks_json(const struct sim_run *run)
     sim_host_ref_print((struct sim_host_ref){SIM_HOST_DATA, (uint16_t)emptiest}, name);
     (void)json_object_set_new(disks, "emptiest", json_pack("{s:s, s:f}", "host", name, "used", least));
     return disks;
+}
+
+/* The files that the audit read through a mount. The ledger keeps all operations of the audit. */
+static uint64_t read_by_programs(const struct sim_ledger *ledger)
+{
+    uint64_t count = 0;
+
+    for (uint64_t i = 1; i <= ledger->operations_count; i++) {
+        const struct sim_operation *read = sim_ledger_operation(ledger, i);
+
+        count += read != NULL && read->audit && read->kind == SIM_OP_READ && read->answered_at != DFS_NEVER &&
+                 read->status == DFS_OK;
+    }
+    return count;
 }
 
 static json_t *stats_json(const struct sim_run *run)
@@ -178,7 +198,7 @@ static json_t *stats_json(const struct sim_run *run)
         {"crashes", counts->crashes},
         {"starts", counts->starts},
         {"puts_acknowledged", run->ledger.put_acknowledged},
-        {"files_read_back", run->audited},
+        {"files_read_back", run->audited + read_by_programs(&run->ledger)},
         {"files_lost", run->unread_count},
         {"violations_not_shown", run->violations_more},
     };

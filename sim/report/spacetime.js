@@ -253,6 +253,7 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
   function drawFaults() {
     const row = lay.of('faults');
     if (!row) return;
+    const labelEnds = []; // by level; the last level can hold faults that overlap
     faults.forEach(f => {
       const px = x(f.from), until = Math.max(px + 3, f.to === null ? px : x(f.to)), top = row.top + 4 + 14 * f.level;
       if (px > width || Math.max(until, px + 90) < LEFT) return;
@@ -261,8 +262,11 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
       pen.fillRect(px, top, until - px, 12);
       pen.globalAlpha = 1;
       pen.fillRect(px, top, 3, 12);
-      const words = `${f.kind}${f.host < 0 ? '' : ' ' + data.hosts[f.host]}`;
-      if (faults.length <= 60 || until - px > pen.measureText(words).width) text(words, Math.min(Math.max(px, LEFT) + 6, width - RIGHT - pen.measureText(words).width), top + 10);
+      const words = f.kind === 'set' ? 'change settings' : `${f.kind}${f.host < 0 ? '' : ' ' + data.hosts[f.host]}`;
+      const wide = pen.measureText(words).width, left = Math.min(Math.max(px, LEFT) + 6, width - RIGHT - wide);
+      if (left < (labelEnds[f.level] ?? 0) || (faults.length > 60 && until - px <= wide)) return;
+      text(words, left, top + 10);
+      labelEnds[f.level] = left + wide;
     });
   }
 

@@ -293,9 +293,20 @@ static void an_expectation_reports_the_refusals_in_its_window(void **state)
     reports("1 of 1 put succeeded\n");
 }
 
+static void the_summary_omits_dead_disks_and_counts_files_of_mounts(void **state)
+{
+    (void)state;
+    run("'duration':'10s','cluster':{'data':4,'capacity':'1GB'},'faults':[{'at':'1s','crash':'d2'}],"
+        "'workload':[{'at':'5s','put':'a','size':'20MB'},{'at':'5s','edit':'b','size':'1KB'}]",
+        SIM_PASS);
+    reports("disks        2 % (");
+    reports("; 2 files read back");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_summary_omits_dead_disks_and_counts_files_of_mounts),
         cmocka_unit_test(an_expectation_reports_the_refusals_in_its_window),
         cmocka_unit_test(the_leader_is_whoever_leads_when_the_fault_starts),
         cmocka_unit_test(an_isolated_leader_leads_until_it_is_replaced),
