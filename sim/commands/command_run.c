@@ -186,7 +186,8 @@ static const struct sim_option options[] = {
      .offset = AT(real),
      .help = "run against real daemons on this host. Supported faults: "
              "crash (SIGKILL), pause (SIGSTOP), restart,\n"
-             "partition and drop"},
+             "leave, partition, drop, drain, undrain, and start_on with an empty directory;\n"
+             "faults cannot use \"on\", \"in_turn\" or \"config\""},
 };
 
 /* Refuses options that cannot be combined. Returns 0 or an exit code. */

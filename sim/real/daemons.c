@@ -127,9 +127,11 @@ enum dfs_status sim_real_daemons_up(struct sim_real_daemons *daemons, const stru
         return DFS_OK;
     }
     char *said = sim_real_slurp(err, &said_bytes);
+    char quoted[DFS_WHY_BYTES] = "";
 
-    dfs_why_set(ret_why, "cannot start the cluster: `dfs local up` exited with code %d: %s", code,
-                said == NULL ? "" : dfs_quote_text(said).text);
+    if (said != NULL && said_bytes > 0)
+        dfs_quote_into(quoted, sizeof quoted, said, said_bytes - (said[said_bytes - 1] == '\n'));
+    dfs_why_set(ret_why, "cannot start the cluster: `dfs local up` exited with code %d: %s", code, quoted);
     dfs_free(said);
     return DFS_IO;
 }

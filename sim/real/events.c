@@ -74,7 +74,8 @@ static void take_event(struct sim_real_events *events, uint32_t number, const js
     const dfs_time_ns now = sim_real_now(events->daemons->site);
 
     if (kind == SIM_EVENT_REPAIR_DONE && json_object_get(event, "status") == NULL) {
-        events->copies++;
+        if (events->copies++ == 0)
+            events->copies_first = now;
         events->copies_bytes += (uint64_t)json_integer_value(json_object_get(event, "a"));
         events->copies_last = now;
     }

@@ -21,6 +21,7 @@ struct sim_real_events {
     int64_t leader_since_ns; /* by the system's monotonic clock, which all daemons share */
     uint64_t copies;         /* copies that repair has made */
     uint64_t copies_bytes;
+    dfs_time_ns copies_first;
     dfs_time_ns copies_last;
 };
 

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* Tells whether the logs have the event for each of these data servers within the limits, or with `wanted` false for
  * none of them at any time. */
@@ -46,8 +47,10 @@ static bool operation_ended(const struct sim_real_course *course, const struct s
     return false;
 }
 
-static bool counts_within(const struct sim_expect *expect, uint64_t count)
+static bool counts_within(const struct sim_expect *expect, uint64_t count, const char *what,
+                          struct dfs_why *ret_measured)
 {
+    dfs_why_set(ret_measured, "%llu %s", (unsigned long long)count, what);
     return count >= (uint64_t)expect->at_least && count <= (uint64_t)expect->at_most;
 }
 
@@ -69,13 +72,12 @@ static int by_time(const void *a, const void *b)
 }
 
 /* Tells whether clients were served as expected. The ledger of a real run forgets no operation. */
-static bool served(const struct sim_real_course *course, const struct sim_expect *expect)
+static bool served(const struct sim_real_course *course, const struct sim_expect *expect, struct dfs_why *ret_measured)
 {
     const struct sim_ledger *ledger = &course->clients->ledger;
     struct moment *moments = dfs_alloc_zero_array(2 * ledger->operations_count + 1, sizeof *moments);
     struct sim_service service = {.judged = 0};
     size_t count = 0;
-    char why[256];
 
     for (uint64_t i = 1; i <= ledger->operations_count; i++) {
         const struct sim_operation *operation = sim_ledger_operation(ledger, i);
@@ -95,10 +97,11 @@ static bool served(const struct sim_real_course *course, const struct sim_expect
     }
     dfs_free(moments);
     sim_service_end(&service, course->end);
-    return sim_expect_served(expect, &service, why, sizeof why);
+    return sim_expect_served(expect, &service, ret_measured->text, sizeof ret_measured->text);
 }
 
-static bool expected(const struct sim_real_course *course, const struct sim_expect *expect, bool failed)
+static bool expected(const struct sim_real_course *course, const struct sim_expect *expect, bool failed,
+                     struct dfs_why *ret_measured)
 {
     switch (expect->kind) {
     case SIM_EXPECT_EVICTED:
@@ -114,15 +117,17 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     case SIM_EXPECT_OPERATION:
         return operation_ended(course, expect);
     case SIM_EXPECT_REPAIRS:
-        return counts_within(expect, course->events->copies);
+        return counts_within(expect, course->events->copies, "replicas were created by repair or moved", ret_measured);
     case SIM_EXPECT_EVENT:
-        return counts_within(expect, expect->event == SIM_EVENT_PUT_ACKNOWLEDGED
-                                         ? course->clients->ledger.put_acknowledged
-                                         : sim_real_events_count(course->events, expect->event));
+        return counts_within(expect,
+                             expect->event == SIM_EVENT_PUT_ACKNOWLEDGED
+                                 ? course->clients->ledger.put_acknowledged
+                                 : sim_real_events_count(course->events, expect->event),
+                             sim_event_name(expect->event), ret_measured);
     case SIM_EXPECT_LOST:
-        return counts_within(expect, course->clients->unread);
+        return counts_within(expect, course->clients->unread, "files were lost", ret_measured);
     case SIM_EXPECT_OPERATIONS:
-        return served(course, expect);
+        return served(course, expect, ret_measured);
     case SIM_EXPECT_BALANCED: /* sim_real_form refuses it */
     case SIM_EXPECT_COUNT:
         break;
@@ -130,19 +135,27 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     dfs_unreachable("unsupported expectation type");
 }
 
-/* Judges all expectations, in the form of `run --json`. *ret_failed becomes true when one did not come about. */
-static json_t *expectations(const struct sim_real_course *course, bool *ret_failed)
+/* Judges all expectations, in the form of `run --json`. An unmet one sets *ret_failed and adds a line to `reason`. */
+static json_t *expectations(const struct sim_real_course *course, bool *ret_failed, char *reason, size_t room)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < course->scenario->expects_count; i++) {
         const struct sim_expect *expect = &course->scenario->expects[i];
-        const bool ok = expected(course, expect, *ret_failed);
-        char words[64];
+        struct dfs_why measured = {.text = ""};
+        const bool ok = expected(course, expect, *ret_failed, &measured);
+        struct dfs_why words = measured;
 
-        (void)snprintf(words, sizeof words, "the expectation on line %u was not met", expect->line);
+        if (!ok) {
+            const size_t used = strlen(reason);
+
+            dfs_why_set(&words, "the expectation on line %u was not met%s%s", expect->line,
+                        measured.text[0] != '\0' ? ": " : "", measured.text);
+            (void)snprintf(reason + used, room - used, "%s%s", used > 0 ? "\n" : "", words.text);
+        }
         (void)json_array_append_new(list, json_pack("{s:I, s:b, s:n, s:o}", "index", (json_int_t)i, "ok", ok, "at_ms",
-                                                    "message", ok ? json_null() : json_string(words)));
+                                                    "message",
+                                                    words.text[0] == '\0' ? json_null() : json_string(words.text)));
         *ret_failed |= !ok;
     }
     return list;
@@ -191,12 +204,13 @@ json_t *sim_real_judge(const struct sim_real_course *course)
 {
     const struct sim_real_events *events = course->events;
     bool failed = json_array_size(course->clients->violations) > 0;
-    json_t *expects = expectations(course, &failed);
-    enum sim_verdict_kind verdict = failed ? SIM_FAIL : course->stuck != NULL ? SIM_STUCK : SIM_PASS;
-    char reason[512] = "";
+    char reason[2048] = "";
 
     if (course->stuck != NULL)
         (void)snprintf(reason, sizeof reason, "%s", course->stuck);
+    json_t *expects = expectations(course, &failed, reason, sizeof reason);
+    enum sim_verdict_kind verdict = failed ? SIM_FAIL : course->stuck != NULL ? SIM_STUCK : SIM_PASS;
+
     if (verdict == SIM_PASS && is_vacuous(course, reason, sizeof reason))
         verdict = SIM_VACUOUS;
     json_t *result = json_pack(
@@ -208,6 +222,9 @@ json_t *sim_real_judge(const struct sim_real_course *course)
         (json_int_t)events->copies, "bytes", (json_int_t)events->copies_bytes, "last_at_ms",
         (json_int_t)(events->copies_last / DFS_MILLISECONDS), "stats", "real", 1);
 
+    (void)json_object_set_new(json_object_get(result, "repairs"), "first_at_ms",
+                              events->copies > 0 ? json_integer((json_int_t)(events->copies_first / DFS_MILLISECONDS))
+                                                 : json_null());
     (void)json_object_set(result, "leaders", events->leaders);
     (void)json_object_set_new(result, "without", sim_scenario_without_json(course->scenario));
     if (reason[0] != '\0')

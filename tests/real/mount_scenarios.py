@@ -108,6 +108,14 @@ def test_mount_fails() -> None:
     expect(b"mount 2 exited with code 3: not permitted" in err, err.decode())
 
 
+def test_start_fails() -> None:
+    message = "a long explanation, " * 10 + "and what to do"
+    with clean_site() as site:
+        site.intercept(f'local\\ up*) echo "{message}" >&2; exit 3 ;;')
+        _, err = site.run(site.scenario("1s", {"at": "0s", "put": "a"}), 7)
+    expect(err.decode().endswith(f"exited with code 3: {message}\n"), err.decode())
+
+
 def test_killed() -> None:
     with clean_site() as site:
         scenario = site.scenario("10m", {"clients": "all", "rate": 50, "paths": 1, "mix": {"database": 1, "read": 1}})

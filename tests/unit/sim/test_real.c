@@ -4,6 +4,7 @@
  */
 #include "sim/real/clients.h"
 #include "sim/real/form.h"
+#include "sim/real/judge.h"
 #include "sim/real/mounts.h"
 
 #include <setjmp.h>
@@ -237,9 +238,38 @@ static void the_audit_finds_exactly_the_damaged_file_among_those_of_programs(voi
     }
 }
 
+static void the_result_has_the_measured_values(void **state)
+{
+    struct stage stage;
+    struct sim_real_events events = {.evictions = json_array(), .copies = 4, .copies_first = 30 * DFS_SECONDS};
+    const struct sim_real_course course = {.scenario = &stage.scenario, .events = &events, .clients = &stage.clients};
+    const char *measured = NULL;
+    const char *reason = NULL;
+    int first_ms = 0;
+
+    (void)state;
+    stage_open(&stage,
+               "{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"put\": \"a\"}],"
+               "\"expect\": [{\"operations\": \"put\"}, {\"repairs\": {\"at_most\": 3}}]}",
+               "echo \"[{\\\"version\\\": 1}]\"", ":");
+    stage_run(&stage);
+    json_t *result = sim_real_judge(&course);
+
+    assert_int_equal(json_unpack(result, "{s:[{s:s}], s:s, s:{s:i}}", "expectations", "message", &measured, "reason",
+                                 &reason, "repairs", "first_at_ms", &first_ms),
+                     0);
+    assert_string_equal(measured, "1 of 1 put succeeded");
+    assert_string_equal(reason, "the expectation on line 1 was not met: 4 replicas were created by repair or moved");
+    assert_int_equal(first_ms, 30000);
+    json_decref(result);
+    json_decref(events.evictions);
+    stage_close(&stage);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_result_has_the_measured_values),
         cmocka_unit_test(faults_that_only_the_simulator_can_do_are_refused_with_their_line),
         cmocka_unit_test(several_metadata_servers_are_supported_unless_cut_from_the_journal),
         cmocka_unit_test(files_of_puts_that_timed_out_may_be_read),
