@@ -30,4 +30,17 @@ trap 'rm -rf "$work"' EXIT
 "$sim" run sim/scenarios/crash-one-node.json --json >"$work/run.json" || bad=1
 "$sim" sweep tests/why/unlucky-heartbeats.json sim/scenarios/every-operation.json --seeds 7..8 --json >"$work/sweep.json" || true
 "$python" tests/scenarios-broken/result.py "$sim" "$work/run.json" "$work/sweep.json" || bad=1
+
+# `check` warns of impossible times, and of no others.
+warns() { # DURATION BY WARNING
+    echo '{"dfs_scenario": 1, "duration": "'"$1"'", "cluster": {"data": 4},
+        "faults": [{"at": "10s", "leave": "data", "for": "2s", "in_turn": "8s"}],
+        "expect": [{"replicated": "all", "by": "'"$2"'"}]}' >"$work/times.json"
+    said=$("$sim" check "$work/times.json" | sed -n 's/.*warning: //p')
+    [ "$said" = "$3" ] || { echo "duration $1, by $2: the warning is '$said', not '$3'"; bad=1; }
+}
+warns 39s 39s '"in_turn" cannot reach the last host before 40.000 s, but "duration" is 39.000 s'
+warns 60s 42s '"replicated" is checked only after the last fault; choose a "by" later than 42.000 s'
+warns 60s 43s ''
+if "$sim" check sim/scenarios/*.json | grep warning:; then bad=1; fi
 exit $bad
