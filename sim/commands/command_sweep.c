@@ -66,7 +66,8 @@ static const struct sim_option options[] = {
      .type = SIM_OPTION_CUSTOM,
      .read = read_seeds,
      .seen = SIM_OPTION_SEEN_AT(struct sweep_options, seeds_given),
-     .help = "the range of seeds to run; \"A..\" starts at A and continues until --time expires;\n"
+     .help = "the range of seeds to run; a single number runs only that seed;\n"
+             "\"A..\" starts at A and continues until --time expires;\n"
              "\"own\" runs each file with the seed that `run --record` or `shrink` wrote\n"
              "into its \"description\""},
     SIM_OPTION_METADATA(offsetof(struct sweep_options, metadata)),

@@ -550,6 +550,7 @@ static const char *const nothing[SIM_FAULT_COUNT] = {
 static void say_nothing_happened(const struct sim_planned *plan, size_t index)
 {
     const enum sim_fault_kind kind = plan->fault->kind;
+    const char *why = plan->error.text[0] != '\0' ? plan->error.text : nothing[kind];
     struct sim_run *run = plan->nemesis->run;
 
     if (kind == SIM_FAULT_RANDOM && plan->passed_over > 0)
@@ -569,8 +570,7 @@ static void say_nothing_happened(const struct sim_planned *plan, size_t index)
                         (double)run->scenario->duration_ns / 1e9);
     else
         sim_run_verdict(run, SIM_VACUOUS, "fault %zu (line %u, %s) never took effect%s%s", index, plan->fault->line,
-                        sim_fault_name(kind), nothing[kind] != NULL ? ": " : "",
-                        nothing[kind] != NULL ? nothing[kind] : "");
+                        sim_fault_name(kind), why != NULL ? ": " : "", why != NULL ? why : "");
 }
 
 static void say_never_triggered(const struct sim_planned *plan, size_t index)

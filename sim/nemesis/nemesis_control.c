@@ -160,6 +160,8 @@ static void on_answer(void *arg, uint64_t code, const void *answer)
         return;
     struct order *order = &control->orders[control->done];
 
+    if (!is_ok)
+        dfs_why_set(&order->injection->plan->error, "%s: %s", dfs_status_name(result->status), result->words);
     control->has_hosts = code == DFS_CLIENT_HOSTS && is_ok;
     if (control->has_hosts)
         take_hosts(control, result->message);

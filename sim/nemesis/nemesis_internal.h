@@ -23,6 +23,7 @@ struct sim_planned {
     uint64_t applied;      /* RANDOM: faults that began */
     uint64_t passed_over;  /* RANDOM: faults that found no host */
     bool fired;
+    struct dfs_why error;              /* the last one that an operator's command returned */
     struct sim_log_snapshot *snapshot; /* JOURNAL, PUT_BACK; NULL: not taken yet */
 };
 

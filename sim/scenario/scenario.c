@@ -961,6 +961,30 @@ enum dfs_status sim_scenario_read(struct sim_scenario *scenario, const char *fil
     return sim_scenario_read_with(scenario, file, bytes, count, seed, 0, ret_error);
 }
 
+/* Explains keys for dfs commands that scenarios lack. The closest valid key would mean something else. */
+static void explain_unsupported(const struct dfs_json_doc *doc, struct dfs_conf_error *ret_error)
+{
+    const struct dfs_json_node *root = dfs_json_root(doc);
+
+    for (const struct dfs_json_node *node = root + 1; node < root + root->end; node++) {
+        const char *parent = dfs_json_parent(doc, node)->key;
+        const char *hint = NULL;
+
+        if (node->key == NULL || (parent != NULL && strcmp(parent, "cluster") != 0))
+            continue;
+        if (strcmp(node->key, "quota") == 0)
+            hint = "scenarios cannot set directory or account quotas; \"operator\": {\"quotas\": 50} tests random "
+                   "ones, and \"cluster.journal.quota\" limits the size of etcd";
+        else if (strcmp(node->key, "forget") == 0)
+            hint =
+                "scenarios cannot forget a server; to take one out of service, use \"drain\", or \"crash\" without \"for\"";
+        if (hint != NULL) {
+            (void)dfs_json_refuse_key(doc, node, ret_error, "%s", hint);
+            return;
+        }
+    }
+}
+
 static enum dfs_status read_as(struct sim_reading reading, struct sim_scenario *scenario, const char *file,
                                const void *bytes, size_t count, struct dfs_conf_error *ret_error)
 {
@@ -993,6 +1017,8 @@ static enum dfs_status read_as(struct sim_reading reading, struct sim_scenario *
     }
     if (status == DFS_OK)
         quote_texts(scenario);
+    else
+        explain_unsupported(doc, ret_error);
     dfs_json_doc_free(doc);
     dfs_free(reading.pending);
     return status;

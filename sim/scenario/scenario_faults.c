@@ -198,12 +198,12 @@ static const struct dfs_keytable trigger_table = {
 #define COUNT_ROW \
     { \
         .name = "count", .type = DFS_KEY_COUNT, .offset = AT(count), .min = 1, SIM_DRAWN(30, 1, 20), \
-        .help = "Number of messages to affect before the fault ends." \
+        .help = "Number of messages or disk operations to affect before the fault ends." \
     }
 #define PROBABILITY_ROW \
     { \
         .name = "probability", .type = DFS_KEY_SHARE, .offset = AT(ppb), .seen = SEEN(ppb_seen), \
-        .help = "Probability that each message is affected (default: 1)." \
+        .help = "Probability that each message or disk operation is affected (default: 1)." \
     }
 #define FACTOR_ROW \
     { \

@@ -27,6 +27,9 @@ static enum dfs_status refuse_host(struct dfs_key_reader *reader, const struct d
     if (!json_is_string(node->value))
         return dfs_key_refuse(reader, node, "expected a host such as \"d3\" or a set such as \"data\", found %s",
                               dfs_json_described(node->value).text);
+    if (strncmp(json_string_value(node->value), "etcd", 4) == 0)
+        return dfs_key_refuse(reader, node,
+                              "etcd is not a host; use the fault \"journal\", or name \"journal\" in a partition");
     return dfs_key_refuse(reader, node, "unknown host \"%s\"%s", dfs_quote_text(json_string_value(node->value)).text,
                           dfs_words_suggest_see(json_string_value(node->value), names, sizeof names / sizeof names[0],
                                                 SIM_REFERENCE " values")

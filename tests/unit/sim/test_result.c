@@ -303,9 +303,17 @@ static void the_summary_omits_dead_disks_and_counts_files_of_mounts(void **state
     reports("; 2 files read back");
 }
 
+static void a_refused_command_has_its_reason(void **state)
+{
+    (void)state;
+    run("'duration':'10s','faults':[{'at':'1s','set':{'replication':7}}]", SIM_VACUOUS);
+    reports("never took effect: REFUSED: change replication: the cluster has fewer data servers");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_refused_command_has_its_reason),
         cmocka_unit_test(the_summary_omits_dead_disks_and_counts_files_of_mounts),
         cmocka_unit_test(an_expectation_reports_the_refusals_in_its_window),
         cmocka_unit_test(the_leader_is_whoever_leads_when_the_fault_starts),
