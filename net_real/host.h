@@ -47,6 +47,8 @@ struct dfs_real {
     struct dfs_pool pool;
     bool pool_open;
     struct dfs_disk_posix disk;
+    uint64_t disk_errors; /* in the minute that ends at disk_errors_until */
+    dfs_time_ns disk_errors_until;
     struct dfs_local local;
     void *log; /* of config.journal.engine; NULL: none */
     struct dfs_net net;

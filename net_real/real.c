@@ -270,9 +270,22 @@ static void on_disk_answer(void *ctx, const struct dfs_disk_done *done)
     dfs_real_deliver(real, &event);
 }
 
+/* A failed disk fails several probes a second, which would bury the rest of the log. */
+#define DISK_ERRORS_PER_MINUTE 20
+
 static void on_disk_complaint(void *ctx, const char *text)
 {
-    dfs_real_log(ctx, DFS_REAL_ERROR, "%s", text);
+    struct dfs_real *real = ctx;
+    const dfs_time_ns now = dfs_real_mono();
+
+    if (now >= real->disk_errors_until) {
+        real->disk_errors_until = dfs_time_add(now, 60 * DFS_SECONDS);
+        real->disk_errors = 0;
+    }
+    if (++real->disk_errors <= DISK_ERRORS_PER_MINUTE)
+        dfs_real_log(
+            real, DFS_REAL_ERROR, "%s%s", text,
+            real->disk_errors == DISK_ERRORS_PER_MINUTE ? " (further disk errors in this minute are not logged)" : "");
 }
 
 static void on_log_answer(void *ctx, const struct dfs_log_done *done)

@@ -4,11 +4,13 @@
 import http.client
 import json
 import os
+import pathlib
 import resource
 import signal
 import socket
 import subprocess
 import sys
+import time
 
 import harness
 from harness import EVICTS, NEVER_EVICTS, Cluster, expect, wait_until
@@ -50,6 +52,20 @@ def test_without_standard_files():
         cluster.wait_state("d1", "ACTIVE", 20)
         for number in range(3):
             expect(os.readlink(f"/proc/{process.pid}/fd/{number}") == "/dev/null", f"descriptor {number}")
+
+
+def test_stop_with_a_hung_disk():
+    """Opening a FIFO blocks like a hung disk."""
+    with Cluster(data=1, config=(NEVER_EVICTS, "replication=1")) as cluster:
+        cluster.stop("d1")
+        marker, = pathlib.Path(cluster.path("")).rglob("marker")
+        process = start(cluster, "d1", stderr=subprocess.DEVNULL)
+        cluster.wait_state("d1", "ACTIVE", 20)
+        os.mkfifo(cluster.path("fifo"))
+        os.rename(cluster.path("fifo"), marker)
+        time.sleep(8)  # the marker is read every 7 s
+        process.send_signal(signal.SIGTERM)
+        expect(process.wait(harness.COMMAND_S) == 0, "it stops")
 
 
 def says(cluster, name, words):

@@ -1,8 +1,8 @@
 /*
  * dfs fsck, explain, status: how the cluster is, which files are not whole, and why.
  */
-#include "apps/cli/deadline.h"
 #include "apps/cli/admin/servers.h"
+#include "apps/common/os/deadline.h"
 #include "apps/common/os/output.h"
 #include "apps/common/status/json.h"
 #include "apps/common/status/token.h"
@@ -534,12 +534,12 @@ int cli_status(int argc, char **argv)
 
     if (rc >= 0)
         return rc;
-    cli_deadline_set(cli.deadline,
+    dfs_deadline_set(cli.deadline,
                      "dfs: STATUS: TIMEOUT: timed out reading the profile or resolving its host names; "
                      "check this host's name server, or use IP addresses in the profile\n",
                      dfs_status_exit_code(DFS_TIMEOUT));
     rc = cli_session_open(&session, &cli, true, "STATUS");
-    cli_deadline_clear();
+    dfs_deadline_clear();
     if (rc != 0)
         return rc;
     rc = cli_session_do(&session, "STATUS", DFS_CLIENT_HEALTH, NULL, take_health, &health);
@@ -553,8 +553,8 @@ int cli_status(int argc, char **argv)
         rc = 1; /* the command worked, but the answer is no */
     json_decref(health);
     if (dfs_output_flush()) /* otherwise main reports the lost output */
-        cli_deadline_set(dfs_time_add(dfs_time_max(cli.deadline, dfs_real_mono()), STATUS_CLOSE_NS), "", rc);
+        dfs_deadline_set(dfs_time_add(dfs_time_max(cli.deadline, dfs_real_mono()), STATUS_CLOSE_NS), "", rc);
     cli_session_close(&session);
-    cli_deadline_clear();
+    dfs_deadline_clear();
     return rc;
 }

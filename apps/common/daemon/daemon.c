@@ -3,6 +3,7 @@
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/daemon/events.h"
 #include "apps/common/daemon/faults.h"
+#include "apps/common/os/deadline.h"
 #include "apps/common/os/file.h"
 #include "apps/common/daemon/http.h"
 #include "apps/common/daemon/line_socket.h"
@@ -532,6 +533,9 @@ static int wait_ms(const struct daemon *daemon)
     return now >= daemon->stop_until ? 0 : (int)((daemon->stop_until - now) / DFS_MILLISECONDS) + 1;
 }
 
+/* How long a stopped daemon waits for disk operations in progress. On a hung disk they never end. */
+#define DISK_WAIT_NS (2 * DFS_SECONDS)
+
 static void run(struct daemon *daemon)
 {
     dfs_real_start(daemon->real, step, daemon);
@@ -546,7 +550,11 @@ static void run(struct daemon *daemon)
             break;
         }
     }
+    if (daemon->stopping && daemon->move_journal == NULL && !daemon->make_store)
+        dfs_deadline_set(dfs_time_add(dfs_real_mono(), DISK_WAIT_NS), "",
+                         is_replaced(daemon) ? 0 : dfs_status_exit_code(daemon->failure));
     dfs_real_end(daemon->real);
+    dfs_deadline_clear();
 }
 
 /* Runs a new machine in place of one that another server has replaced. Health and metrics go on. */

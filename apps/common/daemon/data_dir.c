@@ -55,6 +55,10 @@ enum dfs_status dfs_data_dir_begin(const char *directory, bool is_new, bool only
 {
     if (dfs_file_exists(directory))
         return check_files(directory, ret_why);
+    if (errno != ENOENT) {
+        dfs_why_set(ret_why, "%.300s: %s; check the path and its disk", directory, strerror(errno));
+        return DFS_BAD_CONFIG;
+    }
     if (!is_new) {
         dfs_why_set(ret_why,
                     "%.300s does not exist; check that the disk is mounted. "

@@ -48,6 +48,7 @@ enum dfs_status dfs_directory_make(const char *path, mode_t mode, struct dfs_why
 /* true: everybody on this host can read the file. */
 bool dfs_file_is_public(const char *path);
 
+/* After false, errno has the reason. */
 bool dfs_file_exists(const char *path);
 
 /* true: it is a directory, or a link to one. */

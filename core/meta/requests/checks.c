@@ -232,8 +232,7 @@ static void check_disk(const struct saying *saying, const struct meta_node *node
     if (node->store_away)
         say(saying, META_CHECK_SERVER_DISK, node, "the data server is running, but its disk is missing or unreadable");
     else if (node->free_bytes == DFS_ROOM_NONE)
-        say(saying, META_CHECK_SERVER_DISK, node,
-            "the data server's disk rejects writes; its blocks can still be read");
+        say(saying, META_CHECK_SERVER_DISK, node, "the data server's disk rejects writes, and may be failing");
     else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes == 0)
         say(saying, META_CHECK_SERVER_FULL, node, "the server's disk is full");
     else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
@@ -298,10 +297,12 @@ static void check_room(const struct saying *saying)
     uint64_t capacity_bytes = 0;
     uint64_t room_bytes = 0;
     uint32_t with_room = 0;
+    uint32_t writable = 0;
 
     for (uint16_t i = 0; i < nodes->count; i++) {
         if ((meta_room_rights(&nodes->rooms, i) & META_RIGHT_TARGET) == 0)
             continue;
+        writable += nodes->by_index[i]->free_bytes != DFS_ROOM_NONE;
         capacity_bytes += nodes->by_index[i]->capacity_bytes;
         room_bytes += nodes->rooms.at[i].free_bytes;
         with_room += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes);
@@ -312,6 +313,9 @@ static void check_room(const struct saying *saying)
         say(saying, META_CHECK_FEW_SERVERS, NULL,
             "files cannot be stored: %u data servers accept blocks, but %u are required", meta_nodes_placeable(meta),
             needed);
+    else if (writable < needed && nodes->warm)
+        say(saying, META_CHECK_FEW_SERVERS, NULL,
+            "files cannot be stored: %u data servers have a writable disk, but %u are required", writable, needed);
     else if (with_room < needed && nodes->warm)
         say(saying, META_CHECK_CLUSTER_FULL, NULL,
             "files cannot be stored: %u data servers have free space, but %u are required", with_room, needed);

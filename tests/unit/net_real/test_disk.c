@@ -572,6 +572,9 @@ static void a_failure_names_operation_file_and_reason(void **state)
     assert_int_equal(mkdir(full, 0700), 0);
     assert_int_equal(read_text("directory", 0, text, 5), DFS_IO);
     assert_string_equal(toy.log, "disk: read directory: Is a directory");
+    for (unsigned i = 0; i < 40; i++)
+        assert_int_equal(read_text("directory", 0, text, 5), DFS_IO);
+    assert_non_null(strstr(toy.log, "further disk errors in this minute are not logged"));
 }
 
 static void write_back_starts_early_only_before_a_sync(void **state)

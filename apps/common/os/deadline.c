@@ -1,4 +1,4 @@
-#include "apps/cli/deadline.h"
+#include "apps/common/os/deadline.h"
 
 #include <signal.h>
 #include <string.h>
@@ -15,7 +15,7 @@ static void on_alarm(int number)
     _exit(exit_code);
 }
 
-void cli_deadline_set(dfs_time_ns deadline, const char *line, int code)
+void dfs_deadline_set(dfs_time_ns deadline, const char *line, int code)
 {
     const dfs_time_ns now = dfs_real_mono();
     const dfs_duration_ns left_ns = dfs_time_max(deadline, now + DFS_MILLISECONDS) - now;
@@ -28,7 +28,7 @@ void cli_deadline_set(dfs_time_ns deadline, const char *line, int code)
     (void)setitimer(ITIMER_REAL, &timer, NULL);
 }
 
-void cli_deadline_clear(void)
+void dfs_deadline_clear(void)
 {
     const struct itimerval never = {{0, 0}, {0, 0}};
 
