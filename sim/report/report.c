@@ -304,6 +304,14 @@ void sim_report_without(FILE *out, const char *head, const json_t *without)
     }
 }
 
+void sim_report_notes(FILE *out, const char *head, const json_t *result)
+{
+    const json_t *notes = json_object_get(result, "notes");
+
+    for (size_t i = 0; i < json_array_size(notes); i++)
+        (void)fprintf(out, "%s%s\n", head, json_string_value(json_array_get(notes, i)));
+}
+
 void sim_report_run(FILE *out, const json_t *result, const char *repeat)
 {
     const json_t *stats = json_object_get(result, "stats");
@@ -344,6 +352,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     sim_report_without(out, "  without      ", json_object_get(result, "without"));
     print_violations(out, json_object_get(result, "violations"));
     print_reason(out, text(result, "reason"));
+    sim_report_notes(out, "  note         ", result);
     print_crash(out, json_object_get(result, "crash"));
     if (sim_result_verdict(result) != SIM_PASS)
         (void)fprintf(out, "  repeat with  %s\n", repeat);
@@ -355,6 +364,7 @@ void sim_report_failure(FILE *out, const json_t *result, const char *repeat)
                   text(result, "verdict"));
     print_violations(out, json_object_get(result, "violations"));
     print_reason(out, text(result, "reason"));
+    sim_report_notes(out, "  note         ", result);
     print_crash(out, json_object_get(result, "crash"));
     (void)fprintf(out, "  repeat with  %s\n", repeat);
 }

@@ -21,6 +21,10 @@ void sim_report_without(FILE *out, const char *head, const json_t *without);
 /* The result as the object of `run --json`; a new reference. */
 json_t *sim_run_json(const struct sim_run *run);
 
+/* The result's `notes`, and how to print them, one per line after `head`. */
+json_t *sim_notes_json(const struct sim_run *run);
+void sim_report_notes(FILE *out, const char *head, const json_t *result);
+
 /* JSON Schema of results (result.schema.json). */
 extern const char sim_result_schema_json[];
 

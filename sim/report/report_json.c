@@ -257,6 +257,7 @@ json_t *sim_run_json(const struct sim_run *run)
         text_or_null(run->scenario->drawn));
 
     (void)json_object_set_new(result, "leaders", leaders_json(run));
+    (void)json_object_set_new(result, "notes", sim_notes_json(run));
     (void)json_object_set_new(
         result, "transfers",
         json_pack("{s:o, s:o}", "repairs", transfers_json(&run->repairs), "moves", transfers_json(&run->moves)));

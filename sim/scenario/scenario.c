@@ -425,8 +425,8 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "1",
      SIM_NOT_DRAWN("files are small already"),
      .help = "The factor by which files, blocks and disks are scaled down to speed up the simulation. Times and "
-             "results are reported at full scale. The results can differ from those of an unscaled run by a few "
-             "percent."},
+             "results are reported at full scale. Long repairs take about as long as in an unscaled run, but "
+             "latencies under load can be far too high."},
 };
 
 /* A run has many logins, and each costs real time. So scenarios use the cheapest unless they set it. */

@@ -246,7 +246,7 @@ static enum dfs_status check_start_on(struct dfs_key_reader *reader, const struc
     if (fault->restored && (!is_older || !is_metadata(&fault->hosts)))
         return dfs_key_refuse(reader, value,
                               "the key \"restored\" is only valid for the host \"meta\", and only together with "
-                              "\"disk\": \"older\"");
+                              "\"disk\": \"older\"; to simulate a restore, use a single metadata server");
     if (is_older && !fault->triggered && fault->taken_ns >= fault->at_ns)
         return dfs_key_refuse(reader, value, "the snapshot (\"taken\") must be earlier than the fault (\"at\")");
     if (fault->disk == SIM_START_LATE && !fault->for_seen)

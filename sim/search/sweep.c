@@ -109,6 +109,7 @@ static char *facts_of(const json_t *result)
     DFS_ASSERT(lines != NULL);
     sim_report_times(lines, "", json_object_get(result, "operations"));
     sim_report_without(lines, "without ", json_object_get(result, "without"));
+    sim_report_notes(lines, "note ", result);
     (void)fclose(lines);
     return text;
 }

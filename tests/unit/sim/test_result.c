@@ -310,9 +310,41 @@ static void a_refused_command_has_its_reason(void **state)
     reports("never took effect: REFUSED: change replication: the cluster has fewer data servers");
 }
 
+#define RESTORE \
+    "'workload':[{'at':'1s','put':'old'},{'at':'6s','put':'new'},{'at':'40s','get':'old'}," \
+    "{'at':'40s','get':'new','id':'n'}]," \
+    "'faults':[{'at':'10s','start_on':{'host':'meta','disk':'older','taken':'5s','restored':true}}]"
+
+static void a_file_newer_than_the_backup_is_not_found(void **state)
+{
+    (void)state;
+    run(RESTORE ",'expect':[{'operation':'n','is':'NOT_FOUND'},{'lost':'new'}]", SIM_PASS);
+    reports("failed: 1 NOT_FOUND");
+    assert_null(strstr(report, "  note "));
+}
+
+static void limits_of_the_model_are_noted(void **state)
+{
+    (void)state;
+    run("'cluster':{'metadata':3}," RESTORE, SIM_PASS);
+    reports("does not roll back etcd");
+    run("'cluster':{'metadata':3,'hosts':[{'host':'c2','protocol':1}]}", SIM_PASS);
+    reports("protocol 1 was raised to 5");
+    run("'cluster':{'scale':100},'workload':[{'at':'1s','put':'a'}]", SIM_PASS);
+    reports("latencies under load");
+    run("'cluster':{'capacity':'1TB','scale':10000,'holds':{'files':1,'file':'900MB','block':'900MB'}}", SIM_PASS);
+    reports("false timeouts");
+    run("'cluster':{'capacity':'1TB','scale':10000,'holds':{'files':1,'file':'800MB','block':'800MB'},"
+        "'hosts':[{'host':'c2','protocol':1}]}",
+        SIM_PASS);
+    assert_null(strstr(report, "  note "));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_file_newer_than_the_backup_is_not_found),
+        cmocka_unit_test(limits_of_the_model_are_noted),
         cmocka_unit_test(a_refused_command_has_its_reason),
         cmocka_unit_test(the_summary_omits_dead_disks_and_counts_files_of_mounts),
         cmocka_unit_test(an_expectation_reports_the_refusals_in_its_window),

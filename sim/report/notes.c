@@ -1,0 +1,66 @@
+/* Warns where a result does not mean what the scenario's author probably expects. */
+#include "sim/report/report.h"
+
+static bool inflates_latency(const struct sim_run *run)
+{
+    const struct sim_cluster_words *cluster = &run->scenario->cluster;
+
+    /* A frame cannot shrink below one chunk. */
+    return run->scenario->works_count > 0 && cluster->scale > 1 &&
+           cluster->scale * DFS_CHUNK_BYTES > cluster->settings.frame_bytes;
+}
+
+static bool may_time_out(const struct sim_run *run)
+{
+    const struct sim_cluster_words *cluster = &run->scenario->cluster;
+    const int64_t block_max = sim_holds_block_max(run->scenario);
+
+    for (size_t i = 0; i < run->unread_count && cluster->scale > 1; i++) {
+        if (run->unread[i].status == DFS_TIMEOUT)
+            return true;
+    }
+    return cluster->holds.block_bytes > block_max && cluster->holds.file_bytes > block_max;
+}
+
+static bool raises_protocol(const struct sim_run *run)
+{
+    for (uint32_t i = 0; i < sim_hosts_count(sim_scenario_hosts(run->scenario)); i++) {
+        const struct sim_node *node = sim_host_user(sim_run_host(run, i));
+
+        if (node->has.protocol > sim_scenario_has(run->scenario, i).protocol)
+            return true;
+    }
+    return false;
+}
+
+static bool restores_beside_etcd(const struct sim_run *run)
+{
+    for (size_t i = 0; i < run->scenario->faults_count && run->cluster->log != NULL; i++) {
+        if (run->scenario->faults[i].restored)
+            return true;
+    }
+    return false;
+}
+
+json_t *sim_notes_json(const struct sim_run *run)
+{
+    static const struct {
+        bool (*applies)(const struct sim_run *run);
+        const char *text;
+    } notes[] = {
+        {inflates_latency, "\"scale\" can make latencies under load far too high; measure them without it"},
+        {may_time_out,
+         "large scaled blocks cause false timeouts and losses; reduce \"block\" in \"holds\", or \"scale\""},
+        {raises_protocol,
+         "protocol 1 was raised to 5, which several metadata servers and client-side encryption require"},
+        {restores_beside_etcd,
+         "\"restored\" does not roll back etcd; to simulate a restore, use a single metadata server"},
+    };
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++) {
+        if (notes[i].applies(run))
+            (void)json_array_append_new(list, json_string(notes[i].text));
+    }
+    return list;
+}
