@@ -1,4 +1,5 @@
 /* Actions on processes, the network and etcd. */
+#include "core/meta/status.h"
 #include "net_sim/partition.h"
 #include "sim/script/script_internal.h"
 
@@ -306,6 +307,53 @@ static void metric_type(struct sim_script *script, struct sim_host *host, const 
                                                   : dfs_data_metric_is_counter(words->at[0]));
 }
 
+static void put_item(struct sim_script *script, const struct dfs_layout *layout, const void *item, uint32_t index)
+{
+    char prefix[SCRIPT_KEY_BYTES];
+
+    (void)snprintf(prefix, sizeof prefix, "%s.%u.", layout->name, index);
+    script_fields_get(script, layout, item, prefix, script->result);
+}
+
+static void put_page(struct sim_script *script, const struct dfs_meta_status *status)
+{
+    script_fields_get(script, dfs_message_layout(DFS_TYPE_HEALTH_2_DONE), &status->health, "", script->result);
+    script_put(script->result, "name", status->name);
+    script_put(script->result, "role", status->role);
+    script_put_number(script->result, "servers", status->servers_count);
+    script_put_number(script->result, "quotas", status->quotas_count);
+    script_put_number(script->result, "quotas_total", status->quotas_total);
+    script_put_number(script->result, "sessions", status->sessions_count);
+    script_put_number(script->result, "sessions_total", status->sessions_total);
+    for (uint32_t i = 0; i < status->servers_count; i++)
+        put_item(script, &dfs_layout_server, &status->servers[i].server, i);
+    for (uint32_t i = 0; i < status->quotas_count; i++)
+        put_item(script, &dfs_layout_quota, &status->quotas[i].quota, i);
+    for (uint32_t i = 0; i < status->sessions_count; i++)
+        put_item(script, &dfs_layout_session, &status->sessions[i], i);
+}
+
+/* page [CLIENT TOKEN]: a metadata server's status page, as the public or that client sees it. */
+static void status_page(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    const struct sim_node *node = sim_host_user(host);
+    const struct sim_host *viewer = words->count > 1 ? script_host(script, words->at[0]) : NULL;
+    enum dfs_status access = DFS_OK;
+
+    if (node == NULL || node->role != DFS_ROLE_META) {
+        script_fail(script, "the host must be a metadata server");
+        return;
+    }
+    if (viewer != NULL)
+        access = dfs_meta_check_admin(sim_host_machine(host), dfs_text_of(words->at[1]),
+                                      sim_host_peer(viewer)->fingerprint, sim_host_wall(host), 0);
+    struct dfs_meta_status *status = dfs_meta_status_new(sim_host_machine(host), viewer == NULL || access != DFS_OK);
+
+    put_page(script, status);
+    script_put(script->result, "status", dfs_status_name(access));
+    dfs_meta_status_free(status);
+}
+
 /* journal is down|full|healthy|saved|restored|erased */
 static void change_etcd(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
@@ -354,6 +402,7 @@ const struct script_action script_host_actions[] = {
     {"wait", 0, SCRIPT_NODE, wait_for},
     {"metrics", 0, SCRIPT_NODE, metrics},
     {"metric", 1, SCRIPT_NODE, metric_type},
+    {"page", 0, SCRIPT_UP, status_page},
     {"is", 1, SCRIPT_JOURNAL, change_etcd},
     {"expires", 1, SCRIPT_JOURNAL, set_etcd_certificate},
     {0},
