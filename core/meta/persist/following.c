@@ -152,12 +152,14 @@ static void try_confirm(struct dfs_meta *meta)
 {
     const struct dfs_disk_op remove = {
         .verb = DFS_DISK_REMOVE, .token = META_DISK_TOKEN(META_DISK_BOOT, 0), .name = META_UNCONFIRMED_NAME};
-    const uint32_t known = meta->nodes->count - meta->nodes->forgotten;
 
-    /* Refusals do not expire here: that server may have returned to the real leader. */
-    if (!meta->nodes->warm || !dfs_list_empty(&meta->following->refusals) ||
-        (known > 0 && 2 * count_followers(meta->nodes) <= known))
+    if (!dfs_list_empty(&meta->following->refusals))
         return;
+    /* A majority would not do: one host may have most of the disks, and one server may have seen the last change. */
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        if (!meta->nodes->by_index[i]->forgotten && !meta->nodes->by_index[i]->member.present)
+            return;
+    }
     meta->unconfirmed = false;
     meta->env.disk->submit(meta->env.ctx, &remove);
     dfs_trace_note(&meta->env, DFS_OK, "the data servers have confirmed the recovered metadata");
@@ -201,7 +203,7 @@ const char *meta_following_trouble(const struct dfs_meta *meta)
 
     if (meta->unconfirmed)
         return dfs_list_empty(&meta->following->refusals)
-                   ? "changes are blocked until more than half of the data servers have confirmed the recovered metadata"
+                   ? "changes are blocked until all data servers have confirmed the recovered metadata"
                    : "changes are blocked, because the recovered metadata lacks changes that data servers have seen";
     if (refusals == 0 && nodes->warm)
         return NULL;

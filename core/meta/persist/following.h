@@ -7,7 +7,7 @@
  * had time to: what the others have seen is not known yet.
  *
  * A recovered copy of a shared journal may be stale, or the other servers may still be running. It is unconfirmed, and
- * accepts no changes, until more than half of all data servers follow it and none refuses.
+ * accepts no changes, until all data servers follow it.
  */
 #ifndef DFS_CORE_META_PERSIST_FOLLOWING_H
 #define DFS_CORE_META_PERSIST_FOLLOWING_H

@@ -58,7 +58,9 @@ static const struct {
 
 /* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
 static const char *const control_remedies[META_CHECK_COUNT] = {
-    [META_CHECK_OTHER_JOURNAL] = "put the newest metadata directory back, or restore a backup with dfs cluster restore",
+    [META_CHECK_OTHER_JOURNAL] =
+        ("if those data servers joined an abandoned recovery, restart them with --accept-older-journal; otherwise "
+         "put the newest metadata directory back, or restore a backup with dfs cluster restore"),
     [META_CHECK_STANDBY_GONE] = OR_REMOVE("restart dfs-meta there and check its log"),
     [META_CHECK_DUPLICATE_SERVER] =
         "stop one of the two processes; add hosts with dfs control join, not by copying one",
