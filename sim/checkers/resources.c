@@ -26,6 +26,7 @@
 
 /* A recount takes time in proportion to the state, so the next one waits for as many steps, plus this many. */
 #define STEPS_BETWEEN 16
+#define SCRIPT_VISITS_PER_STEP 128
 
 struct recount {
     struct sim_run *run;
@@ -264,7 +265,7 @@ static void check_session(struct recount *recount, const struct client_session *
         EQUAL(dfs_heap_has(&session->timer.item), session->phase != CLIENT_SESSION_IDLE);
     if (session->phase == CLIENT_SESSION_WAITING && dfs_heap_has(&session->timer.item))
         EQUAL(dfs_heap_time(&session->clock->timers, &session->timer.item) <=
-                  session->clock->now + CLIENT_BACK_OFF_MAX_NS,
+                  dfs_time_max(session->clock->now, session->retry_at) + CLIENT_BACK_OFF_MAX_NS,
               true);
 }
 
@@ -519,6 +520,7 @@ static void check_mount(struct recount *recount, const struct dfs_files *files)
 
 struct state {
     uint64_t *steps_left;                /* by host: until its next recount */
+    uint64_t script_steps_left;          /* the same for all clients of a script together */
     struct sim_host_set failed_to_close; /* a fault has kept a file from being removed or forgotten */
 };
 
@@ -544,6 +546,18 @@ static void on_disk(struct sim_run *run, void *arg, const struct sim_disk_event 
         sim_host_set_add(&state->failed_to_close, number);
 }
 
+/* A script reaches each of its states only once, so small machines are checked after every step. */
+static void check_script_client(struct recount *recount, struct state *state, const struct sim_node *node)
+{
+    if (node->role != DFS_ROLE_NONE || state->script_steps_left-- > 0)
+        return;
+    if (node->is_mount)
+        check_mount(recount, sim_host_machine(recount->host));
+    else
+        check_client(recount, sim_host_machine(recount->host));
+    state->script_steps_left = recount->has_failed ? UINT64_MAX : recount->visited / SCRIPT_VISITS_PER_STEP;
+}
+
 static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
                        dfs_time_ns deadline)
 {
@@ -553,8 +567,10 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     struct state *state = arg;
 
     (void)deadline;
-    if (number == UINT32_MAX)
+    if (number == UINT32_MAX) {
+        check_script_client(&recount, state, node);
         return;
+    }
     /* A client that goes idle takes few further steps, so each of its timeouts is checked. */
     if (state->steps_left[number] > 0 && (node->role != DFS_ROLE_CLIENT || event->kind != DFS_EV_TICK)) {
         state->steps_left[number]--;
@@ -579,7 +595,8 @@ const struct sim_checker sim_checker_resources = {
     .state_bytes = sizeof(struct state),
     .hooks = {.init = init,
               .close = close_state,
-              .steps = 1u << DFS_ROLE_AUTH | 1u << DFS_ROLE_META | 1u << DFS_ROLE_DATA | 1u << DFS_ROLE_CLIENT,
+              .steps = 1u << DFS_ROLE_AUTH | 1u << DFS_ROLE_META | 1u << DFS_ROLE_DATA | 1u << DFS_ROLE_CLIENT |
+                       1u << DFS_ROLE_NONE,
               .after_step = after_step,
               .disk_done_verbs = 1u << DFS_DISK_REMOVE | 1u << DFS_DISK_FORGET,
               .disk_done = on_disk}};

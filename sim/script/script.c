@@ -15,9 +15,9 @@ struct step {
 
 bool sim_script_allows_checker(const char *name)
 {
-    return dfs_words_find(
-               "accounting|authority|limits|mirror|one_primary|orders|quotas|ring|sealed|standbys|status|tags|versions",
-               name) >= 0;
+    return dfs_words_find("accounting|authority|limits|mirror|one_primary|orders|quotas|resources|ring|sealed|"
+                          "standbys|status|tags|versions",
+                          name) >= 0;
 }
 
 static bool is(const struct script_words *words, size_t index, const char *text)
