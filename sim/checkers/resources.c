@@ -549,7 +549,7 @@ static void on_disk(struct sim_run *run, void *arg, const struct sim_disk_event 
 /* A script reaches each of its states only once, so small machines are checked after every step. */
 static void check_script_client(struct recount *recount, struct state *state, const struct sim_node *node)
 {
-    if (node->role != DFS_ROLE_NONE || state->script_steps_left-- > 0)
+    if (!node->is_scripted || state->script_steps_left-- > 0)
         return;
     if (node->is_mount)
         check_mount(recount, sim_host_machine(recount->host));

@@ -157,6 +157,7 @@ void script_client_add(struct sim_script *script, const struct script_words *wor
         return;
     }
     *client = (struct client){{.cluster = cluster, .role = SCRIPT_CLIENT, .config.client = *config}, script};
+    node->is_scripted = true;
     node->is_mount = strcmp(words->at[0], "client") != 0;
     if (node->is_mount) {
         node->config.files = sim_cluster_mount_config(cluster, config);

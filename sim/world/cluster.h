@@ -91,6 +91,7 @@ struct sim_node {
     enum dfs_role role;
     struct sim_cluster *cluster;
     bool is_mount;       /* client */
+    bool is_scripted;    /* a client or mount that a script has added */
     bool joined;         /* data server: it was ACTIVE at least once with its own disk */
     bool stopping;       /* it was told to stop, in the life stopping_life */
     bool may_be_revoked; /* metadata server: an operator has asked to remove its control host */
