@@ -1,6 +1,6 @@
 #include "sim/nemesis/loss.h"
 
-#include "sim/nemesis/nemesis.h"
+#include "sim/nemesis/nemesis_internal.h"
 #include "sim/world/settings.h"
 
 #include <string.h>
@@ -78,12 +78,20 @@ enum sim_loss sim_loss_of_path(struct sim_run *run, const char *path, dfs_time_n
     return worst;
 }
 
+/* A restored copy of the metadata directory can name such a block, and an append then inherits it. The checker `copies`
+ * has judged the deletion itself. */
+static bool was_deleted_before_restore(const struct sim_run *run, const struct sim_block *block)
+{
+    return block->gone_at != 0 && block->gone_at <= run->nemesis->restored_at;
+}
+
 bool sim_loss_of_version_is_by_faults(struct sim_run *run, const struct sim_version *version)
 {
     for (uint32_t i = 0; i < version->blocks_count; i++) {
         const struct sim_block *block = version->blocks[i];
 
-        if (block != NULL && loss_of_block(run, block, 0) == SIM_LOSS_GONE && !sim_copies_was_taken(run, block))
+        if (block != NULL && loss_of_block(run, block, 0) == SIM_LOSS_GONE && !sim_copies_was_taken(run, block) &&
+            !was_deleted_before_restore(run, block))
             return false;
     }
     return true;

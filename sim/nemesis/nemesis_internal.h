@@ -108,7 +108,8 @@ struct sim_nemesis {
     dfs_time_ns
         outdated_until; /* until when metadata ran on an older copy of its disk, in the world's time; 0: it never did */
     bool is_restored;   /* it does so now, and data servers have accepted that copy */
-    bool copy_changed;  /* it has changed files while it ran on that copy */
+    dfs_time_ns restored_at; /* in the world's time; 0: never */
+    bool copy_changed;       /* it has changed files while it ran on that copy */
     struct sim_backup *backups;
     size_t backups_count;
     struct sim_control *control;   /* NULL: no fault has needed it */

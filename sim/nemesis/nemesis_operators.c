@@ -152,6 +152,8 @@ static void outdated_update(struct sim_nemesis *nemesis, const struct sim_inject
     if (injection->fault->disk != SIM_START_OLDER || !sim_host_set_has(&hosts, 1) || nemesis->run->cluster->log != NULL)
         return;
     nemesis->is_restored = begins && injection->fault->restored;
+    if (nemesis->is_restored)
+        nemesis->restored_at = sim_world_now(nemesis->run->world);
     nemesis->outdated_until = begins ? DFS_NEVER : sim_world_now(nemesis->run->world);
     if (begins)
         nemesis->copy_changed = false;

@@ -34,6 +34,7 @@ struct sim_block {
     bool is_forged;        /* a fault has forged a copy (forged.h) */
     bool is_late;          /* a copy was published when all its versions may have left the trash */
     bool found_bad;        /* a bad or missing copy was reported */
+    dfs_time_ns gone_at;   /* when its last replica was deleted, in the world's time; 0: never */
     uint32_t length_bytes; /* 0: no receipt was seen yet */
     uint32_t crc32c;
     struct dfs_block_id id;     /* the key of its map */

@@ -74,6 +74,8 @@ static void holder_gone(struct sim_copies *copies, const struct dfs_block_id *id
     if (block == NULL)
         return;
     sim_risk_copy_gone(copies->risks, block, data, sim_world_now(copies->run->world));
+    if (block->holding == 0)
+        block->gone_at = sim_world_now(copies->run->world);
 }
 
 /* Blocks are at risk from the moment that a server or its disk fails, whether or not anyone has noticed. */
