@@ -111,12 +111,28 @@ static void truncate_node(struct set *set)
     dfs_files_commit(dirty, &set->base, dirty->change, false);
 }
 
+/* The appends of a frozen handle wait in another node, and would otherwise land after its truncation. Commits them;
+ * false: there are none. */
+static bool waits_for_appends(struct set *set)
+{
+    const struct files_handle *handle = dfs_files_handle_find(set->base.files, set->wanted.handle);
+    const struct files_node *target = handle != NULL ? handle->target : NULL;
+    struct files_dirty *dirty = target != NULL && target != set->base.node ? target->dirty : NULL;
+
+    if (dirty == NULL || handle->change <= dirty->committed)
+        return false;
+    dfs_files_commit(dirty, &set->base, handle->change, false);
+    return true;
+}
+
 static void refreshed(struct files_request *request, enum dfs_status status, const char *words)
 {
-    if (status == DFS_OK)
-        truncate_node(dfs_container_of(request, struct set, base));
-    else
+    struct set *set = dfs_container_of(request, struct set, base);
+
+    if (status != DFS_OK)
         set_end(request, status, words);
+    else if (!waits_for_appends(set)) /* the refresh may have frozen the handle */
+        truncate_node(set);
 }
 
 /* The known size may be stale: ftruncate may have to cut the file after all, and fallocate to extend it. */
@@ -134,17 +150,10 @@ static void appends_committed(struct files_request *request, enum dfs_status sta
         refreshed(request, status, words);
 }
 
-/* The appends of a frozen handle wait in another node, and would otherwise land after its truncation. */
 static void truncate_after_appends(struct set *set)
 {
-    const struct files_handle *handle = dfs_files_handle_find(set->base.files, set->wanted.handle);
-    const struct files_node *target = handle != NULL ? handle->target : NULL;
-    struct files_dirty *dirty = target != NULL && target != set->base.node ? target->dirty : NULL;
-
     set->base.go = appends_committed;
-    if (dirty != NULL && handle->change > dirty->committed)
-        dfs_files_commit(dirty, &set->base, handle->change, false);
-    else
+    if (!waits_for_appends(set))
         appends_committed(&set->base, DFS_OK, NULL);
 }
 
