@@ -90,13 +90,14 @@ static void end_init(struct sim_endpoint *end, struct sim_host *host, struct sim
     dfs_list_init(&end->out.stalled);
 }
 
-/* Whether the connecting side still wants the connection. */
+/* Whether the connecting side still wants the connection. A TLS handshake cannot outlive the process that began it. */
 static bool is_wanted(const struct sim_conn *conn)
 {
     const struct sim_endpoint *end = &conn->end[0];
 
     return end->state == SIM_ENDPOINT_CONNECTING ||
-           (end->state == SIM_ENDPOINT_DEAD && !end->gone && end->out.queue != NULL);
+           (end->state == SIM_ENDPOINT_DEAD && !end->gone && end->out.queue != NULL && end->host->machine != NULL &&
+            end->life == end->host->life);
 }
 
 static void conn_free(struct sim_conn *conn)

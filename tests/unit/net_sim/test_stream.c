@@ -178,6 +178,24 @@ static void test_frames_before_open_queue_and_close_sends_them(void **state)
     pair_close(&pair);
 }
 
+static void test_a_handshake_ends_with_its_process(void **state)
+{
+    (void)state;
+    for (int restarts = 0; restarts < 2; restarts++) {
+        struct pair pair;
+
+        pair_open(&pair, NULL, 1);
+        toy_do(&pair.client_plan, DO_CONNECT_SEND_CLOSE);
+        run_for(&pair, LATENCY / 2);
+        sim_host_crash(pair.c, SIM_UNSYNCED_LOSE, SIM_STREAMS_RESET);
+        if (restarts)
+            sim_host_restart(pair.c);
+        run_for(&pair, DFS_SECONDS);
+        assert_int_equal(pair.server_plan.events[DFS_EV_ACCEPT], 0);
+        pair_close(&pair);
+    }
+}
+
 static void test_no_listener_is_unreachable_after_a_round_trip(void **state)
 {
     struct pair pair;
@@ -839,6 +857,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_connecting_takes_one_and_a_half_round_trips),
         cmocka_unit_test(test_frames_before_open_queue_and_close_sends_them),
+        cmocka_unit_test(test_a_handshake_ends_with_its_process),
         cmocka_unit_test(test_no_listener_is_unreachable_after_a_round_trip),
         cmocka_unit_test(test_a_dark_host_never_answers_until_it_is_back),
         cmocka_unit_test(test_an_exhausted_host_accepts_and_connects_nobody),
