@@ -81,10 +81,11 @@ static void count_copies(struct sim_run *run, struct sim_block *block, const str
         const uint32_t data = block->holders[i].data;
         const bool is_active = sim_host_set_has(active, 2 + data);
         const bool is_maintained = sim_host_set_has(&run->copies->maintained, 2 + data);
+        struct sim_host *host = run->copies->hosts[data];
 
-        if (!is_active && !is_maintained && !sim_host_is_up(run->copies->hosts[data]))
+        if (!is_active && !is_maintained && (!sim_host_is_up(host) || sim_host_is_paused(host)))
             continue;
-        if (!sim_copies_has(run, data, block) || sim_disk_is_unreadable(sim_host_disk(run->copies->hosts[data])))
+        if (!sim_copies_has(run, data, block) || sim_disk_is_unreadable(sim_host_disk(host)))
             continue;
         ret_copies->anywhere++;
         if (is_active) {
