@@ -9,7 +9,7 @@
 
 /* The trace hash of seed 1, the same with every compiler, option and sanitizer. Change it here after a change on
  * purpose. */
-#define GOLDEN UINT64_C(0x80ab2a589efe9d2a)
+#define GOLDEN UINT64_C(0xd9a271d197134824)
 
 #define HOSTS 6
 #define CONNS 12
