@@ -122,9 +122,12 @@ static enum dfs_status remove_one(struct data_removals *removals, struct removal
 
     if (data_busy_has(&removals->store->work.writes, &id) || data_busy_has(&removals->store->work.copies, &id))
         return DFS_REFUSED;
-    /* Repair has overwritten the corrupt replica while the order was on its way. */
-    if (removal->reasons[place] == DFS_REMOVE_BAD && block != NULL && block->change != 0 && data_block_is_good(block))
+    /* Repair has overwritten the corrupt replica while the order was on its way, or just before a rejoin. */
+    if (removal->reasons[place] == DFS_REMOVE_BAD && block != NULL && (block->change != 0 || block->published) &&
+        data_block_is_good(block)) {
+        data_block_say_replaced(&removals->store->index, block);
         return DFS_REFUSED;
+    }
     if (block == NULL && !removals->store->marker.found)
         return DFS_OK; /* the store is away. If it comes back with the block, the inventory says so */
     if (block != NULL && block->removing)

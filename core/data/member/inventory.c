@@ -120,7 +120,8 @@ void data_inventory_report_bad(struct data_inventory *inventory)
     struct data_changes *changes = inventory->index->changes;
     struct data_block *block;
 
-    while (changes->count < changes->server->config.bounds.changes_kept &&
+    /* Half of the queue stays free for the repairs that follow: an overflow would cause another rejoin. */
+    while (2 * (uint64_t)changes->count < changes->server->config.bounds.changes_kept &&
            (block = data_block_behind(&inventory->at)) != NULL) {
         dfs_mark_set(&inventory->at, &block->order);
         if ((block->bad || block->doubt == DATA_DOUBT_TOLD) && block->length_bytes > 0 &&

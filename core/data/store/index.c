@@ -147,6 +147,8 @@ void data_block_added(struct data_index *index, const struct dfs_block_id *id, u
     block->durable = durable;
     index->has_unsynced |= !durable;
     block->proved = true;
+    block->published = true;
+    block->crc = crc;
     block->change = data_change(index->changes, DFS_CHANGE_ADDED, id, length_bytes, crc);
 
     const struct dfs_trace trace = {.kind = DFS_TRACE_PUBLISHED,
@@ -155,6 +157,15 @@ void data_block_added(struct data_index *index, const struct dfs_block_id *id, u
                                     .a = length_bytes,
                                     .b = block->change};
     dfs_trace_put(&index->server->env, &trace);
+}
+
+void data_block_say_replaced(struct data_index *index, struct data_block *block)
+{
+    if (block->change != 0)
+        return;
+    DFS_ASSERT(block->published);
+    (void)data_change(index->changes, DFS_CHANGE_REMOVED, &block->id, block->length_bytes, 0);
+    block->change = data_change(index->changes, DFS_CHANGE_ADDED, &block->id, block->length_bytes, block->crc);
 }
 
 void data_block_removed(struct data_index *index, struct data_block *block)

@@ -27,6 +27,8 @@ struct data_block {
     uint64_t file_bytes;
     uint64_t change;       /* the number under which this incarnation reported it; 0: in the inventory */
     uint32_t length_bytes; /* 0: the file is invalid, no copy of the block */
+    uint32_t crc;          /* if `published` */
+    bool published : 1;    /* by this process */
     bool durable : 1;      /* false: its file has the flag `suspect` (blocks/unsynced.h) */
     bool rejected : 1;     /* a reader could not decrypt it (rejected.h) */
     bool bad : 1;          /* its bytes were read, and do not verify: never a source */
@@ -77,6 +79,10 @@ void data_block_invalid(struct data_index *index, const struct dfs_block_id *id,
  * replaced. */
 void data_block_added(struct data_index *index, const struct dfs_block_id *id, uint32_t length_bytes, uint32_t crc,
                       bool durable);
+
+/* Reports a `published` block as replaced, unless this incarnation has reported it already. An inventory does not tell
+ * metadata that a corrupt replica was overwritten. */
+void data_block_say_replaced(struct data_index *index, struct data_block *block);
 
 /* Its file has gone. Frees the block and its room, and reports it, unless metadata never heard of it. */
 void data_block_removed(struct data_index *index, struct data_block *block);

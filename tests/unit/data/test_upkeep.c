@@ -181,6 +181,23 @@ static void test_a_rewritten_replica_is_not_removed_as_corrupt(void **state)
     fake_receive(&r.f, r.control, 600, DFS_MSG_REMOVE_BLOCK, &order, NULL, 0);
     fake_disk_run(&r.f);
     expect_removed(&r, refused, 1);
+    /* A rejoin may have lost the report of the new replica, so it is repeated. */
+    rig_status(&r, 0, DFS_STALE_INCARNATION);
+    for (unsigned ms = 0; fake_connected(&r.f) == r.control && ms < 10000; ms++)
+        fake_pass(&r.f, DFS_MILLISECONDS);
+    r.control = fake_connected(&r.f);
+    while (fake_datagram_out(&r.f) != NULL) /* heartbeats of the old incarnation */
+        continue;
+    r.incarnations[0]++;
+    rig_join(&r);
+    fake_receive(&r.f, r.control, 600, DFS_MSG_REMOVE_BLOCK, &order, NULL, 0);
+    fake_disk_run(&r.f);
+    expect_removed(&r, refused, 1);
+    const struct dfs_m_block_events events = fake_expect(&r.f, r.control, DFS_MSG_BLOCK_EVENTS).body->block_events;
+
+    assert_int_equal(events.changes_count, 2);
+    assert_int_equal(events.changes[0].kind, DFS_CHANGE_REMOVED);
+    assert_int_equal(events.changes[1].kind, DFS_CHANGE_ADDED);
     assert_non_null(file_of(&r, 0));
     rig_close(&r);
 }
