@@ -38,15 +38,21 @@ static dfs_duration_ns patience(const struct sim_run *run)
            pinned_ns + SLACK_INTERVALS * (dfs_duration_ns)settings->heartbeat_interval_ns;
 }
 
-/* The version may have left the trash before metadata's newest start, and the orders to remove its blocks were lost with the one before. Now the blocks look like
- * those of a file that is missing in an older copy of the journal, and are kept for `lost_keep`. */
-static bool may_be_forgotten(const struct sim_run *run, const struct sim_version *version)
+/* The earliest time at which a removed version can leave the trash. */
+static dfs_time_ns expires_from(const struct sim_run *run, const struct sim_version *version)
 {
     const bool skips_trash = version->is_hidden || version->is_purged;
     const dfs_duration_ns keep_ns =
         skips_trash ? 0 : sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, version->removed_at).min;
 
-    return version->removed_at + keep_ns - keep_ns / 100 < sim_copies_metadata_since(run);
+    return version->removed_at + keep_ns - keep_ns / 100;
+}
+
+/* The version may have left the trash before metadata's newest start, and the orders to remove its blocks were lost with the one before. Now the blocks look like
+ * those of a file that is missing in an older copy of the journal, and are kept for `lost_keep`. */
+static bool may_be_forgotten(const struct sim_run *run, const struct sim_version *version)
+{
+    return expires_from(run, version) < sim_copies_metadata_since(run);
 }
 
 static bool may_be_needed(const struct sim_run *run, const struct sim_version *version)
@@ -55,14 +61,14 @@ static bool may_be_needed(const struct sim_run *run, const struct sim_version *v
            sim_world_now(run->world) - version->removed_at < patience(run) || may_be_forgotten(run, version);
 }
 
-/* A repair ended after the block's last version had left the trash, and an earlier leader had placed the block. Such a
- * copy is kept for `lost_keep` too. */
-static bool came_late(const struct sim_run *run, const struct sim_block *block)
+/* An earlier leader had placed the block, and this replica missed the order to delete it: its repair ended too late, or
+ * its server has rejoined since the version expired. Such a replica is kept for `lost_keep` too. */
+static bool came_late(const struct sim_run *run, const struct sim_block *block, dfs_time_ns joined_at)
 {
     const struct sim_version *version = sim_copies_version_of(run->copies, &block->id.file);
 
-    return block->is_late && version != NULL &&
-           sim_run_world_time(run, version->committed_at) < sim_copies_metadata_since(run);
+    return version != NULL && sim_run_world_time(run, version->committed_at) < sim_copies_metadata_since(run) &&
+           (block->is_late || expires_from(run, version) < joined_at);
 }
 
 static void on_shared(void *arg, const struct sim_block *block)
@@ -70,14 +76,15 @@ static void on_shared(void *arg, const struct sim_block *block)
     struct left *left = arg;
     struct sim_host_set active;
 
-    if (sim_copies_owner(left->run, &block->id, may_be_needed) != NULL || came_late(left->run, block))
+    if (sim_copies_owner(left->run, &block->id, may_be_needed) != NULL)
         return;
     (void)sim_copies_active(left->run, &active);
     for (uint32_t i = 0; i < left->run->cluster->options.data; i++) {
         const dfs_time_ns since = sim_copies_active_since(left->run, i);
 
         if (!sim_host_set_has(&active, 2 + i) || since == DFS_NEVER ||
-            sim_world_now(left->run->world) - since < patience(left->run) || !sim_copies_has(left->run, i, block))
+            sim_world_now(left->run->world) - since < patience(left->run) || !sim_copies_has(left->run, i, block) ||
+            came_late(left->run, block, since))
             continue;
         left->first = left->count++ == 0 ? block : left->first;
     }
