@@ -67,8 +67,13 @@ static bool came_late(const struct sim_run *run, const struct sim_block *block, 
 {
     const struct sim_version *version = sim_copies_version_of(run->copies, &block->id.file);
 
-    return version != NULL && sim_run_world_time(run, version->committed_at) < sim_copies_metadata_since(run) &&
-           (block->is_late || expires_from(run, version) < joined_at);
+    if (version == NULL)
+        return false;
+    /* Preloaded files come from an earlier start too. */
+    const bool is_old =
+        version->committed_at == 0 || sim_run_world_time(run, version->committed_at) < sim_copies_metadata_since(run);
+
+    return is_old && (block->is_late || expires_from(run, version) < joined_at);
 }
 
 static void on_shared(void *arg, const struct sim_block *block)

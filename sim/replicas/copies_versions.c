@@ -321,7 +321,7 @@ void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim
         if (!is_told) {
             committed_set(copies, version);
             version->number = operation->version;
-            version->committed_at = operation->answered_at;
+            version->committed_at = sim_run_time(run);
             sim_version_set_path(copies, version, operation->path->name);
         }
         /* With its folder, the file may have moved since. */
