@@ -16,7 +16,7 @@ import etcd_rig
 import harness
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
-COVERS = ["apps/cli/admin/cmd_health.c", "apps/cli/deadline.*", "apps/lib/account.*", "core/client/cause.*",
+COVERS = ["apps/cli/admin/cmd_health.c", "apps/common/os/deadline.*", "apps/lib/account.*", "core/client/cause.*",
           "core/meta/dispatch.c"]
 
 
