@@ -259,6 +259,7 @@ struct state {
     dfs_time_ns scanned_at;    /* when the disks were last scanned; 0: not yet */
     dfs_time_ns started_at;    /* metadata's newest start after time 0, in the world's time; 0: there was none */
     dfs_time_ns *reported_at;  /* when each data server last sent JOIN or REMOVE_DONE */
+    bool was_recovered;        /* etcd has lost the journal, and a server has restored it */
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -349,6 +350,7 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 
     (void)index, (void)begins;
     sim_store_taken_note(run, &state->taken, fault, host);
+    state->was_recovered |= fault->kind == SIM_FAULT_JOURNAL && fault->journal == SIM_JOURNAL_RECOVERED;
 }
 
 /* An upload that is silent may keep its blocks for this time. */
@@ -373,7 +375,7 @@ struct scan {
 #define LOST_SLACK_NS (150 * DFS_SECONDS)
 
 /* Blocks from before metadata's last start may belong to a file that is missing in its journal, if the journal is an
- * old copy. Metadata therefore keeps them for `lost_keep`. */
+ * old copy. Metadata therefore keeps them for `lost_keep`, or after a recovery until an operator removes them. */
 static bool is_kept_for_now(const struct sim_run *run, const struct state *state)
 {
     const struct dfs_settings *settings = &run->cluster->options.settings;
@@ -381,7 +383,7 @@ static bool is_kept_for_now(const struct sim_run *run, const struct state *state
         dfs_time_max(sim_setting_range(run->cluster, DFS_SETTING_AT_lost_keep, state->started_at).max,
                      (dfs_duration_ns)settings->upload_lease_ns);
 
-    return sim_world_now(run->world) - state->started_at < keep_ns + LOST_SLACK_NS;
+    return state->was_recovered || sim_world_now(run->world) - state->started_at < keep_ns + LOST_SLACK_NS;
 }
 
 /* A metadata server that another one has just replaced may still have planned it. */
