@@ -377,7 +377,9 @@ def test_crashes_and_removal_of_the_leader() -> None:
         wait_until(lambda: [h1.processes[role].poll() for role in ("auth", "meta")].count(None) == 0, 10, "h1 stops")
         for role in ("auth", "meta"):
             unit = (pathlib.Path(__file__).resolve().parents[2] / f"apps/packages/dfs-{role}.service").read_text()
-            expect((h1.etc / re.findall("ConditionPathExists=!/etc/dfs/(.+)", unit)[0]).exists(), "systemd skips it")
+            # The metadata server may read of its removal in the journal, and exit before the agent writes this file.
+            marker = h1.etc / re.findall("ConditionPathExists=!/etc/dfs/(.+)", unit)[0]
+            wait_until(marker.exists, 10, f"systemd skips dfs-{role}")
         expect(list(h3.hosts()) == ["h2", "h3"] and h3.hosts()["h2"]["auth"] == "primary", f"{h3.hosts()}")
         h2.good("cluster", "token")
         wait_until(lambda: h3.config("auth")["follow"] == h2.address
