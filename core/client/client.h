@@ -181,6 +181,9 @@ bool dfs_client_put_stored(struct dfs_client *client, uint64_t id, uint64_t *ret
 /* The source has given stored bytes away. The PUT does not begin again any more: if metadata forgets it, it goes on with the blocks that are stored. */
 void dfs_client_put_gave(struct dfs_client *client, uint64_t id);
 
+/* Whether a running PUT syncs its blocks, by request or by the cluster's setting. false while that is not known. */
+bool dfs_client_put_is_sync(const struct dfs_client *client, uint64_t id);
+
 /* The file ID of a running PUT. false: it has none yet, or no such PUT runs. */
 bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct dfs_id *ret_file);
 

@@ -859,6 +859,13 @@ bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct df
     return true;
 }
 
+bool dfs_client_put_is_sync(const struct dfs_client *client, uint64_t id)
+{
+    struct client_command *command = dfs_client_commands_find(&client->commands, id);
+
+    return command != NULL && command->kind == &put_kind && put_of(command)->durability == DFS_DURABILITY_SYNC;
+}
+
 void dfs_client_put_gave(struct dfs_client *client, uint64_t id)
 {
     struct client_command *command = dfs_client_commands_find(&client->commands, id);

@@ -123,6 +123,11 @@ void dfs_files_upload_grew(struct files_upload *upload)
     tell(upload);
 }
 
+bool dfs_files_upload_syncs(const struct files_upload *upload)
+{
+    return upload->is_sync || dfs_client_put_is_sync(upload->dirty->files->adapter.client, upload->call.number);
+}
+
 bool dfs_files_upload_give(struct files_upload *upload)
 {
     struct files_dirty *dirty = upload->dirty;

@@ -16,7 +16,7 @@ struct files_upload {
     struct files_pipe pipe;
     void (*done)(struct files_upload *upload, const struct dfs_client_result *result); /* frees it */
     uint64_t session;
-    bool is_sync;
+    bool is_sync; /* as requested; the cluster's setting may make it so too */
     bool reuses_blocks;
     bool merges; /* the server may apply it to another host's edits */
     bool is_patch;
@@ -38,6 +38,8 @@ enum dfs_status
 dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind, bool is_sync,
                        void (*done)(struct files_upload *, const struct dfs_client_result *)) DFS_MUST_CHECK;
 void dfs_files_upload_grew(struct files_upload *upload); /* more may have been written */
+/* Whether the servers sync the blocks of this running upload. false until the metadata server has said so. */
+bool dfs_files_upload_syncs(const struct files_upload *upload);
 /* Drops what the servers have of a stream from the stage. Returns whether more is on its way to them. */
 bool dfs_files_upload_give(struct files_upload *upload);
 void dfs_files_upload_close(struct files_upload *upload, enum dfs_edit kind); /* of a stream */

@@ -600,13 +600,14 @@ static void advance_streaming(struct files_dirty *dirty)
 {
     const bool is_short = dfs_files_stage_is_short(dirty->files);
     const bool is_unwanted = dirty->node->is_scratch && dirty->node->handles == 0;
+    const bool syncs = dfs_files_upload_syncs(dirty->upload);
 
     if (dirty->lost != DFS_OK || is_unwanted || (dirty->has_refused_write && wants_commit(dirty)) ||
-        (!dirty->upload->is_sync && wants_sync(dirty))) {
+        (!syncs && wants_sync(dirty))) {
         stream_abort(dirty);
     } else if (wants_commit(dirty) || dirty->wants_sent) {
         stream_close(dirty);
-    } else if (is_short && !dirty->upload->is_sync) {
+    } else if (is_short && !syncs) {
         /* What is dropped from the stage cannot be sent again for an fsync, so it must be synced from the start. */
         stream_abort(dirty);
         dirty->stream_from = 0;
