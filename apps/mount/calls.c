@@ -79,13 +79,34 @@ struct mount_call *mount_call_of(fuse_req_t request,
     return mount_call_new(fuse_req_userdata(request), request, reply);
 }
 
-void mount_call_start(struct mount_call *call, enum dfs_files_command code, const void *argument)
+static void enlist(struct mount_call *call, enum dfs_files_command code)
 {
+    call->code = code;
     dfs_map_insert(&call->mount->calls, call);
     dfs_list_push(&call->mount->running, &call->link);
     if (call->request != NULL)
         fuse_req_interrupt_func(call->request, mount_on_interrupt, call);
+}
+
+void mount_call_start(struct mount_call *call, enum dfs_files_command code, const void *argument)
+{
+    enlist(call, code);
     dfs_real_command(call->mount->real, call->id, (uint32_t)code, argument);
+}
+
+void mount_call_start_later(struct mount_call *call, enum dfs_files_command code, const void *argument, size_t bytes)
+{
+    enlist(call, code);
+    dfs_real_post(call->mount->real, call->id, (uint32_t)code, memcpy(dfs_alloc(bytes), argument, bytes), dfs_free);
+}
+
+bool mount_calls_are_writing(const struct mount *mount)
+{
+    for (const struct dfs_list *at = mount->running.next; at != &mount->running; at = at->next) {
+        if (dfs_container_of_const(at, struct mount_call, link)->code == DFS_FILES_WRITE)
+            return true;
+    }
+    return false;
 }
 
 static bool follows_a_read(const struct mount_call *call)

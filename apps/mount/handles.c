@@ -128,14 +128,34 @@ static void reply_count(struct mount_call *call, const struct dfs_files_result *
     if (result->status != DFS_OK)
         mount_reply_status(call, result);
     else
-        (void)fuse_reply_write(call->request, result->count);
+        (void)fuse_reply_write(call->request, call->room);
+}
+
+/* The kernel sets O_DSYNC in a write's flags for O_SYNC, O_DSYNC, RWF_SYNC, RWF_DSYNC and the mount option "sync". It
+ * sends FSYNC after such a write through the page cache, but not on direct handles or after asynchronous O_DIRECT. */
+static bool must_sync(const struct fuse_file_info *file, bool is_direct)
+{
+    return (file->flags & O_DSYNC) != 0 && !file->writepage && (is_direct || (file->flags & O_DIRECT) != 0);
+}
+
+static void on_written(struct mount_call *call, const struct dfs_files_result *result)
+{
+    if (result->status != DFS_OK || !must_sync(&call->file, result->is_direct)) {
+        reply_count(call, result);
+        return;
+    }
+    struct mount_call *sync = mount_call_of(call->request, reply_count);
+    const struct dfs_files_handle argument = {.handle = call->file.fh};
+
+    sync->room = call->room;
+    mount_call_start_later(sync, DFS_FILES_SYNC, &argument, sizeof argument);
 }
 
 /* The machine keeps large writes in the buffer in which they came. Small ones would keep too much memory with them. */
 static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, size_t count, off_t offset,
                      struct fuse_file_info *file)
 {
-    struct mount_call *call = mount_call_of(request, reply_count);
+    struct mount_call *call = mount_call_of(request, on_written);
     struct dfs_buf *received = call->mount->received;
     struct dfs_buf *copy = count <= MOUNT_TRANSFER_BYTES / 2 ? mount_receiver_copy(call->mount, bytes, count) : NULL;
     const struct dfs_files_write argument = {.handle = file->fh,
@@ -149,6 +169,8 @@ static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, siz
                                              .is_mapped = file->writepage && !call->mount->options->writeback};
 
     (void)node;
+    call->file = *file;
+    call->room = count;
     mount_call_start(call, DFS_FILES_WRITE, &argument);
     dfs_buf_unref(copy);
 }

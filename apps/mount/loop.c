@@ -20,6 +20,9 @@
 /* The loop looks at its login after this time, also when nothing happens. */
 #define IDLE_MS 3600000
 
+/* During the shutdown, it looks this often whether the kernel has more to write. */
+#define DRAIN_MS 10
+
 /* The kernel reads this much ahead, so that its requests are large. */
 #define READ_AHEAD_KIB "1024"
 
@@ -39,7 +42,8 @@ static void on_log(void *ctx, enum dfs_real_level level, const char *text)
 
 static void poll_once(struct mount *mount)
 {
-    const int wait_ms = mount_interrupts_tend(mount);
+    const int interrupts_ms = mount_interrupts_tend(mount);
+    const int wait_ms = mount->is_drained ? DRAIN_MS : interrupts_ms;
 
     if (mount->receiver.watch != NULL && mount_spin(&mount->spin, mount->real))
         (void)dfs_real_poll(mount->real, 0);
@@ -59,24 +63,34 @@ static void on_stored(struct mount_call *call, const struct dfs_files_result *re
     call->mount->is_over = true;
 }
 
-void mount_end(struct mount *mount)
+/* Up to Linux 6.12 at least, an invalidation does not wait for WRITEs that were queued earlier. The kernel releases
+ * those as others are answered, so it has none left once all are answered and nothing more can be read. */
+static void stop_when_drained(struct mount *mount)
 {
-    uint64_t unstored;
-
-    if (mount->is_ending)
+    if (!mount->is_drained || mount->is_over || mount_calls_are_writing(mount) || !mount_receiver_is_idle(mount))
         return;
-    unstored = dfs_files_unstored_bytes(mount->files);
-    mount->is_ending = true;
-    dfs_notify("STOPPING=1");
+    const uint64_t unstored = dfs_files_unstored_bytes(mount->files);
+
+    mount->is_drained = false;
     if (unstored > 0)
         dfs_log(DFS_LOG_INFO, "storing", "%llu bytes of written data remain to be uploaded",
                 (unsigned long long)unstored);
     mount_call_start(mount_call_new(mount, NULL, on_stored), DFS_FILES_STOP, NULL);
 }
 
-static void on_detached(void *ctx)
+static void on_drained(struct mount_call *call, const struct dfs_files_result *result)
 {
-    mount_end(ctx);
+    (void)result;
+    call->mount->is_drained = true;
+}
+
+void mount_end(struct mount *mount)
+{
+    if (mount->is_ending)
+        return;
+    mount->is_ending = true;
+    dfs_notify("STOPPING=1");
+    mount_call_start(mount_call_new(mount, NULL, on_drained), DFS_FILES_DRAIN, NULL);
 }
 
 /* false: somebody else has unmounted it, and something else may be there. */
@@ -87,21 +101,21 @@ static bool is_there(const struct mount *mount)
     return mount_find(mount->place, &entry) && strcmp(entry.device, mount->device) == 0;
 }
 
-/* In a thread of its own: the kernel first writes what programs have changed in mapped memory, and the loop must answer that. */
+/* In a thread of its own, because the kernel may send requests meanwhile. */
 static void *detach(void *ctx)
 {
-    struct mount *mount = ctx;
-    const int folder = is_there(mount) ? open(mount->place, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    const struct mount *mount = ctx;
     struct dfs_why why;
 
-    if (folder >= 0) {
-        (void)syncfs(folder);
-        (void)close(folder);
-    }
     if (is_there(mount) && mount_unmount(mount->place, true, &why) != DFS_OK)
         dfs_log(DFS_LOG_WARNING, "unmount", "%s", why.text);
-    dfs_real_call(mount->real, on_detached, mount);
     return NULL;
+}
+
+static bool may_have_unstored_changes(const struct mount *mount)
+{
+    return mount->options->writes_behind || dfs_files_unstored_bytes(mount->files) > 0 ||
+           dfs_files_has_kernel_writes(mount->files);
 }
 
 /* The first signal ends in order, the second at once. */
@@ -111,7 +125,7 @@ static void on_signal(void *ctx, int number)
 
     if (mount->is_over || (number == SIGHUP && mount->ignores_hangup))
         return;
-    if (mount->is_signalled && (mount->options->writes_behind || dfs_files_unstored_bytes(mount->files) > 0)) {
+    if (mount->is_signalled && may_have_unstored_changes(mount)) {
         dfs_log(DFS_LOG_ERROR, "lost", "stopped by a second signal; any changes that were not stored yet are lost");
         mount->is_lost = true;
     }
@@ -120,8 +134,7 @@ static void on_signal(void *ctx, int number)
         mount->is_over = true;
     } else if (!mount->is_ending) {
         mount->has_detacher = pthread_create(&mount->detacher, NULL, detach, mount) == 0;
-        if (!mount->has_detacher)
-            mount_end(mount);
+        mount_end(mount);
     }
     mount->is_signalled = true;
 }
@@ -288,6 +301,7 @@ static int serve(struct mount *mount, const struct mount_caller *caller)
             dfs_log(DFS_LOG_INFO, "mounted", "%s at %s", mount->options->source, mount->place);
         }
         poll_once(mount);
+        stop_when_drained(mount);
     }
     if (rc == 0)
         dfs_log(DFS_LOG_INFO, "unmounted", "%s", mount->place);

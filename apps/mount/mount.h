@@ -45,6 +45,7 @@ struct mount_receiver {
     size_t put;                           /* of the loop */
     size_t taken;                         /* of whoever reads */
     sem_t free_count;
+    atomic_uint unhandled;        /* requests that the thread is reading, or has passed to the loop */
     sem_t turn;                   /* tells the thread to read */
     struct dfs_real_watch *watch; /* while the loop reads; NULL: the thread does, or the loop waits for a free slot */
     bool is_waiting;              /* the second of these */
@@ -81,7 +82,8 @@ struct mount {
     bool ignores_hangup; /* nohup(1) has started it */
     bool is_signalled;
     bool is_answering; /* the kernel has said hello: programs get answers */
-    bool is_ending;    /* the machine stores what is left */
+    bool is_ending;    /* the machine collects and stores what is left */
+    bool is_drained;   /* the kernel has queued its modified pages; STOP follows their WRITEs */
     bool is_over;      /* it has */
     bool is_lost;      /* something of that could not be stored */
     dfs_time_ns complained;
@@ -98,11 +100,12 @@ struct fuse_lowlevel_ops mount_requests(const struct mount_options *options);
 struct mount_call {
     struct dfs_list link;
     uint64_t id;
+    enum dfs_files_command code;
     struct mount *mount;
     fuse_req_t request; /* NULL: mount.dfs itself has asked */
     void (*reply)(struct mount_call *call, const struct dfs_files_result *result);
-    struct fuse_file_info file; /* OPEN, CREATE, OPEN_FOLDER */
-    size_t room;                /* READ, READ_FOLDER, GET_XATTRS: of the answer */
+    struct fuse_file_info file; /* OPEN, CREATE, OPEN_FOLDER, WRITE */
+    size_t room;                /* READ, READ_FOLDER, GET_XATTRS: of the answer. WRITE: its bytes */
     uint64_t offset;            /* READ, READ_FOLDER */
     bool has_attributes;        /* READ_FOLDER: the kernel wants them */
     void *ctx;                  /* for `reply` */
@@ -118,6 +121,13 @@ struct mount_call {
 struct mount_call *mount_call_new(struct mount *mount, fuse_req_t request,
                                   void (*reply)(struct mount_call *call, const struct dfs_files_result *result));
 void mount_call_start(struct mount_call *take_call, enum dfs_files_command code, const void *argument);
+
+/* The same during a step, for which the argument is copied. */
+void mount_call_start_later(struct mount_call *take_call, enum dfs_files_command code, const void *argument,
+                            size_t bytes);
+
+/* Whether a WRITE has not been answered yet. */
+bool mount_calls_are_writing(const struct mount *mount);
 
 /* env.local.answer of the machine. */
 void mount_on_answer(void *ctx, uint64_t id, const void *answer);
@@ -155,6 +165,9 @@ void mount_receiver_close(struct mount *mount); /* after the machine has gone, w
 int mount_receiver_start(struct mount *mount);
 void mount_receiver_stop(struct mount *mount); /* harmless if it does not run */
 
+/* Whether every request that the kernel has released so far has been handled. */
+bool mount_receiver_is_idle(struct mount *mount);
+
 /* A buffer for bytes that are less than half of one from the receiver, or NULL. */
 struct dfs_buf *mount_receiver_copy(struct mount *mount, const void *bytes, size_t count);
 
@@ -169,7 +182,7 @@ struct mount_caller {
  * something went wrong. */
 int mount_run(const struct mount_options *options, const char *place, const struct mount_caller *caller);
 
-/* Call this when the kernel has unmounted the folder. The machine stores what is left, and then mount_run returns. */
+/* Begins the shutdown, unless it has begun. The machine stores what is left, and then mount_run returns. */
 void mount_end(struct mount *mount);
 
 #endif

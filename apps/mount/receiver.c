@@ -192,12 +192,32 @@ static void wait_for(sem_t *semaphore)
     (void)pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
 }
 
-static ssize_t await_request(const struct mount *mount, struct mount_slot *slot)
+/* On the loop. */
+static void handle_passed(void *ctx)
+{
+    struct mount_slot *slot = ctx;
+
+    handle(slot);
+    atomic_fetch_sub(&slot->mount->receiver.unhandled, 1);
+}
+
+/* The count rises before the read, so that no request is ever missing from both the kernel's queue and the count. */
+static ssize_t read_counted(struct mount *mount, struct mount_slot *slot)
+{
+    atomic_fetch_add(&mount->receiver.unhandled, 1);
+    const ssize_t count = read_request(mount, slot);
+
+    if (count <= 0)
+        atomic_fetch_sub(&mount->receiver.unhandled, 1);
+    return count;
+}
+
+static ssize_t await_request(struct mount *mount, struct mount_slot *slot)
 {
     struct pollfd kernel = {.fd = fuse_session_fd(mount->session), .events = POLLIN};
     ssize_t count;
 
-    while ((count = read_request(mount, slot)) < 0 && errno == EAGAIN) {
+    while ((count = read_counted(mount, slot)) < 0 && errno == EAGAIN) {
         (void)pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, NULL);
         (void)poll(&kernel, 1, -1);
         (void)pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
@@ -229,7 +249,7 @@ static void *receive(void *ctx)
                 return NULL;
             }
             small = count < LARGE_BYTES ? small + 1 : 0;
-            dfs_real_call(mount->real, handle, slot);
+            dfs_real_call(mount->real, handle_passed, slot);
         }
         dfs_real_call(mount->real, take_back, mount);
     }
@@ -265,6 +285,15 @@ int mount_receiver_start(struct mount *mount)
         watch(mount);
     }
     return error;
+}
+
+bool mount_receiver_is_idle(struct mount *mount)
+{
+    struct pollfd kernel = {.fd = fuse_session_fd(mount->session), .events = POLLIN};
+
+    if (poll(&kernel, 1, 0) < 0 || kernel.revents == POLLIN) /* POLLERR: the connection has ended */
+        return false;
+    return atomic_load(&mount->receiver.unhandled) == 0;
 }
 
 void mount_receiver_stop(struct mount *mount)

@@ -6,6 +6,7 @@
 #include "core/files/backpressure.h"
 #include "core/files/compact.h"
 #include "core/files/dircache.h"
+#include "core/files/drain.h"
 #include "core/files/evict.h"
 #include "core/files/fence.h"
 #include "core/files/folder.h"
@@ -33,8 +34,6 @@
 
 /* Unmounting does not wait longer for the metadata server; the session then times out. */
 #define CLOSE_SESSION_NS DFS_SECONDS
-
-#define STOPPING_WORDS "the file system is shutting down"
 
 const struct dfs_gate *const dfs_files_gates[] = {&dfs_files_dirty_gate, &dfs_files_stage_gate, NULL};
 
@@ -187,7 +186,7 @@ static void stop_advance(struct dfs_files *files)
     }
     dfs_files_write_leases_forget(files);
     dfs_files_locks_forget(files);
-    dfs_files_wake(&files->session.waiting, DFS_ABORTED, STOPPING_WORDS);
+    dfs_files_wake(&files->session.waiting, DFS_ABORTED, FILES_STOPPING_WORDS);
     if (wanted.session == 0) {
         close_client(&files->closing, NULL);
         return;
@@ -229,12 +228,20 @@ static bool is_told(struct dfs_files *files, uint32_t code, const void *argument
     }
 }
 
+static bool is_accepted(const struct dfs_files *files, uint32_t code, const void *argument)
+{
+    if (files->is_stopping)
+        return false;
+    return !files->drain.has_begun || code == DFS_FILES_STOP ||
+           (code == DFS_FILES_WRITE && dfs_files_is_writeback(files, argument));
+}
+
 static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument)
 {
     if (is_told(files, code, argument))
         return;
-    if (files->is_stopping) {
-        dfs_files_answer_status(files, id, DFS_ABORTED, STOPPING_WORDS);
+    if (!is_accepted(files, code, argument)) {
+        dfs_files_answer_status(files, id, DFS_ABORTED, FILES_STOPPING_WORDS);
         return;
     }
     switch (code) {
@@ -305,6 +312,9 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         return;
     case DFS_FILES_LEAVE:
         dfs_files_on_leave(files, id);
+        return;
+    case DFS_FILES_DRAIN:
+        dfs_files_on_drain(files, id);
         return;
     case DFS_FILES_STOP:
         on_stop(files, id);

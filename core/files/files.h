@@ -100,12 +100,16 @@ enum dfs_files_command {
     DFS_FILES_TEST_LOCK,   /* dfs_files_lock -> lock and pid: a conflicting lock, or one of type NONE */
     DFS_FILES_INVALIDATED, /* dfs_files_node; no answer */
     DFS_FILES_LEAVE,       /* closes the session without committing anything. New commands end with ABORTED */
-    DFS_FILES_STOP, /* stores what was written, and closes everything; then answered. New commands end with ABORTED */
+    DFS_FILES_STOP, /* stores what was written, and closes everything. IO: writes were lost. New commands end with ABORTED */
     DFS_FILES_MAKE_SPECIAL, /* dfs_files_make with `kind` -> attributes */
     DFS_FILES_LINK,         /* dfs_files_link -> attributes. Commits the file first */
     DFS_FILES_SEEK,         /* dfs_files_seek -> count: the offset. DFS_SIZE_UNKNOWN: there is none (ENXIO) */
     DFS_FILES_GET_XATTRS,   /* dfs_files_node -> xattrs */
-    DFS_FILES_SET_XATTR     /* dfs_files_xattr; fails as the functions of core/wire/xattrs.h do */
+    DFS_FILES_SET_XATTR,    /* dfs_files_xattr; fails as the functions of core/wire/xattrs.h do */
+    /* Before the STOP of a mount. Invalidates every node whose pages programs may have modified, and is answered after
+     * the last INVALIDATED. From now on only the kernel's writeback and STOP are accepted; the rest, and the READs in
+     * progress, end with ABORTED. The caller sends STOP once its kernel has no more WRITEs queued. */
+    DFS_FILES_DRAIN
 };
 
 struct dfs_files_name {
@@ -252,7 +256,7 @@ struct dfs_files_result {
     struct dfs_files_attributes attributes;
     uint64_t handle;
     bool keeps_data; /* OPEN: cached pages of this node are still valid */
-    bool is_direct;  /* OPEN, CREATE: writes of this handle must bypass the page cache */
+    bool is_direct;  /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
     struct dfs_w_range lock;
     uint32_t pid; /* of the lock's holder; 0: it is on another host */
     const char *text;
@@ -275,5 +279,8 @@ const struct dfs_client *dfs_files_client(const struct dfs_files *files);
 
 /* Written data that is not stored yet, for `df` and the log. */
 uint64_t dfs_files_unstored_bytes(const struct dfs_files *files);
+
+/* Whether the kernel may hold modified pages that it has not written back. */
+bool dfs_files_has_kernel_writes(const struct dfs_files *files);
 
 #endif

@@ -4,7 +4,7 @@
  * A module calls only those on the lines below its own:
  *
  *     files
- *     evict fence names open seek setattr xattrs
+ *     drain evict fence names open seek setattr xattrs
  *     behind
  *     queue write_leases
  *     locks write
@@ -126,6 +126,12 @@ struct files_prefetch {
     uint32_t expired;       /* how often in quick succession */
 };
 
+struct files_drain {
+    bool has_begun;
+    uint64_t id;      /* of the command */
+    uint32_t pending; /* invalidations that it waits for */
+};
+
 struct dfs_files {
     struct dfs_env env;
     struct dfs_files_config config;
@@ -173,6 +179,7 @@ struct dfs_files {
     uint64_t seed;
     struct files_space space;
     bool is_over; /* it is being freed: nobody gets an answer */
+    struct files_drain drain;
     bool is_stopping;
     struct files_call closing;
     struct client_timer closing_timer;

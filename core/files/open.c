@@ -32,7 +32,7 @@ static bool may_open(struct open *open)
     const struct dfs_files *files = request->files;
 
     if (request->id == 0 || files->is_stopping) /* nobody would close it */
-        dfs_files_end_status(request, DFS_ABORTED, "the file system is shutting down");
+        dfs_files_end_status(request, DFS_ABORTED, FILES_STOPPING_WORDS);
     else if (files->handles.count >= files->config.bounds.handles)
         dfs_files_end_status(request, DFS_UNAVAILABLE, "too many open files; close some");
     else if (files->fenced > 0 && open->access.truncates)

@@ -24,6 +24,17 @@ void dfs_files_answer_status(struct dfs_files *files, uint64_t id, enum dfs_stat
     dfs_files_answer(files, id, &result);
 }
 
+void dfs_files_note_loss(struct dfs_files *files, const struct files_node *node)
+{
+    char path[DFS_PATH_BYTES_MAX + 1];
+
+    if (files->stop_status != DFS_OK || node->is_scratch || (!files->drain.has_begun && !files->is_stopping))
+        return;
+    files->stop_status = DFS_IO;
+    (void)snprintf(files->stop_words, sizeof files->stop_words, "%.180s: " FILES_LOST_WORDS,
+                   dfs_files_path_said(&files->nodes, node, path));
+}
+
 static void patience_begin(struct files_request *request)
 {
     request->progress_seen = request->progress == NULL ? 0 : request->progress(request);

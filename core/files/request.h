@@ -21,11 +21,12 @@ struct files_handle {
     uint32_t uses;             /* by requests */
     struct dfs_files_access access;
     bool has_overwritten;
-    uint64_t change;       /* of the target's dirty file: the last that this handle has made */
-    uint64_t content;      /* of the node, when the kernel dropped its pages for this handle; 0: it kept them */
-    enum dfs_status error; /* its writes were discarded, and the program has yet to be told */
-    bool is_broken;        /* `error` stays until it is closed */
-    uint64_t errors_seen;  /* of the write-behind queue */
+    uint64_t change;          /* of the target's dirty file: the last that this handle has made */
+    uint64_t content;         /* of the node, when the kernel dropped its pages for this handle; 0: it kept them */
+    enum dfs_status error;    /* its writes were discarded, and the program has yet to be told */
+    bool is_broken;           /* `error` stays until it is closed */
+    bool has_unreported_loss; /* no fsync or close has failed since its writes were discarded */
+    uint64_t errors_seen;     /* of the write-behind queue */
     bool is_released;
     bool is_fenced; /* it has lost a lock */
     struct files_reader *reader;
@@ -73,6 +74,12 @@ void dfs_files_end_status(struct files_request *request, enum dfs_status status,
 void dfs_files_answer(struct dfs_files *files, uint64_t id, struct dfs_files_result *result);
 void dfs_files_answer_status(struct dfs_files *files, uint64_t id, enum dfs_status status, const char *words);
 
+#define FILES_LOST_WORDS "the latest writes are lost because they could not be stored"
+#define FILES_STOPPING_WORDS "the file system is shutting down"
+
+/* Writes to this node were lost. After DRAIN or STOP no program can be told, so the answer to STOP reports it. */
+void dfs_files_note_loss(struct dfs_files *files, const struct files_node *node);
+
 void dfs_files_interrupt(struct dfs_files *files, uint64_t command);
 void dfs_files_requests_drop(struct dfs_files *files); /* all, without an answer */
 
@@ -93,6 +100,7 @@ static inline enum dfs_status dfs_files_handle_take_error(struct files_handle *h
     const enum dfs_status error = handle->error;
 
     handle->error = handle->is_broken ? error : DFS_OK;
+    handle->has_unreported_loss = false;
     return error;
 }
 

@@ -50,8 +50,12 @@ static void answer(struct files_request *request, enum dfs_status status, const 
 {
     const struct write *write = dfs_container_of(request, struct write, base);
 
-    dfs_files_end(request, &(struct dfs_files_result){
-                               .status = status, .words = words, .count = status == DFS_OK ? write->wanted.bytes : 0});
+    if (status != DFS_OK && dfs_files_is_writeback(request->files, &write->wanted))
+        dfs_files_note_loss(request->files, request->node);
+    dfs_files_end(request, &(struct dfs_files_result){.status = status,
+                                                      .words = words,
+                                                      .is_direct = dfs_files_is_direct(request->files, request->handle),
+                                                      .count = status == DFS_OK ? write->wanted.bytes : 0});
 }
 
 /* Brings the kernel's pages in line with an append that bypassed them, or landed elsewhere. Returns whether the write
@@ -179,7 +183,7 @@ static bool is_refused_by_quota(const struct write *write, struct files_dirty *d
 {
     const struct dfs_files *files = dirty->files;
 
-    if (files->clock.now >= dirty->refuses_until || write->wanted.is_mapped || files->config.has_writeback_cache ||
+    if (files->clock.now >= dirty->refuses_until || dfs_files_is_writeback(files, &write->wanted) ||
         dirty->split_handle != 0)
         return false;
     if (dirty->edits.has_offsets || dirty->node->is_scratch || !files->config.is_mount)

@@ -17,6 +17,12 @@ static inline bool dfs_files_is_direct(const struct dfs_files *files, const stru
     return files->config.is_mount && !files->config.has_writeback_cache && access->appends && !access->reads;
 }
 
+/* Whether the kernel may be writing back pages from its cache. No program would repeat such a write after an error. */
+static inline bool dfs_files_is_writeback(const struct dfs_files *files, const struct dfs_files_write *write)
+{
+    return write->is_mapped || files->config.has_writeback_cache;
+}
+
 /* The handle has sent another request, so the kernel is not in the middle of one of its writes. */
 void dfs_files_write_is_complete(const struct files_handle *handle);
 

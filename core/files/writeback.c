@@ -164,12 +164,15 @@ void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status stat
 
     if (!dfs_files_has_changes(node))
         return;
+    dfs_files_note_loss(files, node);
     dfs_list_each(at, &files->handles_all)
     {
         struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
 
-        if (handle->target == node && handle->change > dirty->committed)
+        if (handle->target == node && handle->change > dirty->committed) {
             handle->error = status;
+            handle->has_unreported_loss = true;
+        }
     }
     upload_abort(dirty);
     dfs_files_fills_drop(dirty);
@@ -653,13 +656,8 @@ static void give_up(struct files_dirty *dirty)
     char path[DFS_PATH_BYTES_MAX + 1];
     char words[DFS_PATH_BYTES_MAX + 64];
 
-    (void)snprintf(words, sizeof words, "%s: the latest writes are lost because they could not be stored",
-                   dfs_files_path_said(&files->nodes, node, path));
+    (void)snprintf(words, sizeof words, "%s: " FILES_LOST_WORDS, dfs_files_path_said(&files->nodes, node, path));
     dfs_trace_note(&files->env, DFS_IO, words);
-    if (files->is_stopping && files->stop_status == DFS_OK) {
-        files->stop_status = DFS_IO;
-        (void)snprintf(files->stop_words, sizeof files->stop_words, "%.255s", words);
-    }
     dfs_files_writeback_discard(dirty, dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_IO, words);
 }
 

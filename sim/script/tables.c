@@ -245,6 +245,7 @@ static const struct script_command commands[] = {
     FILES(GET_XATTRS, files_node, ""),
     FILES(SET_XATTR, files_xattr, "name="),
     FILES(LEAVE, none, ""),
+    FILES(DRAIN, none, ""),
     FILES(STOP, none, ""),
 };
 
