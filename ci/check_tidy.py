@@ -20,6 +20,7 @@ import sys
 from runner import change
 
 PRODUCT = ("core/", "net_real/", "net_sim/", "apps/", "sim/")
+ANALYZED_MAX = 100  # files of one change; `ci/soak tidy` analyzes all
 
 
 def find_tool() -> str | None:
@@ -57,6 +58,11 @@ def affected(sources: list[str], changed: set[str]) -> list[str]:
         if not any(header in closure(path) for path in chosen):
             chosen += [path for path in sources if header in closure(path)][:1]
     return chosen
+
+
+def sample(paths: list[str], commit: str) -> set[str]:
+    """Each commit chooses other files, and the same ones in every run."""
+    return set(sorted(paths, key=lambda path: hashlib.sha256(f"{commit} {path}".encode()).digest())[:ANALYZED_MAX])
 
 
 def check(tool: str, build: str, path: str, command: str, analyze: bool) -> str:
@@ -104,10 +110,14 @@ def main() -> int:
     if ".clang-tidy" in changed:
         changed = set(sources)
     sources = affected(sources, changed)
+    analyzed = changed & set(sources)
+    if options.since and len(analyzed) > ANALYZED_MAX:
+        print(f"skipped: the static analyzer for all but {ANALYZED_MAX} of {len(analyzed)} changed files")
+        analyzed = sample(list(analyzed), change.commit_of("HEAD", "."))
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         checks = pool.map(functools.partial(check, tool, options.build), sources, [commands[path] for path in sources],
-                          [path in changed for path in sources])
+                          [path in analyzed for path in sources])
         for findings in filter(None, checks):
             print(findings, flush=True)
             failed += 1

@@ -13,9 +13,8 @@ import change
 import same
 import schedule
 import suite
-from schedule import Test
 
-CORE = ("story", "sim/quick", "sim/paths", "lint/pure", "lint/calls")
+CORE = ("story", "sim/quick", "lint/pure", "lint/calls")
 CORE_UNITS = tuple(f"unit/{area}" for area in "base env wire conf auth client data meta files".split())
 SIMULATOR = ("story", "sim/quick/scenarios", "sim/language", "sim/junit", "sim/outputs")
 ALWAYS = tuple(f"lint/{name}" for name in "layers text links format width flake8 mypy shellcheck mutants".split())
@@ -23,7 +22,7 @@ ALWAYS = tuple(f"lint/{name}" for name in "layers text links format width flake8
 # The generated reference, and the sources of the programs that it describes.
 REFERENCE = r"docs/.*|(apps|core|sim)/.*\.(c|h|def)"
 
-# The first row that matches a changed path names its tests. A path that matches none needs all of ci/test.
+# The first row that matches a changed path names its tests. A path that matches none needs the whole quick group.
 # Real tests are added by their COVERS, and clang-tidy for any C file.
 ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"sim/scenarios/README\.md", ("sim/language",)),
@@ -33,7 +32,7 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"core/client/.*\.[ch]", (*CORE, "unit/client", "unit/files")),
     (r"core/(\w+)/.*\.[ch]", (*CORE, r"unit/\1")),
     (r"sim/scenarios/explore/.*", ("sim/explore",)),
-    (r"sim/scenarios/.*|coverage/path.*", ("sim/quick", "sim/paths", "sim/language")),
+    (r"sim/scenarios/.*|coverage/path.*", ("sim/quick", "sim/language")),
     (r"sim/search/.*", ("unit/sim/search", "unit/sim/job", "sim/why", "sim/junit", "sim/explore/copy-losses")),
     (r"sim/real/.*|tests/real/scenarios/.*", ("real/scenarios",)),
     (r"sim/report/.*", ("unit/sim/[!s]*", "sim/page", "sim/pcap", "sim/perfetto", "sim/junit")),
@@ -56,18 +55,9 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"tests/scenarios-broken/.*", ("sim/language",)),
     (r"tests/(why|page)/.*", (r"sim/\1",)),
     (r"tests/mutants/.*", ("mutants",)),
-    (r"tests/ci/.*|ci/check_.*|ci/setup|ci/packages", ("self-test",)),
+    (r"tests/ci/.*|ci/check_.*|ci/setup|ci/packages|ci/runner/.*", ("self-test",)),
     (r"ci/stages/(determinism|explore|language|why|junit|outputs|pcap|perfetto)\.sh", (r"sim/\1",)),
 )
-
-
-def quick_tests(base: str) -> list[Test]:
-    """The tests of ci/test, but with unit tests from the release tree, and fewer seeds for coverage/paths."""
-    units = [suite.unit(name, "release") for name in suite.unit_names()]
-    runs = [suite.sweep("quick/scenarios", "sim/scenarios/*.json sim/scenarios/*/*.json --seeds 1", 50),
-            suite.sweep("quick/swarm", "--seeds 1..200", 40)]
-    return list({test.name: test for test in [*suite.everything(base), *units, *runs,
-                                              suite.paths(units + runs)]}.values())
 
 
 def imports(script: str) -> set[str]:
@@ -114,9 +104,8 @@ def main() -> int:
     options = parser.parse_args()
     started = time.monotonic()
     base = change.base(options.base, "HEAD") or sys.exit("ci/check needs a git checkout; run ci/test instead")
-    if not options.list:
-        schedule.set_up("test")
     if options.same:
+        schedule.set_up("quick")
         return same.compare(base)
     changed = change.changed(base)
     if not changed:
@@ -128,14 +117,15 @@ def main() -> int:
         unknown.remove(path)
     if "tests/real/mount_soak.py" in changed:
         print("tests/real/mount_soak.py is run only by: ci/soak mount", file=sys.stderr)
+    known = suite.everything(base)
     if unknown:
-        print(f"{unknown[0]} can affect anything, so this is ci/test", file=sys.stderr, flush=True)
-        os.execv("ci/test", ["ci/test", "--base", base, *(["--list"] if options.list else [])])
-    known = quick_tests(base)
+        print(f"{unknown[0]} can affect anything, so all quick tests run too", file=sys.stderr, flush=True)
+        patterns |= {test.name for test in known if test.group == "quick"}
     tests = schedule.with_needs(schedule.matching(known, patterns), suite.builds() + known)
     if options.list:
         print(*(test.name for test in tests), sep="\n")
         return 0
+    schedule.set_up(*{test.group for test in tests})
     print(f"{len(changed)} files changed since {base[:8]}: {len(tests)} tests", flush=True)
     return 0 if schedule.summarize(schedule.run(tests), started, slowest=3) else 1
 

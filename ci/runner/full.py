@@ -1,4 +1,4 @@
-"""Runs every test. The last line is "N passed, N failed, N skipped"; each test's output is in build/ci/log."""
+"""Runs the quick tests, or with --all every test. Each test's output is in build/ci/log."""
 
 from __future__ import annotations
 
@@ -10,38 +10,73 @@ import change
 import schedule
 import soak
 import suite
+from schedule import Test
+
+
+def parse() -> tuple[argparse.ArgumentParser, argparse.Namespace]:
+    parser = argparse.ArgumentParser(prog="ci/test", description=__doc__)
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument("names", nargs="*", default=[], metavar="NAME",
+                       help="only these tests, directories of tests (unit/meta) or globs, of any group")
+    which.add_argument("--all", action="store_true", help="every group: what continuous integration runs")
+    which.add_argument("--group", action="append", choices=suite.GROUPS, help="only this group; may be repeated")
+    which.add_argument("--failed", action="store_true", help="only the tests that have failed and not passed since")
+    parser.add_argument("--list", action="store_true", help="print the names instead of running")
+    parser.add_argument("--base", metavar="COMMIT", help="where the change starts; see ci/README.md")
+    parser.add_argument("--strict", action="store_true", help="fail if a test is skipped or flaky")
+    return parser, parser.parse_args()
+
+
+def of_groups(tests: list[Test], groups: list[str], base: str) -> list[Test]:
+    if base and not any(suite.matches(path, suite.PACKAGING) for path in change.changed(base)):
+        tests = [test for test in tests if test.name not in {fresh.name for fresh in suite.fresh_systems()}]
+    return [test for test in tests if test.group in groups]
+
+
+def print_groups(tests: list[Test], groups: list[str], left_out: list[Test]) -> None:
+    """A budget shows when a group has grown too large. Machines differ, so exceeding it is not a failure."""
+    print()
+    for name, group in suite.GROUPS.items():
+        if name in groups:
+            used = sum(schedule.cpu_of(test.name) or 0 for test in tests if test.group == name)
+            print(f"{name:9} {used:5.0f} CPU seconds, with a budget of {group.budget_s}")
+        else:
+            print(f"{name:9} not run: {sum(test.group == name for test in left_out)} tests; {group.about}")
+    print(soak.status_line() if len(groups) == len(suite.GROUPS) else "ci/test --all runs every group")
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="ci/test", description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="NAME", help="only these tests, groups (unit/meta) or globs")
-    parser.add_argument("--list", action="store_true", help="print the names instead of running")
-    parser.add_argument("--base", metavar="COMMIT", help="where the change starts; see ci/README.md")
-    parser.add_argument("--strict", action="store_true", help="fail if a test is skipped")
-    options = parser.parse_args()
+    parser, options = parse()
     started = time.monotonic()
     base = change.base(options.base, "day")
-    tests = suite.everything(base)
-    known = suite.builds() + tests
+    everything = suite.everything(base)
+    known = suite.builds() + everything
     for name in options.names:
         if not schedule.matching(known, [name]):
-            parser.error(f"no such test: {name}; see ci/test --list")
-    if options.names:
-        tests = schedule.matching(known, options.names)
-    elif base and not any(suite.matches(path, suite.PACKAGING) for path in change.changed(base)):
-        tests = [test for test in tests if test not in suite.fresh_systems()]
+            parser.error(f"no such test: {name}; see ci/test --all --list")
+    groups = list(suite.GROUPS) if options.all else options.group or []
+    if not (groups or options.names or options.failed):
+        groups = ["quick"]
+    if options.failed:
+        failed = schedule.failed_names()
+        tests = [test for test in known if test.name in failed]
+    else:
+        tests = schedule.matching(known, options.names) + of_groups(everything, groups, base)
     tests = schedule.with_needs(tests, known)
     if options.list:
-        print(*(test.name for test in tests), sep="\n")
+        print("".join(f"{test.name}\n" for test in tests), end="")
         return 0
-    schedule.set_up("test")
-    print(f"{len(tests)} tests on {schedule.CORES} cores; the change starts at {base[:8] or 'an unknown commit'}",
-          flush=True)
+    if not tests:
+        print("no test has failed in this checkout")
+        return 0
+    schedule.set_up(*{test.group for test in tests})
+    print(f"{len(tests)} tests on {schedule.CORES} cores. The builds come first, and take a few minutes", flush=True)
     results = schedule.run(tests)
-    if not options.names:
-        print(f"\n{soak.status_line()}")
-    good = schedule.summarize(results, started)
-    return 0 if good and not (options.strict and any(result.outcome == "skipped" for result in results)) else 1
+    if groups:
+        print_groups(tests, groups, everything)
+    good = schedule.summarize(results, started, slowest=10 if options.all else 0)
+    doubtful = any(result.outcome in ("skipped", "flaky") for result in results)
+    return 0 if good and not (options.strict and doubtful) else 1
 
 
 if __name__ == "__main__":

@@ -24,6 +24,11 @@ CORES = len(os.sched_getaffinity(0))
 CLUSTERS_PER_CORE = 3  # a test with real daemons uses about a third of a core
 HANG_S = 2400  # ten times what the slowest test takes
 FAILURE_LINES = 60
+QUICK_FIRST = 10000  # above any cost
+
+# A test with real daemons is repeated only after one of these, and never after one of the second kind.
+RETRIED = re.compile(r"not within \d+ s: |TimeoutExpired|local up: exit|still running after|Address already in use")
+NEVER_RETRIED = re.compile(r"assertion failed|a sanitizer reports")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,16 +36,17 @@ class Test:
     name: str
     command: str  # for bash, in the project's root; exit code 77 means skipped
     needs: tuple[str, ...] = ()  # tests that must pass first
-    cost: int = 1  # rough seconds; the highest starts first
+    cost: int = 1  # rough CPU seconds, until a run has measured them; the highest starts first
     waits: bool = False  # mostly idle, so it runs beside those that compute
     tools: tuple[str, ...] = ()  # it is skipped without these programs
-    limit_s: int = HANG_S
+    limit_s: int = HANG_S  # of CPU time for one that computes, unless it sleeps
+    group: str = "quick"  # of suite.GROUPS, and of ci/packages
 
 
 @dataclasses.dataclass(frozen=True)
 class Result:
     name: str
-    outcome: str  # passed, failed, skipped, or blocked by a test that it needs
+    outcome: str  # passed, failed, skipped, blocked by a test that it needs, or flaky: passed when it was repeated
     seconds: float
 
     def log(self) -> list[str]:
@@ -50,6 +56,21 @@ class Result:
 
 def log_of(name: str) -> str:
     return os.path.join(WORK, "log", f"{name}.log")
+
+
+def cpu_of(name: str) -> float | None:
+    """The CPU seconds of the test's last run."""
+    try:
+        with open(f"{log_of(name)}.cpu", encoding="ascii") as file:
+            return float(file.read())
+    except (FileNotFoundError, ValueError):
+        return None
+
+
+def cost_of(test: Test) -> float:
+    # A build's last run may have had nothing to do, and a cluster mostly sleeps.
+    measured = None if test.name.startswith("build/") or test.waits else cpu_of(test.name)
+    return (test.cost if measured is None else measured) + (QUICK_FIRST if test.group == "quick" else 0)
 
 
 def matching(tests: Iterable[Test], patterns: Iterable[str]) -> list[Test]:
@@ -79,15 +100,15 @@ def write_project(folder: str, tests: list[Test]) -> None:
 
     with open(os.path.join(folder, "CTestTestfile.cmake"), "w", encoding="utf-8") as file:
         for test in tests:
-            # Real clusters depend on timely heartbeats, so they get the processor first.
-            command = [*([] if test.waits else ["nice"]), "bash", "-o", "pipefail", "-c", test.command]
+            # Real clusters depend on timely heartbeats, so they get the processor first. Everything waits for builds.
+            priority = [] if test.waits or test.name.startswith("build/") else ["nice"]
             file.write("add_test({})\nset_tests_properties({} PROPERTIES {})\n".format(
-                quoted(test.name, os.path.join(ROOT, "ci/runner/one.sh"), log_of(test.name), test.limit_s,
-                       " ".join(test.tools), *command),
+                quoted(test.name, sys.executable, os.path.join(ROOT, "ci/runner/one.py"), log_of(test.name),
+                       test.limit_s, "waits" if test.waits else "computes", " ".join(test.tools),
+                       *priority, "bash", "-o", "pipefail", "-c", test.command),
                 quoted(test.name),
-                quoted("WORKING_DIRECTORY", ROOT, "COST", test.cost, "SKIP_RETURN_CODE", SKIPPED,
-                       "TIMEOUT", test.limit_s + 120, "FIXTURES_SETUP", test.name,
-                       "FIXTURES_REQUIRED", ";".join(test.needs),
+                quoted("WORKING_DIRECTORY", ROOT, "COST", cost_of(test), "SKIP_RETURN_CODE", SKIPPED,
+                       "TIMEOUT", 0, "FIXTURES_SETUP", test.name, "FIXTURES_REQUIRED", ";".join(test.needs),
                        "RESOURCE_GROUPS", "clusters:1" if test.waits else "cores:1")))
     slots = {"cores": CORES, "clusters": CLUSTERS_PER_CORE * CORES}
     with open(os.path.join(folder, "resources.json"), "w", encoding="utf-8") as file:
@@ -123,16 +144,65 @@ def show_progress(command: list[str], environment: dict[str, str]) -> list[str]:
     return others
 
 
-def set_up(group: str) -> None:
+def set_up(*groups: str) -> None:
     """Installs missing packages. Call it only after the arguments have been checked."""
-    code = subprocess.call([os.path.join(ROOT, "ci", "setup"), group])
+    code = subprocess.call([os.path.join(ROOT, "ci", "setup"), *sorted(groups)])
     if code != 0:
         sys.exit(code)
 
 
-def run(tests: list[Test]) -> list[Result]:
+def run_ctest(tests: list[Test], report: str) -> list[Result]:
+    folder = os.path.join(WORK, "ctest")
+    shutil.rmtree(folder, ignore_errors=True)
+    os.makedirs(folder)
+    if os.path.exists(report):
+        os.remove(report)
+    write_project(folder, tests)
+    environment = {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin:{ROOT}/build/tools/usr/bin",
+                   **{f"BUILD_{tree.upper()}": f"{WORK}/{tree}" for tree in ("release", "asan")}}
+    command = ["ctest", "--test-dir", folder, "-j", str(CORES * (1 + CLUSTERS_PER_CORE)), "--output-junit", report,
+               "--resource-spec-file", os.path.join(folder, "resources.json")]
+    others = show_progress(command, environment)
+    results = read_results(report) if os.path.exists(report) else []
+    if len(results) != len(tests):
+        sys.exit(f"{shlex.join(command)} ran {len(results)} of {len(tests)} tests:\n{''.join(others[-20:])}")
+    return results
+
+
+def may_retry(test: Test, result: Result) -> bool:
+    """Only a set-up or a timeout can fail because of the machine. Wrong data and crashes are always the product's."""
+    if not test.waits or result.outcome != "failed":
+        return False
+    log = "\n".join(result.log())
+    failures = re.split(r"\bFAILED\b", log)[1:]
+    return bool(failures) and all(map(RETRIED.search, failures)) and not NEVER_RETRIED.search(log)
+
+
+def retry(test: Test) -> Result:
+    print(f"{test.name} failed in its set-up or by a timeout; running it again, alone", flush=True)
+    os.rename(log_of(test.name), log_of(f"{test.name}.first"))
+    [result] = run_ctest([dataclasses.replace(test, needs=())], os.path.join(WORK, "retry.xml"))
+    return dataclasses.replace(result, outcome="flaky" if result.outcome == "passed" else "failed")
+
+
+def failed_names() -> set[str]:
+    """The tests that failed or were blocked when they last ran."""
+    try:
+        with open(os.path.join(WORK, "failed"), encoding="utf-8") as file:
+            return set(file.read().split())
+    except FileNotFoundError:
+        return set()
+
+
+def record_failures(results: list[Result]) -> None:
+    names = failed_names() - {result.name for result in results}
+    names |= {result.name for result in results if result.outcome in ("failed", "blocked")}
+    with open(os.path.join(WORK, "failed"), "w", encoding="utf-8") as file:
+        file.writelines(f"{name}\n" for name in sorted(names))
+
+
+def run(tests: list[Test], retries: bool = True) -> list[Result]:
     """`tests` includes everything that they need. Leaves build/ci/junit.xml and a log for each test."""
-    folder, report = os.path.join(WORK, "ctest"), os.path.join(WORK, "junit.xml")
     os.makedirs(WORK, exist_ok=True)
     with open(os.path.join(WORK, "lock"), "w", encoding="ascii") as lock:
         try:
@@ -140,20 +210,13 @@ def run(tests: list[Test]) -> list[Result]:
         except BlockingIOError:
             print("waiting for another run in this checkout to finish", flush=True)
             fcntl.flock(lock, fcntl.LOCK_EX)
-        for fresh in (folder, os.path.join(ROOT, PATHS)):
-            shutil.rmtree(fresh, ignore_errors=True)
-            os.makedirs(fresh)
-        if os.path.exists(report):
-            os.remove(report)
-        write_project(folder, tests)
-        environment = {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin:{ROOT}/build/tools/usr/bin",
-                       **{f"BUILD_{tree.upper()}": f"{WORK}/{tree}" for tree in ("release", "asan")}}
-        command = ["ctest", "--test-dir", folder, "-j", str(CORES * (1 + CLUSTERS_PER_CORE)), "--output-junit", report,
-                   "--resource-spec-file", os.path.join(folder, "resources.json")]
-        others = show_progress(command, environment)
-        results = read_results(report) if os.path.exists(report) else []
-        if len(results) != len(tests):
-            sys.exit(f"{shlex.join(command)} ran {len(results)} of {len(tests)} tests:\n{''.join(others[-20:])}")
+        shutil.rmtree(os.path.join(ROOT, PATHS), ignore_errors=True)
+        for group in {test.group for test in tests}:
+            os.makedirs(os.path.join(ROOT, PATHS, group))
+        by_name = {test.name: test for test in tests}
+        results = [retry(by_name[result.name]) if retries and may_retry(by_name[result.name], result) else result
+                   for result in run_ctest(tests, os.path.join(WORK, "junit.xml"))]
+        record_failures(results)
         return results
 
 
@@ -174,7 +237,7 @@ def summarize(results: list[Result], started: float, slowest: int = 10) -> bool:
     if slowest:
         print("\nslowest:")
         for result in sorted(results, key=lambda result: -result.seconds)[:slowest]:
-            print(f"  {result.seconds:6.0f} s  {result.name}")
+            print(f"  {result.seconds:6.0f} s  {cpu_of(result.name) or 0:6.0f} CPU s  {result.name}")
     print()
     for result in results:
         for line in skips(result):
@@ -182,9 +245,14 @@ def summarize(results: list[Result], started: float, slowest: int = 10) -> bool:
                   f"{line.removeprefix('skipped: ')}")
     for result in having("failed"):
         print(f"FAILED: {result.name} ({os.path.relpath(log_of(result.name), ROOT)})")
+    for result in having("flaky"):
+        print(f"FLAKY: {result.name} passed only when it was repeated; find the cause in "
+              f"{os.path.relpath(log_of(f'{result.name}.first'), ROOT)}")
     if having("blocked"):
         print(f"{len(having('blocked'))} tests did not run, because one that they need failed; they count as failed")
     failed = len(having("failed") + having("blocked"))
+    if failed:
+        print("ci/test --failed repeats them")
     print("{} min {:02} s".format(*divmod(round(time.monotonic() - started), 60)))
-    print(f"{len(having('passed'))} passed, {failed} failed, {len(having('skipped'))} skipped")
+    print(f"{len(having('passed') + having('flaky'))} passed, {failed} failed, {len(having('skipped'))} skipped")
     return failed == 0

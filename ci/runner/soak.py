@@ -30,7 +30,13 @@ LARGE_SCOPES = {"overwrite": "one-overwrite --from 10s --disks fast",
                 "repair": f"one-repair --from 24.9s --until 26s --crashes 0 {suite.ANY_ORDER}",
                 **{f"{name}-any-order": f"{name} --from {start} --disks fast --crashes 0 --losses 0"
                    for name, start in suite.SHARED_FILES.items() if name != "two-edits"}}  # it has too many orders
+FLAKY_ROUNDS = 20
 THREADED = ("unit/net_real/*", "unit/apps/*", "unit/etcd/*")
+
+
+def under_load(command: str) -> str:
+    return (f"while :; do :; done & trap 'kill $!' EXIT; "
+            f"for _ in $(seq {FLAKY_ROUNDS}); do {command} || exit; done")
 
 
 def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
@@ -47,15 +53,19 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
 
     return {
         "tidy": ("clang-tidy on every file", one("tidy", "ci/check_tidy.py")),
-        "unit": ("unit tests with gcc -O2, and the slowest with sanitizers",
-                 [suite.unit(name, "asan" if suite.matches(name, suite.UNSANITIZED) else "release", "soak/")
-                  for name in units]),
+        "unit": ("the slowest unit tests with sanitizers",
+                 [suite.unit(name, "asan", f"soak/{name}") for name in units
+                  if suite.matches(name, suite.UNSANITIZED)]),
+        "flaky": (f"the quick tests with real daemons, {FLAKY_ROUNDS} times each beside busy loops",
+                  [dataclasses.replace(test, name=f"soak/{test.name}", command=under_load(test.command))
+                   for test in suite.real_clusters() if test.group == "quick"]),
         "compilers": ("gcc -O0 and clang -O2 give the same traces as gcc -O2",
                       [test for tree in ("o0", "clang") for test in
                        one(f"compilers/{tree}", f"tests/perturbed {SIM} build/ci/{tree}/bin/dfs-sim {SCENARIOS} "
                            f"{REGRESSIONS} swarm", (*RELEASE, f"build/{tree}"))]),
-        "scenarios": ("all scenarios with seeds 5 to 20",
-                      one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 5..20")),
+        "scenarios": ("all scenarios and scripts with the seeds up to 20 that ci/test leaves out",
+                      [*one("scenarios", f"{SIM} sweep {SCENARIOS} {REGRESSIONS} --seeds 3..20"),
+                       *one("scripts", f"{SIM} sweep {suite.SCRIPTS} --seeds 4..20")]),
         "shared-files": ("5,000 random traces of system calls with faults",
                          one("shared-files", f"{SIM} sweep sim/scenarios/shared-calls-*.json --seeds 1..2500")),
         "scenarios-sealed": ("all scenarios with seeds 5 to 20 and client-side encryption",
@@ -80,7 +90,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "porcupine": ("an independent checker finds histories linearizable",
                       one("porcupine", f"tests/history/porcupine {SIM}")),
         "tsan": ("threads of the daemons, the mount and libdfs under ThreadSanitizer",
-                 [*(suite.unit(name, "tsan", "soak/tsan/") for name in units if suite.matches(name, THREADED)),
+                 [*(suite.unit(name, "tsan", f"soak/tsan/{name}") for name in units
+                    if suite.matches(name, THREADED)),
                   *(test for script in ("round_trip", "move_journal", "mount")
                     for test in suite.real(script, "tsan", "soak/tsan/")),
                   suite.library("tsan", "thread", "soak/tsan/library")]),
@@ -109,7 +120,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                            suite.hosts("soak/control-failover", "hosts_failover")]),
         "discovery": ("a client and a data server outlive the control host that they joined",
                       real("discovery", "discovery_control.py")),
-        "chaos": ("faults of real daemons, for TIME", real("chaos", f"chaos.py --seconds {seconds}")),
+        "chaos": ("faults of real daemons, for TIME", real("chaos", f"chaos.py --seconds {seconds} --seed {now}")),
         "metadata-days": ("faults of two metadata servers and etcd, for TIME",
                           real("metadata-days", f"metadata_days.py --seconds {seconds} --seed {now}")),
         "recovery": ("etcd loses its data under load, 20 times",
@@ -153,7 +164,7 @@ def run_part(part: str, tests: list[Test], duration: str, seconds: int) -> list[
     print(f"== {part}", flush=True)
     tests = [dataclasses.replace(test, limit_s=PART_HANG_S + 10 * seconds) for test in tests]
     at = version()
-    results = schedule.run(schedule.with_needs(tests, suite.builds()))
+    results = schedule.run(schedule.with_needs(tests, suite.builds()), retries=False)
     outcomes = {result.outcome for result in results}
     outcome = "failed" if outcomes & {"failed", "blocked"} else "skipped" if "skipped" in outcomes else "passed"
     record = read_record()

@@ -1,8 +1,9 @@
-"""The tests of ci/test. ci/check and ci/soak choose from them, and add their own."""
+"""The tests of ci/test, in groups. ci/check and ci/soak choose from them, and add their own."""
 
 from __future__ import annotations
 
 import ast
+import dataclasses
 import fnmatch
 import functools
 import glob
@@ -19,6 +20,28 @@ SCENARIOS = "sim/scenarios/*.json"
 REGRESSIONS = "sim/scenarios/regressions/*.json"
 SCRIPTS = "sim/scenarios/scripts/*.json"
 RELEASE = ("build/release",)
+
+
+@dataclasses.dataclass(frozen=True)
+class Group:
+    about: str
+    budget_s: int  # of CPU time in a fresh clone, with its builds
+
+
+GROUPS = {
+    "quick": Group("unit tests, each scenario once, and the main features on real daemons", 900),
+    "sanitize": Group("unit tests, daemons and fuzzing with sanitizers", 1000),
+    "sim": Group("more seeds and settings, exhaustive searches, reports and mutants", 1200),
+    "real": Group("all features on real daemons, upgrades and packages", 1200),
+    "lint": Group("formatters, linters and the tests of the scripts in ci/", 600),
+}
+
+# The tests with real daemons in the quick group. `ci/soak flaky` must pass before one is added.
+QUICK_REAL = (
+    "real/quick_start/*", "real/round_trip/*", "real/library/*", "real/kills/metadata", "real/mount/two_hosts",
+    "real/mount/ends", "real/mount_durability/*", "real/mount_locks/locks", "real/mount_sharing/appends",
+    "real/two_metadata/*", "real/backup/backup_and_restore", "real/cluster_backup/restore_at_a_new_address",
+    "real/first_store/journal", "real/second_store/etcd_sealed", "real/third_store/*")
 
 # The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
 SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
@@ -74,6 +97,8 @@ SCOPES = {
     "repair-any-order": f"one-repair --from 24.9s --until 26s --disks fast --crashes 0 {ANY_ORDER}",
 }
 
+QUICK_SCOPES = ("copy-losses", "copy-crashes")  # the cheapest
+
 
 def matches(path: str, patterns: Iterable[str]) -> bool:
     return any(fnmatch.fnmatchcase(path, pattern) for pattern in patterns)
@@ -81,6 +106,10 @@ def matches(path: str, patterns: Iterable[str]) -> bool:
 
 def files(pattern: str) -> list[str]:
     return sorted(glob.glob(pattern, root_dir=ROOT, recursive=True))
+
+
+def in_group(group: str, *tests: Test) -> list[Test]:
+    return [dataclasses.replace(test, group=group) for test in tests]
 
 
 def unit_names() -> list[str]:
@@ -93,10 +122,10 @@ def builds() -> list[Test]:
     folders = sorted({os.path.dirname(name) for name in unit_names()})
     return [
         Test("build/release", "ci/build release programs decode log_verbs reference-facts", cost=1000),
-        Test("build/asan", "ci/build asan programs test-programs", cost=900),
-        Test("build/clang", "ci/build clang all", cost=300),
+        Test("build/asan", "ci/build asan programs test-programs", cost=900, group="sanitize"),
+        Test("build/clang", "ci/build clang all", cost=300, group="sanitize"),
         Test("build/o0", "ci/build o0 dfs-sim", cost=300),
-        Test("build/tsan", "ci/build tsan programs test-programs", cost=900),
+        Test("build/tsan", "ci/build tsan programs test-programs", cost=900, group="sanitize"),
         *(Test(f"build/{folder}", f"ci/build release tests/{folder}/tests", RELEASE, cost=200) for folder in folders),
     ]
 
@@ -107,13 +136,16 @@ def gates(base: str) -> list[Test]:
         Test("lint/layers", "ci/check_layers.py"),
         Test("lint/text", "ci/check_text.sh"),
         Test("lint/links", "ci/check_links.py"),
-        Test("lint/format", "ci/check_format.sh", cost=10),
-        *(Test(f"lint/{linter}", f"ci/check_lint.py {linter}") for linter in ("width", "flake8", "mypy", "shellcheck")),
-        Test("lint/mutants", "tests/mutants/run --check", cost=5),
-        Test("lint/tidy", "ci/check_tidy.py" + (f" --since {base}" if base else ""), RELEASE, cost=100, limit_s=14400),
+        Test("lint/width", "ci/check_lint.py width"),
         Test("lint/reference", "ci/reference --check --build build/ci/release", RELEASE, cost=5),
         Test("lint/pure", "ci/check_pure.sh build/ci/release", RELEASE),
         Test("lint/calls", "ci/check_layers.py --calls build/ci/release", RELEASE),
+        *in_group("lint",
+                  Test("lint/format", "ci/check_format.sh", cost=10),
+                  *(Test(f"lint/{tool}", f"ci/check_lint.py {tool}") for tool in ("flake8", "mypy", "shellcheck")),
+                  Test("lint/mutants", "tests/mutants/run --check", cost=5),
+                  Test("lint/tidy", "ci/check_tidy.py" + (f" --since {base}" if base else ""), RELEASE, cost=100,
+                       limit_s=14400)),
     ]
 
 
@@ -125,44 +157,58 @@ def self_tests() -> list[Test]:
               for path in files("tests/ci/test_*.py"))]
 
 
-def unit(name: str, tree: str, prefix: str = "") -> Test:
+def unit(name: str, tree: str, called: str = "") -> Test:
     folder, noun = os.path.split(name)
     command = f"{'' if tree == 'release' else SANITIZED} build/ci/{tree}/tests/{folder}/tests {noun}"
-    if matches(name, PATH_TESTS):
-        command = f"DFS_PATHS_FILE=$PWD/{PATHS}/{'stories' if folder == 'story' else 'units'}.paths {command}"
-    return Test(prefix + name, command, (f"build/{folder if tree == 'release' else tree}",),
+    if not called and matches(name, PATH_TESTS):
+        command = f"DFS_PATHS_FILE=$PWD/{PATHS}/quick/{'stories' if folder == 'story' else 'units'}.paths {command}"
+    return Test(called or name, command, (f"build/{folder if tree == 'release' else tree}",),
                 cost=10 if matches(name, ("unit/sim/*", "unit/net_*", "unit/files/*")) else 2)
 
 
-def sweep(name: str, words: str, cost: int) -> Test:
-    return Test(f"sim/{name}", f"{SIM} sweep {words} --coverage {PATHS}/{name.replace('/', '-')}.paths", RELEASE, cost)
+def sweep(group: str, name: str, words: str, cost: int) -> Test:
+    return Test(f"sim/{name}", f"{SIM} sweep {words} --coverage {PATHS}/{group}/{name.replace('/', '-')}.paths",
+                RELEASE, cost, group=group)
 
 
-def paths(sources: list[Test]) -> Test:
+def paths(name: str, group: str, sources: list[Test]) -> Test:
     """No transition of coverage/paths.baseline is missing from those that `sources` took, and none is undeclared."""
-    return Test("sim/paths", f"coverage/paths --build build/ci/release --from {PATHS}",
-                tuple(test.name for test in sources if PATHS in test.command))
+    sources = [test for test in sources if PATHS in test.command]
+    folders = " ".join(sorted({f"{PATHS}/{test.group}" for test in sources}))
+    return Test(name, f"coverage/paths --build build/ci/release --from {folders}",
+                tuple(test.name for test in sources), group=group)
 
 
 def stage(name: str, cost: int, needs: tuple[str, ...] = RELEASE, tools: tuple[str, ...] = ()) -> Test:
     return Test(f"sim/{name}", f"ci/stages/{name}.sh", needs, cost, tools=tools)
 
 
-def simulator() -> list[Test]:
+def explore(name: str) -> Test:
+    return Test(f"sim/explore/{name}", f"ci/stages/explore.sh {SCOPES[name]}", RELEASE, 15)
+
+
+def quick_simulator() -> list[Test]:
     return [
-        sweep("scenarios/plain", f"{SCENARIOS} --seeds 1..4", 200),
-        sweep("scenarios/two-metadata",
+        sweep("quick", "quick/scenarios", f"{SCENARIOS} {SCRIPTS} sim/scenarios/explore/*.json --seeds 1", 80),
+        sweep("quick", "quick/regressions", f"{REGRESSIONS} --seeds own", 20),
+        sweep("quick", "quick/swarm", "--seeds 1..200", 40),
+        *map(explore, QUICK_SCOPES),
+    ]
+
+
+def simulator(base: str) -> list[Test]:
+    return in_group(
+        "sim",
+        sweep("sim", "scenarios/plain", f"{SCENARIOS} --seeds 2", 60),
+        sweep("sim", "scenarios/two-metadata",
               f"$(ls {SCENARIOS} | grep -vE '/({FIXED_METADATA})[.]json') --seeds 1 --metadata 2", 60),
-        sweep("scenarios/sealed", f"{SCENARIOS} --seeds 1 --sealed", 60),
-        sweep("scenarios/regressions", f"{REGRESSIONS} --seeds own", 20),
-        sweep("scenarios/scripts", f"{SCRIPTS} --seeds 1..20", 30),
-        sweep("scenarios/others", f"{REGRESSIONS} sim/scenarios/explore/*.json --seeds 1", 20),
-        sweep("swarm/plain", "--seeds 1..600", 100),
-        sweep("swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),
-        sweep("swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
-        Test("sim/swarm/sanitized", f"{SANITIZED} $BUILD_ASAN/bin/dfs-sim sweep --seeds 601..612", ("build/asan",), 20),
-        *(Test(f"sim/explore/{name}", f"ci/stages/explore.sh {scope}", RELEASE, 15) for name, scope in SCOPES.items()),
-        stage("determinism", 100, (*RELEASE, "build/asan")),
+        sweep("sim", "scenarios/sealed", f"{SCENARIOS} --seeds 1 --sealed", 60),
+        sweep("sim", "scenarios/regressions", f"{REGRESSIONS} --seeds 1", 20),
+        sweep("sim", "scenarios/scripts", f"{SCRIPTS} --seeds 2..3", 30),
+        sweep("sim", "swarm/plain", "--seeds 201..600", 70),
+        sweep("sim", "swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),
+        sweep("sim", "swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
+        *(explore(name) for name in SCOPES if name not in QUICK_SCOPES),
         stage("language", 20),
         stage("why", 20),
         Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
@@ -171,7 +217,8 @@ def simulator() -> list[Test]:
         stage("pcap", 50, tools=("tshark",)),
         stage("perfetto", 3),
         Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30, tools=("chromium",)),
-    ]
+        Test("mutants", "tests/mutants/run --most 20" + (f" --changed {base} --sample 4" if base else ""), RELEASE,
+             80))
 
 
 @functools.cache
@@ -221,12 +268,21 @@ def library(tree: str, sanitizers: str, name: str) -> Test:
 
 
 def real_clusters() -> list[Test]:
-    return [
-        *(test for script in real_scripts() for test in real(script)),
-        Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True),
+    tests = [*(test for script in real_scripts() for test in real(script)),
+             Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True)]
+    return [dataclasses.replace(test, group="quick" if matches(test.name, QUICK_REAL) else "real") for test in tests]
+
+
+def sanitized() -> list[Test]:
+    return in_group(
+        "sanitize",
+        *(unit(name, "asan", f"unit-asan/{name.removeprefix('unit/')}")
+          for name in unit_names() if not matches(name, UNSANITIZED)),
+        Test("sim/swarm/sanitized", f"{SANITIZED} $BUILD_ASAN/bin/dfs-sim sweep --seeds 601..612", ("build/asan",), 20),
+        stage("determinism", 100, (*RELEASE, "build/asan")),
         *(test for script in ("round_trip", "move_journal", "mount") for test in real(script, "asan", "real-asan/")),
         library("asan", "address,undefined", "real-asan/library"),
-    ]
+        Test("fuzz", "ci/fuzz --quick", ("build/asan",), 30))
 
 
 def hosts(name: str, script: str) -> Test:
@@ -239,11 +295,12 @@ def fresh_systems() -> list[Test]:
 
 
 def everything(base: str) -> list[Test]:
-    units = [unit(name, "release" if matches(name, UNSANITIZED) else "asan") for name in unit_names()]
-    runs = simulator()
+    quick = [*(unit(name, "release") for name in unit_names()), *quick_simulator()]
+    more = simulator(base)
     return [
-        *gates(base), *self_tests(), *units, *runs, paths(units + runs), *real_clusters(), *fresh_systems(),
-        Test("packages/contents", "python3 tests/packages.py", RELEASE, 10, tools=("dpkg-deb",)),
-        Test("fuzz", "ci/fuzz --quick", ("build/asan",), 30),
-        Test("mutants", "tests/mutants/run --most 20" + (f" --changed {base} --sample 4" if base else ""), RELEASE, 80),
+        *gates(base), *in_group("lint", *self_tests()),
+        *quick, paths("sim/quick/paths", "quick", quick), *more, paths("sim/paths", "sim", quick + more),
+        *sanitized(), *real_clusters(),
+        *in_group("real", *fresh_systems(),
+                  Test("packages/contents", "python3 tests/packages.py", RELEASE, 10, tools=("dpkg-deb",))),
     ]

@@ -3,6 +3,7 @@
 import ast
 import contextlib
 import io
+import re
 import shutil
 import time
 import unittest
@@ -62,7 +63,7 @@ class Selection(unittest.TestCase):
                 self.assertRaisesRegex(SystemExit, "would never run", suite.real_scripts)
 
     def test_every_name_and_glob_matches_something(self) -> None:
-        known = check.quick_tests("")
+        known = suite.everything("")
         for name in {name for _, names in check.ROWS for name in names if "\\" not in name} | set(check.ALWAYS):
             self.assertTrue(schedule.matching(known, [name]), name)
         sources = [path for top in ("apps", "core", "net_real", "sim", "tests") for path in suite.files(f"{top}/**/*")]
@@ -72,6 +73,24 @@ class Selection(unittest.TestCase):
         for _, tests in soak.parts(1).values():
             self.assertTrue(schedule.with_needs(tests, suite.builds()))
 
+    def test_each_test_has_one_name_and_a_group(self) -> None:
+        known = suite.builds() + suite.everything("")
+        self.assertEqual(len({test.name for test in known}), len(known))
+        self.assertEqual({test.group for test in known}, set(suite.GROUPS))
+        for pattern in suite.QUICK_REAL:
+            self.assertTrue(schedule.matching(known, [pattern]), pattern)
+
+    def test_the_quick_group_needs_no_other(self) -> None:
+        known = suite.everything("")
+        needed = schedule.with_needs([test for test in known if test.group == "quick"], suite.builds() + known)
+        self.assertEqual([test.name for test in needed if test.group != "quick" or test.tools], [])
+
+    def test_no_test_takes_a_seed_from_the_clock(self) -> None:
+        sources = [path for top in ("tests", "ci/stages", "coverage") for path in suite.files(f"{top}/**/*.[ps][yh]")]
+        for path in set(sources) - {"tests/ci/test_runner.py"}:
+            text = (ROOT / path).read_text(encoding="utf-8")
+            self.assertEqual(re.findall(r"seed.*(?:time[.]time|date [+]%|[$]RANDOM)|Random[(][)]", text), [], path)
+
 
 class Usage(Checkout):
     def test_arguments_are_checked_before_anything_is_installed(self) -> None:
@@ -79,6 +98,7 @@ class Usage(Checkout):
         (self.top / "tests").symlink_to(ROOT / "tests")
         self.write("ci/setup", "#!/bin/sh\nexit 42\n")
         self.commit()
+        self.write("README.md", "a change to check")
         scripts = ("check", "test", "soak", "bench", "bench peers", "demo")
         cases = {f"{script} {words}": code for script in scripts
                  for words, code in (("", 42), ("--help", 0), ("--bogus", 2), ("bogus", 2))}
@@ -115,6 +135,38 @@ class Outcomes(Checkout):
         for words in ("the reason", "overflow", "skipped: skips: no device", "partly skipped: passes"):
             self.assertIn(words, self.output.getvalue())
         self.assertTrue(self.output.getvalue().endswith("\n1 passed, 4 failed, 2 skipped\n"))
+
+    def test_only_set_ups_and_timeouts_are_repeated(self) -> None:
+        def fails_once(name: str, words: str, waits: bool = True) -> Test:
+            return Test(name, f"mkdir {self.top}/{name}.ran || exit 0; printf '{words}'; exit 1", waits=waits)
+
+        timeout = "FAILED: not within 120 s: d1 is ACTIVE"
+        results = schedule.run([fails_once("slow", timeout), fails_once("wrong", "FAILED: the content differs"),
+                                fails_once("crashed", f"read.c:17: assertion failed\\n{timeout}"),
+                                fails_once("both", f"FAILED: the content differs\\n{timeout}"),
+                                fails_once("computes", timeout, waits=False),
+                                Test("always", f"echo '{timeout}'; exit 1", waits=True)])
+        self.assertEqual({result.name for result in results if result.outcome != "failed"}, {"slow"})
+        schedule.summarize(results, time.monotonic())
+        self.assertIn("FLAKY: slow", self.output.getvalue())
+        self.assertEqual((self.top / "log/slow.first.log").read_text(), timeout)
+
+    def test_failures_are_remembered_until_they_pass(self) -> None:
+        schedule.run([Test("a", "false"), Test("b", "true", ("a",)), Test("c", "false"), Test("d", "true")])
+        self.assertEqual(schedule.failed_names(), {"a", "b", "c"})
+        schedule.run([Test("c", "true")])
+        self.assertEqual(schedule.failed_names(), {"a", "b"})
+
+    def test_cpu_time_includes_detached_daemons(self) -> None:
+        self.write("burn.py", "import sys, time\nwhile time.process_time() < 1:\n    pass\nopen(sys.argv[1], 'w')\n")
+        done = self.top / "done"
+        waits = f"until [ -e {done} ]; do sleep 1; done"
+        schedule.run([Test("daemon", f"setsid -f python3 {self.top}/burn.py {done}; {waits}")])
+        self.assertGreaterEqual(schedule.cpu_of("daemon"), 0.9)
+
+    def test_an_endless_loop_is_stopped(self) -> None:
+        self.assertEqual(schedule.run([Test("spins", "while :; do :; done", limit_s=2)])[0].outcome, "failed")
+        self.assertGreaterEqual(schedule.cpu_of("spins"), 1.9)
 
     def test_soak_resumes_with_what_has_not_passed(self) -> None:
         def runs(*words: str, version: str = "a") -> list[str]:

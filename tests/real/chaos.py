@@ -65,7 +65,7 @@ def keep_logs(cluster: Cluster, where: str) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description="Bad days of real daemons, while clients work.")
     parser.add_argument("--seconds", type=int, default=60, help="how long bad days last; mending and reading back come after that")
-    parser.add_argument("--seed", type=int, default=int(time.time()), help="default: the time")
+    parser.add_argument("--seed", type=int, default=1, help="default: %(default)s")
     parser.add_argument("--events", default=",".join(EVENTS), help="default: all, %(default)s")
     parser.add_argument("--logs", default="reports/chaos", help="where logs go after a failure; default %(default)s")
     options = parser.parse_args()

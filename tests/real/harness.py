@@ -5,6 +5,7 @@ all held, and 77 when all were skipped. DFS_BIN says where the programs are. Not
 """
 
 import contextlib
+import glob
 import hashlib
 import json
 import os
@@ -157,7 +158,9 @@ class Cluster:
             with contextlib.suppress(OSError):  # the neighboring cluster guards it
                 self.guards[-1].bind(("127.0.0.1", port))
 
-    def __exit__(self, *_):
+    def __exit__(self, kind=None, *_):
+        if kind is not None:
+            self.report_crashes()
         run(program("dfs"), "local", "down", "--dir", self.dir)
         for guard in self.guards:
             guard.close()
@@ -168,6 +171,12 @@ class Cluster:
             print(f"    kept: {self.top}")
         else:
             shutil.rmtree(self.top, ignore_errors=True)
+
+    def report_crashes(self):
+        """A crash often shows only as a timeout, and the logs are removed with the cluster."""
+        for path in glob.glob(self.path("*.log")) + glob.glob(self.file("*.log")):
+            with open(path, encoding="utf-8", errors="replace") as file:
+                print("".join(f"    {os.path.basename(path)}: {line}" for line in file if "assertion failed" in line), end="")
 
     def up(self, *options):
         words = [program("dfs", self.folder), "local", "up", "--data", self.data, "--dir", self.dir, *options]

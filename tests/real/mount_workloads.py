@@ -272,6 +272,7 @@ def remove_stale_lock_files(top: str, gate: str) -> None:
 def work() -> None:
     """Arguments: the workload, the file whose existence ends the work, and those of Worker."""
     workload, stop, worker = WORKLOADS[sys.argv[1]], sys.argv[2], Worker(*sys.argv[3:])
+    random.seed(f"{sys.argv[1]} {worker.name}")
     while not os.path.exists(stop):
         try:
             workload.step(worker)
