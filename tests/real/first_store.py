@@ -24,7 +24,7 @@ COVERS = ["apps/common/daemon/config.*", "apps/common/daemon/data_dir.*", "net_r
 ARCHIVE = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "golden", "first-store.tar.xz")
 
 
-def make_certificates(cluster: Cluster) -> None:
+def make_certificates(cluster: Cluster, has_ca: bool = False) -> None:
     """Those of the store have expired, and are not kept in it."""
     def make(name: str, *words: str) -> None:
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj", f"/O=dfs/CN={name}",
@@ -32,7 +32,8 @@ def make_certificates(cluster: Cluster) -> None:
 
     with open(cluster.path("cluster.json"), encoding="utf-8") as file:
         facts = json.load(file)
-    make("ca")
+    if not has_ca:
+        make("ca")
     make("client")
     for daemon in facts["daemons"]:
         make(daemon["name"], "-CA", cluster.path("ca.pem"), "-CAkey", cluster.path("ca.key"), "-addext", "basicConstraints=critical,CA:FALSE",

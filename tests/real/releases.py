@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import re
 import shutil
 import subprocess
 
@@ -11,7 +12,16 @@ from harness import expect
 
 FIRST = "80d0c8f8b8f829e278ee5615f6d7b50f9891aaab"
 SECOND = "74427e82310da5aace8e1dc3b5b0da89500cab9d"
+THIRD = "825c8e74067076feef9c23d6a18cdaf434eb9825"
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+# The numbers that the manual gives them.
+NUMBERS = {FIRST: "0.1", SECOND: "0.2", THIRD: "0.3"}
+
+
+def current_version() -> str:
+    with open(os.path.join(ROOT, "CMakeLists.txt"), encoding="utf-8") as file:
+        return str(re.findall(r"^project\(dfs VERSION (\S+)", file.read(), re.MULTILINE)[0])
 
 
 def old_source(commit: str) -> str:

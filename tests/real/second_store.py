@@ -105,15 +105,21 @@ def load_etcd(cluster: Cluster, etcd: etcd_rig.Etcd) -> None:
             cluster.set(name, key, etcd.file(pem))
 
 
+def unpack(name: str) -> Cluster:
+    """The cluster is not started, and has no certificates."""
+    cluster = Cluster(data=3, config=(NEVER_EVICTS,))
+    with tarfile.open(os.path.join(GOLDEN, f"{name}.tar.xz")) as archive:
+        archive.extractall(cluster.top)
+    take_an_address(cluster)
+    return cluster
+
+
 @contextlib.contextmanager
 def opened(store: str) -> Iterator[Cluster]:
     if "etcd" in store and not etcd_rig.is_installed():
         raise harness.Skipped("no etcd")
     with etcd_rig.Etcd(members=1) if "etcd" in store else contextlib.nullcontext() as etcd:
-        cluster = Cluster(data=3, config=(NEVER_EVICTS,))
-        with tarfile.open(os.path.join(GOLDEN, f"second-store-{store}.tar.xz")) as archive:
-            archive.extractall(cluster.top)
-        take_an_address(cluster)
+        cluster = unpack(store)
         if etcd is not None:
             load_etcd(cluster, etcd)
         make_certificates(cluster)
@@ -146,7 +152,7 @@ def restore_backup(cluster: Cluster) -> None:
 
 
 def check(store: str) -> None:
-    with opened(store) as cluster:
+    with opened(f"second-store-{store}") as cluster:
         expected = read(cluster, "expected.json")
         expect_state(cluster, expected["last"], "as opened:")
         expect(cluster.json("lost", "ls") == [], "every block belongs to a file")
