@@ -224,7 +224,7 @@ static void dispatch(struct dfs_auth *auth, struct conn *conn, const struct dfs_
         return;
     case DFS_MSG_KEYS_GET:
         say_stay(auth, "keys_get");
-        dfs_auth_on_keys_get(&auth->logins, &conn->wire, in->request);
+        dfs_auth_on_keys_get(&auth->logins, &conn->wire, in->request, in->body);
         return;
     default: /* a message of another service */
         say_stay(auth, "unexpected");

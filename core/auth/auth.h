@@ -36,6 +36,7 @@ struct dfs_auth_config {
     uint64_t scrypt_n;
     uint32_t login_rate; /* per user and minute */
     uint32_t conns_max;
+    uint32_t release; /* of this program (core/wire/release.h) */
     struct dfs_auth_bounds bounds;
     bool fresh_store; /* an operator says that an empty directory is a new one, not a disk that is not mounted */
     struct dfs_auth_authority authority;

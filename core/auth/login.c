@@ -301,11 +301,13 @@ void dfs_auth_on_login_again(struct dfs_auth_logins *logins, struct dfs_link *li
 
 /* KEYS_GET --------------------------------------------------------------------------------------------------------------------- */
 
-void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request)
+void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                          const struct dfs_m_keys_get *m)
 {
     const struct dfs_auth_registry *registry = logins->registry;
     struct dfs_w_token_key keys[DFS_TOKEN_KEYS_MAX];
-    struct dfs_m_keys answer = {.keys = keys};
+    struct dfs_m_keys answer = {
+        .is_extended = m->reserved == DFS_WANTS_KEYS_2, .keys = keys, .release = registry->config->release};
 
     if (!may_serve(registry, link, request))
         return;

@@ -40,6 +40,7 @@ void dfs_auth_on_login_again(struct dfs_auth_logins *logins, struct dfs_link *li
                              uint32_t request, const struct dfs_m_login_again *m);
 void dfs_auth_on_refresh(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
                          const struct dfs_m_refresh *m);
-void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request);
+void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                          const struct dfs_m_keys_get *m);
 
 #endif

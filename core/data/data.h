@@ -39,6 +39,7 @@ struct dfs_data_config {
     dfs_duration_ns connect_timeout_ns;
     uint32_t inventory_page;
     uint32_t events_page;  /* changes of a BLOCK_EVENTS */
+    uint32_t release;      /* of this program (core/wire/release.h) */
     uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
     struct dfs_data_bounds bounds;
     bool fresh_store;          /* first start by an operator's word: a missing marker is written, not lost */

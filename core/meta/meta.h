@@ -136,6 +136,7 @@ struct dfs_meta_config {
         key_lifetime_ns; /* of grant keys: a new one every half of it, the newest two are accepted; 0: never a new one */
     bool fresh_store;    /* an operator says that the directory is empty because the cluster is new */
     bool has_agent;      /* the control agent runs etcd, and moves the journal there */
+    uint32_t release;    /* of this program (core/wire/release.h) */
     uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
     struct dfs_meta_range ranges[DFS_META_SETTING_COUNT]; /* of the values that SET_SETTING accepts */
     /* For the audit log: a value as a configuration file would have it. */

@@ -22,8 +22,8 @@ static void add_servers(const struct dfs_meta *meta, struct dfs_meta_status *sta
         const struct meta_node *node = meta->nodes->by_index[i];
 
         if (!node->forgotten)
-            status->servers[status->servers_count++] =
-                (struct dfs_status_server){.server = meta_node_describe(meta, node, usual), .host = node->host};
+            status->servers[status->servers_count++] = (struct dfs_status_server){
+                .server = meta_node_describe(meta, node, usual), .host = node->host, .release = node->release};
     }
 }
 

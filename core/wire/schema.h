@@ -64,7 +64,7 @@
     MESSAGE(11, REFRESH, refresh, V1, "A client requests a new token before its token expires.") \
     MESSAGE(12, TOKEN, token, V1, "The auth server issues a token.") \
     MESSAGE(13, KEYS_GET, keys_get, V1, "A server requests the public keys that verify tokens.") \
-    MESSAGE(14, KEYS, keys, V1, "The public keys that verify tokens.") \
+    MESSAGE(14, KEYS, keys, BOTH, "The public keys that verify tokens.") \
     /* Client and metadata server */ \
     MESSAGE(20, PUT_OPEN, put_open, BOTH, "A client begins an upload.") \
     REPLY(21, PUT_PLAN, put_plan, BOTH, "Tells a client where to store the first blocks of an upload.") \
@@ -180,6 +180,7 @@
     MESSAGE(142, KEEP, keep, V5, "A client requests a refresh credential, which renews its login without the password.") \
     MESSAGE(143, KEPT, kept, V5, "The auth server issues a refresh credential.") \
     MESSAGE(144, LOGIN_AGAIN, login_again, V5, "A client logs in with its refresh credential.") \
+    EXTENDED(145, KEYS_2, KEYS, keys, SUBSET, "The public keys that verify tokens, and the auth server's release.") \
     /* Directories, links and attributes */ \
     REQUEST(150, LOOK, look, V5, "A client looks up a path.", \
             LOOKED, HANDLER, DFS_QUIET, "look up") \
@@ -331,6 +332,9 @@
 /* expires_s: seconds since 1970, as in the token */
 #define DFS_FIELDS_M_TOKEN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, expires_s) TEXT(S, scope, DFS_SCOPE_BYTES_MAX) SECRET(S, token, DFS_TOKEN_BYTES_MAX)
+/* Auth servers negotiate no protocol version. The sender asks for KEYS_2 with this value in `reserved`, which servers
+ * before release 0.4 ignore. */
+#define DFS_WANTS_KEYS_2 1
 #define DFS_FIELDS_M_KEYS_GET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_KEYS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, keys, token_key, DFS_TOKEN_KEYS_MAX)
@@ -560,6 +564,7 @@
  * of that position; 0: none. accept: follow this journal even if it is older (--accept-older-journal). name: what people
  * call this server; empty in older programs. host: its failure domain below the zone; empty: the IP address of `addr`.
  * filesystem: equal for data servers that report the same free space; 0: its space is its own, or that is not known.
+ * release: see core/wire/release.h.
  * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED ends the data server. */
 #define DFS_FIELDS_M_JOIN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, least, uint16_t, 2, 1, UINT16_MAX) NUM(S, most, uint16_t, 2, 1, UINT16_MAX) DFS_U64(NUM, S, features) \
@@ -567,7 +572,7 @@
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes) DFS_U64(NUM, S, journal_seen) DFS_U64(NUM, S, mark_seen) \
     DFS_BOOL(NUM, S, store_lost) DFS_BOOL(NUM, S, accept) \
     DFS_U64(NUM, S, incarnation) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) \
-    TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem)
+    TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem) DFS_U32(NUM, S, release)
 /* journal: the newest synced position; 0 as long as this epoch has changed no file. wall_ms: metadata's wall clock, by
  * which tokens are judged (core/base/token_clock.h); 0: an older metadata server does not tell it. auth_away_ms: for how
  * long auth has not answered metadata; 0: it answers.
@@ -596,7 +601,10 @@
  * rebalances: blocks are being moved, rebalance_bytes: so many are left. metadata: all servers, if several share a journal. That has journal_bytes of
  * journal_room_bytes, and engine_members, of which engine_present answer; 0: not known.
  * hosts, zones: how many have data servers that keep replicas; 0: none, or not known. host_losses, zone_losses: how many of them
- * every block survives. misplaced: blocks that could be spread over more of them. */
+ * every block survives. misplaced: blocks that could be spread over more of them.
+ * release: of the sender (core/wire/release.h). metadata_releases, auth_releases: one for each of `metadata` and `auth`.
+ * data_releases: counts the data servers that are not evicted. */
+#define DFS_RELEASES_MAX 16
 #define DFS_FIELDS_M_HEALTH_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_HEALTH_2_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, health, DFS_WORDS_BYTES_MAX) LIST(S, nodes, number, DFS_NODE_STATE_COUNT) \
@@ -610,7 +618,9 @@
     DFS_U32(NUM, S, hosts) DFS_U32(NUM, S, zones) DFS_U32(NUM, S, host_losses) DFS_U32(NUM, S, zone_losses) \
     DFS_U64(NUM, S, misplaced) \
     LIST(S, metadata_names, note, DFS_METADATA_MAX) LIST(S, auth, service, DFS_METADATA_MAX) \
-    LIST(S, engine, service, DFS_METADATA_MAX) LIST(S, control_hosts, host, DFS_METADATA_MAX)
+    LIST(S, engine, service, DFS_METADATA_MAX) LIST(S, control_hosts, host, DFS_METADATA_MAX) \
+    DFS_U32(NUM, S, release) LIST(S, metadata_releases, number, DFS_METADATA_MAX) \
+    LIST(S, auth_releases, number, DFS_METADATA_MAX) LIST(S, data_releases, release_count, DFS_RELEASES_MAX)
 
 /* Lists the blocks that belong to no file, with one group for each epoch. Needs mode 'a' on the whole cluster. */
 #define DFS_FIELDS_M_LOST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, after)
@@ -646,8 +656,11 @@
 /* As NODES, with what people want to know of each data server. Without mode 'a' on the whole cluster the answer has only
  * ids, names and states. */
 #define DFS_FIELDS_M_NODES_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
+/* releases: one for each server (core/wire/release.h), or none. */
+#define DFS_SERVERS_PAGE_MAX 256
 #define DFS_FIELDS_M_NODES_2_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_BOOL(NUM, S, more) LIST(S, servers, server, 256)
+    DFS_BOOL(NUM, S, more) LIST(S, servers, server, DFS_SERVERS_PAGE_MAX) \
+    LIST(S, releases, number, DFS_SERVERS_PAGE_MAX)
 /* Asks what the cluster would be without these data servers. Metadata goes through all blocks, from number `next` on; 0
  * begins. Needs mode 'a' on the whole cluster. */
 #define DFS_WITHOUT_NODES_MAX 64
@@ -692,6 +705,10 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* As LOGIN, with the credential in place of the password. Answered by TOKEN. */
 #define DFS_FIELDS_M_LOGIN_AGAIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) SECRET(S, credential, DFS_CREDENTIAL_BYTES_MAX)
+
+/* As KEYS, in reply to DFS_WANTS_KEYS_2. release: see core/wire/release.h. */
+#define DFS_FIELDS_M_KEYS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    LIST(S, keys, token_key, DFS_TOKEN_KEYS_MAX) DFS_U32(NUM, S, release)
 
 /* Lists removed and replaced versions whose paths begin with `prefix`, in no order. `next` is `after` of the next page;
  * 0: this is the last one. A page may be empty. */

@@ -136,6 +136,7 @@ static void send_join(struct data_control *control, bool is_meta_old)
         .name = dfs_text_of(control->server->config.name),
         .host = dfs_text_of(control->server->config.host),
         .filesystem = has_quota ? 0 : control->server->config.filesystem,
+        .release = control->server->config.release,
     };
 
     control->server->counters.joins++;

@@ -20,6 +20,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/wire/release.h"
 #include "core/wire/version.h"
 
 #include <stdio.h>
@@ -163,6 +164,7 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     node->filesystem = join->filesystem;
     meta_member_begin(meta, node, peer, record.incarnation);
     node->version = peer->version;
+    node->release = dfs_release_of_peer(join->release, peer->version);
     node->has_past = join->journal_seen > 0;
     node->store_away = join->store_lost != 0;
     meta_member_space(meta, node, join->capacity_bytes, join->free_bytes);

@@ -48,6 +48,7 @@ struct meta_node {
     struct meta_absence absence;
     struct meta_lateness lateness;
     uint16_t version; /* of the protocol, as agreed at its last JOIN since this start; 0: none */
+    uint32_t release; /* as of that JOIN (core/wire/release.h) */
 
     bool expected;          /* known from the journal, not met since this start */
     dfs_time_ns away_until; /* fair: the end of a maintenance that began before this epoch; 0: none */

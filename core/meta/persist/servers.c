@@ -73,7 +73,8 @@ static void tell(struct dfs_meta *meta)
                                .boot = servers->boot,
                                .secret = meta_seal_highest(meta),
                                .is_called = servers->is_called && meta->phase == META_FOLLOWING,
-                               .name = dfs_text_of(meta->config.name)};
+                               .name = dfs_text_of(meta->config.name),
+                               .release = meta->config.release};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 

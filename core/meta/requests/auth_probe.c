@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/meta/persist/discovery.h"
+#include "core/meta/requests/releases.h"
 #include "core/wire/finder.h"
 
 #include <stdio.h>
@@ -20,23 +21,20 @@ void meta_auth_probe_begin(const struct dfs_meta *meta, struct meta_auth_probe *
 
 void meta_auth_probe_step(struct dfs_meta *meta, struct meta_auth_probe *probe)
 {
-    static const struct dfs_m_keys_get get = {.reserved = 0};
-
     if (probe->left == 0 || probe->peer != NULL)
         return;
     probe->answered = false;
     probe->peer = meta_peer_connect(meta, &meta->config.auth_others.at[asked(meta, probe)].addr, DFS_ROLE_AUTH,
                                     META_PEER_AUTH, DFS_FINDER_SILENCE_NS);
-    const uint32_t request = dfs_link_request(&probe->peer->link);
-
-    dfs_link_send(&probe->peer->link, request, DFS_MSG_KEYS_GET, &get);
+    meta_releases_ask_auth(meta, probe->peer);
 }
 
-void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *probe)
+void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *probe, const struct dfs_m_keys *keys)
 {
     meta->discovery->auth[1 + asked(meta, probe)] = probe->peer->from;
     probe->answered = true;
     probe->others[asked(meta, probe)].certificate_s = probe->peer->link.peer.expires_s;
+    probe->others[asked(meta, probe)].release = meta_release_of_auth(keys);
     meta_peer_close(meta, probe->peer, DFS_OK, "keys");
 }
 

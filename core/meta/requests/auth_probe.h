@@ -12,6 +12,7 @@
 struct meta_auth_other {
     char failure[DFS_WORDS_BYTES_MAX]; /* why it did not answer the last time, as a clause; "": it did */
     uint64_t certificate_s;            /* when its certificate expires, in seconds since 1970; 0: not known */
+    uint32_t release;                  /* when it last answered (core/wire/release.h) */
 };
 
 struct meta_auth_probe {
@@ -27,7 +28,7 @@ void meta_auth_probe_begin(const struct dfs_meta *meta, struct meta_auth_probe *
 void meta_auth_probe_step(struct dfs_meta *meta, struct meta_auth_probe *probe);
 
 /* probe->peer has sent its keys. Closes it. */
-void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *probe);
+void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *probe, const struct dfs_m_keys *keys);
 /* probe->peer is closed. `reason` is a clause, for the case that it had not answered. */
 void meta_auth_probe_closed(const struct dfs_meta *meta, struct meta_auth_probe *probe, const char *reason);
 

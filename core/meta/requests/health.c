@@ -14,6 +14,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/requests/checks.h"
 #include "core/meta/requests/hello.h"
+#include "core/meta/requests/releases.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/server/reply.h"
@@ -348,6 +349,7 @@ void meta_health_add_control(const struct dfs_meta *meta, struct dfs_arena *aren
     }
     done->control_hosts = meta->hosts->at;
     done->control_hosts_count = meta_has_control_hosts(meta) ? meta->hosts->record.hosts_count : 0;
+    meta_releases_add_control(meta, arena, done);
 }
 
 static struct dfs_w_service auth_server(const char *name, bool is_primary, const char *failure)
@@ -407,6 +409,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     add_domains(meta, lost, &done);
     add_auth(meta, arena, &done);
     meta_health_add_control(meta, arena, &done);
+    meta_releases_add_data(meta, arena, &done);
     *ret_done = done;
 }
 

@@ -7,9 +7,11 @@
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
+#include "core/meta/requests/releases.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/namespace.h"
+#include "core/wire/release.h"
 #include "core/wire/version.h"
 
 #include <stdio.h>
@@ -71,6 +73,7 @@ static void follow_hosts(struct dfs_meta *meta)
     }
     name_servers(meta);
     hello->probe = (struct meta_auth_probe){0};
+    hello->release = DFS_RELEASE_UNKNOWN;
     hello->failed[0] = '\0';
     hello->keys_due = meta->now;
 }
@@ -105,8 +108,6 @@ static struct dfs_trouble *trouble_of(struct meta_hello *hello)
 
 static void keys_ask(struct dfs_meta *meta)
 {
-    static const struct dfs_m_keys_get get = {.reserved = 0};
-
     if (meta->hello->auth != NULL)
         return;
     meta->hello->keys_asked_at = meta->now;
@@ -115,9 +116,7 @@ static void keys_ask(struct dfs_meta *meta)
     meta->hello->auth = meta_peer_connect(
         meta, dfs_finder_addr(&meta->hello->finder), DFS_ROLE_AUTH, META_PEER_AUTH,
         dfs_finder_patience(&meta->hello->finder, DFS_FINDER_SILENCE_NS, 0, meta->config.connect_timeout_ns));
-    const uint32_t request = dfs_link_request(&meta->hello->auth->link);
-
-    dfs_link_send(&meta->hello->auth->link, request, DFS_MSG_KEYS_GET, &get);
+    meta_releases_ask_auth(meta, meta->hello->auth);
 }
 
 void meta_hello_start(struct dfs_meta *meta)
@@ -192,7 +191,7 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
 
     (void)request;
     if (peer == meta->hello->probe.peer) {
-        meta_auth_probe_answered(meta, &meta->hello->probe);
+        meta_auth_probe_answered(meta, &meta->hello->probe, body);
         return;
     }
     for (uint32_t i = 0; i < body->keys_count; i++) {
@@ -214,10 +213,11 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     if (meta->hello->finder.at == 0) {
         meta->hello->failed[0] = '\0';
         meta->hello->certificate_s = peer->link.peer.expires_s;
+        meta->hello->release = meta_release_of_auth(body);
         meta_auth_probe_begin(meta, &meta->hello->probe);
     } else {
         meta->hello->probe.others[meta->hello->finder.at - 1] =
-            (struct meta_auth_other){.certificate_s = peer->link.peer.expires_s};
+            (struct meta_auth_other){.certificate_s = peer->link.peer.expires_s, .release = meta_release_of_auth(body)};
     }
     dfs_trouble_over(trouble_of(meta->hello), &meta->env);
     if (meta_token_clock_auth(meta, true))

@@ -23,6 +23,7 @@ struct meta_hello {
     struct dfs_trouble others_trouble[DFS_METADATA_MAX - 1]; /* of the others */
     dfs_time_ns crowded_said_at;                             /* that a user has too many connections */
     uint64_t certificate_s; /* when the first one's certificate ends, in seconds since 1970; 0: not known */
+    uint32_t release;       /* of the first one, when it last answered (core/wire/release.h) */
     char failed
         [DFS_WORDS_BYTES_MAX]; /* why the first one did not answer when it was asked last, as a clause; "": it did */
     char away[DFS_WORDS_BYTES_MAX]; /* the same, when none of them answered in the last round; "": one did */

@@ -97,7 +97,8 @@ struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct
 void meta_on_nodes_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_nodes_2 *ask)
 {
     const struct meta_nodes *nodes = meta->nodes;
-    struct dfs_m_nodes_2_page page = {0};
+    struct dfs_w_number releases[DFS_SERVERS_PAGE_MAX];
+    struct dfs_m_nodes_2_page page = {.releases = releases};
     size_t bytes = 0;
     uint32_t at = 0;
 
@@ -117,10 +118,12 @@ void meta_on_nodes_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
         fill_server(node, server);
         if (all)
             fill_facts(meta, node, usual, server);
-        bytes += dfs_encoded_bytes(&dfs_layout_server, server);
+        bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value;
         if (bytes > META_PAGE_BYTES_MAX)
             break;
         page.servers_count++;
+        if (all)
+            releases[page.releases_count++].value = node->release;
     }
     page.more = at < nodes->count;
     meta_reply(meta, peer, request, DFS_MSG_NODES_2_PAGE, &page);
