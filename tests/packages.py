@@ -11,6 +11,7 @@ import tempfile
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "real"))
 import harness  # noqa: E402
 from harness import expect  # noqa: E402
+from releases import current_version  # noqa: E402
 
 SCRATCH = tempfile.TemporaryDirectory()
 TOP = pathlib.Path(SCRATCH.name)
@@ -33,6 +34,11 @@ def test_programs_are_hardened() -> None:
         facts = output("readelf", "--wide", "--file-header", "--program-headers", "--dynamic", "--dyn-syms", program)
         for mark in ("__stack_chk_fail", "printf_chk", "BIND_NOW", "GNU_RELRO", r"Type: +DYN", r"GNU_STACK .* RW "):
             expect(re.search(mark, facts), f"{program.name} lacks {mark}")
+
+
+def test_packages_have_the_version() -> None:
+    versions = {path.name: output("dpkg-deb", "--field", path, "Version").strip() for path in TOP.glob("*.deb")}
+    expect(set(versions.values()) == {current_version()}, f"the packages are {versions}")
 
 
 def test_the_server_package_brings_kill() -> None:

@@ -52,6 +52,18 @@
 extern "C" {
 #endif
 
+/* The version of this header. Headers before 0.4.0 have none of these macros. */
+#define DFS_VERSION_MAJOR 0
+#define DFS_VERSION_MINOR 4
+#define DFS_VERSION_PATCH 0
+#define DFS_VERSION_STRING "0.4.0"
+/* For comparisons: 0.4.0 is 4000, and 1.2.3 is 1002003. */
+#define DFS_VERSION_NUMBER (DFS_VERSION_MAJOR * 1000000 + DFS_VERSION_MINOR * 1000 + DFS_VERSION_PATCH)
+
+/* Return DFS_VERSION_STRING and DFS_VERSION_NUMBER of the library that the program runs with. */
+const char *dfs_library_version(void);
+uint32_t dfs_library_version_number(void);
+
 #define DFS_PATH_BYTES 1024
 #define DFS_TARGET_BYTES 1024 /* maximum length of a symbolic link target */
 #define DFS_FAULT_BYTES 512

@@ -10,6 +10,7 @@ import sys
 
 import harness
 from harness import Cluster, expect, run
+from releases import current_version
 
 COVERS = ["apps/lib/*", "tests/real/library/*"]
 
@@ -24,6 +25,19 @@ project(user LANGUAGES C)
 find_package(dfs 0.1 REQUIRED)
 add_executable(user user.c)
 target_link_libraries(user dfs::dfs)
+"""
+
+PRINT_VERSIONS = r"""#include <dfs.h>
+#include <stdio.h>
+#if DFS_VERSION_NUMBER < 4000
+#error "the preprocessor cannot compare versions"
+#endif
+int main(void)
+{
+    printf("%d.%d.%d %s %s\n", DFS_VERSION_MAJOR, DFS_VERSION_MINOR, DFS_VERSION_PATCH, DFS_VERSION_STRING,
+           dfs_library_version());
+    return dfs_library_version_number() != DFS_VERSION_NUMBER;
+}
 """
 
 
@@ -42,6 +56,7 @@ def test_everything():
                        "DFS_PROFILE": cluster.path("profile.json")}
         os.environ.update(environment)
         functions(cluster, prefix)
+        versions(cluster, prefix)
         examples(cluster)
         kept_login(cluster)
         cmake_package(cluster, prefix)
@@ -82,6 +97,18 @@ def functions(cluster, prefix):
         listed = good("nm", *kind, "--defined-only", os.path.join(prefix, "lib", file))
         exported = {line.split()[2].split("@")[0] for line in listed.splitlines() if re.match(r"[0-9a-f]+ [^A] ", line)}
         expect(exported == declared, f"{file} and dfs.h differ in {exported ^ declared}")
+
+
+def versions(cluster, prefix):
+    """The header, the library and its file name have the project's version. The soname never changes."""
+    version, library = current_version(), os.path.join(prefix, "lib", "libdfs.so.0")
+    with open(cluster.file("versions.c"), "w", encoding="utf-8") as file:
+        file.write(PRINT_VERSIONS)
+    found = good(compile_with(cluster, cluster.file("versions.c"), "versions")).split()
+    found += good("pkg-config", "--modversion", "dfs").split()
+    expect(found == [version] * 4, f"the versions are {found}")
+    expect(os.readlink(library) == f"libdfs.so.{version}", f"the library is {os.readlink(library)}")
+    expect("[libdfs.so.0]" in good("readelf", "--dynamic", library), "the soname has changed")
 
 
 def examples(cluster):
