@@ -8,6 +8,9 @@ file(GLOB_RECURSE common CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/common/*.
 dfs_archive(dfs_apps_common SOURCES ${common}
   LINK dfs_net_real dfs_options dfs_core dfs_outside PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::UV)
 
+set_source_files_properties(common/release.c PROPERTIES COMPILE_DEFINITIONS
+  "PROJECT_MAJOR=${PROJECT_VERSION_MAJOR};PROJECT_MINOR=${PROJECT_VERSION_MINOR};PROJECT_PATCH=${PROJECT_VERSION_PATCH}")
+
 # The status page is embedded: page.js becomes dfs_page_js.
 foreach(type html css js)
   set(file ${CMAKE_CURRENT_SOURCE_DIR}/common/status/page.${type})

@@ -10,6 +10,7 @@
 #include "apps/common/os/owner.h"
 #include "apps/common/os/program.h"
 #include "apps/common/os/password.h"
+#include "apps/common/release.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
@@ -51,6 +52,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     struct dfs_auth_config config;
 
     machine_config(start->config, &config);
+    config.release = dfs_own_release();
     config.fresh_store = start->fresh_store;
     config.authority = dfs_authority_of(start->config);
     config.follow = start->auth.addr;

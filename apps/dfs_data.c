@@ -1,5 +1,6 @@
 /* dfs-data: a data server. */
 #include "apps/common/daemon/daemon.h"
+#include "apps/common/release.h"
 #include "core/base/hash.h"
 #include "core/setup/setup.h"
 
@@ -33,6 +34,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .map = start->map,
                                      .filesystem = filesystem_of(start->config->data_dir),
                                      .capacity_bytes = (uint64_t)start->config->capacity_bytes,
+                                     .release = dfs_own_release(),
                                      .fresh_store = start->fresh_store,
                                      .accept_older_journal = start->accept_older_journal};
 

@@ -1,6 +1,7 @@
 /* dfs-meta: the metadata server. */
 #include "apps/common/control/local.h"
 #include "apps/common/daemon/daemon.h"
+#include "apps/common/release.h"
 #include "apps/common/status/page.h"
 #include "core/setup/setup.h"
 #include "net_real/etcd/log_etcd.h"
@@ -28,6 +29,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                                      .auth_others = start->auth.others,
                                      .data_secrets_count = start->data_secrets.count,
                                      .lost_secrets_count = start->data_secrets.lost_count,
+                                     .release = dfs_own_release(),
                                      .fresh_store = start->fresh_store};
     void *machine;
 

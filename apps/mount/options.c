@@ -10,6 +10,7 @@
 #include "core/meta/state/namespace.h"
 #include "core/wire/schema.h"
 
+#include <commit.h>
 #include <grp.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -367,7 +368,7 @@ int mount_options_read(struct mount_options *options, int argc, char **argv)
             return 0;
         }
         if (at == VERSION) {
-            (void)printf("mount.dfs " DFS_VERSION "\n");
+            (void)printf("mount.dfs " DFS_VERSION DFS_COMMIT "\n");
             return 0;
         }
         is_sloppy = is_sloppy || at == SLOPPY; /* mount(8) gives it before -o */

@@ -16,6 +16,7 @@ from typing import Any
 import etcd_rig
 import harness
 from harness import Cluster, expect, wait_until
+from releases import current_version
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "page"))
 from browser import Browser, Page  # noqa: E402
@@ -130,6 +131,12 @@ def test_in_a_browser() -> None:
         wait_for_text(page, "servers", "<script>")
         wait_for_text(page, "servers", "<img src=x>")
         wait_for_text(page, "quotas", "name hidden")
+        for element in ("where", "servers", "control"):
+            wait_for_text(page, element, current_version())
+        expect("Mixed" not in page.ask("document.body.innerText"), "the versions are equal")
+        mixed = page_json(cluster)
+        mixed["status"]["versions"].update(mixed=True, auth={"<b>": 1})
+        expect("auth <b> (1)" in page.ask(f"health({json.dumps(mixed)}).textContent"), "mixed versions are displayed")
 
         unlock(page, "wrong")
         wait_for_text(page, "refusal", "TOKEN_INVALID")
@@ -172,6 +179,8 @@ def test_standby() -> None:
         wait_for_text(page, "health", f"The leader is named-{leader} ")
         wait_for_text(page, "health", "1 active data server.")
         expect(page.ask("byId('figures').innerText + byId('servers').innerText") == "", "a standby shows figures")
+        versions = [server["version"] for server in page_json(cluster, standby)["status"]["metadata"]]
+        expect(versions == [current_version()] * 2, f"the standby shows {versions}")
         metrics = fetch(cluster, "/metrics", standby)[1]
         expect("dfs_meta_standby 1\n" in metrics and "dfs_meta_files 1\n" in metrics, metrics)
         for name in ("nodes_active", "usable_bytes", "block_copies", "check{"):

@@ -380,6 +380,44 @@ static void print_control_hosts(json_t *hosts)
     }
 }
 
+/* "0.4.0 (3), 0.3 (1)" */
+static void print_version_counts(json_t *counts)
+{
+    const char *separator = "";
+    const char *version;
+    json_t *count;
+
+    if (json_object_size(counts) == 0)
+        (void)printf("none");
+    json_object_foreach(counts, version, count)
+    {
+        (void)printf("%s%s (%lld)", separator, version, (long long)json_integer_value(count));
+        separator = ", ";
+    }
+}
+
+/*
+ * version  0.4.0 on all servers
+ * version  MIXED: metadata 0.4.0 (1); auth <0.4 (1); data 0.4.0 (3), 0.3 (1)
+ */
+static void print_versions(json_t *versions)
+{
+    static const char *const roles[] = {"metadata", "auth", "data"};
+    json_t *mixed = json_object_get(versions, "mixed");
+
+    if (json_is_false(mixed)) {
+        (void)printf("version  %s on all servers\n",
+                     json_object_iter_key(json_object_iter(json_object_get(versions, "metadata"))));
+        return;
+    }
+    (void)printf("version  %s", json_is_true(mixed) ? "MIXED: " : "");
+    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++) {
+        (void)printf("%s%s ", i > 0 ? "; " : "", roles[i]);
+        print_version_counts(json_object_get(versions, roles[i]));
+    }
+    (void)printf("\n");
+}
+
 /* Before its first control token, a cluster lists no control hosts. Older servers list no auth servers either. */
 static bool lacks_failover(json_t *health)
 {
@@ -451,6 +489,7 @@ static void print_health(json_t *health)
     }
     if (json_object_get(health, "last_backup_ms") != NULL)
         print_backup_age(number_of(health, "last_backup_ms"), json_array_size(hosts) > 0);
+    print_versions(json_object_get(health, "versions"));
     json_array_foreach(json_object_get(health, "notes"), i, note) if (!is_said(checks, json_string_value(note)))(void)
         printf("note     %s\n", json_string_value(note));
 }

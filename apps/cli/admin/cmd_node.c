@@ -29,27 +29,38 @@ static int take_plain(struct cli_options *cli, const char *name, int argc, char 
 
 /* dfs node list ---------------------------------------------------------------------------------------------------- */
 
+/* The remarks follow the address, and the version follows them, because scripts count fields from the left. */
+static void print_address_and_version(json_t *server)
+{
+    const char *gone = cli_text_of(server, "gone");
+    const char *version = cli_text_of(server, "version");
+    char why[DFS_WORDS_BYTES_MAX];
+    char address[2 * DFS_WORDS_BYTES_MAX];
+
+    dfs_quote_into(why, sizeof why, gone, strlen(gone));
+    (void)snprintf(address, sizeof address, "%s%s%s%s%s", cli_text_of(server, "address"),
+                   json_is_true(json_object_get(server, "fenced")) ? " fenced" : "",
+                   json_is_true(json_object_get(server, "slow")) ? " slow" : "", gone[0] != '\0' ? "  " : "", why);
+    (void)printf("%-21s  %s\n", address, version[0] != '\0' ? version : "unknown");
+}
+
 static void print_server(json_t *servers, json_t *server)
 {
     const uint64_t capacity = cli_number_of(server, "capacity_bytes");
     const uint64_t own = cli_number_of(server, "own_bytes");
     const uint64_t left = cli_number_of(server, "free_bytes");
-    const char *gone = cli_text_of(server, "gone");
     char sizes[4][CLI_SIZE_BYTES];
     char label[CLI_LABEL_BYTES];
     char heartbeat[CLI_SIZE_BYTES];
-    char why[DFS_WORDS_BYTES_MAX];
 
-    dfs_quote_into(why, sizeof why, gone, strlen(gone));
     (void)snprintf(heartbeat, sizeof heartbeat, "%llu ms",
                    (unsigned long long)cli_number_of(server, "last_heartbeat_ms"));
-    (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8llu  %10s  %s%s%s%s%s\n",
+    (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8llu  %10s  ",
                  cli_server_label(servers, cli_text_of(server, "node"), label), cli_text_of(server, "state"),
                  dfs_quote_text(cli_text_of(server, "zone")).text, cli_size(own, sizes[0]),
                  cli_size(capacity > own + left ? capacity - own - left : 0, sizes[1]), cli_size(left, sizes[2]),
-                 cli_size(capacity, sizes[3]), (unsigned long long)cli_number_of(server, "blocks"), heartbeat,
-                 cli_text_of(server, "address"), json_is_true(json_object_get(server, "fenced")) ? " fenced" : "",
-                 json_is_true(json_object_get(server, "slow")) ? " slow" : "", gone[0] != '\0' ? "  " : "", why);
+                 cli_size(capacity, sizes[3]), (unsigned long long)cli_number_of(server, "blocks"), heartbeat);
+    print_address_and_version(server);
 }
 
 static void print_servers(json_t *servers)
@@ -57,8 +68,8 @@ static void print_servers(json_t *servers)
     json_t *server;
     size_t i;
 
-    (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8s  %10s  %s\n", "NAME", "STATE", "ZONE", "DFS USES",
-                 "OTHERS USE", "FREE", "CAPACITY", "BLOCKS", "HEARTBEAT", "ADDRESS");
+    (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8s  %10s  %-21s  %s\n", "NAME", "STATE", "ZONE",
+                 "DFS USES", "OTHERS USE", "FREE", "CAPACITY", "BLOCKS", "HEARTBEAT", "ADDRESS", "VERSION");
     json_array_foreach(servers, i, server) print_server(servers, server);
 }
 

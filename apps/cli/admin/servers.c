@@ -1,6 +1,8 @@
 #include "apps/cli/admin/servers.h"
 
 #include "apps/common/address.h"
+#include "apps/common/status/versions.h"
+#include "core/wire/release.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -44,7 +46,7 @@ static json_t *name_json(const struct cli_session *session, const struct dfs_id 
     return json_string(name != NULL ? name : id);
 }
 
-static json_t *server_json(const struct cli_session *session, const struct dfs_w_server *server)
+static json_t *server_json(const struct cli_session *session, const struct dfs_w_server *server, uint32_t release)
 {
     const uint64_t used = server->capacity_bytes > server->free_bytes ? server->capacity_bytes - server->free_bytes : 0;
     char address[DFS_ADDRESS_TEXT_BYTES];
@@ -64,6 +66,7 @@ static json_t *server_json(const struct cli_session *session, const struct dfs_w
     (void)json_object_set_new(json, "certificate_ends_ms", cli_json_number(server->certificate_ends_ms));
     (void)json_object_set_new(json, "gone", cli_json_text(&server->gone));
     (void)json_object_set_new(json, "gone_ms", cli_json_number(server->gone_ms));
+    (void)json_object_set_new(json, "version", dfs_version_json(release));
     return json;
 }
 
@@ -83,7 +86,7 @@ static json_t *node_json(const struct cli_session *session, const struct dfs_w_n
         .fenced = node->fenced,
         .draining = node->state == DFS_NODE_DRAINING,
     };
-    json_t *json = server_json(session, &server);
+    json_t *json = server_json(session, &server, DFS_RELEASE_UNKNOWN);
 
     (void)json_object_del(json, "own_bytes");
     return json;
@@ -102,7 +105,9 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
         const struct dfs_m_nodes_2_page *message = result->message;
 
         for (uint32_t i = 0; i < message->servers_count; i++) {
-            (void)json_array_append_new(page->servers, server_json(page->session, &message->servers[i]));
+            const uint32_t release = dfs_release_at(message->releases, message->releases_count, i);
+
+            (void)json_array_append_new(page->servers, server_json(page->session, &message->servers[i], release));
             page->after = message->servers[i].node;
         }
         page->more = message->more != 0 && message->servers_count > 0;

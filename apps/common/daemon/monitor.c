@@ -70,6 +70,7 @@ static void emit_host(struct emitting *emitting)
     struct dfs_real_stats stats;
 
     dfs_real_get_stats(emitting->daemon->real, &stats);
+    emit(emitting, "dfs_build_info{version=\"" DFS_VERSION "\"}", "Always 1; the label is the server's version", 1);
     emit(emitting, "dfs_host_connections", "Open connections", stats.connections);
     emit(emitting, "dfs_host_accepted_total", "Incoming connections that completed the handshake", stats.accepted);
     emit(emitting, "dfs_host_opened_total", "Outgoing connections that completed the handshake", stats.opened);

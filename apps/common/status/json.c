@@ -1,5 +1,6 @@
 #include "apps/common/status/json.h"
 
+#include "apps/common/status/versions.h"
 #include "core/conf/text.h"
 #include "core/conf/words.h"
 #include "core/env/trouble.h"
@@ -105,6 +106,7 @@ static void add_metadata(json_t *health, const struct dfs_m_health_done *done)
                                   json_boolean(server->silent_ms < META_SERVER_SILENCE_NS / DFS_MILLISECONDS));
         (void)json_object_set_new(one, "unsaved",
                                   server->unsaved == UINT64_MAX ? json_null() : dfs_json_number(server->unsaved));
+        (void)json_object_set_new(one, "version", dfs_version_json(dfs_release_of_metadata(done, i)));
         (void)json_array_append_new(servers, one);
     }
     (void)json_object_set_new(health, "metadata", servers);
@@ -127,11 +129,20 @@ static json_t *services_json(const struct dfs_w_service *services, uint32_t coun
     return list;
 }
 
+static json_t *auth_json(const struct dfs_m_health_done *done)
+{
+    json_t *list = services_json(done->auth, done->auth_count, "primary", "secondary");
+
+    for (uint32_t i = 0; i < done->auth_count; i++)
+        (void)json_object_set_new(json_array_get(list, i), "version",
+                                  dfs_version_json(dfs_release_at(done->auth_releases, done->auth_releases_count, i)));
+    return list;
+}
+
 json_t *dfs_control_json(const struct dfs_m_health_done *done)
 {
     json_t *hosts = json_array();
-    json_t *control = json_pack("{s:o, s:o, s:o}", "control_hosts", hosts, "auth",
-                                services_json(done->auth, done->auth_count, "primary", "secondary"), "etcd",
+    json_t *control = json_pack("{s:o, s:o, s:o}", "control_hosts", hosts, "auth", auth_json(done), "etcd",
                                 services_json(done->engine, done->engine_count, "leader", "follower"));
 
     for (uint32_t i = 0; i < done->control_hosts_count; i++) {
@@ -159,6 +170,7 @@ json_t *dfs_health_json(const struct dfs_m_health_done *done)
         dfs_json_number(done->losses_survivable), "repair", "queued", dfs_json_number(done->repair_queued), "running",
         dfs_json_number(done->repair_running), "bytes_per_s", dfs_json_number(done->repair_bytes_per_s),
         "scrub_oldest_ms", dfs_json_number(done->scrub_oldest_ms), "epoch", dfs_json_number(done->epoch));
+    (void)json_object_set_new(health, "versions", dfs_versions_json(done));
     if (!done->is_extended)
         return health;
     add_notes(health, done);

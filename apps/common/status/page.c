@@ -3,6 +3,7 @@
 #include "apps/common/status/history.h"
 #include "apps/common/status/json.h"
 #include "apps/common/status/token.h"
+#include "apps/common/status/versions.h"
 #include "core/env/trouble.h"
 #include "core/meta/status.h"
 
@@ -51,12 +52,13 @@ static json_t *server_json(const struct dfs_status_server *entry)
     json_t *host = entry->host[0] == '\0' && port != NULL ? json_stringn(address, (size_t)(port - address))
                                                           : string_json(entry->host);
 
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o}", "node", dfs_json_id(&server->node),
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "node", dfs_json_id(&server->node),
                      "name", dfs_json_text(&server->name), "state", dfs_node_state_name(server->state), "zone",
                      dfs_json_text(&server->zone), "host", host, "address", address, "capacity_bytes",
                      dfs_json_number(server->capacity_bytes), "own_bytes", dfs_json_number(server->own_bytes),
                      "free_bytes", dfs_json_number(server->free_bytes == DFS_ROOM_FULL ? 0 : server->free_bytes),
-                     "blocks", dfs_json_number(server->blocks), "gone_ms", dfs_json_number(server->gone_ms));
+                     "blocks", dfs_json_number(server->blocks), "gone_ms", dfs_json_number(server->gone_ms), "version",
+                     dfs_version_json(entry->release));
 }
 
 static json_t *limit_json(uint64_t limit)
@@ -97,9 +99,9 @@ static json_t *page_json(const struct dfs_meta *meta, const char *token)
     const enum dfs_status access = token[0] != '\0' ? dfs_page_token_check(meta, token) : DFS_TOKEN_MISSING;
     struct dfs_meta_status *status = dfs_meta_status_new(meta, access != DFS_OK);
     json_t *json = json_pack(
-        "{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o}", "cluster", dfs_json_id(&dfs_meta_config_of(meta)->cluster), "name",
-        string_json(status->name), "role", status->role, "access", dfs_status_name(access), "now_ms",
-        dfs_json_number(dfs_real_wall() / DFS_MILLISECONDS), "status",
+        "{s:o, s:o, s:s, s:s, s:s, s:o, s:o, s:o, s:o}", "cluster", dfs_json_id(&dfs_meta_config_of(meta)->cluster),
+        "name", string_json(status->name), "version", DFS_VERSION, "role", status->role, "access",
+        dfs_status_name(access), "now_ms", dfs_json_number(dfs_real_wall() / DFS_MILLISECONDS), "status",
         status->is_leader ? dfs_health_json(&status->health) : dfs_control_json(&status->health), "metrics",
         metrics_json(meta), "history", dfs_history_json(&page.history, dfs_real_mono() / DFS_MILLISECONDS));
 

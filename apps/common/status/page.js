@@ -60,6 +60,7 @@ const key = (tone, text) => el(`span.key.${tone}`, text);
 const row = (name, state, ...details) => el(".row", pair(name, state), details);
 const muted = text => el("p.muted", text);
 const withCommands = text => text.split(COMMAND).map((part, i) => i % 2 ? el("code", part) : part);
+const version = server => server.version && [" ", el("small", `dfs ${server.version}`)];
 const byName = list => [...list].sort((a, b) => compare(a.name, b.name));
 const otherBytes = disk => Math.max(0, disk.capacity_bytes - disk.own_bytes - disk.free_bytes);
 
@@ -95,9 +96,15 @@ function summary({role, status}) {
     "open this page on its host, or run dfs status.";
 }
 
+function mixedVersions(versions) {
+  const list = counts => Object.entries(counts).map(([name, number]) => `${name} (${number})`).join(", ") || "none";
+  return el(".check", badge("neutral", "Mixed versions"),
+    el("p", ["metadata", "auth", "data"].map(role => `${role} ${list(versions[role])}`).join("; ")));
+}
+
 function health(data) {
   const [tone, title] = verdict(data);
-  const {checks = [], notes = []} = data.status;
+  const {checks = [], notes = [], versions} = data.status;
   const criticalFirst = [...checks].sort((a, b) => compare(a.severity, b.severity));
   return el(`.card.verdict.${tone}`, el("h1", title), el("p", summary(data)),
     groups(criticalFirst, "name").map(([name, found]) => el(".check", badge(found[0].severity, name), el("",
@@ -105,7 +112,8 @@ function health(data) {
       found.length > TEXTS_SHOWN && el("p", `and ${found.length - TEXTS_SHOWN} more`),
       el("p.remedy", el("b", "Remedy: "), withCommands(found[0].remedy))))),
     notes.filter(note => !checks.some(check => check.text.includes(note)))
-      .map(note => el(".check", badge("neutral", "Note"), el("p", withCommands(note)))));
+      .map(note => el(".check", badge("neutral", "Note"), el("p", withCommands(note)))),
+    versions?.mixed && mixedVersions(versions));
 }
 
 function figures({status, metrics, now_ms}) {
@@ -180,7 +188,7 @@ function dataServer(server, checks, now_ms) {
   const check = server.state === "ACTIVE" && checks.find(each => each.node === server.node);
   const state = check ? check.name.replace("SERVER_", "").replaceAll("_", " ") : server.state;
   const hasDisk = server.state !== "EVICTED" && server.capacity_bytes > 0;
-  return row([el("b", server.name || server.node.slice(0, 8)), " ", el("small", server.address)],
+  return row([el("b", server.name || server.node.slice(0, 8)), " ", el("small", server.address), version(server)],
     badge(check ? check.severity : STATE_TONES[state] ?? "neutral", state.toLowerCase()),
     server.gone_ms > 0 && muted(`Down for ${duration((now_ms - server.gone_ms) / 1000)}`),
     hasDisk && [diskBar(server, check ? check.severity : "s0"),
@@ -199,25 +207,28 @@ function servers({servers: all, status, now_ms}) {
 }
 
 function metadataServer(server) {
-  const name = [el("b", server.name), " ", el(server.name ? "small" : "b", server.address)];
+  const name = [el("b", server.name), " ", el(server.name ? "small" : "b", server.address), version(server)];
   if (!server.responding)
     return row(name, badge("critical", "down"), muted(`Not responding for ${duration(server.silent_ms / 1000)}`));
   return row(name, server.leads ? badge("good", "leader") : badge("neutral", "standby"),
     !server.leads && server.behind > 0 && muted(`${plural(server.behind, "journal write")} behind`));
 }
 
-function service({name, role, failure}) {
+function service(server) {
+  const {name, role, failure} = server;
   const tone = role === "leader" || role === "primary" ? "good" : "neutral";
-  return row(el("b", name), failure ? badge("critical", "unavailable") : badge(tone, role), muted(failure));
+  return row([el("b", name), version(server)], failure ? badge("critical", "unavailable") : badge(tone, role),
+    muted(failure));
 }
 
-function control({name, role, status}) {
+function control(data) {
+  const {name, role, status} = data;
   const {metadata, journal, etcd, auth, control_hosts: hosts} = status;
   const label = host => host.name + (host.witness ? " (witness)" : "") + (host.joining ? " (joining)" : "");
   if (!metadata && role !== "leader") return null;
   return [heading("Control servers", hosts.map(label).join(", ")), el(".grid",
     card("Metadata", metadata ? byName(metadata).map(metadataServer) :
-      row(el("b", name || "This server"), badge("good", "leader"),
+      row([el("b", name || "This server"), version(data)], badge("good", "leader"),
         muted(withCommands("No standby. Add control hosts with dfs control token.")))),
     journal && card("etcd", byName(etcd).map(service), el(".row",
       journal.members > 0 && pair("Members responding", `${journal.members_present} of ${journal.members}`),
@@ -261,7 +272,8 @@ function render(data) {
     else if (!next.isEqualNode(section.firstChild)) section.replaceChildren(next);
   }
   document.title = `${verdict(data)[1]} - dfs`;
-  byId("where").textContent = `cluster ${data.cluster.slice(0, 8)}` + (data.name && `, served by ${data.name}`);
+  byId("where").textContent = `cluster ${data.cluster.slice(0, 8)}` + (data.name && `, served by ${data.name}`) +
+    `, version ${data.version}`;
   byId("updated").textContent = `Updated at ${new Date(data.now_ms).toLocaleTimeString()}`;
 }
 
