@@ -1,9 +1,13 @@
 #!/usr/bin/env python3
-"""The mount, libdfs and command line of the last release beside the current ones, and new clients on its servers."""
+"""The mount, libdfs and command line of release 0.2 beside the current ones, and new clients on its servers.
+
+Also the mount of release 0.3 beside the current one, while the servers are upgraded.
+"""
 
 from __future__ import annotations
 
 import errno
+import fcntl
 import os
 import sys
 
@@ -12,16 +16,16 @@ from harness import Cluster, expect, run, wait_until
 from mount_posix import ZERO_RANGE, fallocate
 from mount_rig import (Mount, Place, expect_content, expect_error, is_mounted, read, run_cases, skip_without_fuse,
                        unmounts, write)
-from releases import SECOND, old_programs, old_source
+from releases import SECOND, THIRD, old_programs, old_source
 from trace_host import Host
 
 COVERS = ["apps/mount/*", "apps/lib/*", "core/files/*", "core/wire/version.*", "core/meta/requests/*"]
 
 
-def released() -> str:
-    directory = old_programs(SECOND, "mount.dfs", "dfs_shared")
+def released(commit: str = SECOND) -> str:
+    directory = old_programs(commit, "mount.dfs", "dfs_shared")
     if directory is None:
-        raise harness.Skipped(f"this clone lacks commit {SECOND[:8]}")
+        raise harness.Skipped(f"this clone lacks commit {commit[:8]}")
     return directory
 
 
@@ -183,6 +187,31 @@ def test_old_servers() -> None:
         append_with_library(cluster, released(), "log", "two")
         found = append_with_library(cluster, harness.BIN, "log", "three")
         expect(found == b"one\ntwo\nthree\n" == cluster.good("get", "log", "-"), f"the current libdfs read {found}")
+
+
+def extents_are_shared(place: Place) -> None:
+    content = bytearray(os.urandom(1_000_000))
+    write(place.a("f"), bytes(content))
+    for number, (writer, reader) in enumerate(((place.a, place.b), (place.b, place.a))):
+        content[:4] = b"%04d" % number
+        write(writer("f"), bytes(content[:4]), "r+b")
+        expect_content(reader("f"), bytes(content))
+
+
+def test_upgrade_under_mounts_of_0_3() -> None:
+    """The old mount keeps its session and its lock."""
+    old = released(THIRD)
+    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=old) as cluster, \
+            Mount(cluster, name="new") as a, Mount(cluster, name="old", folder=old) as b, Host() as host:
+        run_cases(cluster, [a, b], close_to_open)
+        host.run({"call": "open", "handle": 1, "path": b.file("locked"), "flags": "RDWR|CREAT"})
+        expect(host.run({"call": "flock", "handle": 1, "type": "exclusive"}) is None, "the old mount locks")
+        cluster.good("local", "down", "--dir", cluster.dir, folder=old)
+        cluster.folder = harness.BIN
+        cluster.up()
+        run_cases(cluster, [a, b], extents_are_shared)
+        with open(a.file("locked"), "rb") as file:
+            expect_error(errno.EAGAIN, lambda: fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB), "a second lock")
 
 
 if __name__ == "__main__":

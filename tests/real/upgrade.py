@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A cluster of the programs that were released first is upgraded server by server, while old and new clients work. Before that, the command line of either release
 is used with the servers of the other. So is a sealed cluster of the second release, with two metadata servers on etcd.
+A cluster of the third release is upgraded too. After each restart, the commands must show the servers' versions.
 
     tests/real/upgrade.py [--order NAME...]     the orders are below; default: mixed
 
@@ -11,6 +12,7 @@ No acknowledged file is lost, and operations fail only while a server restarts, 
 from __future__ import annotations
 
 import argparse
+import collections
 import json
 import os
 import signal
@@ -22,9 +24,10 @@ import move_journal
 from bad_days import has_ended
 from harness import BIN, NEVER_EVICTS, SKIPPED, Cluster, Failed, digest, end_in_order, expect, tree, wait_until
 from model import Client, Model, at_work, check_everything
-from releases import FIRST, SECOND, old_programs
+from releases import FIRST, NUMBERS, SECOND, THIRD, current_version, old_programs
 
-COVERS = ["core/wire/version.*", "core/meta/journal/record.*"]
+COVERS = ["core/wire/version.*", "core/meta/journal/record.*", "core/wire/release.*",
+          "core/meta/requests/releases.*", "apps/common/status/versions.*"]
 
 # "-d1": this server goes back to the old program. Metadata does not, once a newer one has written its journal.
 ORDERS = {
@@ -36,6 +39,9 @@ ORDERS = {
 
 # For the second release. Of several metadata servers, the leader is restarted last.
 SECOND_ORDER = ("d1", "standby", "auth", "d2", "leader", "-d1")
+
+# The third release has the current journal format, so its metadata server can return.
+THIRD_ORDER = ("d1", "standby", "leader", "-standby", "auth", "-d1")
 
 # Operations that a client of either program does between two restarts.
 QUIET_OPERATIONS = 6
@@ -69,8 +75,9 @@ def work_quietly(model: Model, clients: list[Client]) -> None:
 
 def server_of(cluster: Cluster, step: str) -> str:
     """The daemon that a step of an order means."""
+    step = step.lstrip("-")
     if step not in ("leader", "standby"):
-        return step.lstrip("-")
+        return step
     names = {daemon["node"]: name for name, daemon in cluster.daemons().items() if daemon["role"] == "meta"}
     if len(names) == 1:
         return "meta"
@@ -78,20 +85,54 @@ def server_of(cluster: Cluster, step: str) -> str:
     return next(name for node, name in names.items() if (node == leader) == (step == "leader"))
 
 
-def upgrade(order: str, steps: tuple[str, ...], old: str, config: tuple[str, ...] = CONFIG, metadata: int = 1) -> list[str]:
+def visible_versions(cluster: Cluster, running: dict[str, str]) -> dict[str, str]:
+    """What can be known of the versions that the daemons run."""
+    leader = server_of(cluster, "leader")
+    if running[leader] != current_version():
+        return {**dict.fromkeys(running, "unknown"), leader: running[leader]}
+    return {**running, "auth": running["auth"] if running["auth"] == current_version() else "<0.4"}
+
+
+def expect_versions(cluster: Cluster, running: dict[str, str], old: str) -> None:
+    visible, daemons = visible_versions(cluster, running), cluster.daemons()
+    known = set(visible.values()) - {"unknown"}
+    expected = {key: collections.Counter(visible[name] for name in daemons if daemons[name]["role"] == role)
+                for key, role in (("metadata", "meta"), ("auth", "auth"), ("data", "data"))}
+    mixed = None if "unknown" in visible.values() else len(known) > 1
+
+    def is_shown() -> bool:
+        if json.loads(cluster.dfs("status", "--json")[1] or "{}").get("versions") == {**expected, "mixed": mixed}:
+            return True
+        time.sleep(1)  # the leader asks the auth server only every few seconds
+        return False
+
+    wait_until(is_shown, 10, f"dfs status shows {expected}")
+    text = cluster.dfs("status", "--timeout", "2m")[1]
+    expect((b"version  MIXED: " in text) == bool(mixed), f"{running}: {text.decode()}")
+    listed = {node["node"]: node["version"] or "unknown" for node in cluster.json("node", "list")}
+    expect(listed == {daemon["node"]: visible[name] for name, daemon in daemons.items() if daemon["role"] == "data"},
+           f"{running}: dfs node list shows {listed}")
+    expect(cluster.good("nodes", folder=old).count(b"ACTIVE") == 4, "the old dfs nodes ignores the versions")
+
+
+def upgrade(order: str, steps: tuple[str, ...], commit: str, config: tuple[str, ...] = CONFIG,
+            metadata: int = 1) -> list[str]:
     """Everything that went wrong."""
-    model = Model()
+    model, old = Model(), str(old_programs(commit))
     restarts: list[tuple[float, float]] = []
     with Cluster(data=4, config=config, folder=old, metadata=metadata) as cluster:
         clients = [Client(cluster, model, number, number, folder) for number, folder in enumerate((old, BIN), 1)]
+        running = {name: NUMBERS[commit] for name in cluster.daemons() if not name.startswith("etcd")}
         try:
             with at_work(clients):
                 work_quietly(model, clients)
                 for step in steps:
-                    begin = time.monotonic()
-                    replace(cluster, server_of(cluster, step), old if step.startswith("-") else BIN)
+                    begin, name = time.monotonic(), server_of(cluster, step)
+                    replace(cluster, name, old if step.startswith("-") else BIN)
                     restarts.append((begin, time.monotonic()))
+                    running[name] = NUMBERS[commit] if step.startswith("-") else current_version()
                     work_quietly(model, clients)
+                    expect_versions(cluster, running, old)
         except Failed as error:
             model.complain(str(error))
         for begin, end, words in model.outages:
@@ -234,16 +275,19 @@ def main() -> int:
     parser.add_argument("--order", nargs="+", choices=ORDERS, default=["mixed"])
     options = parser.parse_args()
     end_in_order()
-    old, second = old_programs(FIRST), old_programs(SECOND)
-    if old is None or second is None:
-        print(f"skipped: this clone lacks commit {FIRST[:7]} or {SECOND[:7]}, whose programs are upgraded; git fetch --unshallow brings them")
+    programs = {commit: old_programs(commit) for commit in NUMBERS}
+    missing = [commit[:7] for commit in programs if programs[commit] is None]
+    if missing:
+        print(f"skipped: this clone lacks the released commits {missing}; git fetch --unshallow brings them")
         return SKIPPED
-    broken = upgrade("second release", SECOND_ORDER, second, (*CONFIG, "data_transport=sealed"), 2 if etcd_rig.is_installed() else 1)
+    old, metadata = str(programs[FIRST]), 2 if etcd_rig.is_installed() else 1
+    broken = upgrade("third release", THIRD_ORDER, THIRD, CONFIG, metadata)
+    broken += upgrade("second release", SECOND_ORDER, SECOND, (*CONFIG, "data_transport=sealed"), metadata)
     versions_meet(old)
     old_clients_meet_sealed_files(old)
     old_data_servers_hold_sealed_files(old)
     old_journal_moves(old)
-    broken += [words for order in options.order for words in upgrade(order, ORDERS[order], old)]
+    broken += [words for order in options.order for words in upgrade(order, ORDERS[order], FIRST)]
     for words in broken:
         print(f"FAILED: {words}")
     return 1 if broken else 0
