@@ -18,11 +18,13 @@ import os
 import signal
 import sys
 import time
+from typing import Any
 
 import etcd_rig
 import move_journal
 from bad_days import has_ended
-from harness import BIN, NEVER_EVICTS, SKIPPED, Cluster, Failed, digest, end_in_order, expect, tree, wait_until
+from harness import (BIN, NEVER_EVICTS, PATIENCE_S, SKIPPED, Cluster, Failed, digest, end_in_order, expect, tree,
+                     wait_until)
 from model import Client, Model, at_work, check_everything
 from releases import FIRST, NUMBERS, SECOND, THIRD, current_version, old_programs
 
@@ -93,26 +95,29 @@ def visible_versions(cluster: Cluster, running: dict[str, str]) -> dict[str, str
     return {**running, "auth": running["auth"] if running["auth"] == current_version() else "<0.4"}
 
 
-def expect_versions(cluster: Cluster, running: dict[str, str], old: str) -> None:
+def wrong_versions(cluster: Cluster, running: dict[str, str]) -> list[str]:
     visible, daemons = visible_versions(cluster, running), cluster.daemons()
-    known = set(visible.values()) - {"unknown"}
-    expected = {key: collections.Counter(visible[name] for name in daemons if daemons[name]["role"] == role)
-                for key, role in (("metadata", "meta"), ("auth", "auth"), ("data", "data"))}
-    mixed = None if "unknown" in visible.values() else len(known) > 1
+    mixed = None if "unknown" in visible.values() else len(set(visible.values())) > 1
+    counts = {key: collections.Counter(visible[name] for name in daemons if daemons[name]["role"] == role)
+              for key, role in (("metadata", "meta"), ("auth", "auth"), ("data", "data"))}
+    nodes = {daemon["node"]: visible[name] for name, daemon in daemons.items() if daemon["role"] == "data"}
 
-    def is_shown() -> bool:
-        if json.loads(cluster.dfs("status", "--json")[1] or "{}").get("versions") == {**expected, "mixed": mixed}:
-            return True
-        time.sleep(1)  # the leader asks the auth server only every few seconds
-        return False
+    def ask(*words: str) -> Any:
+        return json.loads(cluster.dfs(*words, "--json")[1] or "{}")
 
-    wait_until(is_shown, 10, f"dfs status shows {expected}")
-    text = cluster.dfs("status", "--timeout", "2m")[1]
-    expect((b"version  MIXED: " in text) == bool(mixed), f"{running}: {text.decode()}")
-    listed = {node["node"]: node["version"] or "unknown" for node in cluster.json("node", "list")}
-    expect(listed == {daemon["node"]: visible[name] for name, daemon in daemons.items() if daemon["role"] == "data"},
-           f"{running}: dfs node list shows {listed}")
-    expect(cluster.good("nodes", folder=old).count(b"ACTIVE") == 4, "the old dfs nodes ignores the versions")
+    pairs = ((ask("status").get("versions"), {**counts, "mixed": mixed}),
+             (b"version  MIXED: " in cluster.dfs("status")[1], bool(mixed)),
+             ({node["node"]: node["version"] or "unknown" for node in ask("node", "list")}, nodes))
+    return [f"{found} instead of {expected}" for found, expected in pairs if found != expected]
+
+
+def expect_versions(cluster: Cluster, running: dict[str, str], old: str) -> None:
+    """The leader asks the auth server only every few seconds, and may itself change on a busy machine."""
+    deadline = time.monotonic() + PATIENCE_S
+    while wrong := wrong_versions(cluster, running):
+        expect(time.monotonic() < deadline, f"the versions of {running}: {wrong}")
+        time.sleep(1)
+    expect(cluster.good("nodes", folder=old).count(b"\n") == 5, "the old dfs nodes reads the longer reply")
 
 
 def upgrade(order: str, steps: tuple[str, ...], commit: str, config: tuple[str, ...] = CONFIG,
