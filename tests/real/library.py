@@ -89,8 +89,12 @@ def functions(cluster, prefix):
     """The library exports what dfs.h declares, and nothing else. The header is good in old C and in C++."""
     header = os.path.join(prefix, "include", "dfs.h")
     code = write_names(cluster, header)
-    for compiler, language in (("cc", "-std=c99"), ("clang++", "-std=c++11")):
-        good(compiler, language, "-Wall", "-Wextra", "-Werror", "-pedantic", "-fsyntax-only", "-x", "c++" if compiler == "clang++" else "c", header)
+    strict = ("-Wall", "-Wextra", "-Werror", "-pedantic", "-fsyntax-only")
+    good("cc", "-std=c99", *strict, "-x", "c", header)
+    if cxx := shutil.which("clang++") or shutil.which("g++"):
+        good(cxx, "-std=c++11", *strict, "-x", "c++", header)
+    else:
+        print("skipped: dfs.h as C++, because neither clang++ nor g++ is installed")
     declared = set(re.findall(r"^(?!typedef)\w[\w *]*?\b(dfs_\w+)\(", code, re.MULTILINE))
     expect(len(declared) > 30, f"found only {declared} in dfs.h")
     for kind, file in ((["-D"], "libdfs.so"), (["-g"], "libdfs.a")):
