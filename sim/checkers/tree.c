@@ -29,6 +29,7 @@ struct asked {
     bool is_parked;        /* after the previous step */
     bool is_undecided;     /* it has no outcome: it waits, or its client must retry */
     bool is_new;           /* it has arrived in this step */
+    bool is_accepted;      /* OPEN: the leader had an upload for it after that step */
     struct dfs_id planned; /* OPEN: the file that was promised; zeros: none yet */
     dfs_time_ns at;
     struct sim_tree_request asks; /* its texts point behind the struct */
@@ -41,7 +42,7 @@ struct operation {
     bool is_answered;
     enum dfs_status status;
     dfs_time_ns answered_at;
-    bool has_folder; /* `folder` was found when metadata was first asked */
+    bool has_folder; /* `folder` was found when the upload was accepted */
     uint64_t folder;
 };
 
@@ -517,6 +518,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         asked->is_parked = asked->is_new && sim_watch_is_parked(meta, asked->request, &asked->asks.operation);
         asked->is_undecided = (asked->is_new || asked->is_undecided) && asked->asks.verb != SIM_TREE_LEAVE &&
                               !sim_watch_is_decided(meta, &asked->asks.operation);
+        asked->is_accepted |=
+            asked->is_new && asked->asks.verb == SIM_TREE_OPEN && sim_watch_has_upload(meta, &asked->asks.operation);
         asked->is_new = false;
     }
 }
@@ -650,8 +653,10 @@ static void folder_find(struct state *state, const struct asked *open)
 
     if (!open->asks.in_folder)
         return; /* the file goes to its path, whatever folder that is in then */
+    if (!open->is_accepted && upload == NULL)
+        return; /* a refused attempt binds no directory: its retry is decided anew */
     operation->folder = operation->has_folder ? operation->folder : folder_around(state, &open->asks);
-    operation->has_folder = operation->folder != 0; /* otherwise it was refused, and its retry is decided anew */
+    operation->has_folder = operation->folder != 0;
     if (upload != NULL)
         upload->folder = operation->folder;
 }

@@ -5,6 +5,7 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/state/sessions.h"
+#include "core/meta/state/uploads.h"
 
 void sim_watch_close(struct sim_watch *watch)
 {
@@ -109,4 +110,9 @@ bool sim_watch_is_parked(const struct dfs_meta *meta, uint32_t request, const st
 bool sim_watch_is_decided(const struct dfs_meta *meta, const struct dfs_id *operation)
 {
     return meta_outcomes_find(meta->outcomes, operation) != NULL;
+}
+
+bool sim_watch_has_upload(const struct dfs_meta *meta, const struct dfs_id *operation)
+{
+    return meta_uploads_find_operation(meta->uploads, operation) != NULL;
 }

@@ -1,6 +1,6 @@
 /*
  * tree_watch.h - what the checker `tree` must read from the leader's private state, because no message shows it: which
- * requests are parked, and when a session leaves a reservation.
+ * requests are parked or refused, and when a session leaves a reservation.
  */
 #ifndef DFS_SIM_CHECKERS_TREE_WATCH_H
 #define DFS_SIM_CHECKERS_TREE_WATCH_H
@@ -42,5 +42,8 @@ bool sim_watch_is_parked(const struct dfs_meta *meta, uint32_t request, const st
 
 /* Whether the leader has recorded an outcome for this operation or file. */
 bool sim_watch_is_decided(const struct dfs_meta *meta, const struct dfs_id *operation);
+
+/* Whether the leader has accepted an upload for this operation. */
+bool sim_watch_has_upload(const struct dfs_meta *meta, const struct dfs_id *operation);
 
 #endif
