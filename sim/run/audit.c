@@ -5,9 +5,9 @@
 #include "core/meta/state/namespace.h"
 #include "core/data/data.h"
 #include "sim/run/audit_folders.h"
+#include "sim/run/audit_fsck.h"
 #include "sim/run/holds.h"
 #include "sim/replicas/copies.h"
-#include "sim/replicas/forged.h"
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/workload/workload.h"
@@ -29,9 +29,6 @@
 
 /* How many clients with a fault read at the end, if all have one. */
 #define TOUCHED_READERS_MAX 4
-
-/* With more paths, the answer to FSCK is not compared with the disks, because it does not fit into one page. */
-#define FSCK_PATHS_MAX 900
 
 static bool run_on(struct sim_run *run, dfs_duration_ns time)
 {
@@ -221,168 +218,6 @@ static void read_all(struct sim_run *run, const struct readers *readers)
     dfs_free(gets);
 }
 
-/* FSCK --------------------------------------------------------------------------------------------------------------------- */
-
-struct fsck {
-    struct sim_run *run;
-    dfs_time_ns asked_at; /* for the first page, in the world's time */
-    bool answered;
-    enum dfs_status status;
-    struct {
-        char path[DFS_PATH_BYTES_MAX + 1];
-        enum dfs_status status;
-    } * named;
-    uint32_t named_count;
-    uint32_t named_room;
-    bool more;                          /* more files follow the last one of this page */
-    char after[DFS_PATH_BYTES_MAX + 1]; /* the last one of this page */
-};
-
-static void on_fsck(void *arg, const struct dfs_client_result *result)
-{
-    struct fsck *fsck = arg;
-
-    fsck->answered = true;
-    fsck->status = result == NULL ? DFS_UNREACHABLE : result->status;
-    if (fsck->status != DFS_OK || result->number != DFS_MSG_FSCK_PAGE)
-        return;
-    const struct dfs_m_fsck_page *page = result->message;
-
-    fsck->more = page->more != 0 && page->paths_count > 0;
-    for (uint32_t i = 0; i < page->paths_count; i++) {
-        const struct dfs_w_fsck_path *path = &page->paths[i];
-
-        if (fsck->named_count == fsck->named_room) {
-            fsck->named_room = fsck->named_room == 0 ? 16 : 2 * fsck->named_room;
-            fsck->named = dfs_realloc_array(fsck->named, fsck->named_room, sizeof *fsck->named);
-        }
-        memcpy(fsck->named[fsck->named_count].path, path->path.at, path->path.count);
-        fsck->named[fsck->named_count].path[path->path.count] = '\0';
-        memcpy(fsck->after, fsck->named[fsck->named_count].path, sizeof fsck->after);
-        fsck->named[fsck->named_count++].status = (enum dfs_status)path->status;
-    }
-}
-
-static enum dfs_status fsck_of(const struct fsck *fsck, const char *path)
-{
-    for (uint32_t i = 0; i < fsck->named_count; i++) {
-        if (strcmp(fsck->named[i].path, path) == 0)
-            return fsck->named[i].status;
-    }
-    return DFS_OK;
-}
-
-/* Whether metadata may still count copies of a server that has just gone silent. It does until it evicts the server. */
-static bool is_in_doubt(struct sim_run *run)
-{
-    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
-    struct dfs_meta_node_view view;
-
-    for (size_t i = 0; meta != NULL && dfs_meta_node_at(meta, i, &view); i++) {
-        if (view.state != DFS_NODE_ACTIVE && view.state != DFS_NODE_EVICTED)
-            return true;
-    }
-    return false;
-}
-
-/* Whether a fault has destroyed a copy of this version. Metadata learns of it only when the copy is read. */
-static bool may_be_unknown(struct sim_run *run, const struct sim_version *version)
-{
-    for (uint32_t i = 0; i < version->blocks_count; i++) {
-        if (version->blocks[i] != NULL && sim_copies_was_taken(run, version->blocks[i]))
-            return true;
-    }
-    return false;
-}
-
-/* Whether a member has a replica of this version that a reader had reported as undecryptable before `at`. */
-static bool has_rejected(struct sim_run *run, const struct sim_version *version, dfs_time_ns at)
-{
-    for (uint32_t i = 0; i < version->blocks_count; i++) {
-        const struct sim_block *block = version->blocks[i];
-
-        for (uint32_t k = 0; block != NULL && k < block->holders_count; k++) {
-            if (sim_forged_state(run, block, block->holders[k].data) == SIM_FORGED_KNOWN &&
-                !sim_forged_was_reported_since(run, block, block->holders[k].data, at) &&
-                sim_copies_active_since(run, block->holders[k].data) != DFS_NEVER)
-                return true;
-        }
-    }
-    return false;
-}
-
-static void fsck_judge(struct fsck *fsck, const struct sim_version *version)
-{
-    struct sim_run *run = fsck->run;
-    const enum dfs_status said = fsck_of(fsck, version->path);
-    struct sim_copies_count count;
-
-    if (said == DFS_OK && has_rejected(run, version, fsck->asked_at))
-        sim_run_violation(
-            run, "acked_data", sim_cluster_meta_host(run->cluster),
-            "fsck reports \"%s\" as healthy, although a client has reported that it cannot decrypt one of the replicas",
-            version->path);
-    if (may_be_unknown(run, version))
-        return;
-    const enum sim_loss loss = sim_loss_of(run, version, 0);
-
-    if (said == DFS_DATA_LOST && loss == SIM_LOSS_NONE)
-        sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
-                          "fsck reports \"%s\" as lost, but all of its blocks have reachable intact replicas",
-                          version->path);
-    if (said != DFS_DATA_LOST && loss == SIM_LOSS_GONE)
-        sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
-                          "fsck reports \"%s\" as %s, but one of its blocks has no intact replica", version->path,
-                          said == DFS_OK ? "healthy" : dfs_status_name(said));
-    if (said != DFS_OK || loss != SIM_LOSS_NONE || is_in_doubt(run))
-        return;
-    sim_copies_look(run, version->path, &count);
-    if (count.under > count.unread)
-        sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),
-                          "fsck reports \"%s\" as healthy, but %llu of its %llu blocks are under-replicated",
-                          version->path, (unsigned long long)count.under, (unsigned long long)count.blocks);
-}
-
-/* Asks for one page. Returns false if the client cannot send the request. */
-static bool fsck_page(struct fsck *fsck, uint32_t client)
-{
-    struct sim_run *run = fsck->run;
-    char after[DFS_PATH_BYTES_MAX + 1];
-
-    memcpy(after, fsck->after, sizeof after);
-    fsck->answered = false;
-    fsck->more = false;
-    const struct dfs_m_fsck ask = {.after = dfs_text_of(after)};
-
-    if (!sim_workload_question(run->workload, client, DFS_CLIENT_FSCK, &ask, sizeof ask, on_fsck, fsck))
-        return false;
-    for (dfs_time_ns waited = 0; !fsck->answered && waited < ANSWER_LIMIT_NS && run_on(run, SLICE_NS);)
-        waited += SLICE_NS;
-    sim_workload_question_drop(run->workload);
-    return true;
-}
-
-/* Compares the answer to FSCK with the disks. Metadata cannot know of rot that was never read. */
-static void fsck(struct sim_run *run, uint32_t client)
-{
-    struct fsck fsck = {.run = run, .asked_at = sim_world_now(run->world)};
-
-    if (run->ledger.paths_count > FSCK_PATHS_MAX || !fsck_page(&fsck, client))
-        return;
-    while (fsck.answered && fsck.status == DFS_OK && fsck.more && fsck_page(&fsck, client))
-        ;
-    if (!fsck.answered || fsck.status != DFS_OK)
-        sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
-                          "fsck failed at the end of the run: %s",
-                          fsck.answered ? dfs_status_name(fsck.status) : "no answer");
-    for (const struct sim_version *version = NULL;
-         fsck.answered && fsck.status == DFS_OK && (version = sim_copies_version_next(run->copies, version)) != NULL;) {
-        if (sim_version_is_live(version))
-            fsck_judge(&fsck, version);
-    }
-    dfs_free(fsck.named);
-}
-
 /* Logs in clients whose token has expired, and leaves out those that cannot. Reads without a token prove nothing about
  * files. */
 static void log_in(struct sim_run *run, struct readers *readers)
@@ -424,10 +259,11 @@ void sim_audit(struct sim_run *run)
     readers_choose(run, &readers);
     log_in(run, &readers);
     if (readers.count > 0 && readers.untouched && sim_copies_has_forged(run))
-        fsck(run, readers.clients[0]); /* before the reads remind metadata of what it should have remembered */
+        sim_audit_fsck(run,
+                       readers.clients[0]); /* before the reads remind metadata of what it should have remembered */
     read_all(run, &readers);
     if (readers.count > 0 && readers.untouched)
-        fsck(run, readers.clients[0]);
+        sim_audit_fsck(run, readers.clients[0]);
     if (readers.count > 0 && run->ledger.has_folders)
         sim_audit_folders(run, readers.clients[0]);
     if (readers.count > 0 && sim_scenario_mounts(run->scenario) > 0)

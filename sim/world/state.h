@@ -101,6 +101,7 @@ struct sim_run {
     struct sim_copies *copies;
     struct sim_coverage *coverage; /* NULL: not wanted */
     struct sim_listeners *listeners;
+    struct sim_fsck *fsck; /* while the audit runs fsck; otherwise NULL */
 
     dfs_time_ns zero; /* the world's time at time 0; DFS_NEVER before */
     bool over;        /* `duration` has passed */
