@@ -250,6 +250,24 @@ bool sim_disk_is_unreadable(const struct sim_disk *disk)
     return false;
 }
 
+static bool spoils_all_reads(const struct sim_disk_rule *rule)
+{
+    return rule->verb == DFS_DISK_READ && rule->fault != SIM_DISK_STALE && rule->count == 0 &&
+           (rule->ppb == 0 || rule->ppb == SIM_PPB_ONE);
+}
+
+bool sim_disk_can_read(const struct sim_disk *disk, dfs_duration_ns limit)
+{
+    const dfs_duration_ns fastest =
+        disk->options.latency.min + sim_transfer_ns(SIM_PAGE_BYTES, disk->options.bytes_per_second);
+
+    for (struct sim_rule *at = disk->rules.first; at != NULL; at = at->next) {
+        if (spoils_all_reads(&dfs_container_of(at, struct sim_disk_active, base)->rule))
+            return false;
+    }
+    return sim_disk_vanished_at(disk) == DFS_NEVER && fastest <= limit / disk->slow_factor;
+}
+
 static bool rule_hits(struct sim_disk *disk, struct sim_rule *rule, const struct sim_disk_pending *pending)
 {
     const struct sim_disk_rule *said = &dfs_container_of(rule, struct sim_disk_active, base)->rule;

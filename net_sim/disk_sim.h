@@ -152,6 +152,9 @@ dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk);
 /* Whether a rule fails every read until it is removed. */
 bool sim_disk_is_unreadable(const struct sim_disk *disk);
 
+/* Whether a read of one page can return the right bytes within `limit`. */
+bool sim_disk_can_read(const struct sim_disk *disk, dfs_duration_ns limit);
+
 struct sim_disk_usage {
     uint64_t files;
     uint64_t capacity_bytes;

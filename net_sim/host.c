@@ -433,6 +433,11 @@ void sim_host_slow(struct sim_host *host, uint32_t factor)
     host->step_cost_ns = factor > 1 ? (cost == 0 ? SIM_STEP_COST_NS : cost) * factor : cost;
 }
 
+dfs_duration_ns sim_host_step_time(const struct sim_host *host)
+{
+    return host->step_cost_ns;
+}
+
 /* Start and end ---------------------------------------------------------------------------------------------------- */
 
 void sim_host_start(struct sim_host *host, const struct sim_machine_ops *ops, void *arg)
@@ -616,6 +621,11 @@ void sim_host_redirect(struct sim_host *host, const struct dfs_addr *of, const s
         return;
     host->redirect_of = *of;
     host->redirect_to = *to;
+}
+
+bool sim_host_is_misdirected(const struct sim_host *host, const struct sim_host *to)
+{
+    return host->redirected && memcmp(sim_host_addr(to), &host->redirect_of, sizeof host->redirect_of) == 0;
 }
 
 struct sim_host *sim_host_resolve(const struct sim_host *host, const struct dfs_addr *addr)

@@ -245,6 +245,12 @@ void sim_host_redirect(struct sim_host *host, const struct dfs_addr *of, const s
 /* Sets the identity that others are told on new connections. */
 void sim_host_peer_set(struct sim_host *host, const struct dfs_peer *peer);
 
+/* Whether the host's messages to the address of `to` go elsewhere. */
+bool sim_host_is_misdirected(const struct sim_host *host, const struct sim_host *to);
+
+/* The time that one step of its machine takes now. */
+dfs_duration_ns sim_host_step_time(const struct sim_host *host);
+
 bool sim_host_is_up(const struct sim_host *host);
 bool sim_host_is_paused(const struct sim_host *host);
 const char *sim_host_name(const struct sim_host *host);

@@ -36,6 +36,26 @@ static bool matches(const struct sim_injection *injection, uint32_t number, uint
     return injection->to_any || (to != UINT32_MAX && sim_host_set_has(&injection->to, to));
 }
 
+static bool stops_all(const struct sim_fault *fault, dfs_duration_ns limit)
+{
+    const bool is_certain = fault->ppb > 0 || fault->ppb_seen ? fault->ppb == (int64_t)SIM_PPB_ONE : true;
+
+    return is_certain && fault->nth == 0 && fault->count == 0 &&
+           (fault->kind == SIM_FAULT_DROP || (fault->kind == SIM_FAULT_DELAY && (dfs_duration_ns)fault->by_ns > limit));
+}
+
+bool sim_nemesis_filters_all(const struct sim_nemesis *nemesis, uint32_t number, uint32_t from, uint32_t to,
+                             dfs_duration_ns limit)
+{
+    for (const struct dfs_list *at = nemesis->rules.next; at != &nemesis->rules; at = at->next) {
+        const struct sim_injection *injection = dfs_container_of_const(at, struct sim_injection, rule);
+
+        if (stops_all(injection->fault, limit) && matches(injection, number, from, to))
+            return true;
+    }
+    return false;
+}
+
 /* Counts one more matching message, and returns whether the fault hits it. */
 static bool hits(struct sim_injection *injection)
 {

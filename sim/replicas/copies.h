@@ -217,6 +217,10 @@ struct sim_copies_count {
 /* Counts the copies of all blocks, or only of those at `path` if it is not NULL. */
 void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_count *ret_count);
 
+/* The same with `servers` in place of the active servers. A block needs one replica even if that set is empty. */
+void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_host_set *servers,
+                        struct sim_copies_count *ret_count);
+
 /* Returns when a file, a copy or a server last changed, as far as anybody said so, in the scenario's time. A disk may
  * change without a word. */
 dfs_time_ns sim_copies_changed_at(const struct sim_run *run);

@@ -125,10 +125,10 @@ static uint32_t count_unread(struct sim_run *run, const struct sim_block *block,
 }
 
 static void look_at_block(struct sim_run *run, const struct sim_version *version, struct sim_block *block,
-                          const struct sim_host_set *active, struct sim_copies_count *count)
+                          const struct sim_host_set *active, uint32_t wanted_max, struct sim_copies_count *count)
 {
     const uint32_t replication = sim_copies_wanted(run, &block->id);
-    const uint32_t wanted = replication < count->active ? replication : count->active;
+    const uint32_t wanted = replication < wanted_max ? replication : wanted_max;
     struct sim_block_copies copies;
     bool is_missing = false;
 
@@ -182,20 +182,19 @@ bool sim_copies_still_miss(struct sim_run *run)
         struct sim_copies_count looked = {.active = count};
 
         if (sim_version_is_live(version))
-            look_at_block(run, version, missing->at[missing->count - 1].block, &active, &looked);
+            look_at_block(run, version, missing->at[missing->count - 1].block, &active, count, &looked);
         if (looked.missing > 0)
             return true;
     }
     return false;
 }
 
-void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_count *ret_count)
+static void look(struct sim_run *run, const char *path, const struct sim_host_set *active, uint32_t wanted_max,
+                 struct sim_copies_count *ret_count)
 {
     struct sim_copies *copies = run->copies;
-    struct sim_host_set active;
 
-    memset(ret_count, 0, sizeof *ret_count);
-    ret_count->active = sim_copies_active(run, &active);
+    *ret_count = (struct sim_copies_count){.active = sim_host_set_count(active)};
     if (path == NULL)
         copies->missing = (struct sim_missing){.step = 1};
     dfs_list_each(at, &copies->live)
@@ -209,11 +208,27 @@ void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_co
 
             if (version->blocks[j] == NULL)
                 continue;
-            look_at_block(run, version, version->blocks[j], &active, ret_count);
+            look_at_block(run, version, version->blocks[j], active, wanted_max, ret_count);
             if (path == NULL && ret_count->missing > missing)
                 missing_keep(&copies->missing, version, version->blocks[j], missing);
         }
     }
+}
+
+void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_count *ret_count)
+{
+    struct sim_host_set active;
+    const uint32_t count = sim_copies_active(run, &active);
+
+    look(run, path, &active, count, ret_count);
+}
+
+void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_host_set *servers,
+                        struct sim_copies_count *ret_count)
+{
+    const uint32_t count = sim_host_set_count(servers);
+
+    look(run, path, servers, count > 0 ? count : 1, ret_count);
 }
 
 uint32_t sim_copies_each(struct sim_run *run,

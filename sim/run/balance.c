@@ -3,6 +3,7 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
+#include "sim/nemesis/serving.h"
 #include "sim/replicas/copies.h"
 
 bool sim_balance_is_move(const struct dfs_meta *meta, const struct dfs_trace *trace)
@@ -35,7 +36,7 @@ struct sim_imbalance sim_balance_measure(struct sim_run *run)
     double used_bytes = 0;
     double capacity_bytes = 0;
 
-    if (sim_copies_active(run, &active) < 2 || sim_copies_version_next(run->copies, NULL) == NULL)
+    if (sim_serving_members(run, &active) < 2 || sim_copies_version_next(run->copies, NULL) == NULL)
         return worst;
     for (uint32_t i = 0; i < cluster->options.data; i++) {
         if (!sim_host_set_has(&active, 2 + i))

@@ -7,11 +7,11 @@
 /* Whether the transfer of a REPAIR_DONE trace moves a replica. Call it while `meta` is reporting the trace. */
 bool sim_balance_is_move(const struct dfs_meta *meta, const struct dfs_trace *trace);
 
-/* The active data server whose disk usage, as a fraction of its capacity, is furthest from that of all together. */
+/* The serving data server whose disk usage, as a fraction of its capacity, is furthest from that of all together. */
 struct sim_imbalance {
     uint32_t data;    /* 0 is d1 */
     double deviation; /* relative: -0.5 means that it stores half of its share */
-    bool is_measured; /* false: fewer than two servers are active, or they store no block */
+    bool is_measured; /* false: fewer than two servers can serve, or they store no block */
 };
 
 /* Reads the simulated disks, so the result does not depend on the metadata server's own accounting. */

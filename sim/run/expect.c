@@ -6,6 +6,7 @@
 #include "sim/run/balance.h"
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/nemesis/serving.h"
 #include "sim/workload/workload.h"
 
 #include <stdio.h>
@@ -243,6 +244,26 @@ static bool are_servers_missing(const struct sim_run *run, uint32_t active)
     return active < running && active < (uint32_t)run->cluster->options.settings.replication;
 }
 
+/* Counts the replicas on servers that can serve them. Keeps `at` at the time since which there have been enough. */
+static void count_replicas(struct state *state, bool is_final)
+{
+    struct sim_run *run = state->expects->run;
+    const bool was_met = state->ok && is_after_faults(run, state->at);
+    struct sim_host_set serving;
+
+    state->looked_at = sim_run_time(run);
+    state->ok = false;
+    if (is_final || !state->expect->all || !sim_copies_still_miss(run)) {
+        (void)sim_serving_members(run, &serving);
+        sim_copies_look_on(run, path_of(state->expect), &serving, &state->copies);
+        state->ok = state->copies.under == 0 && (is_final || !are_servers_missing(run, state->copies.active)) &&
+                    (state->copies.blocks > 0 || (!state->expect->all && sim_copies_knows(run, state->expect->path)));
+    }
+    if (!was_met || !state->ok)
+        state->at = state->looked_at;
+}
+
+/* Only the count at the deadline decides. Earlier ones find the time to report, and let an idle run end early. */
 static void look(void *arg, struct sim_world *world)
 {
     struct state *state = arg;
@@ -250,18 +271,8 @@ static void look(void *arg, struct sim_world *world)
     const dfs_time_ns now = sim_run_time(run);
     const dfs_time_ns by = (dfs_time_ns)state->expect->by_ns;
 
-    /* If a fault began after the expectation was met, it must be met again. */
-    if ((!state->ok || !is_after_faults(run, state->at)) && (now >= by || is_worth_a_look(state, now))) {
-        state->looked_at = now;
-        state->at = now;
-        state->ok = false;
-        if (now >= by || !state->expect->all || !sim_copies_still_miss(run)) {
-            sim_copies_look(run, path_of(state->expect), &state->copies);
-            state->ok =
-                state->copies.under == 0 && (now >= by || !are_servers_missing(run, state->copies.active)) &&
-                (state->copies.blocks > 0 || (!state->expect->all && sim_copies_knows(run, state->expect->path)));
-        }
-    }
+    if (now >= by || ((!state->ok || !is_after_faults(run, state->at)) && is_worth_a_look(state, now)))
+        count_replicas(state, now >= by);
     if (now >= by)
         return;
     sim_world_call(world, sim_run_world_time(run, now + LOOK_NS < by ? now + LOOK_NS : by), look, state);
@@ -553,6 +564,9 @@ static void decide_replicated(struct state *state)
     const dfs_time_ns by = (dfs_time_ns)state->expect->by_ns;
     char block[DFS_FILE_NAME_BYTES_MAX];
 
+    /* The run has ended before the deadline, so its last state counts. */
+    if (state->ok && state->looked_at < by)
+        count_replicas(state, true);
     /* Without any block it could not fail (why_vacuous). */
     state->ok = state->ok || (state->expect->all && state->copies.blocks == 0);
     state->ok = state->ok && is_after_faults(run, state->at) && state->at <= by;
@@ -899,6 +913,15 @@ static bool waits(const struct state *state, dfs_time_ns now)
     dfs_unreachable("unknown expectation type");
 }
 
+/* A run may end before the deadline only if the replicas are still there. */
+static bool is_still_replicated(struct state *state, dfs_time_ns now)
+{
+    if (state->expect->kind != SIM_EXPECT_REPLICATED || !state->ok || now >= (dfs_time_ns)state->expect->by_ns)
+        return true;
+    count_replicas(state, false);
+    return state->ok;
+}
+
 static bool at_rest(struct sim_run *run, void *listener, char *why, size_t room)
 {
     struct sim_expects *expects = *(struct sim_expects **)listener;
@@ -906,9 +929,9 @@ static bool at_rest(struct sim_run *run, void *listener, char *why, size_t room)
     const dfs_time_ns now = sim_run_time(run);
 
     for (size_t i = 0; i < expects->count; i++) {
-        const struct state *state = &expects->states[i];
+        struct state *state = &expects->states[i];
 
-        if (now + LOOK_NS < end && waits(state, now)) {
+        if (now + LOOK_NS < end && (waits(state, now) || !is_still_replicated(state, now))) {
             (void)snprintf(why, room, "expectation %zu (%s) is still pending", i, sim_expect_name(state->expect->kind));
             return false;
         }

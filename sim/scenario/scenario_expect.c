@@ -143,8 +143,8 @@ static const struct dfs_conf_key rows[] = {
     KIND(NEVER_EVICTED, "never_evicted", DFS_KEY_CUSTOM, OF_HOSTS,
          .help = "Expects that this data server is never declared failed (evicted)."),
     KIND(REPLICATED, "replicated", DFS_KEY_CUSTOM, WHAT,
-         .help = "Expects all blocks of this path, or of all files (\"all\"), to be fully replicated at some point "
-                 "between the last fault and the time `by`."),
+         .help = "Expects all blocks of this path, or of all files (\"all\"), to be fully replicated at the time `by`. "
+                 "Only replicas on servers that can serve reads count, even before a failure has been detected."),
     KIND(READABLE, "readable", DFS_KEY_CUSTOM, WHAT,
          .help = "Expects that a client that starts reading at the time `at` receives the stored data within 30 s."),
     KIND(OPERATION, "operation", DFS_KEY_CUSTOM, .offset = 0, .read = operation_read, .schema = "{\"type\":\"string\"}",
