@@ -92,8 +92,9 @@ struct sim_operation {
     dfs_time_ns answered_at; /* DFS_NEVER until then */
     uint64_t version;        /* named by the answer; 0: none */
     struct dfs_id file;
-    uint64_t shown; /* GET: the number of the PUT whose bytes it returned; 0: not known */
-    uint8_t *got;   /* GET: the bytes written to the sink so far; freed with the answer */
+    struct dfs_id listed; /* GET of the audit: the file that the leader had at the path; zeros: chosen by the ledger */
+    uint64_t shown;       /* GET: the number of the PUT whose bytes it returned; 0: not known */
+    uint8_t *got;         /* GET: the bytes written to the sink so far; freed with the answer */
     uint64_t got_room;
     uint64_t got_bytes; /* the end of the last bytes written */
 
@@ -115,6 +116,9 @@ struct sim_path_key {
 };
 struct sim_path_key sim_path_key(const char *path);
 
+/* What the audit has found at a path. A later member overrides an earlier one. */
+enum sim_finding { SIM_FINDING_NONE, SIM_FINDING_CUT_OFF, SIM_FINDING_READ, SIM_FINDING_LOST };
+
 /* What is certain about the past of a path. */
 struct sim_path {
     struct sim_path_key key;
@@ -135,7 +139,10 @@ struct sim_path {
     bool changed_maybe;       /* a change was lost or failed, and may have happened nevertheless */
     bool removers_lost;       /* one ended without a clear answer, and may take effect at any time */
     bool is_changed;          /* an operation that is no program has asked for a change here */
-    char name[];              /* not a fixed size, so that paths lie close together in memory */
+    bool is_misread;          /* the audit's read through a mount did not find what programs had closed */
+    enum dfs_status mount_status; /* of that read, if it failed */
+    enum sim_finding finding;
+    char name[]; /* not a fixed size, so that paths lie close together in memory */
 };
 
 struct sim_ledger_violation {

@@ -136,6 +136,14 @@ bool sim_nemesis_destroyed_metadata(const struct sim_nemesis *nemesis)
     return nemesis->run->cluster->log == NULL && sim_host_set_has(&nemesis->run->destroyed, 1);
 }
 
+bool sim_nemesis_may_have_lost_changes(const struct sim_nemesis *nemesis)
+{
+    const struct sim_ledger *ledger = &nemesis->run->ledger;
+
+    return (ledger->forgets && ledger->revoked_at != 0) || sim_nemesis_was_outdated(nemesis, 0) ||
+           sim_nemesis_destroyed_metadata(nemesis);
+}
+
 bool sim_nemesis_destroyed(const struct sim_nemesis *nemesis, uint32_t host)
 {
     return sim_host_set_has(&nemesis->run->destroyed, host);

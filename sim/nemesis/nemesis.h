@@ -42,6 +42,10 @@ bool sim_nemesis_touches_metadata(const struct sim_nemesis *nemesis, dfs_duratio
 /* Whether data of metadata may be lost for good. Several servers lose none: it is in their journal. */
 bool sim_nemesis_destroyed_metadata(const struct sim_nemesis *nemesis);
 
+/* Whether the metadata server may have permanently lost acknowledged changes: by a damaged disk, a start from a backup,
+ * or a stop with asynchronous durability. */
+bool sim_nemesis_may_have_lost_changes(const struct sim_nemesis *nemesis);
+
 /* Whether data of this host may be lost for good, because it rotted or was never synced. */
 bool sim_nemesis_destroyed(const struct sim_nemesis *nemesis, uint32_t host);
 

@@ -163,20 +163,6 @@ static json_t *disks_json(const struct sim_run *run)
     return disks;
 }
 
-/* The files that the audit read through a mount. The ledger keeps all operations of the audit. */
-static uint64_t read_by_programs(const struct sim_ledger *ledger)
-{
-    uint64_t count = 0;
-
-    for (uint64_t i = 1; i <= ledger->operations_count; i++) {
-        const struct sim_operation *read = sim_ledger_operation(ledger, i);
-
-        count += read != NULL && read->audit && read->kind == SIM_OP_READ && read->answered_at != DFS_NEVER &&
-                 read->status == DFS_OK;
-    }
-    return count;
-}
-
 static json_t *stats_json(const struct sim_run *run)
 {
     const struct sim_counts *counts = sim_world_counts(run->world);
@@ -198,7 +184,7 @@ static json_t *stats_json(const struct sim_run *run)
         {"crashes", counts->crashes},
         {"starts", counts->starts},
         {"puts_acknowledged", run->ledger.put_acknowledged},
-        {"files_read_back", run->audited + read_by_programs(&run->ledger)},
+        {"files_read_back", run->audited},
         {"files_lost", run->unread_count},
         {"violations_not_shown", run->violations_more},
     };

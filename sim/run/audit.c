@@ -4,9 +4,9 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "core/data/data.h"
+#include "sim/run/audit_files.h"
 #include "sim/run/audit_folders.h"
 #include "sim/run/audit_fsck.h"
-#include "sim/run/holds.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
@@ -86,15 +86,6 @@ static void readers_choose(struct sim_run *run, struct readers *readers)
     }
 }
 
-static void unread_add(struct sim_run *run, const char *path, enum dfs_status status)
-{
-    if (run->unread_count == run->unread_room) {
-        run->unread_room = run->unread_room == 0 ? 16 : 2 * run->unread_room;
-        run->unread = dfs_realloc_array(run->unread, run->unread_room, sizeof *run->unread);
-    }
-    run->unread[run->unread_count++] = (struct sim_unread){.path = path, .status = status};
-}
-
 /* Older releases cannot read sliced files. */
 static bool needs_upgrade(const struct sim_run *run, const struct sim_operation *get)
 {
@@ -109,58 +100,85 @@ static bool needs_upgrade(const struct sim_run *run, const struct sim_operation 
            meta_version_is_sliced(version);
 }
 
-/* Judges one read. Returns false if the file exists and only this client cannot reach it. */
-static bool audit_judge(struct sim_run *run, const struct readers *readers, const struct sim_operation *get)
+static enum sim_loss loss_of_file(struct sim_run *run, const struct dfs_id *file)
+{
+    const struct sim_version *version = sim_copies_version_of(run->copies, file);
+
+    return version == NULL ? SIM_LOSS_NONE : sim_loss_of(run, version, 0);
+}
+
+/* The file is lost, and no fault of the reader or the metadata server excuses a wrong error. */
+static void judge_error(struct sim_run *run, const struct sim_operation *get, enum sim_loss loss)
 {
     const struct sim_host *host = run->cluster->clients[get->client].host;
-    const bool answered = get->answered_at != DFS_NEVER;
-    const enum dfs_status status = answered ? get->status : DFS_TIMEOUT;
 
-    if (status == DFS_OK && get->version < get->path->revoked_version && sim_path_is_revoked(get->path)) {
-        unread_add(run, get->path->name, DFS_NOT_FOUND); /* an older version has come back */
-        return true;
-    }
-    if (status == DFS_NOT_FOUND && sim_path_is_revoked(get->path)) {
-        unread_add(run, get->path->name, status);
-        return true;
-    }
-    if (status == DFS_IO && needs_upgrade(run, get))
-        return true;
-    if (answered && status == DFS_OK) {
-        run->audited++;
-        return true;
-    }
-    const enum sim_loss loss = sim_loss_of_path(run, get->path->name, get->asked_at, 0);
-
-    /* Metadata runs on a backup for good, and does not know what is newer (on_answer in workload.c turns its NOT_FOUND into
-     * UNAVAILABLE). */
-    if (answered && status == DFS_UNAVAILABLE && sim_nemesis_has_restored(run->nemesis)) {
-        unread_add(run, get->path->name, DFS_NOT_FOUND);
-        return true;
-    }
-    /* A backup can name an older version, whose blocks were deleted since. */
-    if (!readers->untouched && loss == SIM_LOSS_NONE &&
-        !(status == DFS_DATA_LOST && sim_nemesis_has_restored(run->nemesis)))
-        return false;
-    unread_add(run, get->path->name, answered ? sim_operation_status(get) : status);
-    if (!readers->untouched || status == DFS_NOT_FOUND || status == DFS_DATA_LOST)
-        return true; /* a wrong claim of loss was reported when the answer came */
     /* If all copies are lost, the client must get an answer. If they are only out of reach, it may still be waiting. */
-    if (!answered)
+    if (get->answered_at == DFS_NEVER)
         sim_run_violation(run, "acked_data", host, "%s could not be read back within %.0f s at the end of the run",
                           get->path->name, (double)AUDIT_LIMIT_NS / 1e9);
+    else if (get->status == DFS_NOT_FOUND || get->status == DFS_DATA_LOST)
+        return; /* a wrong claim of loss was reported when the answer came */
     else if (loss == SIM_LOSS_NONE)
         sim_run_violation(run, "acked_data", host, "%s cannot be read back at the end of the run: %s", get->path->name,
-                          dfs_status_name(status));
+                          dfs_status_name(get->status));
     else if (loss == SIM_LOSS_GONE)
         sim_run_violation(run, "acked_data", host, "%s has a block with no intact replica, but reading it returned %s",
-                          get->path->name, dfs_status_name(status));
-    return true;
+                          get->path->name, dfs_status_name(get->status));
+}
+
+static void judge_failure(struct sim_run *run, const struct readers *readers, const struct sim_operation *get)
+{
+    const bool answered = get->answered_at != DFS_NEVER;
+    const enum dfs_status status = answered ? get->status : DFS_TIMEOUT;
+    const bool has_restored = sim_nemesis_has_restored(run->nemesis);
+    const enum sim_loss loss = dfs_id_is_zero(&get->listed) ? sim_loss_of_path(run, get->path->name, get->asked_at, 0)
+                                                            : loss_of_file(run, &get->listed);
+
+    if (status == DFS_IO && needs_upgrade(run, get)) {
+        if (loss == SIM_LOSS_GONE)
+            sim_audit_note(run, get->path, SIM_FINDING_LOST, DFS_DATA_LOST);
+        return;
+    }
+    /* Metadata runs on a backup for good, and does not know what is newer (on_answer in workload.c turns its NOT_FOUND into
+     * UNAVAILABLE). */
+    if (status == DFS_UNAVAILABLE && has_restored) {
+        sim_audit_note(run, get->path, SIM_FINDING_LOST, DFS_NOT_FOUND);
+        return;
+    }
+    /* A backup can name an older version, whose blocks were deleted since. */
+    if (!readers->untouched && loss == SIM_LOSS_NONE && !(status == DFS_DATA_LOST && has_restored)) {
+        sim_audit_note(run, get->path, SIM_FINDING_CUT_OFF, DFS_OK);
+        return;
+    }
+    sim_audit_note(run, get->path, SIM_FINDING_LOST, answered ? sim_operation_status(get) : status);
+    if (readers->untouched)
+        judge_error(run, get, loss);
+}
+
+static void judge_read(struct sim_run *run, const struct readers *readers, const struct sim_operation *get)
+{
+    struct sim_path *path = get->path;
+    const enum dfs_status status = get->answered_at != DFS_NEVER ? get->status : DFS_TIMEOUT;
+    const bool is_older = status == DFS_OK && get->version < path->revoked_version;
+
+    if (sim_path_is_revoked(path) && (is_older || status == DFS_NOT_FOUND))
+        sim_audit_note(run, path, SIM_FINDING_LOST, DFS_NOT_FOUND);
+    else if (status == DFS_OK)
+        sim_audit_note(run, path, SIM_FINDING_READ, DFS_OK);
+    else
+        judge_failure(run, readers, get);
 }
 
 /* Reports acknowledged files that no client could read. They prove nothing, so the run is vacuous. */
-static void say_cut_off(struct sim_run *run, uint64_t cut_off, const char *example)
+static void say_cut_off(struct sim_run *run)
 {
+    const char *example = NULL;
+    uint64_t cut_off = 0;
+
+    for (size_t i = 0; i < run->ledger.paths_count; i++) {
+        if (run->ledger.paths[i]->finding == SIM_FINDING_CUT_OFF && cut_off++ == 0)
+            example = run->ledger.paths[i]->name;
+    }
     if (cut_off > 0)
         sim_run_verdict(run, SIM_VACUOUS, "%llu stored files (such as %s) could not be verified at the end, because %s",
                         (unsigned long long)cut_off, example,
@@ -168,54 +186,43 @@ static void say_cut_off(struct sim_run *run, uint64_t cut_off, const char *examp
                                                                  : "no metadata server was running");
 }
 
-/* Must it be there, and is it to be read? */
-static bool is_read_back(const struct sim_run *run, const struct sim_path *path)
+static void read_begin(struct sim_run *run, const struct readers *readers, struct sim_audit_file *file)
 {
-    if (!sim_path_must_exist(path) && !sim_path_is_revoked(path))
-        return false;
-    return !sim_holds_has(run, path) ||
-           sim_world_draw(run->world, "held-read", path->number) % run->files_held < SIM_HELD_READ;
+    file->get = sim_workload_get(run->workload, readers->clients[file->turn % readers->count], file->path->name);
+    if (file->get != NULL)
+        file->get->listed = file->listed;
 }
 
-/* Reads every file that must exist. */
-static void read_all(struct sim_run *run, const struct readers *readers)
+/* Reads and judges the files, and frees their list. */
+static void read_all(struct sim_run *run, const struct readers *readers, struct sim_audit_files files)
 {
-    const struct sim_ledger *ledger = &run->ledger;
-    const size_t paths = ledger->paths_count;
     /* Files that were there from the start may be so large that many at a time would take too long each. */
     const size_t reads_max = run->files_held > 0 ? readers->count : AUDIT_READS_MAX;
-    struct sim_operation **gets = dfs_alloc_zero_array(paths + 1, sizeof(struct sim_operation *));
     dfs_time_ns limit = sim_run_time(run) + AUDIT_LIMIT_NS;
-    const char *example = NULL;
-    uint64_t cut_off = 0;
     size_t running = 0;
     size_t begun = 0;
     size_t next = 0;
 
-    while (readers->count > 0) {
-        while (next < paths && sim_workload_running(run->workload) < reads_max) {
-            if (is_read_back(run, ledger->paths[next]))
-                gets[next] =
-                    sim_workload_get(run->workload, readers->clients[next % readers->count], ledger->paths[next]->name);
-            next++;
-        }
+    while (readers->count > 0 && files.count > 0) {
+        while (next < files.count && sim_workload_running(run->workload) < reads_max)
+            read_begin(run, readers, &files.at[next++]);
         /* Was a read answered? With little bandwidth the others may take as long. */
         if (sim_workload_running(run->workload) != running || next != begun)
             limit = sim_run_time(run) + AUDIT_LIMIT_NS;
         running = sim_workload_running(run->workload);
         begun = next;
-        if ((next == paths && running == 0) || sim_run_time(run) >= limit)
+        if ((next == files.count && running == 0) || sim_run_time(run) >= limit)
             break;
         if (!run_on(run, SLICE_NS))
             break;
     }
-    for (size_t i = 0; i < paths; i++) {
-        if (gets[i] != NULL ? audit_judge(run, readers, gets[i]) : !is_read_back(run, ledger->paths[i]))
-            continue;
-        example = cut_off++ == 0 ? ledger->paths[i]->name : example;
+    for (size_t i = 0; i < files.count; i++) {
+        if (files.at[i].get != NULL)
+            judge_read(run, readers, files.at[i].get);
+        else
+            sim_audit_note(run, files.at[i].path, SIM_FINDING_CUT_OFF, DFS_OK);
     }
-    say_cut_off(run, cut_off, example);
-    dfs_free(gets);
+    dfs_free(files.at);
 }
 
 /* Logs in clients whose token has expired, and leaves out those that cannot. Reads without a token prove nothing about
@@ -245,11 +252,47 @@ static void log_in(struct sim_run *run, struct readers *readers)
 /* What programs have closed is read by programs. The model of what they may see judges it (sim/model/closes.h). */
 static void read_closed(struct sim_run *run, uint32_t client)
 {
-    const dfs_time_ns limit = sim_run_time(run) + AUDIT_LIMIT_NS;
+    dfs_time_ns limit = sim_run_time(run) + AUDIT_LIMIT_NS;
 
     sim_workload_read_closed(run->workload, client);
-    while (sim_workload_running(run->workload) > 0 && sim_run_time(run) < limit && run_on(run, SLICE_NS))
-        ;
+    for (size_t running; (running = sim_workload_running(run->workload)) > 0 && sim_run_time(run) < limit;) {
+        if (!run_on(run, SLICE_NS))
+            return;
+        if (sim_workload_running(run->workload) < running)
+            limit = sim_run_time(run) + AUDIT_LIMIT_NS;
+    }
+}
+
+/* A file is also lost if a GET can read it, but a mount without a fault cannot. */
+static void judge_mount_failure(struct sim_run *run, uint32_t client, struct sim_path *path)
+{
+    const struct dfs_id *file = path->finding == SIM_FINDING_READ ? sim_audit_file_at(run, path) : NULL;
+    const enum dfs_status status = path->mount_status;
+
+    /* The checkers of names judge the last three: in a mount, a directory hides a file of the same name. */
+    if (file == NULL || status == DFS_OK || status == DFS_NOT_FOUND || status == DFS_IS_A_FOLDER ||
+        status == DFS_NOT_A_FOLDER)
+        return;
+    sim_audit_note(run, path, SIM_FINDING_LOST, status);
+    if (loss_of_file(run, file) == SIM_LOSS_NONE)
+        sim_run_violation(run, "acked_data", run->cluster->clients[client].host,
+                          "%s cannot be read back through a mount at the end of the run: %s", path->name,
+                          dfs_status_name(status));
+}
+
+static void judge_mount_reads(struct sim_run *run, const struct readers *readers)
+{
+    const bool is_untouched =
+        readers->count > 0 && readers->untouched && readers->clients[0] < sim_scenario_mounts(run->scenario);
+
+    for (size_t i = 0; i < run->ledger.paths_count; i++) {
+        struct sim_path *path = run->ledger.paths[i];
+
+        if (path->is_misread)
+            sim_audit_note(run, path, SIM_FINDING_LOST, DFS_NOT_FOUND);
+        else if (is_untouched)
+            judge_mount_failure(run, readers->clients[0], path);
+    }
 }
 
 void sim_audit(struct sim_run *run)
@@ -261,13 +304,18 @@ void sim_audit(struct sim_run *run)
     if (readers.count > 0 && readers.untouched && sim_copies_has_forged(run))
         sim_audit_fsck(run,
                        readers.clients[0]); /* before the reads remind metadata of what it should have remembered */
-    read_all(run, &readers);
+    read_all(run, &readers, sim_audit_files_required(run));
     if (readers.count > 0 && readers.untouched)
         sim_audit_fsck(run, readers.clients[0]);
     if (readers.count > 0 && run->ledger.has_folders)
         sim_audit_folders(run, readers.clients[0]);
     if (readers.count > 0 && sim_scenario_mounts(run->scenario) > 0)
         read_closed(run, readers.clients[0]);
+    /* Also the files that a mount has just read, because it may have had them in its cache. */
+    read_all(run, &readers, sim_audit_files_remaining(run));
+    sim_audit_files_missing(run);
+    judge_mount_reads(run, &readers);
+    say_cut_off(run);
 }
 
 /* Why it does not come to rest ----------------------------------------------------------------------------------------------- */

@@ -3,6 +3,7 @@
 #include "core/base/escape.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
+#include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/posix/history.h"
 #include "sim/posix/process.h"
@@ -85,6 +86,7 @@ struct sim_calls {
 };
 
 static void next_call(struct process *process);
+static bool opened_path(const struct process *process, char path[SIM_CALL_PATH_BYTES]);
 
 /* Faults ----------------------------------------------------------------------------------------------------------- */
 
@@ -118,6 +120,16 @@ static bool is_prompt(const struct sim_scenario *scenario)
            scenario->disk.sync_latency.high <= PROMPT_NS;
 }
 
+/* Whether faults, such as bit rot, have destroyed every replica of a block of the open file. */
+static bool is_destroyed(const struct process *process)
+{
+    struct sim_run *run = process->calls->run;
+    char path[SIM_CALL_PATH_BYTES];
+
+    return opened_path(process, path) && sim_loss_of_path(run, path, sim_world_now(run->world), 0) == SIM_LOSS_GONE &&
+           sim_loss_is_by_faults(run, path);
+}
+
 static bool is_excused(const struct process *process, enum dfs_status status)
 {
     const struct sim_run *run = process->calls->run;
@@ -141,7 +153,7 @@ static bool is_excused(const struct process *process, enum dfs_status status)
         if (sim_nemesis_touches(run->nemesis, 2 + i, now))
             return true;
     }
-    return false;
+    return status == DFS_DATA_LOST && is_destroyed(process);
 }
 
 /* The history ------------------------------------------------------------------------------------------------------ */
@@ -382,6 +394,13 @@ static void path_print(const struct process *process, struct sim_posix_path path
         text[0] = '\0'; /* too long; the command fails either way */
 }
 
+/* The stored form of the path by which the running call's file was opened. Returns false if it is too long. */
+static bool opened_path(const struct process *process, char path[SIM_CALL_PATH_BYTES])
+{
+    path_print(process, history_of(process)->calls[running_call(process)->open].request.path, path);
+    return dfs_path_escape(path, path);
+}
+
 /* System calls ----------------------------------------------------------------------------------------------------- */
 
 /* An error about names is a valid result only if a step, which the checker judges, has led to it. */
@@ -404,6 +423,19 @@ static enum sim_posix_result call_result(const struct process *process, enum dfs
         return result_of(status);
     /* Linux lists a removed directory with ENOENT, which readdir() reports as its end. */
     return request->kind == SIM_POSIX_READDIR && status == DFS_NOT_FOUND ? SIM_POSIX_NOT_FOUND : SIM_POSIX_FAILED;
+}
+
+/* The audit counts these failures even where a past fault would excuse those of the workload. */
+static void note_audit_failure(const struct process *process, enum dfs_status status)
+{
+    const struct sim_posix_call *call = running_call(process);
+    char path[SIM_CALL_PATH_BYTES];
+
+    if (!process->operation->audit || call->result != SIM_POSIX_FAILED ||
+        (call->request.kind != SIM_POSIX_OPEN && call->request.kind != SIM_POSIX_READ))
+        return;
+    if (opened_path(process, path))
+        sim_ledger_path(&process->calls->run->ledger, path)->mount_status = status;
 }
 
 static void on_done(struct sim_call *made, enum dfs_status status)
@@ -436,6 +468,7 @@ static void on_done(struct sim_call *made, enum dfs_status status)
     if (status == DFS_OK && made->kind == SIM_CALL_READDIR)
         add_unlisted(process);
     end_call(process, call_result(process, status), status);
+    note_audit_failure(process, status);
     next_call(process);
 }
 
@@ -770,9 +803,7 @@ static void check_all(struct sim_run *run, void *state)
 {
     struct sim_calls *calls = state;
 
-    /* The metadata server may have lost changes for good. */
-    if (run->options.no_checkers || (run->ledger.forgets && run->ledger.revoked_at != 0) ||
-        sim_nemesis_was_outdated(run->nemesis, 0) || sim_nemesis_destroyed_metadata(run->nemesis))
+    if (run->options.no_checkers || sim_nemesis_may_have_lost_changes(run->nemesis))
         return;
     for (size_t i = 0; i < calls->directories_count; i++) {
         struct directory *directory = calls->directories[i];

@@ -235,6 +235,12 @@ static bool is_excused(const struct sim_workload *workload, const struct sim_ope
         return false;
     if (sim_nemesis_destroyed_metadata(run->nemesis) || sim_nemesis_touches(run->nemesis, client, lately))
         return true;
+    if (!dfs_id_is_zero(&operation->listed)) { /* the model may know it under another path */
+        const struct sim_version *version = sim_copies_version_of(run->copies, &operation->listed);
+
+        return version != NULL && sim_loss_of(run, version, 0) != SIM_LOSS_NONE &&
+               sim_loss_of_version_is_by_faults(run, version);
+    }
     loss = sim_loss_of_path(run, operation->path->name, operation->asked_at, lately);
     /* At the end, a block without any good copy was destroyed either by faults of disks or by the cluster itself. */
     return operation->audit && loss == SIM_LOSS_GONE ? sim_loss_is_by_faults(run, operation->path->name)
@@ -480,6 +486,8 @@ static void program_ended(void *arg, struct sim_operation *operation, enum dfs_s
     struct sim_workload *workload = arg;
     const struct dfs_client_result result = {.status = status, .words = dfs_status_words(status)};
 
+    if (operation->audit && operation->kind == SIM_OP_READ)
+        operation->path->mount_status = status;
     (void)dfs_map_remove(&workload->by_command, &operation->command);
     operation_answered(workload, operation, &result);
 }
@@ -513,9 +521,8 @@ static void program_misread(void *arg, const struct sim_operation *read, const c
     const struct sim_workload *workload = arg;
     struct sim_run *run = workload->run;
 
-    /* The metadata server may have lost changes permanently. */
-    if (!(run->ledger.forgets && run->ledger.revoked_at != 0) && !sim_nemesis_was_outdated(run->nemesis, 0) &&
-        !sim_nemesis_destroyed_metadata(run->nemesis))
+    read->path->is_misread |= read->audit;
+    if (!sim_nemesis_may_have_lost_changes(run->nemesis))
         sim_run_violation(run, checker, run->cluster->clients[read->client].host, "%s", message);
 }
 
@@ -821,8 +828,10 @@ static void read_closed(void *arg, const char *path)
 {
     const struct reader *reader = arg;
     const struct sim_wish wish = {.kind = reader->kind, .path = path, .step = UINT32_MAX, .audit = true};
+    const struct sim_operation *read = ask(reader->workload, reader->client, &wish, SIM_TOKEN_GOOD);
 
-    (void)ask(reader->workload, reader->client, &wish, SIM_TOKEN_GOOD);
+    if (read != NULL && read->kind == SIM_OP_READ && read->answered_at == DFS_NEVER)
+        read->path->mount_status = DFS_TIMEOUT; /* until it ends */
 }
 
 void sim_workload_read_closed(struct sim_workload *workload, uint32_t client)
