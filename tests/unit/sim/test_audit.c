@@ -194,6 +194,43 @@ static void preloaded_files_outside_the_sample_count(void **state)
     assert_false(differs(&writer, NEW_DISKS, "", (struct outcome){SIM_FAIL, 0, 150, DFS_DATA_LOST}));
 }
 
+/* No fault makes only the mount fail, so this replaces the result of its read. */
+static void spoil_mount_read(struct sim_run *run, void *state, const struct sim_operation *operation,
+                             const struct dfs_client_result *result)
+{
+    (void)run, (void)state, (void)result;
+    if (operation->audit && operation->kind == SIM_OP_READ)
+        operation->path->mount_status = DFS_IO;
+}
+
+static void attach_spoiler(struct sim_run *run, void *arg)
+{
+    static const struct sim_hooks hooks = {.answered = spoil_mount_read};
+
+    sim_run_listen(run, "spoiler", &hooks, arg);
+}
+
+static void a_file_that_only_a_get_can_read_is_lost(void **state)
+{
+    static const char text[] = "{\"dfs_scenario\":1,\"duration\":\"2s\",\"cluster\":{\"data\":3},"
+                               "\"workload\":[{\"at\":\"1s\",\"edit\":\"f\"}],\"expect\":[{\"lost\":\"f\"}]}";
+    const struct sim_run_options options = {.seed = 1, .attach = attach_spoiler};
+    struct dfs_conf_error error = {.text = ""};
+    struct sim_scenario scenario;
+
+    (void)state;
+    assert_int_equal(sim_scenario_read(&scenario, "story", text, strlen(text), 1, &error), DFS_OK);
+    struct sim_run *run = sim_run_new(&scenario, &options);
+
+    sim_run_go(run);
+    assert_int_equal(run->audited, 0);
+    assert_int_equal(run->unread_count, 1);
+    assert_int_equal(run->violations_count, 1); /* "lost" does not excuse it, because the replicas are intact */
+    assert_non_null(strstr(run->violations[0].message, "f cannot be read back through a mount"));
+    sim_run_free(run);
+    sim_scenario_close(&scenario);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -205,6 +242,7 @@ int main(void)
         cmocka_unit_test(a_backup_loses_newer_content_unless_it_is_written_again),
         cmocka_unit_test(files_that_are_only_queued_do_not_count),
         cmocka_unit_test(preloaded_files_outside_the_sample_count),
+        cmocka_unit_test(a_file_that_only_a_get_can_read_is_lost),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
