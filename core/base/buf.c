@@ -93,16 +93,24 @@ void dfs_buf_pool_close(struct dfs_buf_pool *pool)
         continue;
 }
 
+static bool fits(const struct dfs_buf_pool *pool, size_t used, size_t capacity)
+{
+    return capacity <= pool->bytes_max && used <= pool->bytes_max - capacity;
+}
+
 struct dfs_buf *dfs_buf_new(struct dfs_buf_pool *pool, size_t bytes)
+{
+    return fits(pool, pool->bytes_out, class_capacity(class_for(bytes))) ? dfs_buf_new_forced(pool, bytes) : NULL;
+}
+
+struct dfs_buf *dfs_buf_new_forced(struct dfs_buf_pool *pool, size_t bytes)
 {
     const uint32_t class_index = class_for(bytes);
     const size_t capacity = class_capacity(class_index);
     struct dfs_buf *buf = take_kept(pool, class_index);
 
     if (buf == NULL) {
-        if (capacity > pool->bytes_max || pool->bytes_out > pool->bytes_max - capacity)
-            return NULL;
-        while (pool->bytes_kept > pool->bytes_max - capacity - pool->bytes_out)
+        while (pool->bytes_kept > 0 && !fits(pool, pool->bytes_out + pool->bytes_kept, capacity))
             free_kept(pool);
         buf = make_buffer(pool, class_index);
     }
@@ -145,7 +153,7 @@ void dfs_buf_unref(struct dfs_buf *buf)
     DFS_ASSERT(!dfs_list_linked(&buf->link)); /* otherwise it is still in a list of its holder */
     pool = buf->pool;
     pool->bytes_out -= buf->capacity;
-    if (buf->capacity <= SMALL_BYTES) {
+    if (buf->capacity <= SMALL_BYTES || !fits(pool, pool->bytes_out + pool->bytes_kept, buf->capacity)) {
         dfs_free(buf);
     } else {
         pool->bytes_kept += buf->capacity;

@@ -67,6 +67,9 @@ void dfs_buf_pool_close(struct dfs_buf_pool *pool);
  * reads. */
 struct dfs_buf *dfs_buf_new(struct dfs_buf_pool *pool, size_t bytes);
 
+/* The same, but it exceeds the pool's limit rather than fail: for work that can be neither refused nor delayed. */
+struct dfs_buf *dfs_buf_new_forced(struct dfs_buf_pool *pool, size_t bytes);
+
 static inline struct dfs_buf *dfs_buf_ref(struct dfs_buf *buf)
 {
     DFS_ASSERT(buf->references > 0);

@@ -39,13 +39,11 @@
 #include "core/meta/requests/handover.h"
 #include "core/meta/requests/hello.h"
 #include "core/meta/requests/recall.h"
+#include "core/meta/requests/reservations.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 
 #include <string.h>
-
-/* Lists of one answer: a page of placements with nine replicas each, twice over. */
-#define SCRATCH_BYTES_MAX (256 * 1024)
 
 /* Ids of commands of the host that are to be answered; 0: none. */
 struct meta_commands {
@@ -104,7 +102,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta->reports = &reports;
     meta->commands = dfs_alloc_zero(sizeof *meta->commands);
     dfs_stall_init(&meta->stall, config->heartbeat_interval_ns);
-    dfs_arena_init(&meta->scratch, SCRATCH_BYTES_MAX);
+    dfs_arena_init(&meta->scratch, SIZE_MAX);
     meta_seal_init(meta);
     journal_init(meta);
     meta_standby_init(meta);
@@ -553,6 +551,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_presence_step(meta));
         next = dfs_time_min(next, meta_sessions_step(meta));
         next = dfs_time_min(next, meta_dispatch_parked(meta));
+        next = dfs_time_min(next, meta_reservations_step(meta));
         meta_leases_step(meta);
         next = dfs_time_min(next, meta_expiry_step(meta));
         next = dfs_time_min(next, meta_backup_step(meta));

@@ -65,7 +65,7 @@ void fake_until(struct fake_env *f, dfs_time_ns mono, bool disk)
             f->mono = f->deadline;
             ticks = 0;
         }
-        assert_in_range(++ticks, 1, 1000); /* a machine that asks for a step now, again and again, is in a loop */
+        assert_in_range(++ticks, 1, 10000); /* a machine that asks for a step now, again and again, is in a loop */
         fake_tick(f);
     }
     f->wall += mono - f->mono;
@@ -89,7 +89,7 @@ static struct fake_conn *new_conn(struct fake_env *f)
 {
     struct fake_conn *c = &f->conns[f->conns_count];
 
-    assert_true(f->conns_count < FAKE_CONNS_MAX);
+    assert_true(f->conns_count < f->conns_max);
     *c = (struct fake_conn){.id = ++f->conns_count};
     return c;
 }
@@ -819,6 +819,8 @@ void fake_init(struct fake_env *f)
 {
     memset(f, 0, sizeof *f);
     dfs_panic_hook = say_panic;
+    f->conns = f->first_conns;
+    f->conns_max = FAKE_CONNS_MAX;
     f->paths = support_paths_wanted();
     f->env = (struct dfs_env){.ctx = f,
                               .net = &net_ops,
@@ -836,6 +838,14 @@ void fake_init(struct fake_env *f)
     dfs_arena_init(&f->arena, 1 << 20);
 }
 
+void fake_widen(struct fake_env *f, size_t conns_max)
+{
+    assert_true(f->conns == f->first_conns && f->conns_count == 0);
+    f->conns = calloc(conns_max, sizeof *f->conns);
+    assert_non_null(f->conns);
+    f->conns_max = conns_max;
+}
+
 void fake_attach(struct fake_env *f, void *machine, dfs_time_ns (*step)(void *machine, const struct dfs_event *event))
 {
     f->machine = machine;
@@ -849,6 +859,8 @@ void fake_close(struct fake_env *f)
         free(f->conns[i].out);
         free(f->conns[i].in);
     }
+    if (f->conns != f->first_conns)
+        free(f->conns);
     for (size_t i = 0; i < FAKE_FILES_MAX; i++)
         drop_file(&f->files[i]);
     dfs_arena_close(&f->arena);

@@ -123,7 +123,9 @@ struct fake_env {
     size_t piece;     /* size of the pieces in which waiting bytes are delivered */
     uint64_t steps;
 
-    struct fake_conn conns[FAKE_CONNS_MAX];
+    struct fake_conn *conns; /* `first_conns`, unless fake_widen was called */
+    struct fake_conn first_conns[FAKE_CONNS_MAX];
+    size_t conns_max;
     size_t conns_count;
     struct fake_datagram datagrams[FAKE_DATAGRAMS_MAX]; /* sent by the machine */
     size_t datagrams_count;
@@ -156,6 +158,7 @@ struct fake_env {
 };
 
 void fake_init(struct fake_env *f);
+void fake_widen(struct fake_env *f, size_t conns_max); /* allows more connections; call it before the first one */
 void fake_attach(struct fake_env *f, void *machine, dfs_time_ns (*step)(void *machine, const struct dfs_event *event));
 /* Drops all remaining buffers. Call it after the machine was freed, and before the test closes a pool. */
 void fake_close(struct fake_env *f);

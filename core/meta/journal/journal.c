@@ -131,8 +131,7 @@ static void open_seal(struct meta_journal *journal)
 
     if (journal->open_records == 0)
         return;
-    buf = dfs_buf_new(&journal->pool, meta_batch_room(journal->open_count - META_BATCH_HEADER_BYTES));
-    DFS_ASSERT(buf != NULL); /* meta_journal_is_full refuses work long before */
+    buf = dfs_buf_new_forced(&journal->pool, meta_batch_room(journal->open_count - META_BATCH_HEADER_BYTES));
     memcpy(buf->bytes + META_BATCH_HEADER_BYTES, journal->open + META_BATCH_HEADER_BYTES,
            journal->open_count - META_BATCH_HEADER_BYTES);
     buf->count = journal->open_count;

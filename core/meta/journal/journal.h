@@ -30,7 +30,7 @@
 #define META_GROUP_BYTES_MAX (META_RECORD_BYTES_MAX + 4096 + DFS_PATH_BYTES_MAX / 2 * 128)
 
 /* Records that wait in memory for the disk. The largest commit has 13 MB; when half of this limit is used, new
- * changes are refused (UNAVAILABLE) until the disk has caught up. */
+ * changes are refused (UNAVAILABLE) until the disk has caught up. Records that cannot be refused may exceed it. */
 #define META_JOURNAL_BYTES_MAX (48u * 1024 * 1024)
 
 /* Scan --------------------------------------------------------------------------------------------------- */
@@ -170,6 +170,12 @@ static inline bool meta_journal_is_shared(const struct meta_journal *journal)
 static inline bool meta_journal_is_full(const struct meta_journal *journal)
 {
     return journal->pool.bytes_out > META_JOURNAL_BYTES_MAX / 2;
+}
+
+/* Bulk work that can wait must pause, so that the journal does not become full for clients. */
+static inline bool meta_journal_is_busy(const struct meta_journal *journal)
+{
+    return journal->pool.bytes_out > META_JOURNAL_BYTES_MAX / 6;
 }
 
 /* The batch in a position; its epoch stands above. */

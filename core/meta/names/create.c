@@ -121,7 +121,7 @@ void meta_on_create(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
         return;
     if (body->sequence > session->sequence) /* an older ABANDON must not end this reservation */
         session->sequence = body->sequence;
-    meta_reservations_reclaim(meta, body->path, body->session);
+    (void)meta_reservations_reclaim(meta, body->path, body->session);
     const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
     enum dfs_status status = refusal(meta, session, body, &found, &words);
 

@@ -62,7 +62,7 @@ static void piece_write(struct dfs_meta *meta)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
     struct dfs_buf *buf =
-        dfs_buf_new(&meta->journal->pool, meta_batch_room(checkpoint->piece_count - META_BATCH_HEADER_BYTES));
+        dfs_buf_new_forced(&meta->journal->pool, meta_batch_room(checkpoint->piece_count - META_BATCH_HEADER_BYTES));
     const struct meta_batch batch = {.magic = META_MAGIC_CHECKPOINT,
                                      .number = ++checkpoint->chunk,
                                      .epoch = checkpoint->epoch,
@@ -77,7 +77,6 @@ static void piece_write(struct dfs_meta *meta)
     while (checkpoint->writes[slot] != NULL)
         slot++;
     DFS_ASSERT(slot < DFS_META_MOST_checkpoint_writes);
-    DFS_ASSERT(buf != NULL); /* the journal refuses work at half of the pool */
     memcpy(buf->bytes, checkpoint->piece, checkpoint->piece_count);
     padded = meta_batch_seal(&batch, buf->bytes, buf->capacity);
     checkpoint->writes[slot] = buf;

@@ -116,7 +116,8 @@ static void reservation_end(struct dfs_meta *meta, uint64_t entry)
 void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, enum meta_ends ends)
 {
     const struct meta_path *path = meta_version_path(meta->ns, version);
-    const struct dfs_text text = meta_path_text(meta, path);
+    char buffer[DFS_PATH_BYTES_MAX];
+    const struct dfs_text text = meta_path_text_in(meta, path, buffer);
     const struct meta_spot spot = meta_spot_of(meta->ns, path);
     const struct meta_r_place_2 record = {.file = version->file.id,
                                           .folder = spot.folder,

@@ -6,19 +6,21 @@
 #include "core/meta/requests/put.h"
 #include "core/meta/requests/read.h"
 
+#include <string.h>
+
 static const struct meta_folder *folder_of(const struct meta_namespace *ns, const struct meta_version *named)
 {
     return meta_folder_at(&ns->folders, meta_version_path(ns, named)->folder);
 }
 
-/* The name is copied to the scratch arena, because it is freed when the version leaves. */
-static struct meta_spot spot_of(struct dfs_meta *meta, const struct meta_version *named)
+/* The name is copied to `buffer`, because it is freed when the version leaves. */
+static struct meta_spot spot_of(const struct dfs_meta *meta, const struct meta_version *named,
+                                char buffer[DFS_PATH_BYTES_MAX])
 {
     const struct meta_path *path = meta_version_path(meta->ns, named);
-    const struct dfs_text text = meta_path_text(meta, path);
 
-    return (struct meta_spot){.folder = folder_of(meta->ns, named)->number,
-                              .name = {text.at + text.count - path->text_bytes, path->text_bytes}};
+    memcpy(buffer, path->text, path->text_bytes);
+    return (struct meta_spot){.folder = folder_of(meta->ns, named)->number, .name = {buffer, path->text_bytes}};
 }
 
 static struct meta_r_place_2 place_at(const struct meta_version *version, struct meta_spot spot)
@@ -34,7 +36,8 @@ static struct meta_r_place_2 place_at(const struct meta_version *version, struct
 void meta_name_take(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *other,
                     uint64_t number)
 {
-    struct meta_r_place_2 record = place_at(version, spot_of(meta, other));
+    char name[DFS_PATH_BYTES_MAX];
+    struct meta_r_place_2 record = place_at(version, spot_of(meta, other, name));
 
     record.version = number;
     record.changed_s = (uint32_t)(meta->wall / DFS_SECONDS);
@@ -51,8 +54,9 @@ void meta_name_prefer(struct dfs_meta *meta, const struct meta_version *version,
 
     if (alias == version)
         return;
-    const struct meta_r_place_2 there = place_at(version, spot_of(meta, alias));
-    const struct meta_r_place_2 back = place_at(alias, spot_of(meta, version));
+    char names[2][DFS_PATH_BYTES_MAX];
+    const struct meta_r_place_2 there = place_at(version, spot_of(meta, alias, names[0]));
+    const struct meta_r_place_2 back = place_at(alias, spot_of(meta, version, names[1]));
 
     meta_append_group(meta);
     meta_folder_keep(meta, folder_of(ns, version)); /* it may be empty between the two records */
@@ -114,6 +118,7 @@ static const struct meta_version *newest_alias(const struct meta_namespace *ns, 
 void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struct dfs_text path, enum meta_ends ends)
 {
     const struct meta_version *alias = newest_alias(meta->ns, version->entry);
+    char buffer[DFS_PATH_BYTES_MAX];
     struct dfs_id clone;
 
     if (alias == NULL) {
@@ -121,7 +126,7 @@ void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struc
         return;
     }
     meta_name_prefer(meta, version, path);
-    const struct dfs_text kept = meta_path_text(meta, meta_version_path(meta->ns, alias));
+    const struct dfs_text kept = meta_path_text_in(meta, meta_version_path(meta->ns, alias), buffer);
     const uint64_t number = version->version;
 
     if (meta_file_id_draw(meta, &clone))

@@ -6,6 +6,7 @@
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/requests/hello.h"
+#include "core/meta/requests/reservations.h"
 #include "core/meta/requests/session.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"

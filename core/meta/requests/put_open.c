@@ -414,7 +414,7 @@ void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         return;
     }
     if (body->precondition == DFS_IF_ABSENT && meta_no_changes_now(meta) == NULL)
-        meta_reservations_reclaim(meta, body->path, body->session);
+        (void)meta_reservations_reclaim(meta, body->path, body->session);
     status = goes_on(body) ? refusal_to_go_on(meta, peer, body, &words) : refusal(meta, body, &words);
     if (status == DFS_OK)
         status = file_id_choose(meta, peer, body, &file, &words);

@@ -8,6 +8,12 @@
 
 #include <string.h>
 
+struct dfs_text meta_path_text_in(const struct dfs_meta *meta, const struct meta_path *path,
+                                  char buffer[DFS_PATH_BYTES_MAX])
+{
+    return (struct dfs_text){.at = buffer, .count = (uint32_t)meta_path_write(meta->ns, path, buffer)};
+}
+
 struct dfs_text meta_path_text(struct dfs_meta *meta, const struct meta_path *path)
 {
     char text[DFS_PATH_BYTES_MAX];

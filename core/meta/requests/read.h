@@ -10,7 +10,11 @@
 /* Bytes of a page's list: what a frame holds, less the message's other fields. */
 #define META_PAGE_BYTES_MAX (DFS_FRAME_BODY_BYTES_MAX - 2048)
 
-/* The whole path of a name, in the scratch arena. */
+/* The whole path of a name, in the caller's buffer. */
+struct dfs_text meta_path_text_in(const struct dfs_meta *meta, const struct meta_path *path,
+                                  char buffer[DFS_PATH_BYTES_MAX]);
+
+/* The same in the scratch arena, for the path of a request or a path in its reply. */
 struct dfs_text meta_path_text(struct dfs_meta *meta, const struct meta_path *path);
 
 /* The same for the name of a version that gives the peer these modes, or for its own name if none does. */

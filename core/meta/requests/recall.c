@@ -1,7 +1,9 @@
 #include "core/meta/requests/recall.h"
 
+#include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/requests/reservations.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
@@ -18,6 +20,9 @@
 
 /* A recall is lost with its connection. */
 #define RECALL_AGAIN_NS (250 * DFS_MILLISECONDS)
+
+/* Time for a busy journal to catch up. */
+#define RECLAIM_AGAIN_NS (20 * DFS_MILLISECONDS)
 
 #define REMEMBERED_NS (60 * DFS_SECONDS)
 
@@ -276,10 +281,10 @@ static bool reclaim(struct dfs_meta *meta, const struct meta_version *version, u
     return !meta_version_is_reserved(version);
 }
 
-void meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
+bool meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
 {
     if (path.count == 0 || !meta->records->needs_format_5)
-        return;
+        return true;
     const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
 
     (void)reclaim(meta, meta_namespace_current(meta->ns, path.at, path.count), changer);
@@ -287,16 +292,20 @@ void meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint
         const struct meta_path *child = meta_path_at(&meta->ns->paths, folder->first);
 
         if (child->is_folder || !reclaim(meta, meta_path_current(meta->ns, child), changer))
-            return;
+            break;
+        if (meta_journal_is_busy(meta->journal))
+            return false;
     }
+    return true;
 }
 
 bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_touch touch)
 {
     dfs_time_ns until = meta->now < meta->clients->leases_end ? meta->clients->leases_end : 0;
 
-    meta_reservations_reclaim(meta, touch.path, touch.session);
-    meta_reservations_reclaim(meta, touch.to_path, touch.session);
+    if (!meta_reservations_reclaim(meta, touch.path, touch.session) ||
+        !meta_reservations_reclaim(meta, touch.to_path, touch.session))
+        until = dfs_time_max(until, meta->now + RECLAIM_AGAIN_NS);
     if (meta->clients->leases.all.count > 0 || meta->sessions->holds_by_entry.count > 0) {
         until = dfs_time_max(until, recall_path(meta, touch.path, touch.session));
         until = dfs_time_max(until, recall_path(meta, touch.to_path, touch.session));

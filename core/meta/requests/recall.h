@@ -26,8 +26,8 @@ bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_
 void meta_lease_note_move(struct dfs_meta *meta, uint64_t session, const struct meta_folder *folder);
 
 /* Ends the lapsed sessions, other than `changer`, that reserve this path, or all that is left in the directory at
- * it. */
-void meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer);
+ * it. false: the journal is busy, and the directory may still contain abandoned reservations. */
+bool meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer);
 
 /* Recalls the directory's write lease, unless `session` has it. Returns when to try again; 0: nobody else has it. */
 dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint64_t session);

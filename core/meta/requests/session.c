@@ -10,6 +10,7 @@
 #include "core/meta/requests/change.h"
 #include "core/meta/requests/features.h"
 #include "core/meta/requests/hello.h"
+#include "core/meta/requests/reservations.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
@@ -56,6 +57,8 @@ void meta_clients_start(struct dfs_meta *meta)
             meta_session_end(meta, session);
         session = meta_sessions_after(meta->sessions, id);
     }
+    if (meta->records->needs_format_5) /* the previous leader may have stopped while it ended a session */
+        meta_reservations_scan(meta);
 }
 
 /* Finding ------------------------------------------------------------------------------------------------ */
@@ -106,45 +109,6 @@ void meta_session_recall(struct dfs_meta *meta, const struct meta_session *sessi
 
 /* The end ------------------------------------------------------------------------------------------------ */
 
-void meta_reservation_settle(struct dfs_meta *meta, uint64_t entry)
-{
-    struct meta_version *version = meta_namespace_entry(meta->ns, entry);
-
-    for (const struct meta_hold *hold = meta_holds_of_entry(meta->sessions, entry, 0); hold != NULL;
-         hold = meta_holds_of_entry(meta->sessions, entry, hold->session)) {
-        if (hold->reserves)
-            return;
-    }
-    if (version == NULL || !meta_version_is_reserved(version))
-        return;
-    meta_append_group(meta);
-    meta_version_discard(meta, version, META_ENDS_REMOVED);
-}
-
-void meta_reservation_leave(struct dfs_meta *meta, const struct meta_hold *hold)
-{
-    struct meta_r_hold record = meta_hold_record(hold);
-
-    record.reserves = 0;
-    meta_append_group(meta);
-    meta_append(meta, META_RECORD_HOLD, &record);
-    meta_reservation_settle(meta, record.entry);
-}
-
-/* Leaves the reservations that were made before this time and that nobody has open. */
-static void reservations_sweep(struct dfs_meta *meta, const struct meta_session *session, dfs_time_ns before)
-{
-    const struct meta_hold *hold;
-
-    for (uint64_t entry = 0; (hold = meta_holds_of_session(meta->sessions, session->id, entry)) != NULL;) {
-        entry = hold->entry;
-        if (hold->reserves && hold->reserved_at < before &&
-            meta_folders_find_entry(&meta->ns->folders, entry) == NULL &&
-            !meta_pins_have(meta->sessions, (struct meta_pin_key){.entry = entry}))
-            meta_reservation_leave(meta, hold);
-    }
-}
-
 void meta_session_end(struct dfs_meta *meta, struct meta_session *session)
 {
     const struct meta_r_session record = {.id = session->id, .ended = 1};
@@ -159,8 +123,7 @@ void meta_session_end(struct dfs_meta *meta, struct meta_session *session)
     /* The end comes first, so that a crash cannot leave the session alive without its reservations. */
     meta_append_group(meta);
     meta_append(meta, META_RECORD_SESSION, &record);
-    for (uint32_t i = 0; i < count; i++)
-        meta_reservation_settle(meta, entries[i]);
+    meta_reservations_settle(meta, entries, count);
     dfs_free(entries);
     meta->clients->due = meta->now;
     meta_parked_wake(meta);
@@ -373,7 +336,7 @@ static void pins_replace(struct dfs_meta *meta, struct meta_session *session, co
     session->reported_at = dfs_time_max(session->reported_at, body->stamp);
     revive(meta, session);
     if (body->stamp > UNUSED_RESERVATION_NS && session->reservations > 0 && may_append(meta))
-        reservations_sweep(meta, session, body->stamp - UNUSED_RESERVATION_NS);
+        meta_reservations_sweep(meta, session, body->stamp - UNUSED_RESERVATION_NS);
 }
 
 void meta_on_renew(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_renew *body)

@@ -33,6 +33,13 @@ struct meta_old_client {
     dfs_wall_ns seen_at;
 };
 
+/* A circular pass over the versions numbered 1 to `end` (reservations.h). */
+struct meta_reservation_scan {
+    uint32_t at; /* the last one that was examined */
+    uint32_t end;
+    uint32_t left;
+};
+
 /* What only the leader knows about its clients. */
 struct meta_clients {
     struct meta_leases leases;
@@ -45,6 +52,7 @@ struct meta_clients {
     char old_mount_user[DFS_USER_BYTES_MAX + 1];
     dfs_time_ns locked_at;              /* mono: of the last LOCK; 0: never */
     struct meta_turn turns[META_TURNS]; /* by hash of the entry; a collision only costs a turn */
+    struct meta_reservation_scan scan;
     dfs_wall_ns begun_wall;
     struct meta_old_client *old; /* features.h */
     uint32_t old_count;
@@ -67,14 +75,8 @@ enum dfs_status meta_session_find(struct dfs_meta *meta, const struct meta_peer 
 /* The same, but returns NULL after it has sent the refusal. */
 struct meta_session *meta_session_of(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint64_t id);
 
-/* Appends the end of the session, and of the reservations that nobody else holds. */
+/* Appends the end of the session, and of the reservations that nobody else holds (reservations.h). */
 void meta_session_end(struct dfs_meta *meta, struct meta_session *session);
-
-/* Appends: the session no longer holds this reservation. The file is removed if no other session does. */
-void meta_reservation_leave(struct dfs_meta *meta, const struct meta_hold *hold);
-
-/* Appends the removal of a reserved file if no session holds its reservation. */
-void meta_reservation_settle(struct dfs_meta *meta, uint64_t entry);
 
 /* Sends a RECALL, if the session has a connection. */
 void meta_session_recall(struct dfs_meta *meta, const struct meta_session *session, uint64_t entry, uint64_t lease);

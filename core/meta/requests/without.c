@@ -27,10 +27,11 @@ static void add_path(struct dfs_meta *meta, const struct meta_block *block, stru
 
     if (page->paths_count == PATHS_MAX || at == NULL) /* NULL: only newer versions have it; it is counted */
         return;
-    const struct dfs_text path = meta_path_text(meta, at);
+    char buffer[DFS_PATH_BYTES_MAX];
 
-    if (last == NULL || !dfs_text_equal(last->path, path))
-        page->paths[page->paths_count++] = (struct dfs_w_fsck_path){.path = path, .status = DFS_DATA_LOST};
+    if (last == NULL || !dfs_text_equal(last->path, meta_path_text_in(meta, at, buffer)))
+        page->paths[page->paths_count++] =
+            (struct dfs_w_fsck_path){.path = meta_path_text(meta, at), .status = DFS_DATA_LOST};
 }
 
 static void look_at(struct dfs_meta *meta, meta_block_no number, const struct absent *absent,

@@ -8,6 +8,7 @@
 #include "core/meta/requests/item.h"
 #include "core/meta/requests/read.h"
 #include "core/meta/requests/recall.h"
+#include "core/meta/requests/reservations.h"
 #include "core/meta/requests/session.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"

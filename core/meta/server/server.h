@@ -74,7 +74,9 @@ struct dfs_meta {
     char failure_words[DFS_WORDS_BYTES_MAX];
     dfs_time_ns failure_due; /* when it is reported at the latest; DFS_NEVER: it has been */
     struct meta_counters counters;
-    struct dfs_arena scratch; /* lists of an answer under construction; reset before each handler */
+    /* For one request and its reply; reset before each handler. It has no limit, because the size of a reply bounds
+     * it. Code that changes state, or that runs outside a handler, must not use it. */
+    struct dfs_arena scratch;
 
     /* This start, and the time that all starts together have served. */
     uint64_t epoch;

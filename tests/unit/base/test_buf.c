@@ -83,6 +83,23 @@ static void a_pool_gives_no_more_than_its_limit(void **state)
     dfs_buf_pool_close(&pool);
 }
 
+static void a_forced_buffer_exceeds_the_limit_until_it_is_returned(void **state)
+{
+    struct dfs_buf_pool pool;
+
+    (void)state;
+    dfs_buf_pool_init(&pool, FRAME);
+    struct dfs_buf *within = dfs_buf_new(&pool, DFS_FRAME_BULK_BYTES_MAX);
+    struct dfs_buf *beyond = dfs_buf_new_forced(&pool, DFS_FRAME_BULK_BYTES_MAX);
+
+    assert_int_equal(pool.bytes_out, 2 * FRAME);
+    assert_null(dfs_buf_new(&pool, 1));
+    dfs_buf_unref(within);
+    dfs_buf_unref(beyond);
+    assert_int_equal(pool.bytes_kept, FRAME);
+    dfs_buf_pool_close(&pool);
+}
+
 static void a_returned_buffer_is_reused(void **state)
 {
     struct dfs_buf_pool pool;
@@ -414,6 +431,7 @@ int main(void)
         cmocka_unit_test(a_buffer_has_the_requested_size_and_the_slack),
         cmocka_unit_test(each_size_takes_the_smallest_class_it_fits_into),
         cmocka_unit_test(a_pool_gives_no_more_than_its_limit),
+        cmocka_unit_test(a_forced_buffer_exceeds_the_limit_until_it_is_returned),
         cmocka_unit_test(a_returned_buffer_is_reused),
         cmocka_unit_test(kept_buffers_are_freed_for_another_size),
         cmocka_unit_test(a_buffer_comes_back_with_its_last_reference),
