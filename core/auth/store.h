@@ -15,8 +15,8 @@
 #include "core/base/gate.h"
 #include "core/env/env.h"
 
-/* 10,000 accounts with scopes of a kilobyte. */
-#define DFS_AUTH_STORE_BYTES_MAX (16 * 1024 * 1024)
+/* 10,000 accounts with scopes of a kilobyte, which JSON escapes can double. */
+#define DFS_AUTH_STORE_BYTES_MAX (32 * 1024 * 1024)
 
 /* Versions that a load remembers, to read an older one if the newest is damaged. */
 #define DFS_AUTH_STORE_VERSIONS_MAX 8

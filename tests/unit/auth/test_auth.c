@@ -998,6 +998,44 @@ static uint64_t metric(const struct desk *desk, const char *name)
     return wanted.value;
 }
 
+/* A text of `bytes` in which JSON has to escape nearly every character. */
+static void fill_with_quotes(char *text, const char *prefix, size_t bytes)
+{
+    memset(text, '"', bytes);
+    text[bytes] = '\0';
+    memcpy(text, prefix, strlen(prefix));
+}
+
+static void the_most_accounts_with_the_longest_texts_survive_a_restart(void **state)
+{
+    static const uint8_t salt[DFS_SALT_BYTES];
+    struct desk *desk = *state;
+    char user[DFS_USER_BYTES_MAX + 1];
+    char password[DFS_PASSWORD_BYTES_MAX + 1];
+    char scope[DFS_SCOPE_BYTES_MAX + 1];
+    struct dfs_claims claims;
+    const char *words;
+
+    fill_with_quotes(password, "", DFS_PASSWORD_BYTES_MAX);
+    fill_with_quotes(scope, "rw:/", DFS_SCOPE_BYTES_MAX);
+    for (unsigned i = 0; i < DFS_ACCOUNTS_MAX - 1; i++) { /* as commands, each would rewrite the file */
+        (void)snprintf(user, sizeof user, "%064u", i);
+        assert_int_equal(dfs_accounts_set(&desk->auth->registry.accounts, user, password, scope, 0, 2, salt, 1, &words),
+                         DFS_OK);
+    }
+    memset(user, 'z', DFS_USER_BYTES_MAX);
+    assert_int_equal(command(desk, DFS_AUTH_USER_SET, user, password, scope), DFS_OK);
+    assert_int_equal(command(desk, DFS_AUTH_USER_SET, "one-more", "secret", "r:/"), DFS_TOO_LARGE);
+    reboot(desk);
+    assert_int_equal(desk->auth->registry.accounts.count, DFS_ACCOUNTS_MAX);
+    fake_pass(&desk->f, 2 * DFS_SECONDS);
+    const struct fake_message m = login(desk, user, password);
+
+    assert_int_equal(m.number, DFS_MSG_TOKEN);
+    assert_int_equal(checked(desk, keep(m.body->token.token), &claims), DFS_OK);
+    assert_string_equal(claims.scope, scope);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1035,6 +1073,7 @@ int main(void)
         STORY(silent_peers_are_closed_and_too_many_refused),
         STORY(invalid_messages_close_the_connection),
         STORY(events_are_counted_in_metrics),
+        STORY(the_most_accounts_with_the_longest_texts_survive_a_restart),
 #undef STORY
     };
 
