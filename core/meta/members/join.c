@@ -173,7 +173,6 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
 void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_join *join)
 {
     struct meta_node *node;
-    uint16_t zone;
 
     peer->version = dfs_version_capped(dfs_version_of_join(join), meta->config.protocol_cap);
     if (!is_welcome(meta, peer, request, join))
@@ -189,9 +188,14 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
                "dfs node join");
         return;
     }
-    if ((node == NULL && meta->nodes->count == DFS_NODES_MAX) || !meta_zone_number(meta->nodes, join->zone, &zone)) {
+    if (node == NULL && meta->nodes->count == DFS_NODES_MAX) {
         refuse(meta, peer, request, DFS_TOO_LARGE,
-               "the cluster already has the maximum number of data servers or zones");
+               "the cluster already has the maximum number of data servers: 4,096, including removed ones");
+        return;
+    }
+    if (!meta_zone_is_allowed(meta->nodes, node, join->zone)) {
+        refuse(meta, peer, request, DFS_TOO_LARGE,
+               "the cluster already has the maximum number of zones (256); use an existing zone");
         return;
     }
     if (node != NULL && meta_control_is_outdated(node, peer)) {

@@ -34,8 +34,6 @@ static void table_close(struct dfs_meta *meta)
     dfs_heap_close(&nodes->timers); /* before the records, whose items it holds */
     for (uint32_t i = 0; i < nodes->count; i++)
         node_free(meta, nodes->by_index[i]);
-    for (uint32_t i = 0; i < nodes->zones_count; i++)
-        dfs_free(nodes->zones[i]);
     dfs_keyring_close(&nodes->ring);
     meta_rooms_close(&nodes->rooms);
 }
@@ -133,23 +131,52 @@ const char *meta_node_label(const struct dfs_meta *meta, const struct meta_node 
     return ret_text;
 }
 
-bool meta_zone_number(struct meta_nodes *nodes, struct dfs_text text, uint16_t *ret_zone)
+/* The zones of removed servers do not count. */
+static bool occupies_zone(const struct meta_node *other, const struct meta_node *joining)
 {
-    for (uint32_t i = 0; i < nodes->zones_count; i++) {
-        if (dfs_text_equal(dfs_text_of(nodes->zones[i]), text)) {
-            *ret_zone = (uint16_t)i;
-            return true;
-        }
-    }
-    if (nodes->zones_count == DFS_ZONES_MAX)
-        return false;
-    char *copy = dfs_alloc_zero(text.count + 1);
+    return other != joining && !other->forgotten;
+}
 
-    if (text.count > 0)
-        memcpy(copy, text.at, text.count);
-    nodes->zones[nodes->zones_count] = copy;
-    *ret_zone = (uint16_t)nodes->zones_count++;
-    return true;
+bool meta_zone_is_allowed(const struct meta_nodes *nodes, const struct meta_node *node, struct dfs_text zone)
+{
+    const char *names[DFS_ZONES_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        if (!nodes->by_index[i]->forgotten && dfs_text_equal(dfs_text_of(nodes->by_index[i]->zone), zone))
+            return true;
+    }
+    for (uint32_t i = 0; i < nodes->count && count < DFS_ZONES_MAX; i++) {
+        const struct meta_node *other = nodes->by_index[i];
+        uint32_t at = 0;
+
+        while (at < count && strcmp(names[at], other->zone) != 0)
+            at++;
+        if (at == count && occupies_zone(other, node))
+            names[count++] = other->zone;
+    }
+    return count < DFS_ZONES_MAX;
+}
+
+/* That of another server in the same zone, or one that no other server has. */
+static uint16_t zone_number(const struct meta_nodes *nodes, const struct meta_node *node)
+{
+    bool is_used[DFS_ZONES_MAX] = {false};
+    uint16_t number = 0;
+
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const struct meta_node *other = nodes->by_index[i];
+        const uint16_t zone = dfs_keyring_domain(&nodes->ring, other->index).zone;
+
+        if (!occupies_zone(other, node) || !other->is_located)
+            continue;
+        if (strcmp(node->zone, other->zone) == 0)
+            return zone;
+        is_used[zone] = true;
+    }
+    while (number < DFS_ZONES_MAX - 1 && is_used[number])
+        number++;
+    return number;
 }
 
 static bool is_same_host(const struct meta_node *a, const struct meta_node *b)
@@ -182,7 +209,7 @@ static uint16_t host_number(const struct meta_nodes *nodes, const struct meta_no
 
 void meta_node_locate(struct meta_nodes *nodes, struct meta_node *node)
 {
-    const struct dfs_domain domain = {.zone = node->zone, .host = host_number(nodes, node)};
+    const struct dfs_domain domain = {.zone = zone_number(nodes, node), .host = host_number(nodes, node)};
 
     dfs_keyring_locate(&nodes->ring, node->index, domain);
     meta_room_filesystem_set(&nodes->rooms, node->index, node->filesystem);
@@ -208,6 +235,14 @@ bool meta_nodes_span_hosts(const struct meta_nodes *nodes)
 
 /* Records ------------------------------------------------------------------------------------------------ */
 
+/* `text` may be what `to` holds already. */
+static void keep_text(char *to, struct dfs_text text)
+{
+    if (text.count > 0)
+        memmove(to, text.at, text.count);
+    to[text.count] = '\0';
+}
+
 void meta_nodes_apply_node(struct dfs_meta *meta, const struct meta_r_node *record)
 {
     struct meta_nodes *nodes = meta->nodes;
@@ -220,8 +255,8 @@ void meta_nodes_apply_node(struct dfs_meta *meta, const struct meta_r_node *reco
     node->addr = record->addr;
     node->capacity_bytes = record->capacity_bytes;
     node->member.draining = record->draining != 0;
-    DFS_ASSERT(meta_zone_number(nodes, record->zone, &node->zone));
-    DFS_ASSERT(node->zone < nodes->zones_count);
+    DFS_ASSERT(record->zone.count < sizeof node->zone);
+    keep_text(node->zone, record->zone);
     if (record->incarnation > nodes->incarnation)
         nodes->incarnation = record->incarnation;
     if (meta_is_serving(meta))
@@ -229,14 +264,6 @@ void meta_nodes_apply_node(struct dfs_meta *meta, const struct meta_r_node *reco
     node->member.incarnation = record->incarnation;
     node->expected = record->state != DFS_NODE_EVICTED && record->state != DFS_NODE_MAINTENANCE;
     node->away_wall_ms = record->state == DFS_NODE_MAINTENANCE ? record->until_ms : 0;
-}
-
-/* `text` may be what `to` holds already. */
-static void keep_text(char *to, struct dfs_text text)
-{
-    if (text.count > 0)
-        memmove(to, text.at, text.count);
-    to[text.count] = '\0';
 }
 
 void meta_nodes_apply_server(struct dfs_meta *meta, const struct meta_r_server *record)
@@ -286,7 +313,6 @@ uint32_t meta_nodes_reported(const struct dfs_meta *meta, enum dfs_node_state st
 
 void meta_node_record(const struct dfs_meta *meta, const struct meta_node *node, struct meta_r_node *ret_record)
 {
-    DFS_ASSERT(node->zone < meta->nodes->zones_count);
     *ret_record = (struct meta_r_node){
         .number = node->index,
         .node = node->id,
@@ -294,7 +320,7 @@ void meta_node_record(const struct dfs_meta *meta, const struct meta_node *node,
         .incarnation = node->member.incarnation,
         .state = (uint8_t)node->state,
         .addr = node->addr,
-        .zone = dfs_text_of(meta->nodes->zones[node->zone]),
+        .zone = dfs_text_of(node->zone),
         .capacity_bytes = node->capacity_bytes,
         .draining = node->member.draining,
         .until_ms = node->away_wall_ms,

@@ -58,7 +58,7 @@ struct meta_node {
     bool store_away;        /* it joined without its store, which may come back with all copies */
 
     struct dfs_addr addr;
-    uint16_t zone;
+    char zone[DFS_ZONE_BYTES_MAX + 1];
     /* From its last JOIN since this start. */
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": the IP address of `addr` names the host */
     uint64_t filesystem;                    /* room.h */
@@ -91,8 +91,6 @@ struct meta_nodes {
     uint32_t expected; /* servers not met since this start */
     struct meta_sought sought;
 
-    char *zones[DFS_ZONES_MAX]; /* by zone number */
-    uint32_t zones_count;
     struct meta_late_block late_blocks[META_LATE_BLOCKS];
     struct meta_node *by_index[DFS_NODES_MAX];
     uint16_t by_id[DFS_NODES_MAX]; /* indices in ascending order of id: what is listed, and searched */
@@ -138,8 +136,8 @@ bool meta_nodes_find(const struct dfs_meta *meta, const struct dfs_id *id, uint1
 #define META_LABEL_BYTES (DFS_SERVER_NAME_BYTES_MAX + 16)
 const char *meta_node_label(const struct dfs_meta *meta, const struct meta_node *node, char ret_text[META_LABEL_BYTES]);
 
-/* The number of a zone, made if need be; false: DFS_ZONES_MAX. */
-bool meta_zone_number(struct meta_nodes *nodes, struct dfs_text text, uint16_t *ret_zone);
+/* Whether `node` (NULL: a new server) can join this zone without exceeding DFS_ZONES_MAX. */
+bool meta_zone_is_allowed(const struct meta_nodes *nodes, const struct meta_node *node, struct dfs_text zone);
 
 /* Tells the ring and the rooms where a server is that joins. O(data servers). */
 void meta_node_locate(struct meta_nodes *nodes, struct meta_node *node);

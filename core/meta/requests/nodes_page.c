@@ -23,7 +23,7 @@ static void fill(const struct dfs_meta *meta, const struct meta_node *node, stru
         .node = node->id,
         .state = (uint8_t)meta_node_reported_state(node),
         .incarnation = node->member.incarnation,
-        .zone = dfs_text_of(meta->nodes->zones[node->zone]),
+        .zone = dfs_text_of(node->zone),
         .addr = node->addr,
         .capacity_bytes = node->capacity_bytes,
         .used_bytes = node->capacity_bytes > node->free_bytes ? node->capacity_bytes - node->free_bytes : 0,
@@ -68,7 +68,7 @@ static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node
     const struct meta_node_copies copies = meta_blockmap_node(meta->map, node->index);
 
     server->incarnation = node->member.incarnation;
-    server->zone = dfs_text_of(meta->nodes->zones[node->zone]);
+    server->zone = dfs_text_of(node->zone);
     server->capacity_bytes = node->capacity_bytes;
     server->free_bytes = node->free_bytes;
     server->own_bytes = copies.bytes;

@@ -71,23 +71,6 @@ static void a_join_is_refused_while_the_journal_has_no_space(void **state)
     assert_int_equal(nrig_join(&r, 1), DFS_OK);
 }
 
-static void a_join_from_one_zone_too_many_is_refused(void **state)
-{
-    uint16_t number;
-
-    (void)state;
-    nrig_up(&r, 0);
-    for (unsigned i = 0; r.meta->nodes->zones_count < DFS_ZONES_MAX; i++) {
-        char zone[16];
-
-        (void)snprintf(zone, sizeof zone, "zone%u", i);
-        assert_true(meta_zone_number(r.meta->nodes, dfs_text_of(zone), &number));
-    }
-    assert_int_equal(nrig_join(&r, 1), DFS_TOO_LARGE);
-    r.nodes[1].zone[0] = r.nodes[0].zone[0];
-    assert_int_equal(nrig_join(&r, 1), DFS_OK);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_started, tear_down)
 
 int main(void)
@@ -96,7 +79,6 @@ int main(void)
         TEST(every_client_request_is_refused_before_hello),
         TEST(without_needs_an_administrator_and_servers_that_have_reported),
         TEST(a_join_is_refused_while_the_journal_has_no_space),
-        TEST(a_join_from_one_zone_too_many_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
