@@ -107,6 +107,9 @@ void meta_copy_here(struct dfs_meta *meta, struct meta_node *node, meta_block_no
 {
     struct meta_repair *repair = meta->repair;
     const struct meta_copying *copying = meta_repair_find_to(repair, block, node->index);
+
+    if (copying == NULL && !meta_blockmap_has_room(meta->map, block, node->index))
+        return; /* the server's next inventory names it again */
     const meta_copy_no copy = meta_blockmap_put(meta->map, block, node->index, flags);
 
     /* A bad one was written anew; one that could not be read is here all the same. */
@@ -128,6 +131,8 @@ void meta_copy_is_bad(struct dfs_meta *meta, struct meta_node *node, meta_block_
     meta_copy_no copy = meta_blockmap_find(meta->map, block, node->index);
     struct dfs_trace trace = {.kind = DFS_TRACE_BLOCK_BAD, .status = status, .node = node->id, .name = node->name};
 
+    if (!meta_blockmap_has_room(meta->map, block, node->index))
+        return;
     if (copy == 0)
         copy = meta_blockmap_put(meta->map, block, node->index, 0);
     meta_blockmap_copy(meta->map, copy)->is_set_aside = false;

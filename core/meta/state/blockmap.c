@@ -258,7 +258,7 @@ static meta_copy_no copy_add(struct meta_blockmap *map, meta_block_no block_numb
     struct meta_block *block = meta_blockmap_block(map, block_number);
     struct meta_node_copies *of_node = node_copies(map, node);
 
-    DFS_ASSERT(block->copies_count < UINT8_MAX); /* one copy for each server, and placement never wants so many */
+    DFS_ASSERT(block->copies_count < UINT8_MAX); /* see meta_blockmap_has_room */
     block->copies_count++;
     map->copies_count++;
     *copy = (struct meta_copy){.here = true, .node = node, .node_next = of_node->first};
@@ -268,6 +268,12 @@ static meta_copy_no copy_add(struct meta_blockmap *map, meta_block_no block_numb
     of_node->count++;
     of_node->bytes += block->length_bytes;
     return number;
+}
+
+bool meta_blockmap_has_room(const struct meta_blockmap *map, meta_block_no block, uint16_t node)
+{
+    return meta_blockmap_block(map, block)->copies_count < UINT8_MAX - DFS_REPLICAS_MAX ||
+           meta_blockmap_find(map, block, node) != 0;
 }
 
 meta_copy_no meta_blockmap_put(struct meta_blockmap *map, meta_block_no block, uint16_t node, uint8_t flags)

@@ -181,6 +181,9 @@ meta_copy_no meta_blockmap_find(const struct meta_blockmap *map, meta_block_no b
 
 /* A copy, new or known: flags are set. Returns its number. */
 meta_copy_no meta_blockmap_put(struct meta_blockmap *map, meta_block_no block, uint16_t node, uint8_t flags);
+
+/* false: the block has so many replicas that another server's report must be ignored. Transfers still fit. */
+bool meta_blockmap_has_room(const struct meta_blockmap *map, meta_block_no block, uint16_t node);
 void meta_blockmap_flags(struct meta_blockmap *map, meta_copy_no number, uint8_t set, uint8_t clear);
 /* Sets `stays_closed`, or clears it and the bits beside it. */
 void meta_blockmap_closed(struct meta_blockmap *map, meta_copy_no number, bool stays_closed);
