@@ -495,6 +495,22 @@ static bool may_compact(const struct dfs_meta *meta, const struct meta_upload *u
                                                                  : meta_namespace_file(meta->ns, &upload->file));
 }
 
+/* Names and blocks have 32-bit numbers, and other uploads may have used them up since this one was opened. */
+static enum dfs_status numbers_check(const struct dfs_meta *meta, const struct meta_commit *wanted, uint32_t blocks,
+                                     const char **ret_words)
+{
+    if (wanted->previous == NULL && meta_paths_are_exhausted(&meta->ns->paths)) {
+        *ret_words = META_PATHS_FULL;
+        return DFS_NO_SPACE;
+    }
+    if (blocks > META_BLOCKS_MAX - meta->map->blocks.count) {
+        *ret_words = "cannot store the file: the metadata server is full (its limit is 536 million blocks); delete "
+                     "files and empty the trash";
+        return DFS_NO_SPACE;
+    }
+    return DFS_OK;
+}
+
 /* Composes the new version on top of `wanted->previous`, commits it and answers. */
 static void commit_composed(struct dfs_meta *meta, const struct asker *asker, struct meta_upload *upload,
                             struct meta_commit *wanted)
@@ -510,6 +526,8 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         status = meta_note_check(body->properties, body->properties_count);
     if (status == DFS_OK)
         status = meta_compose(meta, upload, body, &composition, &words);
+    if (status == DFS_OK)
+        status = numbers_check(meta, wanted, composition.own, &words);
     if (status == DFS_OK)
         fault = whole_fault(upload, body, &composition);
     if (status == DFS_OK && fault == NULL && upload->is_patch)

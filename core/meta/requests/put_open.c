@@ -298,7 +298,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
         *ret_words = "sparse files are not enabled in this cluster; see dfs features";
         return DFS_REFUSED;
     }
-    if (meta_paths_are_full(&meta->ns->paths)) {
+    if (meta_paths_are_full(&meta->ns->paths) &&
+        meta_namespace_path(meta->ns, body->path.at, body->path.count) == NULL) {
         *ret_words = META_PATHS_FULL;
         return DFS_NO_SPACE;
     }
@@ -424,10 +425,12 @@ void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     }
     upload = upload_new(meta, peer, body, &file);
     words = NULL;
-    if (upload->blocks > DFS_BLOCKS_PER_FILE_MAX)
-        status = DFS_TOO_LARGE; /* --block-size was too small for it */
-    else if (!upload->is_spare)
+    if (upload->blocks > DFS_BLOCKS_PER_FILE_MAX) {
+        status = DFS_TOO_LARGE;
+        words = "the file is too large for this block size: the limit is 1,048,576 blocks";
+    } else if (!upload->is_spare) {
         status = meta_quota_open(meta, peer, upload, &words);
+    }
     if (status == DFS_OK)
         status = place_first(meta, upload);
     if (status != DFS_OK) {

@@ -115,13 +115,23 @@ meta_path_no meta_paths_add(struct meta_paths *paths, meta_folder_no folder, boo
     return number;
 }
 
-bool meta_paths_are_full(const struct meta_paths *paths)
+static bool has_less_room_than(const struct meta_paths *paths, uint32_t names)
 {
     for (uint32_t class = 0; class < META_PATHS_CLASSES; class ++) {
-        if (paths->pools[class].count > PLACE_MASK - RESERVE)
+        if (paths->pools[class].count > PLACE_MASK - names)
             return true;
     }
     return false;
+}
+
+bool meta_paths_are_full(const struct meta_paths *paths)
+{
+    return has_less_room_than(paths, RESERVE);
+}
+
+bool meta_paths_are_exhausted(const struct meta_paths *paths)
+{
+    return has_less_room_than(paths, RESERVE / 2);
 }
 
 void meta_paths_remove(struct meta_paths *paths, meta_path_no number)

@@ -65,6 +65,8 @@ meta_path_no meta_paths_add(struct meta_paths *paths, meta_folder_no folder, boo
                             size_t bytes);
 /* One class has nearly as many names as a number can tell apart: 66 million, which need 4 GB and more. New ones are refused. */
 bool meta_paths_are_full(const struct meta_paths *paths);
+/* Even uploads that are already open must add no more names. Each of them can add 512. */
+bool meta_paths_are_exhausted(const struct meta_paths *paths);
 #define META_PATHS_FULL \
     "cannot create files or directories: the metadata server is full (its limit is 66 million names of similar " \
     "length); delete files and empty the trash"
