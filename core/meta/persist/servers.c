@@ -17,6 +17,8 @@
 #define TWIN_REPORTS 3
 /* In the token of a TELL that deletes another server's report. */
 #define FORGETS 1
+/* And of one that deletes its own. */
+#define WITHDRAWS 2
 
 /* The journal may use this part of the engine's quota. The rest is for history and for the engine's own overhead. */
 #define QUOTA_ROOM_PART 2
@@ -169,6 +171,51 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
         server->told.name = dfs_text_of("");
         servers->count++;
     }
+}
+
+/* One server too many -------------------------------------------------------------------------------------- */
+
+static uint32_t count_others(const struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < done->told_count; i++)
+        count += !dfs_id_equal(&done->told[i].server, &meta->config.node) &&
+                 !meta_hosts_revokes(meta->hosts, &done->told[i].server);
+    return count;
+}
+
+static bool has_new_report(const struct dfs_meta *meta, const struct dfs_log_told *told)
+{
+    const struct meta_server *known = meta_servers_find(meta->servers, &told->server);
+    struct meta_r_told report;
+
+    return known != NULL && !dfs_id_equal(&told->server, &meta->config.node) && decode(told->record, &report) &&
+           report.count != known->told.count;
+}
+
+/* A new server that the others could not list must leave. It stays if none of them runs, because only a leader can
+ * forget them. */
+static bool must_withdraw(struct dfs_meta *meta, const struct dfs_log_done *done)
+{
+    struct meta_servers *servers = meta->servers;
+
+    servers->is_surplus = (servers->is_surplus || done->replaced.count == 0) && !meta_is_serving(meta) &&
+                          count_others(meta, done) >= DFS_METADATA_MAX;
+    for (size_t i = 0; servers->is_surplus && i < done->told_count; i++) {
+        if (has_new_report(meta, &done->told[i]))
+            return true;
+    }
+    return false;
+}
+
+static void withdraw(struct dfs_meta *meta)
+{
+    const struct dfs_log_op op = {
+        .verb = DFS_LOG_TELL, .token = META_LOG_TOKEN(META_LOG_PEERS, WITHDRAWS), .server = meta->config.node};
+
+    meta->servers->telling = true;
+    meta->env.log->submit(meta->env.ctx, &op);
 }
 
 /* The engine --------------------------------------------------------------------------------------------- */
@@ -357,6 +404,14 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
     if (done->status != DFS_OK)
         return;
     dfs_trouble_over(&servers->trouble, &meta->env);
+    if (META_LOG_REST(done->token) == WITHDRAWS) {
+        meta_fail(meta, DFS_BAD_CONFIG,
+                  "the cluster already has the maximum number of metadata servers (9); remove those that no longer "
+                  "run with dfs node forget");
+        return;
+    }
+    if (must_withdraw(meta, done))
+        withdraw(meta);
     hear(meta, done);
     look_for_twin(meta, done);
     checkpoint_for_space(meta);

@@ -58,6 +58,7 @@ struct meta_servers {
     dfs_time_ns foreign_at; /* when a report of this server last replaced that of another process */
     uint32_t foreign_count; /* how often in a row */
     struct dfs_addr foreign;
+    bool is_surplus; /* it is new, and found the reports of DFS_METADATA_MAX others */
     bool trimming;
     uint64_t first;      /* of the batches that are kept, as far as this server knows */
     uint64_t first_next; /* after the trim that is under way */
