@@ -122,6 +122,7 @@ struct saying {
     meta_check_say say;
     void *ctx;
     dfs_duration_ns usual; /* answer of a data server */
+    uint32_t *labels;      /* of data servers so far */
 };
 
 __attribute__((format(printf, 4, 5))) static void say(const struct saying *saying, enum meta_check_name check,
@@ -131,7 +132,8 @@ __attribute__((format(printf, 4, 5))) static void say(const struct saying *sayin
     size_t count = 0;
     va_list arguments;
 
-    if (node != NULL) {
+    /* A label takes a pass over all servers. Later problems are only counted. */
+    if (node != NULL && (*saying->labels)++ < META_CHECKS_SHOWN_MAX) {
         char label[META_LABEL_BYTES];
 
         count = (size_t)snprintf(words, sizeof words, "%s: ", meta_node_label(saying->meta, node, label));
@@ -541,7 +543,9 @@ static void check_quotas(const struct saying *saying)
 
 void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
 {
-    const struct saying saying = {.meta = meta, .say = say_one, .ctx = ctx, .usual = meta_answers_usual(meta)};
+    uint32_t labels = 0;
+    const struct saying saying = {
+        .meta = meta, .say = say_one, .ctx = ctx, .usual = meta_answers_usual(meta), .labels = &labels};
 
     if (!meta_is_serving(meta))
         return;

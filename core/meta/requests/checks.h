@@ -84,6 +84,9 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
 /* A list of hosts that lacks this server comes from a backup, and does not count. */
 bool meta_has_control_hosts(const struct dfs_meta *meta);
 
+/* The limit of HEALTH_2_DONE. The words of later problems do not name their data server. */
+#define META_CHECKS_SHOWN_MAX 48
+
 /* Calls `say` for everything that is wrong. `node`: the data server that it is about, or NULL. `words` are valid during the call only. */
 typedef void (*meta_check_say)(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words);
 void meta_checks(const struct dfs_meta *meta, meta_check_say say, void *ctx);

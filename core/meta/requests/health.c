@@ -252,7 +252,7 @@ static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WOR
 
 /* Checks and room ------------------------------------------------------------------------------------------ */
 
-#define CHECKS_MAX 48 /* the message's own limit */
+#define CHECKS_MAX META_CHECKS_SHOWN_MAX
 
 struct found {
     const struct dfs_meta *meta;
