@@ -1,6 +1,8 @@
 /* A mount at the limits of docs/reference/limits.md, in a cluster with three metadata servers. */
 #include "tests/support/files_test.h"
 
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/append.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/sessions.h"
@@ -97,6 +99,64 @@ static void a_mount_dies_with_the_most_files_and_locks(void **state)
     kill_the_mount(directory, r.config.bounds.handles);
 }
 
+/* Adds directories to the server's root directly, because that is much faster. */
+static void add_directories(unsigned count)
+{
+    struct dfs_meta *meta = sim_cluster_meta(r.cluster);
+
+    for (unsigned i = 0; i < count; i++) {
+        const struct meta_r_folder record = {.number = meta->ns->folders.newest + 1,
+                                             .parent = META_ROOT,
+                                             .name = dfs_text_of(long_text("", i, 8)),
+                                             .made = 1};
+
+        meta_append_group(meta);
+        meta_append(meta, META_RECORD_FOLDER, &record);
+        if (meta_journal_is_busy(meta->journal) || i + 1 == count)
+            files_rig_pass(&r, DFS_SECONDS);
+    }
+}
+
+/* As a kernel does that keeps the inode. */
+static enum dfs_status look_up(unsigned number, uint64_t *ret_node)
+{
+    const struct dfs_files_name name = {.parent = DFS_NODE_ROOT, .name = long_text("", number, 8)};
+    struct host_ask *ask = host_begin(ann, DFS_FILES_LOOKUP, &name, sizeof name);
+
+    host_wait(ask);
+    if (ask->status == DFS_OK)
+        *ret_node = ask->attributes.node;
+    return host_end(ask);
+}
+
+static void track_the_most_inodes(void)
+{
+    const unsigned most = r.config.bounds.nodes - 1; /* the root is one */
+    struct dfs_files_forget forget = {.times = 1};
+
+    files_rig_start(&r);
+    add_directories(most + 1);
+    for (unsigned i = 0; i < most; i++)
+        assert_ok(look_up(i, &forget.node));
+    assert_status(look_up(most, &forget.node), DFS_UNAVAILABLE);
+    assert_true(sim_host_command(ann->host, 0, DFS_FILES_FORGET, &forget, sizeof forget));
+    assert_ok(look_up(most, &forget.node));
+}
+
+static void a_mount_tracks_inodes_up_to_its_bound(void **state)
+{
+    (void)state;
+    r.config.bounds.nodes = 5000;
+    track_the_most_inodes();
+}
+
+static void a_mount_tracks_the_most_inodes(void **state)
+{
+    (void)state;
+    skip_unless_slow_tests_are_wanted();
+    track_the_most_inodes();
+}
+
 #define test_shared(name) cmocka_unit_test_setup_teardown(name, set_up_shared, tear_down)
 
 int main(void)
@@ -104,6 +164,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test_shared(a_mount_dies_with_many_new_files),
         test_shared(a_mount_dies_with_the_most_files_and_locks),
+        test_unstarted(a_mount_tracks_inodes_up_to_its_bound),
+        test_unstarted(a_mount_tracks_the_most_inodes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
