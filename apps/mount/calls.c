@@ -36,6 +36,8 @@ int mount_errno(struct mount *mount, const struct dfs_files_result *result)
 
     if (mount->is_ending && result->status == DFS_ABORTED)
         return ENOTCONN; /* nobody is to try again */
+    if (result->has_no_handle)
+        return ENFILE;
     if (error == EIO || error == ENOSPC || error == EDQUOT || error == EACCES)
         complain(mount, result);
     return error;

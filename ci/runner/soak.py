@@ -59,6 +59,10 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "flaky": (f"the quick tests with real daemons, {FLAKY_ROUNDS} times each beside busy loops",
                   [dataclasses.replace(test, name=f"soak/{test.name}", command=under_load(test.command))
                    for test in suite.real_clusters() if test.group == "quick"]),
+        "limits": ("the documented limits that take minutes and 5 GB to reach",
+                   [dataclasses.replace(test, command=f"DFS_SLOW_LIMITS=1 {test.command}")
+                    for name in units if suite.matches(name, ("unit/meta/limits/*", "unit/files/limits"))
+                    for test in [suite.unit(name, "release", f"soak/{name}")]]),
         "compilers": ("gcc -O0 and clang -O2 give the same traces as gcc -O2",
                       [test for tree in ("o0", "clang") for test in
                        one(f"compilers/{tree}", f"tests/perturbed {SIM} build/ci/{tree}/bin/dfs-sim {SCENARIOS} "

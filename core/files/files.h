@@ -255,8 +255,9 @@ struct dfs_files_result {
     const char *words;      /* for the log: what, where, what to do; never NULL */
     struct dfs_files_attributes attributes;
     uint64_t handle;
-    bool keeps_data; /* OPEN: cached pages of this node are still valid */
-    bool is_direct;  /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
+    bool keeps_data;    /* OPEN: cached pages of this node are still valid */
+    bool is_direct;     /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
+    bool has_no_handle; /* with UNAVAILABLE: too many files are open */
     struct dfs_w_range lock;
     uint32_t pid; /* of the lock's holder; 0: it is on another host */
     const char *text;

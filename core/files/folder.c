@@ -420,7 +420,7 @@ void dfs_files_on_open_folder(struct dfs_files *files, uint64_t id, const struct
     }
     handle = dfs_files_handle_new(files, node);
     if (handle == NULL) {
-        dfs_files_answer_status(files, id, DFS_UNAVAILABLE, "too many open files; close some");
+        dfs_files_answer(files, id, FILES_NO_HANDLE);
         return;
     }
     handle->listing = dfs_alloc_zero(sizeof *handle->listing);

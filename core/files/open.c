@@ -34,7 +34,7 @@ static bool may_open(struct open *open)
     if (request->id == 0 || files->is_stopping) /* nobody would close it */
         dfs_files_end_status(request, DFS_ABORTED, FILES_STOPPING_WORDS);
     else if (files->handles.count >= files->config.bounds.handles)
-        dfs_files_end_status(request, DFS_UNAVAILABLE, "too many open files; close some");
+        dfs_files_end(request, FILES_NO_HANDLE);
     else if (files->fenced > 0 && open->access.truncates)
         dfs_files_end_status(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
     else

@@ -86,6 +86,10 @@ void dfs_files_requests_drop(struct dfs_files *files); /* all, without an answer
 /* Calls `go` of all that wait there. They may wait there again. */
 void dfs_files_wake(struct dfs_list *waiting, enum dfs_status status, const char *words);
 
+#define FILES_NO_HANDLE \
+    (&(struct dfs_files_result){ \
+        .status = DFS_UNAVAILABLE, .words = "too many open files; close some", .has_no_handle = true})
+
 /* NULL: too many are open. */
 struct files_handle *dfs_files_handle_new(struct dfs_files *files, struct files_node *node);
 struct files_handle *dfs_files_handle_find(const struct dfs_files *files, uint64_t number); /* or NULL */

@@ -680,9 +680,10 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_REBALANCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, action, uint8_t, 1, 0, DFS_REBALANCE_LAST)
 /* left_bytes: what some data servers have beyond their shares. shares: of the servers that take part. */
+#define DFS_SHARES_MAX 1024
 #define DFS_FIELDS_M_REBALANCE_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, runs) DFS_U64(NUM, S, left_bytes) DFS_U64(NUM, S, moving) DFS_U64(NUM, S, moved_blocks) \
-    DFS_U64(NUM, S, moved_bytes) DFS_U64(NUM, S, bytes_per_s) LIST(S, shares, share, 1024)
+    DFS_U64(NUM, S, moved_bytes) DFS_U64(NUM, S, bytes_per_s) LIST(S, shares, share, DFS_SHARES_MAX)
 /* A data server that is gone for good leaves the list. force: also if the last copies of blocks may be there. revoke: it
  * may be a member still; it is none from now on, and never again. Answered by CHANGED. */
 #define DFS_FIELDS_M_FORGET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

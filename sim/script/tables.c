@@ -106,8 +106,8 @@ static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), P
 #define TYPE struct dfs_files_result
 const struct dfs_layout script_files_result =
     LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
-           PART(lock, dfs_layout_range), NUM(pid), STRING(text), NUM(count), LIST(entries, files_entry),
-           NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
+           NUM(has_no_handle), PART(lock, dfs_layout_range), NUM(pid), STRING(text), NUM(count),
+           LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
 #undef TYPE
 #define TYPE struct dfs_client_login
 static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(password));

@@ -44,19 +44,18 @@ static void print_address_and_version(json_t *server)
     (void)printf("%-21s  %s\n", address, version[0] != '\0' ? version : "unknown");
 }
 
-static void print_server(json_t *servers, json_t *server)
+static void print_server(json_t *labels, json_t *server)
 {
     const uint64_t capacity = cli_number_of(server, "capacity_bytes");
     const uint64_t own = cli_number_of(server, "own_bytes");
     const uint64_t left = cli_number_of(server, "free_bytes");
     char sizes[4][CLI_SIZE_BYTES];
-    char label[CLI_LABEL_BYTES];
     char heartbeat[CLI_SIZE_BYTES];
 
     (void)snprintf(heartbeat, sizeof heartbeat, "%llu ms",
                    (unsigned long long)cli_number_of(server, "last_heartbeat_ms"));
     (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8llu  %10s  ",
-                 cli_server_label(servers, cli_text_of(server, "node"), label), cli_text_of(server, "state"),
+                 cli_server_label(labels, cli_text_of(server, "node")), cli_text_of(server, "state"),
                  dfs_quote_text(cli_text_of(server, "zone")).text, cli_size(own, sizes[0]),
                  cli_size(capacity > own + left ? capacity - own - left : 0, sizes[1]), cli_size(left, sizes[2]),
                  cli_size(capacity, sizes[3]), (unsigned long long)cli_number_of(server, "blocks"), heartbeat);
@@ -65,12 +64,14 @@ static void print_server(json_t *servers, json_t *server)
 
 static void print_servers(json_t *servers)
 {
+    json_t *labels = cli_server_labels(servers);
     json_t *server;
     size_t i;
 
     (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8s  %10s  %-21s  %s\n", "NAME", "STATE", "ZONE",
                  "DFS USES", "OTHERS USE", "FREE", "CAPACITY", "BLOCKS", "HEARTBEAT", "ADDRESS", "VERSION");
-    json_array_foreach(servers, i, server) print_server(servers, server);
+    json_array_foreach(servers, i, server) print_server(labels, server);
+    json_decref(labels);
 }
 
 static int list(const char *name, int argc, char **argv)
@@ -261,7 +262,6 @@ static int drain(const char *name, bool on, int argc, char **argv)
     struct dfs_m_drain order = {.on = on};
     struct without left = {.paths = NULL};
     struct typed typed = {.count = 0};
-    char label[CLI_LABEL_BYTES];
     struct cli_session session;
     struct cli_options cli;
     json_t *servers = NULL;
@@ -288,6 +288,7 @@ static int drain(const char *name, bool on, int argc, char **argv)
     if (rc == 0)
         rc = cli_session_do(&session, what, DFS_CLIENT_DRAIN, &order, NULL, NULL);
     if (rc == 0 && on) {
+        json_t *labels = cli_server_labels(servers);
         char id[DFS_ID_TEXT_BYTES];
 
         session.quiet = !waits; /* older metadata cannot say how far a drain is */
@@ -296,9 +297,10 @@ static int drain(const char *name, bool on, int argc, char **argv)
             rc = drain_wait(&session, what, &typed, &left);
         dfs_id_print(&order.node, id);
         if (rc <= 1)
-            print_drain(&order.node, &left, cli_server_label(servers, id, label), cli.json);
+            print_drain(&order.node, &left, cli_server_label(labels, id), cli.json);
         else if (!waits)
             rc = 0;
+        json_decref(labels);
     } else if (rc == 0 && cli.json) {
         cli_print_json(json_pack("{s:o, s:b}", "node", cli_json_id(&order.node), "draining", 0));
     }

@@ -33,6 +33,7 @@ static void print_balance(json_t *balance, json_t *servers)
 {
     const uint64_t left = cli_number_of(balance, "left_bytes");
     const uint64_t rate = cli_number_of(balance, "bytes_per_s");
+    json_t *labels = cli_server_labels(servers);
     char sizes[2][CLI_SIZE_BYTES];
     json_t *server;
     size_t i;
@@ -40,12 +41,13 @@ static void print_balance(json_t *balance, json_t *servers)
     (void)printf("%-22s  %10s  %10s\n", "NAME", "STORED", "TARGET");
     json_array_foreach(json_object_get(balance, "servers"), i, server)
     {
-        char label[CLI_LABEL_BYTES];
-
-        (void)printf("%-22s  %10s  %10s\n", cli_server_label(servers, cli_text_of(server, "node"), label),
+        (void)printf("%-22s  %10s  %10s\n", cli_server_label(labels, cli_text_of(server, "node")),
                      cli_size(cli_number_of(server, "has_bytes"), sizes[0]),
                      cli_size(cli_number_of(server, "share_bytes"), sizes[1]));
     }
+    json_decref(labels);
+    if (json_array_size(json_object_get(balance, "servers")) == DFS_SHARES_MAX)
+        (void)printf("only the first %d servers are listed; the others are rebalanced too\n", DFS_SHARES_MAX);
     (void)printf("%s to move, which takes at least %llu s at %s/s (setting rebalance_bandwidth)\n",
                  cli_size(left, sizes[0]), (unsigned long long)(rate == 0 ? 0 : left / rate), cli_size(rate, sizes[1]));
     (void)printf(

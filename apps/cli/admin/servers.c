@@ -167,26 +167,41 @@ json_t *cli_servers_names(struct cli_session *session)
 
 /* Names ------------------------------------------------------------------------------------------------------------ */
 
-const char *cli_server_label(json_t *servers, const char *id, char ret_text[CLI_LABEL_BYTES])
+json_t *cli_server_labels(json_t *servers)
 {
-    const char *name = "";
-    unsigned same = 0;
+    json_t *labels = json_object();
+    json_t *is_shared = json_object(); /* by name */
     json_t *server;
     size_t i;
 
     json_array_foreach(servers, i, server)
     {
-        if (strcmp(cli_text_of(server, "node"), id) == 0)
-            name = cli_text_of(server, "name");
+        const char *name = cli_text_of(server, "name");
+
+        (void)json_object_set_new(is_shared, name, json_boolean(json_object_get(is_shared, name) != NULL));
     }
-    json_array_foreach(servers, i, server) same += strcmp(cli_text_of(server, "name"), name) == 0;
-    if (name[0] == '\0')
-        (void)snprintf(ret_text, CLI_LABEL_BYTES, "%s", id);
-    else if (same == 1)
-        (void)snprintf(ret_text, CLI_LABEL_BYTES, "%s", dfs_quote_text(name).text);
-    else
-        (void)snprintf(ret_text, CLI_LABEL_BYTES, "%s (%.*s)", dfs_quote_text(name).text, ID_DIGITS, id);
-    return ret_text;
+    json_array_foreach(servers, i, server)
+    {
+        const char *id = cli_text_of(server, "node");
+        const char *name = cli_text_of(server, "name");
+        char label[CLI_LABEL_BYTES];
+
+        if (json_is_true(json_object_get(is_shared, name)))
+            (void)snprintf(label, sizeof label, "%s (%.*s)", dfs_quote_text(name).text, ID_DIGITS, id);
+        else
+            (void)snprintf(label, sizeof label, "%s", dfs_quote_text(name).text);
+        if (name[0] != '\0')
+            (void)json_object_set_new(labels, id, json_string_nocheck(label));
+    }
+    json_decref(is_shared);
+    return labels;
+}
+
+const char *cli_server_label(json_t *labels, const char *id)
+{
+    const char *label = json_string_value(json_object_get(labels, id));
+
+    return label != NULL ? label : id;
 }
 
 static bool is_meant(const struct cli_session *session, json_t *server, const char *typed)

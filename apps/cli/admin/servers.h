@@ -19,8 +19,12 @@ int cli_servers_read(struct cli_session *session, const char *what, json_t **ret
 /* The same for commands that only want to show names: without an answer the list is empty. */
 json_t *cli_servers_names(struct cli_session *session);
 
-/* What a terminal shows for this id: the name, with a part of the id where another server has the same name. */
-const char *cli_server_label(json_t *servers, const char *id, char ret_text[CLI_LABEL_BYTES]);
+/* What a terminal shows for each server: its name, with a part of the id where another server has the same name.
+ * Returns a new reference. */
+json_t *cli_server_labels(json_t *servers);
+
+/* One of those labels, or else `id` itself. */
+const char *cli_server_label(json_t *labels, const char *id);
 
 /* The server that `typed` means. Returns 0, or the exit code after printing that there is none, or that there are several. */
 int cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,

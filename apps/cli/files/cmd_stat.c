@@ -194,9 +194,10 @@ static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *serv
     print_attributes(entry);
     print_properties(stat);
     xattrs_print(stat);
+    json_t *labels = cli_server_labels(servers);
+
     json_array_foreach(json_object_get(stat, "blocks"), i, block)
     {
-        char label[CLI_LABEL_BYTES];
         json_t *replica;
         size_t j;
 
@@ -204,10 +205,11 @@ static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *serv
                      (unsigned long long)cli_number_of(block, "generation"),
                      (unsigned long long)cli_number_of(block, "length"),
                      (unsigned long long)cli_number_of(block, "crc32c"));
-        json_array_foreach(json_object_get(block, "replicas"), j, replica)(void) printf(
-            " %s(%s)", cli_server_label(servers, cli_text_of(replica, "node"), label), cli_text_of(replica, "state"));
+        json_array_foreach(json_object_get(block, "replicas"), j, replica)(void)
+            printf(" %s(%s)", cli_server_label(labels, cli_text_of(replica, "node")), cli_text_of(replica, "state"));
         (void)printf("\n");
     }
+    json_decref(labels);
 }
 
 static int stat_file(struct cli_session *session, const struct cli_options *cli, const char *what, const char *typed,

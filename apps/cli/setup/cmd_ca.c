@@ -320,15 +320,17 @@ static int list(const struct order *order)
     if (rc == 0 && order->cli->json) {
         cli_print_json(json_incref(servers));
     } else if (rc == 0) {
+        json_t *labels = cli_server_labels(servers);
+
         json_array_foreach(servers, i, server)
         {
-            char label[CLI_LABEL_BYTES];
             char end[CLI_TIME_BYTES];
 
             (void)printf("%-22s  %-11s  certificate valid until %s\n",
-                         cli_server_label(servers, cli_text_of(server, "node"), label), cli_text_of(server, "state"),
+                         cli_server_label(labels, cli_text_of(server, "node")), cli_text_of(server, "state"),
                          cli_time(cli_number_of(server, "certificate_ends_ms"), end));
         }
+        json_decref(labels);
     }
     json_decref(servers);
     cli_session_close(&session);

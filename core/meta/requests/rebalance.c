@@ -12,8 +12,6 @@
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 
-#define SHARES_MAX 1024 /* the message's own limit */
-
 void meta_on_rebalance(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                        const struct dfs_m_rebalance *body)
 {
@@ -33,9 +31,9 @@ void meta_on_rebalance(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     done.moving = meta->repair->moves.count;
     done.moved_blocks = rebalance->moved_blocks;
     done.moved_bytes = rebalance->moved_bytes;
-    done.shares = dfs_arena_take(&meta->scratch, SHARES_MAX, sizeof *done.shares);
+    done.shares = dfs_arena_take(&meta->scratch, DFS_SHARES_MAX, sizeof *done.shares);
     DFS_ASSERT(done.shares != NULL);
-    for (uint16_t i = 0; i < meta->nodes->count && done.shares_count < SHARES_MAX; i++) {
+    for (uint16_t i = 0; i < meta->nodes->count && done.shares_count < DFS_SHARES_MAX; i++) {
         const struct meta_share *share = &rebalance->shares[i];
 
         if (share->takes_part)
