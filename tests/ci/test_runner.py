@@ -67,6 +67,7 @@ class Selection(unittest.TestCase):
         for name in {name for _, names in check.ROWS for name in names if "\\" not in name} | set(check.ALWAYS):
             self.assertTrue(schedule.matching(known, [name]), name)
         sources = [path for top in ("apps", "core", "net_real", "sim", "tests") for path in suite.files(f"{top}/**/*")]
+        sources += suite.files("*")
         for script, globs in suite.real_scripts().items():
             for glob in globs:
                 self.assertTrue(any(suite.matches(path, [glob]) for path in sources), f"{script}: {glob}")
