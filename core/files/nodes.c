@@ -403,6 +403,7 @@ const char *dfs_files_path_said(const struct files_nodes *nodes, const struct fi
 void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item, const struct dfs_w_state *state)
 {
     node->is_synced = node->is_synced && dfs_id_equal(&node->file, &item->file);
+    node->is_unsynced = node->is_unsynced && dfs_id_equal(&node->file, &item->file);
     node->file = item->file;
     node->version = item->version;
     node->size_bytes = item->size_bytes;

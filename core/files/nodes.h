@@ -94,6 +94,7 @@ struct files_node {
     bool is_exclusive;  /* its reservation is */
     bool is_scratch;    /* it was removed here before its first commit, so closing it commits nothing */
     bool is_synced;     /* this version is on stable storage for certain */
+    bool is_unsynced;   /* this host has committed it without a sync */
     uint64_t pin_round;
     struct files_dirty *dirty; /* NULL: nothing is being written */
 

@@ -28,7 +28,7 @@ void dfs_files_note_loss(struct dfs_files *files, const struct files_node *node)
 {
     char path[DFS_PATH_BYTES_MAX + 1];
 
-    if (files->stop_status != DFS_OK || node->is_scratch || (!files->drain.has_begun && !files->is_stopping))
+    if (files->stop_status != DFS_OK || node->is_scratch)
         return;
     files->stop_status = DFS_IO;
     (void)snprintf(files->stop_words, sizeof files->stop_words, "%.180s: " FILES_LOST_WORDS,

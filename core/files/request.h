@@ -77,7 +77,14 @@ void dfs_files_answer_status(struct dfs_files *files, uint64_t id, enum dfs_stat
 #define FILES_LOST_WORDS "the latest writes are lost because they could not be stored"
 #define FILES_STOPPING_WORDS "the file system is shutting down"
 
-/* Writes to this node were lost. After DRAIN or STOP no program can be told, so the answer to STOP reports it. */
+/* From DRAIN or STOP on, programs can no longer call fsync or close. */
+static inline bool dfs_files_is_ending(const struct dfs_files *files)
+{
+    return files->drain.has_begun || files->is_stopping;
+}
+
+/* Writes to this node were lost, and their program may never be told, so the answer to STOP reports it. That is always
+ * the case for mapped pages, because munmap reports no errors. */
 void dfs_files_note_loss(struct dfs_files *files, const struct files_node *node);
 
 void dfs_files_interrupt(struct dfs_files *files, uint64_t command);

@@ -50,8 +50,11 @@ static void answer(struct files_request *request, enum dfs_status status, const 
 {
     const struct write *write = dfs_container_of(request, struct write, base);
 
-    if (status != DFS_OK && dfs_files_is_writeback(request->files, &write->wanted))
-        dfs_files_note_loss(request->files, request->node);
+    if (status != DFS_OK && dfs_files_is_writeback(request->files, &write->wanted)) {
+        request->handle->has_unreported_loss = true;
+        if (write->wanted.is_mapped || dfs_files_is_ending(request->files))
+            dfs_files_note_loss(request->files, request->node);
+    }
     dfs_files_end(request, &(struct dfs_files_result){.status = status,
                                                       .words = words,
                                                       .is_direct = dfs_files_is_direct(request->files, request->handle),

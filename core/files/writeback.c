@@ -43,6 +43,9 @@ bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node
     /* Storing it again creates a version, which a host that only reads must not do. */
     if (node->state.is_async != 0 && node->writers > 0)
         return node->is_synced;
+    /* The server tells a mount how a version with blocks was stored. */
+    if (files->config.is_mount && node->blocks > 0 && node->state.is_async == 0 && !node->is_unsynced)
+        return true;
     return node->is_synced || node->size_bytes == 0 ||
            (!files->stores_async && files->config.durability != DFS_DURABILITY_ASYNC);
 }
@@ -164,7 +167,8 @@ void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status stat
 
     if (!dfs_files_has_changes(node))
         return;
-    dfs_files_note_loss(files, node);
+    if (dirty->mapped_change > dirty->committed || dfs_files_is_ending(files))
+        dfs_files_note_loss(files, node);
     dfs_list_each(at, &files->handles_all)
     {
         struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
@@ -266,8 +270,10 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     node->is_exclusive = false;
     (void)dfs_files_node_use(node);
     dfs_files_observe_commit(files, node, &seen, has_foreign_part);
-    if (dfs_id_equal(&dirty->node->file, &done->file))
+    if (dfs_id_equal(&dirty->node->file, &done->file)) {
         dirty->node->is_synced = is_durable;
+        dirty->node->is_unsynced = !is_durable;
+    }
     if (done->may_compact != 0)
         dfs_files_compact(files, dirty->node);
     dfs_files_node_leave(&files->nodes, node);

@@ -153,13 +153,44 @@ static void a_loss_that_fsync_has_reported_is_not_repeated(void **state)
     assert_ok(command(DFS_FILES_STOP));
 }
 
+static void a_page_rejected_before_the_shutdown_is_reported(void **state)
+{
+    const struct host_file file = lose_locked_writes();
+
+    (void)state;
+    files_rig_pass(&r, 60 * DFS_SECONDS);
+    assert_status(host_sync(&file), DFS_SESSION_ENDED);
+    assert_status(host_end(begin_page(&file, "new")), DFS_SESSION_ENDED);
+    assert_stop_reports_a_loss("table");
+}
+
+static void pages_lost_after_munmap_are_reported(void **state)
+{
+    const struct host_file file = open_table();
+    const struct dfs_files_handle handle = {.handle = file.handle};
+
+    (void)state;
+    assert_ok(host_end(begin_page(&file, "new")));
+    host_is_cut_off(ann, 800 * DFS_SECONDS);
+    assert_true(sim_host_command(ann->host, 0, DFS_FILES_RELEASE, &handle, sizeof handle));
+    files_rig_pass(&r, 900 * DFS_SECONDS);
+    assert_string_equal(host_get(bob, "table"), "old");
+    assert_stop_reports_a_loss("table");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(mapped_pages_are_collected_and_stored),       test(files_that_cannot_be_modified_are_left_alone),
-        test(programs_cannot_modify_more_pages),           test(a_blocked_read_does_not_delay_the_drain),
-        test_unstarted(a_rejected_page_is_reported),       test(writes_discarded_during_the_shutdown_are_reported),
-        test(a_loss_that_no_program_has_seen_is_reported), test(a_loss_that_fsync_has_reported_is_not_repeated),
+        test(mapped_pages_are_collected_and_stored),
+        test(files_that_cannot_be_modified_are_left_alone),
+        test(programs_cannot_modify_more_pages),
+        test(a_blocked_read_does_not_delay_the_drain),
+        test_unstarted(a_rejected_page_is_reported),
+        test(writes_discarded_during_the_shutdown_are_reported),
+        test(a_loss_that_no_program_has_seen_is_reported),
+        test(a_loss_that_fsync_has_reported_is_not_repeated),
+        test(a_page_rejected_before_the_shutdown_is_reported),
+        test(pages_lost_after_munmap_are_reported),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

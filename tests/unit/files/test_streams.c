@@ -1,4 +1,4 @@
-/* A file that is uploaded while it is written is sent once, if the servers sync it anyway. */
+/* fsync does not upload again what the servers have synced already: a running stream, or another host's file. */
 #include "tests/support/files_test.h"
 
 #define FILE_BYTES ((size_t)400000)
@@ -66,6 +66,25 @@ static void fsync_repeats_a_stream_that_the_host_does_not_sync(void **state)
     assert_true(write_slowly_and_sync(DFS_DURABILITY_ASYNC) > FILE_BYTES);
 }
 
+static void a_host_without_sync_does_not_repeat_synced_files(void **state)
+{
+    struct host_file file;
+
+    (void)state;
+    files_rig_start(&r);
+    host_crash(ann);
+    ann->config.durability = DFS_DURABILITY_ASYNC;
+    host_restart(ann);
+    put_bytes(bob, "log", content, FILE_BYTES);
+    assert_ok(host_put(ann, "other", "not synced"));
+    sent_bytes = 0;
+    sim_world_observe(r.world, &(struct sim_observer){.frame_delivered = count_bytes});
+    assert_ok(host_open(ann, "log", RIG_WRITES | RIG_APPENDS, &file));
+    assert_ok(host_write(&file, 0, "record", 6));
+    assert_ok(host_sync(&file));
+    assert_int_equal(sent_bytes, 6);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -73,6 +92,7 @@ int main(void)
         test_both_unstarted(a_full_cache_keeps_a_stream_that_the_cluster_syncs),
         test_both_unstarted(fsync_repeats_a_stream_that_the_cluster_does_not_sync),
         test_both_unstarted(fsync_repeats_a_stream_that_the_host_does_not_sync),
+        test_unstarted(a_host_without_sync_does_not_repeat_synced_files),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
