@@ -139,6 +139,7 @@ struct sim_path {
     bool changed_maybe;       /* a change was lost or failed, and may have happened nevertheless */
     bool removers_lost;       /* one ended without a clear answer, and may take effect at any time */
     bool is_changed;          /* an operation that is no program has asked for a change here */
+    bool is_rolled_back;      /* a metadata backup has taken back its acknowledged file */
     bool is_misread;          /* the audit's read through a mount did not find what programs had closed */
     enum dfs_status mount_status; /* of that read, if it failed */
     enum sim_finding finding;

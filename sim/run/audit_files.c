@@ -161,6 +161,10 @@ void sim_audit_files_missing(struct sim_run *run)
 {
     const struct meta_namespace *ns = namespace_of(run);
 
+    for (size_t i = 0; i < run->ledger.paths_count; i++) {
+        if (run->ledger.paths[i]->is_rolled_back)
+            sim_audit_note(run, run->ledger.paths[i], SIM_FINDING_LOST, DFS_NOT_FOUND);
+    }
     for (const struct sim_version *version = NULL; (version = sim_copies_version_next(run->copies, version)) != NULL;) {
         if (!version->committed || version->removed || version->path[0] == '\0')
             continue;

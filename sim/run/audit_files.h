@@ -31,7 +31,8 @@ struct sim_audit_files sim_audit_files_required(struct sim_run *run);
  * returned; they count as lost if a block has no replica that could be read. */
 struct sim_audit_files sim_audit_files_remaining(struct sim_run *run);
 
-/* Notes the committed files that the leader no longer knows as lost. Without a leader, all are cut off. */
+/* Notes the committed files that the leader no longer knows, or has rolled back, as lost. Without a leader, all are cut
+ * off. */
 void sim_audit_files_missing(struct sim_run *run);
 
 /* The leader's regular file at this path; NULL: none, or there is no leader. */

@@ -5,6 +5,7 @@
 #include "core/meta/nodes/table.h"
 #include "sim/run/audit.h"
 #include "sim/run/audit_fsck.h"
+#include "sim/run/audit_rollback.h"
 #include "sim/run/balance.h"
 #include "sim/replicas/copies.h"
 #include "sim/run/coverage.h"
@@ -409,6 +410,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     (void)sim_listeners_add_owned(run, "rejoining", &rejoining_hooks, sizeof(struct rejoining));
     sim_run_listen(run, "progress", &copies_hooks, NULL);
     sim_audit_fsck_listen(run);
+    sim_audit_rollback_listen(run);
     if (names_transitions(scenario))
         sim_run_listen(run, "transitions", &transition_hooks, NULL);
     if (options->coverage) {

@@ -176,6 +176,63 @@ static void a_backup_loses_newer_content_unless_it_is_written_again(void **state
 #undef TWICE
 }
 
+#define BEFORE(words) STEP("1s", words) ","
+#define THEN(words) "," STEP("17s", words)
+#define SCRIPT(text) "'calls':'s','script':'" text "'"
+#define PUT "'put':'f'"
+#define APPEND "'append':'f'"
+#define REMOVE "'remove':'f'"
+#define RENAME "'rename':'f','to_path':'g'"
+#define MOVE "'move':'f','to_path':'g'"
+#define FEATURES ",'features':true"
+
+/* The backup is taken at 2 s, so it lacks the change at 3 s. `files` counts those that are still read back. */
+static const struct writer rolled_back[] = {
+    {"", BEFORE(PUT) WRITE(PUT), "f", 0},
+    {"", BEFORE(PUT) WRITE(PUT) THEN("'get':'f'"), "f", 0},
+    {"", BEFORE(APPEND) WRITE(APPEND), "f", 0},
+    {"", BEFORE(APPEND) WRITE(APPEND) THEN(APPEND), "f", 0},
+    {",'holds':{'files':3,'file':'1KB'}", WRITE("'put':'mix/1'"), "mix/1", 2},
+    {"", BEFORE(PUT) WRITE(MOVE), "g", 1},
+    {"", BEFORE(PUT) WRITE(RENAME), "g", 1},
+    {"", BEFORE("'put':'d/f'") WRITE("'rename':'d','to_path':'e'"), "e/f", 1},
+    {"", BEFORE(PUT) WRITE(PUT) THEN(RENAME), "f", 1},
+    {FEATURES, BEFORE(SCRIPT("open a wc; write 0 64; close")) WRITE(SCRIPT("link a b")), "s/b", 1},
+    {FEATURES,
+     BEFORE(SCRIPT("open b wc; write 0 64; close; open a wc; write 0 128; close")) WRITE(SCRIPT("rename b a")), "s/a",
+     1},
+    {"", BEFORE(PUT) WRITE(PUT) THEN(REMOVE), "f", 0}, /* it removes only the older version */
+    /* The removal is refused with NOT_FOUND. */
+    {"", BEFORE("'put':'x'") WRITE(PUT) THEN(REMOVE), "f", 1},
+    {"", BEFORE("'mkdir':'d'") WRITE(PUT) THEN(REMOVE), "f", 0},
+};
+
+static void changes_that_a_backup_rolls_back_are_lost(void **state)
+{
+    unsigned wrong = 0;
+
+    (void)state;
+    for (const struct writer *writer = rolled_back; writer < rolled_back + COUNT(rolled_back); writer++)
+        wrong += differs(writer, BACKUP("2s"), "", (struct outcome){SIM_FAIL, writer->files, 1, DFS_NOT_FOUND});
+    assert_int_equal(wrong, 0);
+}
+
+static void a_rollback_that_no_longer_matters_is_no_loss(void **state)
+{
+    static const struct writer superseded[] = {
+        {"", BEFORE(PUT) WRITE(PUT) THEN(PUT), "f", 1},
+        {"", BEFORE(PUT) WRITE(RENAME) THEN(RENAME), "g", 1},
+        {"", BEFORE(PUT) WRITE(RENAME) THEN(RENAME) "," STEP("18s", "'rename':'g','to_path':'h'"), "g", 1},
+        {"", BEFORE(PUT) STEP("1500ms", RENAME), "g", 1}, /* the backup has it */
+    };
+    unsigned wrong = 0;
+
+    (void)state;
+    for (const struct writer *writer = superseded; writer < superseded + COUNT(superseded); writer++)
+        wrong += differs(writer, BACKUP("2s"), "", (struct outcome){SIM_PASS, writer->files, 0, DFS_OK});
+    assert_int_equal(wrong, 0);
+}
+
 /* With write-behind, a successful close does not acknowledge the file. */
 static void files_that_are_only_queued_do_not_count(void **state)
 {
@@ -240,6 +297,8 @@ int main(void)
         cmocka_unit_test(a_loss_is_found_without_a_mount_or_the_checker_tree),
         cmocka_unit_test(a_file_counts_after_a_removal_that_never_arrived),
         cmocka_unit_test(a_backup_loses_newer_content_unless_it_is_written_again),
+        cmocka_unit_test(changes_that_a_backup_rolls_back_are_lost),
+        cmocka_unit_test(a_rollback_that_no_longer_matters_is_no_loss),
         cmocka_unit_test(files_that_are_only_queued_do_not_count),
         cmocka_unit_test(preloaded_files_outside_the_sample_count),
         cmocka_unit_test(a_file_that_only_a_get_can_read_is_lost),
