@@ -250,22 +250,41 @@ bool sim_disk_is_unreadable(const struct sim_disk *disk)
     return false;
 }
 
-static bool spoils_all_reads(const struct sim_disk_rule *rule)
+/* What machines move at a time in full size. */
+#define FRAME_BYTES (256 * 1024)
+
+static uint32_t spoils_read_ppb(const struct sim_disk_active *active, uint64_t transient_max)
 {
-    return rule->verb == DFS_DISK_READ && rule->fault != SIM_DISK_STALE && rule->count == 0 &&
-           (rule->ppb == 0 || rule->ppb == SIM_PPB_ONE);
+    const struct sim_disk_rule *rule = &active->rule;
+
+    if (rule->verb != DFS_DISK_READ || rule->fault == SIM_DISK_STALE ||
+        (rule->count != 0 && rule->count <= active->base.hits + transient_max))
+        return 0;
+    return rule->ppb == 0 ? SIM_PPB_ONE : rule->ppb;
 }
 
-bool sim_disk_can_read(const struct sim_disk *disk, dfs_duration_ns limit)
+uint32_t sim_disk_read_ppb(const struct sim_disk *disk, uint64_t transient_max)
 {
-    const dfs_duration_ns fastest =
-        disk->options.latency.min + sim_transfer_ns(SIM_PAGE_BYTES, disk->options.bytes_per_second);
+    uint64_t ppb = sim_disk_vanished_at(disk) == DFS_NEVER ? SIM_PPB_ONE : 0;
 
     for (struct sim_rule *at = disk->rules.first; at != NULL; at = at->next) {
-        if (spoils_all_reads(&dfs_container_of(at, struct sim_disk_active, base)->rule))
-            return false;
+        const struct sim_disk_active *active = dfs_container_of(at, struct sim_disk_active, base);
+
+        ppb = ppb * (SIM_PPB_ONE - spoils_read_ppb(active, transient_max)) / SIM_PPB_ONE;
     }
-    return sim_disk_vanished_at(disk) == DFS_NEVER && fastest <= limit / disk->slow_factor;
+    return (uint32_t)ppb;
+}
+
+dfs_duration_ns sim_disk_read_ns(const struct sim_disk *disk, uint64_t bytes)
+{
+    const struct sim_disk_options *options = &disk->options;
+    const uint64_t scaled = bytes * options->scale;
+    const uint64_t first = options->scale == 1 || scaled < FRAME_BYTES ? scaled : FRAME_BYTES; /* as in transfer() */
+    const dfs_duration_ns healthy =
+        (options->latency.min + options->latency.max) / 2 +
+        (options->bytes_per_second == 0 ? 0 : sim_transfer_ns(first, options->bytes_per_second));
+
+    return healthy > DFS_NEVER / disk->slow_factor ? DFS_NEVER : healthy * disk->slow_factor;
 }
 
 static bool rule_hits(struct sim_disk *disk, struct sim_rule *rule, const struct sim_disk_pending *pending)
@@ -395,9 +414,6 @@ static dfs_time_ns order_by_name(struct sim_name *name, enum dfs_disk_verb verb,
     }
     return at;
 }
-
-/* What machines move at a time in full size. */
-#define FRAME_BYTES (256 * 1024)
 
 /*
  * The turn of a transfer in the disk's queue. Returns when the machine has its answer.

@@ -152,8 +152,11 @@ dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk);
 /* Whether a rule fails every read until it is removed. */
 bool sim_disk_is_unreadable(const struct sim_disk *disk);
 
-/* Whether a read of one page can return the right bytes within `limit`. */
-bool sim_disk_can_read(const struct sim_disk *disk, dfs_duration_ns limit);
+/* The probability that a read returns the right bytes. It ignores rules that end within `transient_max` more hits. */
+uint32_t sim_disk_read_ppb(const struct sim_disk *disk, uint64_t transient_max);
+
+/* How long the idle disk typically takes to answer a read. */
+dfs_duration_ns sim_disk_read_ns(const struct sim_disk *disk, uint64_t bytes);
 
 struct sim_disk_usage {
     uint64_t files;

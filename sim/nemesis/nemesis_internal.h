@@ -196,9 +196,12 @@ void sim_injection_filter(struct sim_injection *injection);
 /* What it has hit so far while it is in force: disk operations of its rules, messages of its partition. Hits of rules and
  * partitions that have ended are counted in its effect. */
 uint64_t sim_injection_hits(const struct sim_injection *injection);
-/* Whether a fault drops every such message between these host numbers, or delays it by more than `limit`. */
-bool sim_nemesis_filters_all(const struct sim_nemesis *nemesis, uint32_t number, uint32_t from, uint32_t to,
-                             dfs_duration_ns limit);
+/* A fault whose "count" ends within so many more hits is transient: retries get past it. */
+#define SIM_TRANSIENT_HITS_MAX 16
+/* The probability that no lasting fault drops such a message between these host numbers, or delays it by more than
+ * `limit`. */
+uint64_t sim_nemesis_passes_ppb(const struct sim_nemesis *nemesis, uint32_t number, uint32_t from, uint32_t to,
+                                dfs_duration_ns limit);
 void sim_injection_forge(struct sim_injection *injection);
 void sim_injection_replay(struct sim_injection *injection);
 

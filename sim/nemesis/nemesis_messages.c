@@ -36,24 +36,28 @@ static bool matches(const struct sim_injection *injection, uint32_t number, uint
     return injection->to_any || (to != UINT32_MAX && sim_host_set_has(&injection->to, to));
 }
 
-static bool stops_all(const struct sim_fault *fault, dfs_duration_ns limit)
+static bool stops(const struct sim_injection *injection, dfs_duration_ns limit)
 {
-    const bool is_certain = fault->ppb > 0 || fault->ppb_seen ? fault->ppb == (int64_t)SIM_PPB_ONE : true;
+    const struct sim_fault *fault = injection->fault;
 
-    return is_certain && fault->nth == 0 && fault->count == 0 &&
-           (fault->kind == SIM_FAULT_DROP || (fault->kind == SIM_FAULT_DELAY && (dfs_duration_ns)fault->by_ns > limit));
+    if (fault->nth > 0 || (fault->count > 0 && (uint64_t)fault->count <= injection->hits + SIM_TRANSIENT_HITS_MAX))
+        return false;
+    return fault->kind == SIM_FAULT_DROP || (fault->kind == SIM_FAULT_DELAY && (dfs_duration_ns)fault->by_ns > limit);
 }
 
-bool sim_nemesis_filters_all(const struct sim_nemesis *nemesis, uint32_t number, uint32_t from, uint32_t to,
-                             dfs_duration_ns limit)
+uint64_t sim_nemesis_passes_ppb(const struct sim_nemesis *nemesis, uint32_t number, uint32_t from, uint32_t to,
+                                dfs_duration_ns limit)
 {
+    uint64_t ppb = SIM_PPB_ONE;
+
     for (const struct dfs_list *at = nemesis->rules.next; at != &nemesis->rules; at = at->next) {
         const struct sim_injection *injection = dfs_container_of_const(at, struct sim_injection, rule);
+        const struct sim_fault *fault = injection->fault;
 
-        if (stops_all(injection->fault, limit) && matches(injection, number, from, to))
-            return true;
+        if (stops(injection, limit) && matches(injection, number, from, to))
+            ppb = fault->ppb > 0 || fault->ppb_seen ? ppb * (SIM_PPB_ONE - (uint64_t)fault->ppb) / SIM_PPB_ONE : 0;
     }
-    return false;
+    return ppb;
 }
 
 /* Counts one more matching message, and returns whether the fault hits it. */

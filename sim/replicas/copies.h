@@ -221,6 +221,9 @@ void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_co
 void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_host_set *servers,
                         struct sim_copies_count *ret_count);
 
+/* Fills in, for each data server, the length of the largest live block that it has stored; 0: none. */
+void sim_copies_largest(const struct sim_run *run, uint32_t *ret_bytes);
+
 /* Returns when a file, a copy or a server last changed, as far as anybody said so, in the scenario's time. A disk may
  * change without a word. */
 dfs_time_ns sim_copies_changed_at(const struct sim_run *run);

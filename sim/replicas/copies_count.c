@@ -253,3 +253,23 @@ uint32_t sim_copies_each(struct sim_run *run,
     }
     return count;
 }
+
+static void largest_raise(const struct sim_block *block, uint32_t *bytes)
+{
+    for (uint32_t i = 0; block != NULL && i < block->holders_count; i++) {
+        if (block->length_bytes > bytes[block->holders[i].data])
+            bytes[block->holders[i].data] = block->length_bytes;
+    }
+}
+
+void sim_copies_largest(const struct sim_run *run, uint32_t *ret_bytes)
+{
+    memset(ret_bytes, 0, run->cluster->options.data * sizeof *ret_bytes);
+    dfs_list_each(at, &run->copies->live)
+    {
+        const struct sim_version *version = dfs_container_of(at, struct sim_version, of_live);
+
+        for (uint32_t i = 0; i < version->blocks_count; i++)
+            largest_raise(version->blocks[i], ret_bytes);
+    }
+}

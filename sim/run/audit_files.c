@@ -119,10 +119,8 @@ struct sim_audit_files sim_audit_files_remaining(struct sim_run *run)
 
     if (ns == NULL)
         return files;
-    for (uint32_t i = 0; i < run->cluster->options.data && run->files_held > 0; i++) {
-        if (sim_can_serve(run, i))
-            sim_host_set_add(&serving, 2 + i);
-    }
+    if (run->files_held > 0)
+        sim_serving_servers(run, &serving);
     for (meta_walk_seek(&walk, ns, "", 0, false); walk.path != NULL; meta_walk_next(&walk)) {
         memcpy(name, walk.text, walk.text_bytes);
         name[walk.text_bytes] = '\0';

@@ -20,7 +20,7 @@ struct outcome {
 };
 
 /* Six servers in three zones. The fault begins at 5 s, and repair 30 s after an eviction. Write ' for ". */
-static struct outcome outcome_of(const char *duration, const char *fault, const char *expect)
+static struct outcome outcome_in(const char *cluster, const char *duration, const char *fault, const char *expect)
 {
     const struct sim_run_options options = {.seed = 1, .no_audit = true};
     struct dfs_conf_error error = {.text = ""};
@@ -29,9 +29,9 @@ static struct outcome outcome_of(const char *duration, const char *fault, const 
 
     (void)snprintf(text, sizeof text,
                    "{'dfs_scenario':1,'duration':'%s','settle':'60s','cluster':{'data':6,'zones':3,'clients':2,"
-                   "'holds':{'files':30,'file':'1KB'},'config':{'repair_grace':'30s','brake_share':1}},"
+                   "%s,'config':{'repair_grace':'30s','brake_share':1}},"
                    "'faults':[{'at':'5s',%s}],'expect':[{%s}]}",
-                   duration, fault, expect);
+                   duration, cluster, fault, expect);
     for (char *quote; (quote = strchr(text, '\'')) != NULL;)
         *quote = '"';
     if (sim_scenario_read(&scenario, "story", text, strlen(text), 1, &error) != DFS_OK)
@@ -46,6 +46,13 @@ static struct outcome outcome_of(const char *duration, const char *fault, const 
     sim_run_free(run);
     sim_scenario_close(&scenario);
     return outcome;
+}
+
+#define SMALL_FILES "'holds':{'files':30,'file':'1KB'}"
+
+static struct outcome outcome_of(const char *duration, const char *fault, const char *expect)
+{
+    return outcome_in(SMALL_FILES, duration, fault, expect);
 }
 
 /* Prints instead of failing, so that a test reports all of its wrong rows. */
@@ -76,6 +83,13 @@ static const char *const detected[] = {
 static const char *const undetected[] = {
     "'disk_slow':{'host':'d1','factor':1000000}",
     "'disk_error':{'host':'d1'}",
+    "'disk_error':{'host':'d1','operation':'read','count':1000000}",
+    "'disk_error':{'host':'d1','operation':'read','probability':0.9999}",
+    "'drop':{'from':'d1','to':'clients','probability':0.9999}",
+    "'drop':{'from':'clients','to':'d1','message':'HELLO_2'}",
+    "'link':{'from':'d1','to':'clients','bandwidth':'1B/s'}",
+    "'link':{'from':'d1','to':'clients','loss':0.9999}",
+    "'partition':['data','meta']",
     "'exhaust':'d1'",
     "'partition':['rest','d1'],'one_way':true",
     "'slow':{'host':'d1','factor':1000000}",
@@ -116,6 +130,11 @@ static void servers_that_still_serve_count(void **state)
 {
     static const char *const harmless[] = {
         "'disk_slow':{'host':'d1','factor':10}",
+        "'disk_slow':{'host':'d1','factor':30000}",
+        "'disk_error':{'host':'d1','operation':'read','count':2}",
+        "'disk_error':{'host':'d1','operation':'read','probability':0.1}",
+        "'drop':{'from':'d1','to':'clients','probability':0.1}",
+        "'link':{'from':'d1','to':'clients','bandwidth':'10KB/s'}",
         "'disk_full':{'host':'d1'}",
         "'slow':{'host':'d1','factor':10}",
         "'partition':['d1','d2']",
@@ -133,6 +152,35 @@ static void servers_that_still_serve_count(void **state)
         if (!outcome.ok || outcome.at_s > 10)
             fail_msg("%s: at %.3f s: %s", harmless[i], outcome.at_s, outcome.message);
     }
+}
+
+static void the_verdict_depends_on_the_cluster(void **state)
+{
+    static const struct {
+        const char *cluster;
+        const char *fault;
+        bool ok;
+    } rows[] = {
+        /* The same disk is fast enough for small blocks. */
+        {"'holds':{'files':4,'file':'10MB','block':'10MB'}", "'disk_slow':{'host':'data','factor':30000}", false},
+        {SMALL_FILES, "'crash':'meta'", true},
+        {SMALL_FILES, "'partition':['meta','rest']", true},
+        {SMALL_FILES ",'metadata':2", "'crash':'leader'", true},
+        {SMALL_FILES ",'metadata':2", "'partition':['leader','rest']", true},
+        {SMALL_FILES ",'metadata':2", "'partition':['leader','rest']},{'at':'5s','crash':'d1'", false},
+    };
+    unsigned wrong = 0;
+
+    (void)state;
+    for (size_t i = 0; i < 2 * COUNT(rows); i++) {
+        const char *expect = i % 2 == 0 ? "'replicated':'all','by':'5500ms'" : "'replicated':'all','by':'15s'";
+        const struct outcome outcome = outcome_in(rows[i / 2].cluster, "20s", rows[i / 2].fault, expect);
+
+        if (outcome.ok != rows[i / 2].ok)
+            print_error("%s with %s: %s\n", expect, rows[i / 2].fault, outcome.ok ? "met" : outcome.message);
+        wrong += outcome.ok != rows[i / 2].ok;
+    }
+    assert_int_equal(wrong, 0);
 }
 
 /* The new disk is empty, so the cluster is balanced exactly if its server does not count. */
@@ -154,6 +202,7 @@ int main(void)
         cmocka_unit_test(a_deadline_before_the_repair_is_missed),
         cmocka_unit_test(a_later_deadline_reports_the_end_of_the_repair),
         cmocka_unit_test(servers_that_still_serve_count),
+        cmocka_unit_test(the_verdict_depends_on_the_cluster),
         cmocka_unit_test(balance_ignores_a_failed_server_before_its_eviction),
     };
 
