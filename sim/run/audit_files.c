@@ -119,10 +119,8 @@ struct sim_audit_files sim_audit_files_remaining(struct sim_run *run)
 
     if (ns == NULL)
         return files;
-    for (uint32_t i = 0; i < run->cluster->options.data && run->files_held > 0; i++) {
-        if (sim_can_serve(run, i))
-            sim_host_set_add(&serving, 2 + i);
-    }
+    if (run->files_held > 0)
+        sim_serving_servers(run, &serving);
     for (meta_walk_seek(&walk, ns, "", 0, false); walk.path != NULL; meta_walk_next(&walk)) {
         memcpy(name, walk.text, walk.text_bytes);
         name[walk.text_bytes] = '\0';
@@ -161,6 +159,10 @@ void sim_audit_files_missing(struct sim_run *run)
 {
     const struct meta_namespace *ns = namespace_of(run);
 
+    for (size_t i = 0; i < run->ledger.paths_count; i++) {
+        if (run->ledger.paths[i]->is_rolled_back)
+            sim_audit_note(run, run->ledger.paths[i], SIM_FINDING_LOST, DFS_NOT_FOUND);
+    }
     for (const struct sim_version *version = NULL; (version = sim_copies_version_next(run->copies, version)) != NULL;) {
         if (!version->committed || version->removed || version->path[0] == '\0')
             continue;
