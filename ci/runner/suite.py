@@ -97,7 +97,10 @@ SCOPES = {
     "repair-any-order": f"one-repair --from 24.9s --until 26s --disks fast --crashes 0 {ANY_ORDER}",
 }
 
-QUICK_SCOPES = ("copy-losses", "copy-crashes")  # the cheapest
+# The cheapest, at two CPU seconds or less each.
+QUICK_SCOPES = ("overwrite", "overwrite-slow-disks", "repair", "repair-any-order", "open-and-purge",
+                "lock-and-pause-3s", "lock-handover-crashes", "renames-that-recall-crashes",
+                "commit-and-rename-crashes", "commit-and-put-crashes")
 
 
 def matches(path: str, patterns: Iterable[str]) -> bool:
