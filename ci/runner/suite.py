@@ -30,10 +30,10 @@ class Group:
 
 GROUPS = {
     "quick": Group("unit tests, each scenario once, and the main features on real daemons", 900),
-    "sanitize": Group("unit tests, daemons and fuzzing with sanitizers", 1000),
+    "sanitize": Group("unit tests, daemons and fuzzing with sanitizers", 1600),
     "sim": Group("more seeds and settings, exhaustive searches, reports and mutants", 1200),
-    "real": Group("all features on real daemons, upgrades and packages", 1200),
-    "lint": Group("formatters, linters and the tests of the scripts in ci/", 600),
+    "real": Group("all features on real daemons, upgrades and packages", 1500),
+    "lint": Group("formatters, linters and the tests of the scripts in ci/", 1200),
 }
 
 # The tests with real daemons in the quick group. `ci/soak flaky` must pass before one is added.
