@@ -163,7 +163,7 @@ def cmake_package(cluster, prefix):
     shutil.copy(os.path.join(EXAMPLES, "store.c"), os.path.join(folder, "user.c"))
     with open(os.path.join(folder, "CMakeLists.txt"), "w", encoding="utf-8") as file:
         file.write(CMAKE)
-    good("cmake", "-S", folder, "-B", folder, f"-DCMAKE_PREFIX_PATH={prefix}")
+    good("cmake", "-G", "Ninja", "-S", folder, "-B", folder, f"-DCMAKE_PREFIX_PATH={prefix}")
     good("cmake", "--build", folder)
     good(os.path.join(folder, "user"), cluster.file("source"), "a/cmake", cluster.file("copy"))
 
