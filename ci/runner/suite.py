@@ -50,9 +50,9 @@ SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers|"
                   "control-hosts-replaced|data-servers-away-together|secret-on-some-servers")
 
-# Tests of the simulator's own tools that take a minute each under sanitizers. ci/soak runs them that way.
+# Tests that take a minute or more each under sanitizers. ci/soak runs them that way.
 UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition",
-               "unit/net_sim/chaos")
+               "unit/net_sim/chaos", "unit/meta/limits/sessions")
 
 # The unit tests whose transitions coverage/paths counts.
 PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "story/*")
