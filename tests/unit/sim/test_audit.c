@@ -1,4 +1,4 @@
-/* Each acknowledged file that is unreadable at the end fails the run and counts as lost, whoever wrote it. */
+/* Each acknowledged file that is unreadable at the end fails the run and counts as lost, for every writer. */
 #include "sim/run/run.h"
 
 #include <setjmp.h>
