@@ -22,6 +22,7 @@ PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copi
         "state/usage", "state/walk")  # decision files of core/meta
 META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "requests", "names")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
+FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",
        "run", "report", "swarm", "job",
        "search", "risk", "real", "bench", "commands")  # directories of sim: each uses those before it
@@ -39,7 +40,10 @@ ARROWS = {
     "core/meta": ("core/base", "core/env", "core/wire", "core/meta"),  # meta.c puts the parts together
     **{f"core/meta/{folder}": ("core/base", "core/env", "core/wire", *(f"core/meta/{lower}" for lower in META[:level]))
        for level, folder in enumerate(META)},
-    "core/files": ("core/base", "core/env", "core/wire", "core/client"),  # open files, on top of a client
+    "core/files": ("core/base", "core/env", "core/wire", "core/client", "core/files"),  # open files, on top of a client
+    **{f"core/files/{folder}": ("core/base", "core/env", "core/wire", "core/client",
+                                *(f"core/files/{lower}" for lower in FILES[:level]))
+       for level, folder in enumerate(FILES)},
     "core/setup": ("core",),  # settings to configurations: the one place that knows both; apps and sim use it
     "apps/options": ("core/base", "core/conf"),  # of the command line; dfs-sim reads its own in the same way
     "net_real": ("core/base", "core/env"),
@@ -60,6 +64,8 @@ EXCEPTIONS = {
     "core/auth/auth_client.h": ("core/client",),
     # The interface that a host needs of a server, with its settings.
     "core/data/data.h": tuple(f"core/data/{folder}" for folder in DATA),
+    "core/files/files.h": ("core/files/state",),
+    "core/files/files_internal.h": ("core/files/state", "core/files/cache", "core/files/commit"),
     "core/meta/meta.h": ("core/meta/server",),
 }
 

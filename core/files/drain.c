@@ -1,7 +1,7 @@
 #include "core/files/drain.h"
 
 #include "core/base/assert.h"
-#include "core/files/pages.h"
+#include "core/files/dirty/pages.h"
 
 static bool may_have_modified_pages(const struct dfs_files *files, const struct files_node *node)
 {

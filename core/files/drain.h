@@ -7,7 +7,7 @@
 #ifndef DFS_CORE_FILES_DRAIN_H
 #define DFS_CORE_FILES_DRAIN_H
 
-#include "core/files/request.h"
+#include "core/files/state/request.h"
 
 void dfs_files_on_drain(struct dfs_files *files, uint64_t id);
 

@@ -1,12 +1,12 @@
 #include "core/files/fence.h"
 
 #include "core/env/trace.h"
-#include "core/files/locks.h"
-#include "core/files/pages.h"
-#include "core/files/queue.h"
-#include "core/files/session.h"
-#include "core/files/write_leases.h"
-#include "core/files/writeback.h"
+#include "core/files/locks/locks.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/behind/queue.h"
+#include "core/files/cache/session.h"
+#include "core/files/behind/write_leases.h"
+#include "core/files/commit/writeback.h"
 
 #include <stdio.h>
 

@@ -1,35 +1,17 @@
 /*
  * files_internal.h - struct dfs_files, which all modules share. README.md says what each of them does.
  *
- * A module calls only those on the lines below its own:
- *
- *     files
- *     drain evict fence names open seek setattr xattrs
- *     behind
- *     queue write_leases
- *     locks write
- *     grants
- *     writeback
- *     compact folder lookup patch read
- *     ahead
- *     backpressure order prefetch
- *     refresh session
- *     barrier dircache fill pages upload
- *     dirty plan space
- *     layout request
- *     lost_names
- *     adapter extents nodes stage
- *
+ * A module calls only the directories below its own, and no modules call each other in a circle (ci/check_layers.py).
  * To reach a higher module, it puts the object on one of the `due` lists, which files.c works off at the end of the step.
  */
 #ifndef DFS_CORE_FILES_FILES_INTERNAL_H
 #define DFS_CORE_FILES_FILES_INTERNAL_H
 
 #include "core/client/timer.h"
-#include "core/files/adapter.h"
-#include "core/files/lost_names.h"
-#include "core/files/nodes.h"
-#include "core/files/stage.h"
+#include "core/files/state/adapter.h"
+#include "core/files/state/lost_names.h"
+#include "core/files/state/nodes.h"
+#include "core/files/state/stage.h"
 
 /* An interrupted call waits this much longer, because it may be nearly done. */
 #define FILES_PATIENCE_NS (2 * DFS_SECONDS)

@@ -2,7 +2,7 @@
 #include "sim/workload/kernel_internal.h"
 
 #include "core/base/mem.h"
-#include "core/files/dirty.h"
+#include "core/files/dirty/dirty.h"
 
 #include <string.h>
 

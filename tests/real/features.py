@@ -17,7 +17,7 @@ from mount_released import append_with_library, released
 from mount_rig import Mount, expect_content, expect_error, read, skip_without_fuse, write
 from releases import FIRST, old_programs
 
-COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/*", "apps/lib/files.c", "core/files/patch.*",
+COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/*", "apps/lib/files.c", "core/files/commit/patch.*",
           "core/meta/requests/*"]
 
 

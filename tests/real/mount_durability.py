@@ -19,7 +19,7 @@ import harness
 from harness import PATIENCE_S, Cluster, expect, wait_until
 from mount_rig import Mount, skip_without_fuse, write
 
-COVERS = ["apps/mount/*", "core/files/drain.*", "core/files/pages.*", "core/files/write*"]
+COVERS = ["apps/mount/*", "core/files/drain.*", "core/files/dirty/pages.*", "core/files/*/write*"]
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 PAGE = 4096

@@ -11,7 +11,8 @@ import harness
 from harness import Cluster, expect
 from mount_rig import Mount, read, skip_without_fuse, sync_directory, write
 
-COVERS = ["apps/mount/*", "core/files/evict.*", "core/files/nodes.*", "core/files/dircache.*", "core/files/prefetch.*"]
+COVERS = ["apps/mount/*", "core/files/cache/evict.*", "core/files/state/nodes.*",
+          "core/files/cache/dircache.*", "core/files/cache/prefetch.*"]
 
 NAMES = sorted(map(str, range(200)))
 # A name that stays cached takes over 400 bytes.

@@ -1,0 +1,449 @@
+#include "core/files/cache/refresh.h"
+
+#include "core/files/state/barrier.h"
+#include "core/files/cache/dircache.h"
+#include "core/files/dirty/fill.h"
+#include "core/files/dirty/pages.h"
+
+#include <string.h>
+
+/* Takes the item, but keeps the attributes that have yet to be committed. */
+static void take(struct files_node *node, const struct files_sighting *seen)
+{
+    const struct dfs_w_attributes own = node->attributes;
+    const uint64_t changed_ns = node->changed_ns;
+
+    dfs_files_node_take(node, seen->item, seen->state);
+    node->turn = seen->turn > node->turn ? seen->turn : node->turn;
+    node->seen_at = seen->asked_at;
+    if (node->unready > 0) /* the server does not have them yet */
+        node->attributes = own;
+    if (!dfs_files_has_changes(node))
+        return;
+    /* A commit in flight has taken its attributes along. */
+    dfs_files_attributes_take(&node->attributes, node->dirty->upload != NULL ? DFS_SETS_ALL : node->dirty->sets, &own);
+    node->changed_ns = changed_ns > node->changed_ns ? changed_ns : node->changed_ns;
+}
+
+/* The content is the same. The reply to a lock has no attributes, so the kernel must drop those that have changed. */
+static void take_attributes(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
+{
+    const struct dfs_w_attributes before = node->attributes;
+    const struct dfs_w_attributes *after = &node->attributes;
+    const bool was_removed = node->state.is_removed != 0;
+    const uint16_t other_names = node->state.other_names;
+
+    take(node, seen);
+    if (node->handles > 0 && (was_removed != (node->state.is_removed != 0) || other_names != node->state.other_names ||
+                              before.mode != after->mode || before.uid != after->uid || before.gid != after->gid ||
+                              before.modified_ns != after->modified_ns))
+        dfs_files_pages_stale(files, node);
+}
+
+/* Applies the uncommitted edits to the node's new version. */
+static void rebase(struct files_dirty *dirty)
+{
+    const struct files_node *node = dirty->node;
+
+    dfs_files_fills_drop(dirty);
+    dfs_files_dirty_rebase(dirty, &node->file, node->size_bytes, true);
+    /* It was only created, and another host has committed it first. */
+    if (!dirty->edits.has_offsets && dirty->edits.append_from == dirty->size_bytes &&
+        (dirty->sets & ~DFS_SETS_MODIFIED) == 0) {
+        dirty->committed = dirty->change;
+        dirty->sets = 0;
+    }
+}
+
+static void follow(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
+{
+    const uint64_t size_before = dfs_files_visible_size(node);
+
+    take(node, seen);
+    node->newest_seen = 0;
+    if (node->dirty != NULL)
+        rebase(node->dirty);
+    node->has_grown |= dfs_files_visible_size(node) > size_before;
+    dfs_files_pages_stale(files, node);
+    if (node->dirty != NULL)
+        dfs_files_wake(&node->dirty->waiting, DFS_OK, NULL);
+}
+
+/* Whether the node must keep its content although the file has this other version. */
+static bool must_freeze(const struct dfs_files *files, const struct files_node *node, const struct files_sighting *seen)
+{
+    const bool is_restored = seen->item->version < node->version; /* from an older backup */
+
+    if (!files->config.is_mount || is_restored)
+        return true;
+    if (files->config.has_writeback_cache)
+        return node->size_bytes > 0 || seen->item->size_bytes > 0;
+    if (seen->state->generation == node->state.generation || node->lockers > 0 || node->followers > 0)
+        return false;
+    return node->positioned > 0 || (node->dirty != NULL && node->dirty->edits.has_offsets);
+}
+
+/* Uncommitted appends belong to the file, not to its old content. */
+static void move_appends(struct dfs_files *files, struct files_node *from, struct files_node *to)
+{
+    struct files_dirty *dirty = from->dirty;
+
+    dfs_list_each(at, &files->handles_all)
+    {
+        struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
+
+        if (handle->target == from && (handle->access.appends || handle->change > dirty->committed))
+            dfs_files_handle_target(files, handle, to);
+    }
+    to->attributes.modified_ns = from->attributes.modified_ns;
+    to->dirty = dirty;
+    from->dirty = NULL;
+    dirty->node = dfs_files_node_use(to);
+    rebase(dirty);
+    dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
+    dfs_files_pages_stale(files, from);
+    dfs_files_node_leave(&files->nodes, from);
+}
+
+/* Returns the node that takes its place, with a use; NULL: there are too many. The caller has a use of `node`. */
+static struct files_node *freeze(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
+{
+    struct files_node *next = node->is_primary ? dfs_files_node_new(&files->nodes, node->kind)
+                                               : dfs_files_node_primary(&files->nodes, node->entry);
+
+    if (next == NULL)
+        return NULL;
+    (void)dfs_files_node_use(next);
+    if (node->is_primary) {
+        take(next, seen);
+        dfs_files_node_promote(&files->nodes, next, node->entry);
+    }
+    dfs_files_node_unname(&files->nodes, node);
+    node->newest_seen = 0;
+    node->is_frozen = files->config.is_mount;
+    if (!node->is_frozen || !dfs_files_has_changes(node))
+        return next;
+    if (node->dirty->edits.has_offsets)
+        node->dirty->edits.replaces = true;
+    else if (next->dirty == NULL)
+        move_appends(files, node, next);
+    return next;
+}
+
+/* What does not depend on the version. */
+static void take_entry_state(struct files_node *node, const struct dfs_w_state *state)
+{
+    node->state.other_names = state->other_names;
+    node->state.has_xattrs = state->has_xattrs;
+}
+
+/* Returns the node that shows the file from now on, with a use; NULL: there are too many. */
+static struct files_node *update(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
+{
+    const struct dfs_w_item *item = seen->item;
+    const struct files_dirty *dirty = node->dirty;
+
+    (void)dfs_files_node_use(node);
+    if (seen->turn < node->turn && item->version <= node->version)
+        return node; /* the reply was overtaken */
+    if (node->queued > 0 && files->queue.answering != node && (node->is_unborn || node->kind == DFS_KIND_FOLDER))
+        return node; /* the server is behind */
+    if (node->kind == DFS_KIND_FOLDER) {
+        take(node, seen);
+    } else if (dfs_id_equal(&item->file, &node->file)) {
+        take_attributes(files, node, seen);
+    } else if (dirty != NULL && dirty->phase == FILES_DIRTY_UPLOADING) {
+        node->newest_seen = item->version; /* it may be this very commit */
+        take_entry_state(node, seen->state);
+    } else if (dirty != NULL && dfs_files_dirty_overrides(dirty)) {
+        node->state.is_removed = seen->state->is_removed;
+        take_entry_state(node, seen->state);
+    } else if (must_freeze(files, node, seen)) {
+        struct files_node *next = freeze(files, node, seen);
+
+        dfs_files_node_leave(&files->nodes, node);
+        return next;
+    } else {
+        follow(files, node, seen);
+    }
+    return node;
+}
+
+static struct files_node *observe_new(struct dfs_files *files, const struct files_sighting *seen)
+{
+    struct files_node *node = dfs_files_node_new(&files->nodes, (enum dfs_kind)seen->item->kind);
+
+    if (node == NULL)
+        return NULL;
+    take(node, seen);
+    dfs_files_node_promote(&files->nodes, node, seen->item->entry);
+    return dfs_files_node_use(node);
+}
+
+struct files_node *dfs_files_observe(struct dfs_files *files, const struct files_sighting *seen)
+{
+    struct files_node *node = dfs_files_node_primary(&files->nodes, seen->item->entry);
+
+    return node != NULL ? update(files, node, seen) : observe_new(files, seen);
+}
+
+/* libdfs commits by path, so each hard link has a node of its own. */
+static struct files_node *observe_link(struct dfs_files *files, const struct files_name *name,
+                                       const struct files_sighting *seen)
+{
+    struct files_node *node = dfs_files_node_at(&files->nodes, name);
+
+    if (node == NULL || node->entry != seen->item->entry)
+        return observe_new(files, seen);
+    dfs_files_node_promote(&files->nodes, node, node->entry);
+    return update(files, node, seen);
+}
+
+static void tag_if_current(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen,
+                           uint64_t tag)
+{
+    if (node->turn <= seen->turn)
+        dfs_files_dircache_tag(files, node, dfs_id_equal(&node->file, &seen->item->file) ? tag : 0);
+}
+
+struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct files_name *name,
+                                        const struct files_sighting *seen, uint64_t tag)
+{
+    struct files_node *node = !files->config.is_mount && seen->state->other_names > 0 ? observe_link(files, name, seen)
+                                                                                      : dfs_files_observe(files, seen);
+
+    if (node == NULL)
+        return NULL;
+    node->looked_at = files->clock.now;
+    const struct files_node *there = dfs_files_node_at(&files->nodes, name);
+
+    /* A name that this machine has changed since, or has seen change, must not go back. */
+    if (there != node && (name->parent->lease.turn > seen->turn || (node->is_named && node->turn > seen->turn) ||
+                          (there != NULL && there->turn > seen->turn)))
+        return node;
+    dfs_files_node_place(&files->nodes, node, name);
+    tag_if_current(files, node, seen, tag);
+    return node;
+}
+
+bool dfs_files_is_abandoned(const struct dfs_files *files, uint64_t entry, bool is_reserved)
+{
+    const struct files_node *node = is_reserved ? dfs_files_node_primary(&files->nodes, entry) : NULL;
+
+    return is_reserved && (node == NULL || (node->state.is_reserved != 0 && !dfs_files_has_changes(node)));
+}
+
+void dfs_files_observe_folder(struct dfs_files *files, struct files_node *folder, const struct files_sighting *seen)
+{
+    if (seen->item->entry != folder->entry || folder->turn > seen->turn || folder->lease.creating > 0)
+        return;
+    dfs_files_node_leave(&files->nodes, update(files, folder, seen));
+    folder->lease.has_times = true;
+}
+
+/* This host must see its own commit at once, through every node that is not frozen. */
+static void siblings_follow(struct dfs_files *files, const struct files_node *node, const struct files_sighting *seen,
+                            bool has_foreign_part)
+{
+    for (struct files_node *other = dfs_files_node_sibling(node); other != node;
+         other = dfs_files_node_sibling(other)) {
+        other->newest_seen = other->is_frozen ? 0 : seen->item->version;
+        if (!files->config.is_mount || files->config.has_writeback_cache || !dfs_files_node_is_behind(other) ||
+            (other->dirty != NULL && (other->dirty->upload != NULL || dfs_files_dirty_overrides(other->dirty))))
+            continue;
+        /* A replacement freezes a node only if another host has made it. */
+        if (!must_freeze(files, other, seen) ||
+            (!has_foreign_part && !node->is_frozen && other->state.generation == node->state.generation))
+            follow(files, other, seen);
+    }
+}
+
+void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen,
+                              bool has_foreign_part)
+{
+    struct files_dirty *dirty = node->dirty;
+
+    if (!files->config.is_mount)
+        dfs_files_node_promote(&files->nodes, node, seen->item->entry);
+    siblings_follow(files, node, seen, has_foreign_part);
+    if (has_foreign_part) {
+        node->cache = 0;
+        dfs_files_node_leave(&files->nodes, update(files, node, seen));
+        /* The stage still has the committed appends, which are no part of the content that the node keeps. */
+        if (node->dirty == dirty && !dfs_id_equal(&node->file, &seen->item->file)) {
+            dfs_files_fills_drop(dirty);
+            dfs_files_dirty_rebase(dirty, &node->file, node->size_bytes, true);
+            dfs_files_pages_stale(files, node);
+            dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
+        }
+        return;
+    }
+    /* The reply may be the first news of another host's unlink or chmod, which the next lock must reveal. */
+    if (node->handles > 0 &&
+        ((node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
+         node->state.other_names != seen->state->other_names || node->attributes.mode != seen->item->attributes.mode))
+        dfs_files_pages_stale(files, node);
+    node->is_frozen = false;
+    take(node, seen);
+    dfs_files_dirty_rebase(dirty, &node->file, node->size_bytes, false);
+}
+
+/* Asking ----------------------------------------------------------------------------------------------------------- */
+
+/* Without a session, appends go to whatever file is at the path now. */
+static void catch_up(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
+{
+    dfs_files_node_promote(&files->nodes, node, seen->item->entry);
+    follow(files, node, seen);
+}
+
+static void root_seen(struct dfs_files *files, const struct files_sighting *seen)
+{
+    struct files_node *root = files->nodes.root;
+
+    if (root->entry != seen->item->entry)
+        dfs_files_dircache_drop(root);
+    dfs_files_node_promote(&files->nodes, root, seen->item->entry);
+    take(root, seen);
+}
+
+/* The reply is about the entry, so it also tells whether the node still has its name. */
+static void entry_seen(struct files_request *request, const struct dfs_m_looked *looked,
+                       const struct files_sighting *seen)
+{
+    struct dfs_files *files = request->files;
+    struct files_node *node = request->node;
+    const struct dfs_text name = looked->item.name;
+    const bool is_secondary = !node->is_primary && !node->is_frozen;
+
+    dfs_files_node_leave(&files->nodes, dfs_files_observe(files, seen));
+    if (is_secondary)
+        dfs_files_node_leave(&files->nodes, update(files, node, seen));
+    node->looked_at = files->clock.now;
+    if (!node->is_named || node->turn > seen->turn)
+        return;
+    if (looked->lease.entry == node->parent->entry && strlen(node->name) == name.count &&
+        memcmp(node->name, name.at, name.count) == 0 && !node->is_beside)
+        tag_if_current(files, node, seen, dfs_files_dircache_accept(request, node->parent, &looked->lease));
+    else if (node->parent->lease.changing == 0)
+        dfs_files_node_unname(&files->nodes, node);
+}
+
+static void on_idle(struct files_request *request, enum dfs_status status, const char *words);
+
+static void on_looked(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_request *request = dfs_container_of(call, struct files_request, call);
+    struct dfs_files *files = request->files;
+    struct files_node *node = request->node;
+    const struct dfs_m_looked *looked = result->message;
+
+    if (node->dirty != NULL && node->state.is_reserved != 0 && node->state.is_removed == 0 &&
+        (result->status == DFS_OK ? looked->state.is_removed != 0 : result->status == DFS_NOT_FOUND))
+        node->dirty->unreserved_at = request->asked_at;
+    if (result->status != DFS_OK) {
+        node->state.is_removed = node->state.is_removed || (result->status == DFS_NOT_FOUND && files->config.is_mount);
+        request->go(request, result->status, result->words);
+        return;
+    }
+    struct dfs_w_state state = looked->state;
+    const struct files_sighting seen = {&looked->item, &state, request->turn, request->asked_at};
+
+    state.is_async = looked->is_async; /* the only part that version 5 has */
+    if (node == files->nodes.root && looked->item.kind != DFS_KIND_FOLDER) {
+        request->go(request, DFS_NOT_A_FOLDER, NULL);
+        return;
+    }
+    if (node == files->nodes.root)
+        root_seen(files, &seen);
+    else if (files->config.is_mount)
+        entry_seen(request, looked, &seen);
+    else if (request->refresh == FILES_REFRESH_CONFLICT)
+        catch_up(files, node, &seen);
+    else if (looked->item.entry == node->entry && dfs_id_equal(&looked->item.file, &node->file))
+        take(node, &seen);
+    if (request->refresh == FILES_REFRESH_CONTENT && dfs_files_node_is_behind(node) && node->dirty != NULL &&
+        node->dirty->phase == FILES_DIRTY_UPLOADING) { /* not a stream, which lasts until its writer closes */
+        request->then = request->go;
+        request->go = on_idle;
+        dfs_list_push(&node->dirty->idle, &request->waits);
+        return;
+    }
+    request->go(request, DFS_OK, NULL);
+}
+
+/* The commit has ended. Its version may be the one that was awaited. */
+static void on_idle(struct files_request *request, enum dfs_status status, const char *words)
+{
+    request->go = request->then;
+    if (status == DFS_OK && dfs_files_node_is_behind(request->node))
+        dfs_files_refresh(request, FILES_REFRESH_CONTENT);
+    else
+        request->go(request, status, words);
+}
+
+static void on_drained(struct files_request *request, enum dfs_status status, const char *words)
+{
+    (void)status, (void)words;
+    request->go = request->then;
+    dfs_files_refresh(request, (enum files_refresh)request->refresh);
+}
+
+void dfs_files_refresh(struct files_request *request, enum files_refresh how)
+{
+    struct dfs_files *files = request->files;
+    const struct files_node *node = request->node;
+    struct files_address address;
+
+    if (how == FILES_REFRESH_CONTENT && dfs_files_dircache_left(files, node) > 0) {
+        request->go(request, DFS_OK, NULL);
+        return;
+    }
+    if (how != FILES_REFRESH_CONFLICT &&
+        !dfs_files_barrier_for(request, node)) { /* the queue may wait for that commit */
+        request->refresh = how;
+        request->then = request->go;
+        request->go = on_drained;
+        return;
+    }
+    const enum dfs_status status = dfs_files_address(files, node, "", &address);
+
+    if (status != DFS_OK) {
+        request->go(request, status, NULL);
+        return;
+    }
+    const struct dfs_m_look look = {.path = dfs_text_of(address.path),
+                                    .kind = node->kind == DFS_KIND_FOLDER ? DFS_KIND_ANY : DFS_KIND_FILE,
+                                    .session = dfs_files_request_stamp(request),
+                                    .at = address.at};
+
+    request->refresh = how;
+    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_LOOK, &look, on_looked);
+}
+
+static void refreshed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    request->node->is_refreshing = false;
+    dfs_files_end_status(request, status, words);
+}
+
+void dfs_files_refresh_due(struct dfs_files *files)
+{
+    struct dfs_list *at;
+
+    while ((at = dfs_list_pop(&files->due_nodes)) != NULL) {
+        struct files_node *node = dfs_container_of(at, struct files_node, due);
+        const bool is_busy = node->dirty != NULL && dfs_files_dirty_overrides(node->dirty);
+
+        if (node->is_refreshing || is_busy || files->is_over || files->is_stopping) {
+            dfs_files_node_leave(&files->nodes, node);
+            continue;
+        }
+        struct files_request *request = dfs_files_request_new(files, 0, DFS_FILES_GET_ATTRIBUTES, sizeof *request);
+
+        request->node = node;
+        request->go = refreshed;
+        node->is_refreshing = true;
+        dfs_files_refresh(request, FILES_REFRESH_CONTENT);
+    }
+}

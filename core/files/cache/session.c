@@ -1,0 +1,352 @@
+#include "core/files/cache/session.h"
+
+#include "core/base/mem.h"
+#include "core/files/dirty/upload.h"
+
+/* The replies tell which open files have changed, and programs must see that within a second. */
+#define RENEW_OPEN_NS (700 * DFS_MILLISECONDS)
+
+/* Without open files, only the freeing of space waits for it. */
+#define RENEW_IDLE_NS (2 * DFS_SECONDS)
+
+/* A program that uses libdfs may exit at any moment, and its session would then linger until it times out. */
+#define IDLE_MOUNT_NS (20 * DFS_SECONDS)
+#define IDLE_LIBRARY_NS DFS_SECONDS
+
+#define RETRY_NS DFS_SECONDS
+#define RETRY_REFUSED_NS (60 * DFS_SECONDS)
+
+const char dfs_files_fenced_words[] =
+    "this mount has lost its file locks; it rejects all changes until programs close the files that they had locked";
+
+static struct dfs_files *files_of(struct files_session *session)
+{
+    return dfs_container_of(session, struct dfs_files, session);
+}
+
+static bool has_open_files(const struct dfs_files *files)
+{
+    return files->handles.count > 0 || !dfs_list_empty(&files->write_leases.all) ||
+           !dfs_list_empty(&files->dirty_files) || files->compaction.rewrite != NULL;
+}
+
+static void schedule(struct dfs_files *files)
+{
+    struct files_session *session = &files->session;
+    const dfs_duration_ns interval = has_open_files(files) || !files->config.is_mount ? RENEW_OPEN_NS : RENEW_IDLE_NS;
+
+    if (session->id != 0 && !dfs_files_call_runs(&session->call))
+        dfs_client_timer_set(&session->timer, dfs_time_max(session->newest.at + interval, session->retry_at));
+}
+
+/* The call has ended. A request that joined it late has not had its own time yet, so it tries again after a failure. */
+static void wake_waiting(struct files_session *session, const struct dfs_client_result *result)
+{
+    struct dfs_list late;
+
+    dfs_list_init(&late);
+    dfs_list_each(at, &session->waiting)
+    {
+        if (dfs_container_of(at, struct files_request, waits)->asked_at > session->sent_at) {
+            dfs_list_remove(at);
+            dfs_list_push(&late, at);
+        }
+    }
+    dfs_files_wake(&session->waiting, result->status, result->words);
+    dfs_files_wake(&late, DFS_OK, NULL);
+}
+
+/* Pins ------------------------------------------------------------------------------------------------------------- */
+
+static void pin(struct files_session *session, const struct dfs_id *file, uint64_t watcher)
+{
+    if (dfs_id_is_zero(file))
+        return;
+    if (session->pins_count == session->pins_room) {
+        session->pins_room = session->pins_room == 0 ? 16 : 2 * session->pins_room;
+        session->pins = dfs_realloc_array(session->pins, session->pins_room, sizeof *session->pins);
+        session->watchers = dfs_realloc_array(session->watchers, session->pins_room, sizeof *session->watchers);
+    }
+    session->pins[session->pins_count].file = *file;
+    session->watchers[session->pins_count++] = watcher;
+}
+
+static void pin_node(struct dfs_files *files, struct files_node *node)
+{
+    struct files_session *session = &files->session;
+    const struct files_dirty *dirty = node->dirty;
+    struct dfs_id file;
+
+    if (node->pin_round == session->round)
+        return;
+    node->pin_round = session->round;
+    pin(session, &node->file, files->config.is_mount && !node->is_frozen ? node->number : 0);
+    if (dirty != NULL && dirty->is_spilled)
+        pin(session, &dirty->base, 0);
+    /* If the reply to a commit is lost, its version proves to a late retry that it was applied. */
+    if (dirty != NULL && dirty->upload != NULL &&
+        dfs_client_put_file(files->adapter.client, dirty->upload->call.number, &file))
+        pin(session, &file, 0);
+}
+
+static void pins_collect(struct dfs_files *files)
+{
+    files->session.pins_count = 0;
+    files->session.round++;
+    pin(&files->session, &files->compaction.file, 0);
+    dfs_list_each(at, &files->handles_all) pin_node(files, dfs_container_of(at, struct files_handle, link)->node);
+    dfs_list_each(at, &files->dirty_files) pin_node(files, dfs_container_of(at, struct files_dirty, link)->node);
+    dfs_list_each(at, &files->compaction.queue) pin_node(files, dfs_container_of(at, struct files_node, compacts));
+}
+
+/* RENEW ------------------------------------------------------------------------------------------------------------ */
+
+static void on_renewed(struct files_call *call, const struct dfs_client_result *result);
+
+static void send_page(struct dfs_files *files)
+{
+    struct files_session *session = &files->session;
+    const uint32_t first = session->page * DFS_PINS_PAGE_MAX;
+    const uint32_t left = session->pins_count - first;
+    const struct dfs_m_renew renew = {.session = session->id,
+                                      .epoch = session->echoed.epoch,
+                                      .stamp = session->echoed.stamp,
+                                      .page = session->page,
+                                      .last = left <= DFS_PINS_PAGE_MAX,
+                                      .pins = left > 0 ? session->pins + first : NULL,
+                                      .pins_count = left < DFS_PINS_PAGE_MAX ? left : DFS_PINS_PAGE_MAX};
+
+    dfs_files_call_start(&files->adapter, &session->call, DFS_CLIENT_RENEW, &renew, on_renewed);
+}
+
+static void renew(struct dfs_files *files)
+{
+    struct files_session *session = &files->session;
+
+    dfs_client_timer_stop(&session->timer);
+    /* By now, what a lookup had returned before that reply is open, or needs another lookup. */
+    if (files->clock.now - session->newest.at > FILES_UNPINNED_NS)
+        session->echoed = session->newest;
+    pins_collect(files);
+    session->page = 0;
+    session->sent_at = files->clock.now;
+    send_page(files);
+}
+
+static void note_changed(struct dfs_files *files, const struct dfs_m_renewed *renewed)
+{
+    const struct files_session *session = &files->session;
+
+    for (uint32_t i = 0; i < renewed->changed_count; i++) {
+        const uint64_t index = (uint64_t)session->page * DFS_PINS_PAGE_MAX + renewed->changed[i].value;
+        struct files_node *node =
+            index < session->pins_count ? dfs_files_node_find(&files->nodes, session->watchers[index]) : NULL;
+
+        if (node != NULL && !dfs_list_linked(&node->due))
+            dfs_list_push(&files->due_nodes, &dfs_files_node_use(node)->due);
+    }
+}
+
+static void on_renewed(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_session *session = dfs_container_of(call, struct files_session, call);
+    struct dfs_files *files = files_of(session);
+    const struct dfs_m_renewed *renewed = result->message;
+
+    if (result->status == DFS_SESSION_ENDED || result->status == DFS_DENIED) {
+        session->is_lost = true;
+        return;
+    }
+    if (result->status != DFS_OK) {
+        session->retry_at = files->clock.now + RETRY_NS;
+        schedule(files);
+        wake_waiting(session, result);
+        return;
+    }
+    files->lacks_extents = (renewed->features & DFS_FEATURE_EXTENTS) == 0;
+    note_changed(files, renewed);
+    if (++session->page * DFS_PINS_PAGE_MAX < session->pins_count) {
+        send_page(files);
+        return;
+    }
+    session->newest = (struct files_stamp){.epoch = renewed->epoch, .stamp = renewed->stamp, .at = files->clock.now};
+    session->alive_at = session->sent_at;
+    if (session->unlocked_at < session->sent_at)
+        session->unlocked_at = 0;
+    schedule(files);
+    dfs_files_wake(&session->waiting, DFS_OK, NULL);
+}
+
+/* Opening and closing ---------------------------------------------------------------------------------------------- */
+
+static void on_opened(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_session *session = dfs_container_of(call, struct files_session, call);
+    struct dfs_files *files = files_of(session);
+    const struct dfs_m_session_opened *opened = result->message;
+
+    if (result->status == DFS_OK && opened->block_bytes > 0) {
+        session->id = opened->session;
+        session->unlocked_at = 0;
+        session->block_bytes = opened->block_bytes;
+        files->lacks_extents = (opened->features & DFS_FEATURE_EXTENTS) == 0;
+        session->alive_at = session->sent_at;
+        session->newest = session->echoed = (struct files_stamp){.at = files->clock.now};
+        session->retry_at = 0;
+        schedule(files);
+    } else {
+        session->retry_at = files->clock.now + (result->status == DFS_REFUSED ? RETRY_REFUSED_NS : RETRY_NS);
+        dfs_client_timer_set(&session->timer, session->retry_at);
+    }
+    wake_waiting(session, result);
+}
+
+static void open_session(struct dfs_files *files)
+{
+    const struct dfs_m_session_open wanted = {.host = dfs_text_of(files->config.host),
+                                              .is_mount = files->config.is_mount};
+
+    dfs_client_timer_stop(&files->session.timer);
+    files->session.sent_at = files->clock.now;
+    dfs_files_call_start(&files->adapter, &files->session.call, DFS_CLIENT_SESSION_OPEN, &wanted, on_opened);
+}
+
+uint64_t dfs_files_session_leave(struct dfs_files *files)
+{
+    struct files_session *session = &files->session;
+    const uint64_t id = session->id;
+
+    dfs_files_call_drop(&files->adapter, &session->call);
+    dfs_client_timer_stop(&session->timer);
+    session->id = 0;
+    session->is_lost = false;
+    session->retry_at = 0;
+    return id;
+}
+
+static void on_left(struct files_call *call, const struct dfs_client_result *result)
+{
+    dfs_files_end_status(dfs_container_of(call, struct files_request, call), result->status, result->words);
+}
+
+static void leave_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct dfs_files *files = request->files;
+    const struct dfs_m_session_close wanted = {.session = dfs_files_session_leave(files)};
+
+    if (wanted.session == 0)
+        dfs_files_end_status(request, status, words);
+    else
+        dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_SESSION_CLOSE, &wanted, on_left);
+}
+
+void dfs_files_on_leave(struct dfs_files *files, uint64_t id)
+{
+    struct files_request *request = dfs_files_request_new(files, id, DFS_FILES_LEAVE, sizeof *request);
+
+    files->is_stopping = true;
+    request->go = leave_go;
+    if (files->session.id == 0 && dfs_files_call_runs(&files->session.call))
+        dfs_list_push(&files->session.waiting, &request->waits); /* the server may have opened it already */
+    else
+        leave_go(request, DFS_OK, NULL);
+}
+
+static bool is_idle(const struct dfs_files *files)
+{
+    return !has_open_files(files) && dfs_list_empty(&files->requests) && dfs_list_empty(&files->locks_all) &&
+           files->clock.now - files->session.used_at >= (files->config.is_mount ? IDLE_MOUNT_NS : IDLE_LIBRARY_NS);
+}
+
+static void on_timer(struct client_timer *timer)
+{
+    struct dfs_files *files = files_of(dfs_container_of(timer, struct files_session, timer));
+
+    if (files->session.id == 0) {
+        if (has_open_files(files))
+            open_session(files);
+    } else if (is_idle(files)) {
+        dfs_files_tell(&files->adapter, DFS_CLIENT_SESSION_CLOSE,
+                       &(struct dfs_m_session_close){.session = dfs_files_session_leave(files)});
+    } else {
+        renew(files);
+    }
+}
+
+void dfs_files_session_init(struct dfs_files *files)
+{
+    dfs_list_init(&files->session.waiting);
+    dfs_client_timer_init(&files->session.timer, &files->clock, on_timer);
+}
+
+void dfs_files_session_free(struct dfs_files *files)
+{
+    (void)dfs_files_session_leave(files);
+    dfs_free(files->session.pins);
+    dfs_free(files->session.watchers);
+}
+
+/* Users ------------------------------------------------------------------------------------------------------------ */
+
+void dfs_files_session_touch(struct dfs_files *files)
+{
+    struct files_session *session = &files->session;
+
+    session->used_at = files->clock.now;
+    if (session->id != 0)
+        schedule(files);
+    else if (!dfs_files_call_runs(&session->call) && files->clock.now >= session->retry_at && !files->is_stopping)
+        open_session(files);
+}
+
+bool dfs_files_session_is_fresh(const struct dfs_files *files, dfs_duration_ns age_ns)
+{
+    const struct files_session *session = &files->session;
+
+    return session->id != 0 && !session->is_lost && session->alive_at != 0 &&
+           files->clock.now - session->alive_at < age_ns;
+}
+
+bool dfs_files_session_is_usable(const struct dfs_files *files)
+{
+    /* After a long silence, such as a suspend, it may have ended. The change would then fail needlessly. */
+    return files->fenced == 0 && dfs_files_session_is_fresh(files, DFS_SESSION_TIMEOUT_NS / 2);
+}
+
+bool dfs_files_session_admits(struct files_request *request)
+{
+    struct dfs_files *files = request->files;
+    struct files_session *session = &files->session;
+
+    session->used_at = files->clock.now;
+    if (files->fenced > 0) {
+        request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
+        return false;
+    }
+    if (!files->config.is_mount || dfs_files_session_is_usable(files))
+        return true;
+    if (files->is_stopping && dfs_list_empty(&files->dirty_files)) {
+        request->go(request, DFS_ABORTED, NULL);
+        return false;
+    }
+    dfs_list_push(&session->waiting, &request->waits);
+    if (dfs_files_call_runs(&session->call) || session->is_lost)
+        return false;
+    if (session->id == 0)
+        open_session(files);
+    else
+        renew(files);
+    return false;
+}
+
+void dfs_files_session_check(struct dfs_files *files, uint64_t session, enum dfs_status status)
+{
+    if (status == DFS_SESSION_ENDED && session != 0 && session == files->session.id)
+        files->session.is_lost = true;
+}
+
+void dfs_files_session_doubt(struct dfs_files *files)
+{
+    files->session.alive_at = 0;
+    files->session.retry_at = 0;
+}

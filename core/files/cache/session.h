@@ -1,0 +1,39 @@
+/*
+ * session.h - the session with the metadata server: opened when it is first needed, renewed with the pins of the open
+ * files, and closed when it is idle. Reads do not depend on it, so they also work while the journal refuses changes.
+ */
+#ifndef DFS_CORE_FILES_CACHE_SESSION_H
+#define DFS_CORE_FILES_CACHE_SESSION_H
+
+#include "core/files/state/request.h"
+
+void dfs_files_session_init(struct dfs_files *files);
+void dfs_files_session_free(struct dfs_files *files);
+
+/* Something would benefit from a session, or a file has been opened. */
+void dfs_files_session_touch(struct dfs_files *files);
+
+/* Whether it was known to be alive no longer than `age_ns` ago. */
+bool dfs_files_session_is_fresh(const struct dfs_files *files, dfs_duration_ns age_ns);
+
+/* Whether changes can be sent now. */
+bool dfs_files_session_is_usable(const struct dfs_files *files);
+
+/* true: the request may send its change. Otherwise request->go is called: with OK to try again, or with an error. */
+bool dfs_files_session_admits(struct files_request *request);
+
+/* A request of this session has ended with `status`, which may mean that the session has. */
+void dfs_files_session_check(struct dfs_files *files, uint64_t session, enum dfs_status status);
+
+/* The account may have changed: changes wait for the next RENEW. */
+void dfs_files_session_doubt(struct dfs_files *files);
+
+/* Forgets the session, and returns its ID for a SESSION_CLOSE. */
+uint64_t dfs_files_session_leave(struct dfs_files *files);
+
+void dfs_files_on_leave(struct dfs_files *files, uint64_t id);
+
+/* For a program whose mount is fenced. */
+extern const char dfs_files_fenced_words[];
+
+#endif

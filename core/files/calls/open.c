@@ -1,0 +1,489 @@
+#include "core/files/calls/open.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/files/state/barrier.h"
+#include "core/files/behind/behind.h"
+#include "core/files/cache/dircache.h"
+#include "core/files/calls/folder.h"
+#include "core/files/locks/locks.h"
+#include "core/files/calls/lookup.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/calls/read.h"
+#include "core/files/cache/refresh.h"
+#include "core/files/cache/session.h"
+#include "core/files/calls/write.h"
+#include "core/files/commit/writeback.h"
+
+struct open {
+    struct files_request base; /* node: the file; for CREATE the directory */
+    struct dfs_files_access access;
+    bool was_behind;        /* the node, when OPEN arrived; a concurrent OPEN may reset its flag */
+    struct files_name name; /* CREATE only, as are the rest */
+    struct dfs_files_make make;
+};
+
+/* Handles -------------------------------------------------------------------------------------------------------------------- */
+
+/* Whether the request may still open a file. Otherwise it is answered, and has changed nothing. */
+static bool may_open(struct open *open)
+{
+    struct files_request *request = &open->base;
+    const struct dfs_files *files = request->files;
+
+    if (request->id == 0 || files->is_stopping) /* nobody would close it */
+        dfs_files_end_status(request, DFS_ABORTED, FILES_STOPPING_WORDS);
+    else if (files->handles.count >= files->config.bounds.handles)
+        dfs_files_end(request, FILES_NO_HANDLE);
+    else if (files->fenced > 0 && open->access.truncates)
+        dfs_files_end_status(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
+    else
+        return true;
+    return false;
+}
+
+static void count_handle(const struct files_handle *handle, bool opens)
+{
+    const struct dfs_files_access *access = &handle->access;
+    struct files_node *node = handle->node;
+    const uint32_t by = opens ? 1 : UINT32_MAX; /* which wraps around to one less */
+
+    node->readers += access->reads ? by : 0;
+    node->positioned += !access->appends || !access->writes ? by : 0;
+    node->followers += access->reads && access->writes && access->appends ? by : 0;
+}
+
+/* The new mode is committed together with the new content. */
+static void truncate_at_open(struct files_dirty *dirty, const struct dfs_files_access *access)
+{
+    dfs_files_writeback_before_change(dirty, 0);
+    if (access->is_unprivileged)
+        dfs_files_clear_set_id(dirty);
+    dfs_files_dirty_truncate(dirty, 0);
+}
+
+/* Answers with a new handle, and frees the request. `is_new`: closing the handle commits the file, even unchanged. */
+static void opened(struct open *open, struct files_node *node, bool is_new)
+{
+    struct dfs_files *files = open->base.files;
+    const struct dfs_files_access access = open->access;
+    struct files_handle *handle = dfs_files_handle_new(files, node);
+    struct dfs_files_result result = {.status = DFS_OK, .handle = handle->number};
+
+    handle->access = access;
+    handle->has_overwritten = is_new; /* all earlier versions are its own */
+    count_handle(handle, true);
+    node->may_be_mapped = node->may_be_mapped || (access.reads && access.writes);
+    if (access.writes || access.truncates || is_new)
+        dfs_files_handle_target(files, handle, node);
+    if (is_new && !dfs_files_has_changes(node)) {
+        dfs_files_dirty_set(dfs_files_dirty_of(files, node), 0, &node->attributes);
+        node->dirty->was_created_empty = access.truncates;
+    } else if (access.truncates) {
+        truncate_at_open(dfs_files_dirty_of(files, node), &access);
+    }
+    if (is_new || access.truncates)
+        handle->change = node->dirty->change;
+    if (access.writes)
+        node->touched = node->content;
+    result.keeps_data = node->pages == node->content;
+    result.is_direct = dfs_files_is_direct(files, handle);
+    handle->content = result.keeps_data ? 0 : node->content;
+    node->looks += open->base.code == DFS_FILES_CREATE;
+    dfs_files_attributes(files, node, &result.attributes);
+    dfs_files_session_touch(files);
+    dfs_files_end(&open->base, &result);
+}
+
+/* OPEN ----------------------------------------------------------------------------------------------------------------------- */
+
+static void open_now(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct open *open = dfs_container_of(request, struct open, base);
+
+    (void)status, (void)words;
+    if ((!open->access.truncates || dfs_files_barrier_for_content(request, request->node)) && may_open(open))
+        opened(open, request->node, false);
+}
+
+/* The kernel discards the size in a lookup's answer if another answer has arrived meanwhile. Only an invalidation makes
+ * it ask again. */
+static void open_when_valid(struct open *open)
+{
+    struct files_request *request = &open->base;
+
+    request->go = open_now;
+    if (!open->access.reads || open->access.truncates || request->files->config.has_writeback_cache ||
+        dfs_files_pages_are_valid(request))
+        open_now(request, DFS_OK, NULL);
+}
+
+static void open_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct open *open = dfs_container_of(request, struct open, base);
+    const bool changes = request->files->config.is_mount && (open->access.writes || open->access.truncates);
+
+    if (status == DFS_NOT_FOUND) {
+        dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was deleted after its name was looked up");
+    } else if (status != DFS_OK) {
+        dfs_files_end_status(request, status, words);
+    } else if (request->node->is_frozen && (open->was_behind || request->node->was_behind)) {
+        request->node->was_behind = false; /* the replacement was committed before that lookup */
+        dfs_files_end_status(request, DFS_PRECONDITION_FAILED,
+                             "another host replaced the file while it was being opened; try again");
+    } else if (changes && request->node->state.is_read_only != 0) { /* shells ignore an error at close */
+        request->node->cache = 0;                                   /* the scope may change */
+        dfs_files_end_status(request, DFS_DENIED,
+                             "cannot open the file for writing: the account has no write permission for this path");
+    } else {
+        open_when_valid(open);
+    }
+}
+
+void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_files_open *wanted)
+{
+    struct files_node *node = dfs_files_node_of(files, id, wanted->node);
+
+    if (node == NULL)
+        return;
+    if (node->kind != DFS_KIND_FILE) {
+        dfs_files_answer_status(files, id, node->kind == DFS_KIND_FOLDER ? DFS_IS_A_FOLDER : DFS_BAD_REQUEST,
+                                node->kind == DFS_KIND_FOLDER ? NULL
+                                                              : "a symbolic link, FIFO or socket cannot be opened");
+        return;
+    }
+    struct open *open = dfs_files_request_new(files, id, DFS_FILES_OPEN, sizeof *open);
+    const bool is_current = files->clock.now - node->looked_at < FILES_UNPINNED_NS && !dfs_files_node_is_behind(node);
+
+    open->base.node = dfs_files_node_use(node);
+    open->base.go = open_go;
+    open->was_behind = node->was_behind;
+    open->access = wanted->access;
+    if ((node->state.is_reserved != 0 || node->entry == 0) && node->dirty == NULL)
+        open_go(&open->base, DFS_NOT_FOUND, NULL); /* it was abandoned since the lookup */
+    else if (is_current || !files->config.is_mount)
+        open_go(&open->base, DFS_OK, NULL);
+    else
+        dfs_files_refresh(&open->base, FILES_REFRESH_CONTENT);
+}
+
+/* CREATE --------------------------------------------------------------------------------------------------------------------- */
+
+/* The kernel checks no permissions after CREATE. If these do not obviously suffice, it must open the file itself. */
+static bool is_permitted(const struct open *open, const struct files_node *node)
+{
+    const uint32_t wanted = (open->access.reads ? 4u : 0) | (open->access.writes || open->access.truncates ? 2u : 0);
+    struct dfs_files_attributes has;
+
+    dfs_files_attributes(open->base.files, node, &has);
+    if (open->make.uid == 0)
+        return true;
+    if (open->make.uid == has.uid)
+        return (has.mode >> 6 & wanted) == wanted;
+    return (has.mode >> 3 & (open->make.gid == has.gid ? 7u : has.mode) & wanted) == wanted;
+}
+
+static void created_current(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct open *open = dfs_container_of(request, struct open, base);
+
+    if (status != DFS_OK)
+        dfs_files_end_status(request, status == DFS_NOT_FOUND ? DFS_EXISTS : status, words);
+    else if (!is_permitted(open, request->node))
+        dfs_files_end_status(request, DFS_EXISTS, NULL);
+    else if (dfs_files_barrier_for_content(request, request->node) && may_open(open))
+        opened(open, request->node, request->node->state.is_reserved != 0);
+}
+
+static void on_reserved(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct open *open = dfs_container_of(call, struct open, base.call);
+    struct dfs_files *files = open->base.files;
+    const struct dfs_m_made *made = result->message;
+    struct files_node *folder = open->name.parent;
+
+    folder->lease.creating--;
+    dfs_files_session_check(files, open->base.session, result->status);
+    if (result->status != DFS_OK || made->item.kind != DFS_KIND_FILE || open->base.session != files->session.id) {
+        if (result->status != DFS_BAD_REQUEST) /* the name may have a file that the cache does not know of */
+            dfs_files_folder_gap(folder);
+        dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED, result->words);
+        return;
+    }
+    if (made->lease.entry != folder->entry) /* the reply to a retry does not say where the file is now */
+        dfs_files_folder_gap(folder);
+    const uint64_t tag = dfs_files_dircache_accept(&open->base, folder, &made->lease);
+    const struct files_sighting seen = {&made->item, &made->state, ++files->nodes.turn, open->base.asked_at};
+    struct files_node *node = made->lease.entry == folder->entry ? dfs_files_observe_at(files, &open->name, &seen, tag)
+                                                                 : dfs_files_observe(files, &seen);
+
+    if (node == NULL) {
+        dfs_files_folder_gap(folder);
+        dfs_files_end_status(&open->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
+        return;
+    }
+    open->base.other = folder;
+    open->base.node = node;
+    open->base.go = created_current;
+    if (made->is_new != 0)
+        dfs_files_lost_names_remove(&files->lost_names, &open->name);
+    if (made->is_new != 0 && node->state.is_reserved != 0) {
+        dfs_files_folder_touch(folder, made->item.changed_ns);
+        node->is_exclusive = open->make.exclusive;
+    }
+    if (made->is_new != 0 && !dfs_files_node_is_behind(node)) {
+        open->access.truncates = open->access.truncates && node->state.is_reserved != 0;
+        if (may_open(open))
+            opened(open, node, node->state.is_reserved != 0);
+    } else if (dfs_files_node_is_behind(node)) {
+        dfs_files_refresh(&open->base, FILES_REFRESH_CONTENT);
+    } else {
+        created_current(&open->base, DFS_OK, NULL);
+    }
+}
+
+static void reserve(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct open *open = dfs_container_of(request, struct open, base);
+    struct dfs_files *files = request->files;
+    struct files_address address;
+
+    if (status == DFS_OK)
+        status = dfs_files_address(files, open->name.parent, open->name.text, &address);
+    if (status != DFS_OK) {
+        dfs_files_end_status(request, status, words);
+        return;
+    }
+    if (!may_open(open) || !dfs_files_session_admits(request))
+        return;
+    const struct dfs_m_create create = {.path = dfs_text_of(address.path),
+                                        .session = dfs_files_request_stamp(request),
+                                        .at = address.at,
+                                        .sequence = ++files->session.sequence,
+                                        .exclusive = open->make.exclusive,
+                                        .durability = (uint8_t)files->config.durability,
+                                        .attributes = dfs_files_attributes_new(open->name.parent, &open->make, false)};
+
+    struct files_change change = {.code = DFS_CLIENT_CREATE, .message = &create, .name = &open->name};
+
+    if (!dfs_files_change_route(request, &change))
+        return;
+    open->name.parent->lease.creating++;
+    dfs_files_change_start(request, &change, on_reserved);
+}
+
+/* Without reservations, the file exists only here until its first commit. */
+static void create_here(struct open *open)
+{
+    struct dfs_files *files = open->base.files;
+    const struct dfs_w_attributes attributes = dfs_files_attributes_new(open->name.parent, &open->make, false);
+    struct files_node *node = dfs_files_node_new(&files->nodes, DFS_KIND_FILE);
+
+    if (node == NULL) {
+        dfs_files_end_status(&open->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
+        return;
+    }
+    open->base.other = dfs_files_node_use(node);
+    open->access.truncates = false;
+    node->is_exclusive = open->make.exclusive;
+    node->attributes.modified_ns = files->clock.wall;
+    dfs_files_node_place(&files->nodes, node, &open->name);
+    dfs_files_dirty_set(dfs_files_dirty_of(files, node), DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID, &attributes);
+    opened(open, node, true);
+}
+
+static void on_looked_for(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct open *open = dfs_container_of(call, struct open, base.call);
+    const struct files_node *known = dfs_files_node_at(&open->base.files->nodes, &open->name);
+
+    if (result->status == DFS_OK || (known != NULL && dfs_files_has_changes(known)))
+        dfs_files_end_status(&open->base, DFS_EXISTS, NULL);
+    else if (result->status != DFS_NOT_FOUND)
+        dfs_files_end_status(&open->base, result->status, result->words);
+    else if (may_open(open))
+        create_here(open);
+}
+
+static void look_for(struct open *open)
+{
+    struct files_address address;
+    const enum dfs_status status = dfs_files_address(open->base.files, open->name.parent, open->name.text, &address);
+
+    if (status == DFS_OK)
+        dfs_files_call_start(&open->base.files->adapter, &open->base.call, DFS_CLIENT_LOOK,
+                             &(struct dfs_m_look){.path = dfs_text_of(address.path)}, on_looked_for);
+    else
+        dfs_files_end_status(&open->base, status, NULL);
+}
+
+void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_files_make *wanted)
+{
+    struct files_name name;
+
+    if (!dfs_files_name_of_new(files, id, wanted->parent, wanted->name, &name))
+        return;
+    struct open *open = dfs_files_request_new(files, id, DFS_FILES_CREATE, sizeof *open);
+
+    open->base.node = dfs_files_node_use(name.parent);
+    open->base.go = reserve;
+    open->access = wanted->access;
+    open->name = name;
+    open->make = *wanted;
+    open->make.name = open->make.target = NULL; /* they belong to the caller */
+    if (files->config.is_mount)
+        reserve(&open->base, DFS_OK, NULL);
+    else
+        look_for(open);
+}
+
+/* FLUSH, SYNC, RELEASE --------------------------------------------------------------------------------------------------------- */
+
+/* A file reports its own loss, and a directory any failure that is new to this handle. */
+static bool reports_queue(struct files_request *request)
+{
+    struct files_queue *queue = &request->files->queue;
+    struct files_handle *handle = request->handle;
+
+    if (handle->node->kind != DFS_KIND_FOLDER) {
+        const bool is_lost = handle->node->is_lost;
+
+        handle->node->is_lost &= handle->node->state.is_reserved != 0;
+        return is_lost;
+    }
+    const bool is_new = handle->errors_seen != queue->errors;
+
+    handle->errors_seen = queue->reported = queue->errors;
+    return is_new;
+}
+
+static void flushed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    if (status == DFS_OK && !dfs_files_sibling_pages_are_valid(request))
+        return;
+    const enum dfs_status error = dfs_files_handle_take_error(request->handle);
+
+    if (status == DFS_OK && error != DFS_OK)
+        dfs_files_end_status(request, error, "earlier writes to this file were lost; see the mount's log");
+    else if (status == DFS_OK && request->code == DFS_FILES_SYNC && request->id != 0 && reports_queue(request))
+        dfs_files_end_status(request, request->files->queue.error, FILES_BEHIND_FAILED);
+    else
+        dfs_files_end_status(request, status, words);
+}
+
+static void streamed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    if (status != DFS_OK || dfs_files_barrier(request))
+        flushed(request, status, words);
+}
+
+static void flush_go(struct files_request *request, enum dfs_status status, const char *words);
+
+static void close_later(struct files_request *request, struct files_node *node)
+{
+    request->go = flush_go;
+    if (!dfs_files_queue_admits(request))
+        return;
+    dfs_files_close_later(request->files, node);
+    request->go = flushed;
+    flushed(request, DFS_OK, NULL);
+}
+
+static void flush_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct dfs_files *files = request->files;
+    const struct files_handle *handle = request->handle;
+    struct files_node *node = handle->target != NULL ? handle->target : handle->node;
+    const bool is_sync = request->code == DFS_FILES_SYNC;
+    /* The new content of an existing file may refer to queued files, or replace their originals. */
+    const bool edits = node->state.is_reserved == 0 && node->dirty != NULL && handle->change > node->dirty->committed;
+    const bool drains = status == DFS_OK && (is_sync || edits);
+    /* A stream ends first, because the queue may be waiting for its upload slot. */
+    const bool streams = node->dirty != NULL && node->dirty->phase == FILES_DIRTY_STREAMING;
+
+    if (drains && !streams && !dfs_files_barrier(request))
+        return;
+    request->go = drains && streams ? streamed : flushed;
+    if (status == DFS_OK && is_sync && node->kind == DFS_KIND_FILE && !dfs_files_is_durable(files, node))
+        (void)dfs_files_dirty_of(files, node); /* data servers may have it in memory only, so it is stored again */
+    struct files_dirty *dirty = node->dirty;
+
+    /* A handle that has changed nothing does not commit what another one is writing. */
+    if (status != DFS_OK || dirty == NULL || handle->is_broken ||
+        (!is_sync && (handle->change <= dirty->committed || node->is_scratch || node->is_closing)))
+        flushed(request, status, words);
+    else if (!is_sync && dfs_files_close_can_wait(files, node))
+        close_later(request, node);
+    else
+        dfs_files_commit(dirty, request, is_sync ? dirty->change : handle->change, is_sync);
+}
+
+void dfs_files_on_flush(struct dfs_files *files, uint64_t id, uint32_t code, const struct dfs_files_handle *wanted)
+{
+    struct files_handle *handle = dfs_files_handle_of(files, id, wanted->handle);
+
+    if (handle == NULL)
+        return;
+    struct files_request *request = dfs_files_request_new(files, id, code, sizeof *request);
+
+    dfs_files_request_handle(request, handle);
+    dfs_files_write_is_complete(handle);
+    request->go = flush_go;
+    if (code == DFS_FILES_FLUSH)
+        dfs_files_unlock_owner(request, wanted->owner);
+    else
+        flush_go(request, DFS_OK, NULL);
+}
+
+void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle *wanted)
+{
+    struct files_handle *handle = dfs_map_remove(&files->handles, &wanted->handle);
+
+    if (handle == NULL)
+        return;
+    struct files_node *const nodes[] = {handle->node, handle->target};
+
+    dfs_list_remove(&handle->link);
+    dfs_list_push(&files->released, &handle->link);
+    dfs_files_write_is_complete(handle);
+    dfs_files_unlock_handle(files, handle);
+    for (size_t i = 0; i < 2; i++) {
+        if (nodes[i] != NULL && nodes[i]->dirty != NULL)
+            dfs_files_dirty_due(nodes[i]->dirty);
+    }
+    handle->node->handles--;
+    if (handle->node->kind == DFS_KIND_FILE)
+        count_handle(handle, false);
+    files->fenced -= handle->is_fenced;
+    if (handle->is_fenced)
+        files->lost_names.until = files->clock.now + FILES_LOST_NAMES_KEEP_NS;
+    handle->is_released = true;
+    dfs_files_handle_target(files, handle, NULL);
+}
+
+void dfs_files_released_free(struct dfs_files *files)
+{
+    dfs_list_each(at, &files->released)
+    {
+        struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
+
+        if (handle->uses > 0)
+            continue;
+        dfs_list_remove(&handle->link);
+        dfs_files_reader_free(handle->reader);
+        dfs_files_listing_free(handle->listing);
+        dfs_files_node_leave(&files->nodes, handle->node);
+        dfs_free(handle);
+    }
+}
+
+void dfs_files_handles_release(struct dfs_files *files)
+{
+    struct dfs_list *at;
+
+    while ((at = dfs_list_first(&files->handles_all)) != NULL) {
+        const struct dfs_files_handle each = {.handle = dfs_container_of(at, struct files_handle, link)->number};
+
+        dfs_files_on_release(files, &each);
+    }
+}

@@ -1,0 +1,250 @@
+#include "core/files/calls/setattr.h"
+
+#include "core/base/minmax.h"
+#include "core/files/state/barrier.h"
+#include "core/files/behind/behind.h"
+#include "core/files/cache/dircache.h"
+#include "core/files/calls/lookup.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/cache/refresh.h"
+#include "core/files/cache/session.h"
+#include "core/files/commit/writeback.h"
+
+struct set {
+    struct files_request base; /* other: the directory, while the server is asked */
+    struct dfs_files_set wanted;
+    bool is_writer;       /* it counts as one until it is answered */
+    uint64_t sole_change; /* the truncation, if the file had no other uncommitted change; or 0 */
+};
+
+static void set_end(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct set *set = dfs_container_of(request, struct set, base);
+    struct files_node *node = request->node;
+
+    if (set->is_writer && status == DFS_OK && !dfs_files_sibling_pages_are_valid(request))
+        return;
+    /* Otherwise another writer's close would commit a truncation that has failed. */
+    if (status != DFS_OK && dfs_files_has_changes(node) && node->dirty->change == set->sole_change)
+        dfs_files_writeback_discard(node->dirty, status, words);
+    if (set->is_writer) {
+        node->writers--;
+        if (node->dirty != NULL)
+            dfs_files_dirty_due(node->dirty);
+    }
+    if (status == DFS_OK)
+        dfs_files_end_node(request, node, false);
+    else
+        dfs_files_end_status(request, status == DFS_NOT_FOUND ? DFS_PRECONDITION_FAILED : status, words);
+}
+
+/* Such a change cuts nothing off, not even what another host writes before the commit. */
+static bool extends(const struct set *set)
+{
+    const struct files_node *node = set->base.node;
+    const uint64_t size_bytes = dfs_files_visible_size(node);
+
+    return set->wanted.size_bytes > size_bytes ||
+           (set->wanted.size_bytes == size_bytes && size_bytes > 0 && !set->wanted.only_extends);
+}
+
+/* Returns whether bytes of the base version are dropped. */
+static bool change_content(const struct set *set, struct files_dirty *dirty)
+{
+    const struct dfs_files_set *wanted = &set->wanted;
+    const uint64_t base_bytes = dirty->base_bytes;
+
+    if (extends(set)) {
+        dfs_files_writeback_before_hole(dirty, wanted->size_bytes);
+        dfs_files_dirty_extend(dirty, wanted->size_bytes);
+    } else if (!wanted->only_extends) {
+        dfs_files_writeback_before_change(dirty, wanted->size_bytes);
+        dfs_files_dirty_truncate(dirty, wanted->size_bytes);
+        return wanted->size_bytes < base_bytes;
+    }
+    const uint64_t to = dfs_min(wanted->zeros.to, dirty->size_bytes);
+
+    if (wanted->zeros.from >= to)
+        return false;
+    dfs_files_writeback_before_change(dirty, wanted->zeros.from);
+    dfs_files_writeback_before_hole(dirty, UINT64_MAX);
+    dfs_files_dirty_zero(dirty, wanted->zeros.from, to);
+    return wanted->zeros.from < base_bytes;
+}
+
+static void truncate_node(struct set *set)
+{
+    struct dfs_files *files = set->base.files;
+    struct files_node *node = set->base.node;
+    struct files_handle *handle = dfs_files_handle_find(files, set->wanted.handle);
+    const bool has_handle = handle != NULL && handle->access.writes && handle->node == node;
+
+    if ((node->is_closing || node->state.is_reserved == 0) && !dfs_files_barrier(&set->base))
+        return;
+    if (files->fenced > 0 || (has_handle && handle->is_broken)) {
+        set_end(&set->base, DFS_SESSION_ENDED, files->fenced > 0 ? dfs_files_fenced_words : NULL);
+        return;
+    }
+    struct files_dirty *dirty = dfs_files_dirty_of(files, node);
+    const bool had_changes = dfs_files_has_changes(node);
+
+    if ((extends(set) || set->wanted.zeros.to > 0) && !dfs_files_dirty_fits(dirty, set->wanted.size_bytes)) {
+        set_end(&set->base, DFS_TOO_LARGE, "the file would be too large, or have too many extents");
+        return;
+    }
+    if (set->wanted.zeros.to > 0 && !dfs_files_writeback_admits(dirty, &set->base))
+        return;
+    if (change_content(set, dirty) && (!has_handle || !handle->has_overwritten))
+        dirty->edits.keeps_previous = true;
+    if ((set->wanted.sets & DFS_SETS_ALL) != 0)
+        dfs_files_dirty_set(dirty, set->wanted.sets, &set->wanted.attributes);
+    if (has_handle && handle->target == node && !dfs_files_writes_through(files, node)) { /* its close commits it */
+        handle->change = dirty->change;
+        handle->has_overwritten = handle->has_overwritten || dirty->edits.keeps_previous;
+        set_end(&set->base, DFS_OK, NULL);
+        return;
+    }
+    set->sole_change = had_changes ? 0 : dirty->change;
+    set->is_writer = true;
+    node->writers++;
+    set->base.go = set_end;
+    dfs_files_commit(dirty, &set->base, dirty->change, false);
+}
+
+/* The appends of a frozen handle wait in another node, and would otherwise land after its truncation. Commits them;
+ * false: there are none. */
+static bool waits_for_appends(struct set *set)
+{
+    const struct files_handle *handle = dfs_files_handle_find(set->base.files, set->wanted.handle);
+    const struct files_node *target = handle != NULL ? handle->target : NULL;
+    struct files_dirty *dirty = target != NULL && target != set->base.node ? target->dirty : NULL;
+
+    if (dirty == NULL || handle->change <= dirty->committed)
+        return false;
+    dfs_files_commit(dirty, &set->base, handle->change, false);
+    return true;
+}
+
+static void refreshed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct set *set = dfs_container_of(request, struct set, base);
+
+    if (status != DFS_OK)
+        set_end(request, status, words);
+    else if (!waits_for_appends(set)) /* the refresh may have frozen the handle */
+        truncate_node(set);
+}
+
+/* The known size may be stale: ftruncate may have to cut the file after all, and fallocate to extend it. */
+static void appends_committed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    const struct set *set = dfs_container_of(request, struct set, base);
+    const struct files_node *node = request->node;
+    const bool is_private = node->is_frozen || (node->dirty != NULL && dfs_files_dirty_overrides(node->dirty));
+    const bool needs_size = set->wanted.only_extends ? !extends(set) : extends(set);
+
+    request->go = refreshed;
+    if (status == DFS_OK && request->files->config.is_mount && !is_private && needs_size)
+        dfs_files_refresh(request, FILES_REFRESH_CONTENT);
+    else
+        refreshed(request, status, words);
+}
+
+static void truncate_after_appends(struct set *set)
+{
+    set->base.go = appends_committed;
+    if (!waits_for_appends(set))
+        appends_committed(&set->base, DFS_OK, NULL);
+}
+
+static void set_there(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct set *set = dfs_container_of(call, struct set, base.call);
+    struct dfs_files *files = set->base.files;
+    struct files_node *node = set->base.node;
+
+    dfs_files_session_check(files, set->base.session, result->status);
+    dfs_files_dircache_end_change(files, set->base.other, result->number == DFS_MSG_MADE);
+    if (result->status == DFS_OK) {
+        const struct dfs_m_made *made = result->message;
+        const struct files_sighting seen = {&made->item, &made->state, ++files->nodes.turn, files->clock.now};
+
+        /* A write since then has a newer time. */
+        if (!dfs_files_has_changes(node) || set->base.change == node->dirty->change)
+            dfs_files_attributes_take(&node->attributes, set->wanted.sets, &set->wanted.attributes);
+        node->turn = seen.turn;
+        if (made->item.entry == node->entry)
+            dfs_files_node_leave(&files->nodes, dfs_files_observe(files, &seen));
+        else
+            node->cache = 0;
+    }
+    set_end(&set->base, result->status, result->words);
+}
+
+static void set_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct set *set = dfs_container_of(request, struct set, base);
+    struct dfs_files *files = request->files;
+    struct files_node *node = request->node;
+    struct dfs_m_set_attributes there = {.kind = node->kind == DFS_KIND_FOLDER ? DFS_KIND_FOLDER : DFS_KIND_FILE,
+                                         .sets = set->wanted.sets & DFS_SETS_ALL,
+                                         .attributes = set->wanted.attributes};
+    struct files_address address;
+
+    if (status == DFS_OK)
+        status = dfs_files_address(files, node, "", &address);
+    if (status != DFS_OK) {
+        set_end(request, status, words);
+        return;
+    }
+    if (!dfs_files_session_admits(request))
+        return;
+    if (node->dirty != NULL && node->dirty->phase == FILES_DIRTY_UPLOADING) { /* its commit would undo them */
+        dfs_list_push(&node->dirty->idle, &request->waits);
+        return;
+    }
+    if (dfs_files_has_changes(node)) {
+        /* The time belongs to the content that is being written, and so does all else until the first commit. */
+        const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : node->dirty->sets | DFS_SETS_MODIFIED;
+
+        dfs_files_dirty_set(node->dirty, there.sets & later, &there.attributes);
+        request->change = node->dirty->change;
+        there.sets &= node->state.is_reserved != 0 ? 0 : ~DFS_SETS_MODIFIED;
+    }
+    if (there.sets == 0) {
+        set_end(request, DFS_OK, NULL);
+        return;
+    }
+    there.path = dfs_text_of(address.path);
+    there.at = address.at;
+    there.session = dfs_files_request_stamp(request);
+    struct files_change change = {.code = DFS_CLIENT_SET_ATTRIBUTES, .message = &there, .node = node};
+
+    if (!dfs_files_change_route(request, &change))
+        return;
+    request->other = node->is_named ? dfs_files_node_use(node->parent) : NULL;
+    dfs_files_dircache_begin_change(request->other);
+    dfs_files_change_start(request, &change, set_there);
+}
+
+void dfs_files_on_set_attributes(struct dfs_files *files, uint64_t id, const struct dfs_files_set *wanted)
+{
+    struct files_node *node = dfs_files_node_of(files, id, wanted->node);
+    const bool truncates = (wanted->sets & DFS_FILES_SETS_SIZE) != 0;
+
+    if (node == NULL)
+        return;
+    if (truncates && node->kind != DFS_KIND_FILE) {
+        dfs_files_answer_status(files, id, node->kind == DFS_KIND_FOLDER ? DFS_IS_A_FOLDER : DFS_BAD_REQUEST, NULL);
+        return;
+    }
+    struct set *set = dfs_files_request_new(files, id, DFS_FILES_SET_ATTRIBUTES, sizeof *set);
+
+    set->base.node = dfs_files_node_use(node);
+    set->base.go = set_go;
+    set->wanted = *wanted;
+    if (truncates)
+        truncate_after_appends(set);
+    else
+        set_go(&set->base, DFS_OK, NULL);
+}

@@ -1,0 +1,275 @@
+#include "core/files/calls/write.h"
+
+#include "core/base/assert.h"
+#include "core/files/dirty/backpressure.h"
+#include "core/files/state/barrier.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/cache/session.h"
+#include "core/files/commit/writeback.h"
+
+/* Offsets of programs are signed. */
+#define SIZE_MAX_BYTES ((uint64_t)INT64_MAX)
+
+/* The smallest page size; larger ones are multiples of it. */
+#define PAGE_BYTES 4096u
+#define PAGE_MAX_BYTES 65536u
+
+/* A commit waits this long for the rest of an append that the kernel may have split. */
+#define SPLIT_NS DFS_SECONDS
+
+/* The kernel turns the failure of a later part of a write into a short count, so one refusal is not enough. */
+#define REFUSE_NS DFS_SECONDS
+
+/* S_ISUID, S_ISGID and S_IXGRP. */
+#define SET_USER 04000u
+#define SET_GROUP 02000u
+#define GROUP_EXECUTES 010u
+
+struct write {
+    struct files_request base;
+    struct files_join join;
+    struct dfs_files_write wanted; /* with the offset that the kernel has given */
+    uint64_t offset;
+    uint64_t content; /* of the node, when the write arrived */
+    bool may_lose_pages;
+    struct files_dirty *dirty; /* pinned while the stage is written */
+};
+
+void dfs_files_write_is_complete(const struct files_handle *handle)
+{
+    struct files_dirty *dirty = handle->target != NULL ? handle->target->dirty : NULL;
+
+    if (dirty == NULL || dirty->split_handle != handle->number)
+        return;
+    dirty->split_handle = 0;
+    dfs_client_timer_stop(&dirty->split_timer);
+    dfs_files_dirty_due(dirty);
+}
+
+static void answer(struct files_request *request, enum dfs_status status, const char *words)
+{
+    const struct write *write = dfs_container_of(request, struct write, base);
+
+    if (status != DFS_OK && dfs_files_is_writeback(request->files, &write->wanted)) {
+        request->handle->has_unreported_loss = true;
+        if (write->wanted.is_mapped || dfs_files_is_ending(request->files))
+            dfs_files_note_loss(request->files, request->node);
+    }
+    dfs_files_end(request, &(struct dfs_files_result){.status = status,
+                                                      .words = words,
+                                                      .is_direct = dfs_files_is_direct(request->files, request->handle),
+                                                      .count = status == DFS_OK ? write->wanted.bytes : 0});
+}
+
+/* Brings the kernel's pages in line with an append that bypassed them, or landed elsewhere. Returns whether the write
+ * may be answered at once. */
+static bool append_is_visible(struct write *write)
+{
+    struct dfs_files *files = write->base.files;
+    struct files_node *node = write->base.node;
+    struct files_node *target = write->dirty->node;
+    const bool is_direct = dfs_files_is_direct(files, write->base.handle);
+
+    target->has_grown |= target != node || write->offset > write->wanted.offset;
+    if (!is_direct) {
+        if (write->offset != write->wanted.offset || target != node)
+            dfs_files_pages_stale(files, node); /* the writer holds pages, so it cannot wait for this */
+        if (target == node)
+            return true;
+    } else if (target != node && node->readers > 0) {
+        dfs_files_pages_stale(files, node); /* the kernel extends even a frozen inode */
+    }
+    if (target->readers == 0)
+        target->content++;
+    else
+        dfs_files_pages_stale(files, target);
+    /* Older kernels keep the last page, and would show zeros beyond its old end. */
+    return !is_direct || node->readers == 0 || dfs_files_pages_are_valid(&write->base);
+}
+
+static void shown(struct files_request *request, enum dfs_status status, const char *words)
+{
+    const struct write *write = dfs_container_of(request, struct write, base);
+
+    request->go = shown;
+    if (status != DFS_OK || write->wanted.is_mapped || dfs_files_sibling_pages_are_valid(request))
+        answer(request, status, words);
+}
+
+/* Twins share only what is committed, so each write through one of them is committed at once. */
+static void written(struct files_request *request, enum dfs_status status, const char *words)
+{
+    const struct files_handle *handle = request->handle;
+    const struct files_node *node = handle->target;
+
+    request->go = shown;
+    if (status == DFS_OK && node != NULL && dfs_files_writes_through(request->files, node) && node->dirty != NULL &&
+        node->dirty->split_handle == 0)
+        dfs_files_commit(node->dirty, request, node->dirty->change, false);
+    else
+        answer(request, status, words);
+}
+
+static void on_written(struct files_join *join)
+{
+    struct write *write = dfs_container_of(join, struct write, join);
+    struct files_dirty *dirty = write->dirty;
+
+    DFS_ASSERT(dirty->pins > 0);
+    if (join->status != DFS_OK)
+        dfs_files_dirty_lose(dirty, write->offset, write->offset + write->wanted.bytes, join->status);
+    if (join->status != DFS_OK && write->wanted.appends) /* another host's commit may have moved it meanwhile */
+        dfs_files_dirty_lose(dirty, dirty->edits.append_from, dirty->size_bytes, join->status);
+    dirty->pins--;
+    dfs_files_dirty_due(dirty);
+    write->base.go = written;
+    if (join->status != DFS_OK || !write->wanted.appends || !dirty->files->config.is_mount || append_is_visible(write))
+        written(&write->base, join->status, NULL);
+}
+
+/* Appends go to the file, also if this handle is frozen at its old content. */
+static struct files_node *target_of(const struct write *write)
+{
+    struct dfs_files *files = write->base.files;
+    struct files_handle *handle = write->base.handle;
+    struct files_node *node = write->wanted.appends && handle->target != NULL ? handle->target : handle->node;
+    struct files_node *primary = dfs_files_node_primary(&files->nodes, node->entry);
+
+    if (write->wanted.appends && node->is_frozen && !dfs_files_has_changes(node) && primary != NULL)
+        node = primary;
+    else if (!handle->node->is_frozen && !dfs_files_has_changes(node))
+        node = handle->node; /* a lock has made it follow the file again */
+    if (handle->target != node && !handle->is_released) {
+        if (handle->target != NULL && handle->target->dirty != NULL)
+            dfs_files_dirty_due(handle->target->dirty);
+        dfs_files_handle_target(files, handle, node);
+    }
+    return node;
+}
+
+void dfs_files_clear_set_id(struct files_dirty *dirty)
+{
+    const uint32_t mode = dirty->node->attributes.mode;
+    const uint32_t set_id = SET_USER | ((mode & GROUP_EXECUTES) != 0 ? SET_GROUP : 0);
+
+    if ((mode & set_id) == 0)
+        return;
+    dfs_files_dirty_set(dirty, DFS_SETS_MODE, &(struct dfs_w_attributes){.mode = mode & ~set_id});
+    dfs_files_pages_stale(dirty->files, dirty->node); /* the kernel has cached the mode */
+}
+
+static void note_written(struct write *write, bool overwrites)
+{
+    struct files_handle *handle = write->base.handle;
+    struct files_dirty *dirty = write->dirty;
+    const struct dfs_files_write *wanted = &write->wanted;
+
+    if (wanted->is_unprivileged && dfs_files_is_direct(dirty->files, handle))
+        dfs_files_clear_set_id(dirty);
+    handle->change = dirty->change;
+    if (overwrites && !handle->has_overwritten) {
+        handle->has_overwritten = true;
+        dirty->edits.keeps_previous = true;
+    }
+    dfs_files_write_is_complete(handle);
+    if (wanted->appends && dirty->files->config.is_mount && !dfs_files_is_direct(dirty->files, handle) &&
+        wanted->bytes < PAGE_MAX_BYTES && wanted->offset % PAGE_MAX_BYTES != 0 &&
+        (wanted->offset + wanted->bytes) % PAGE_BYTES == 0) {
+        dirty->split_handle = handle->number;
+        dfs_client_timer_set_after(&dirty->split_timer, SPLIT_NS);
+    }
+}
+
+/* Tells the writer that a quota has refused an upload in the background. Appends are refused until their timed commit
+ * succeeds. Pages that the kernel writes back are accepted, because no program would repeat them. */
+static bool is_refused_by_quota(const struct write *write, struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+
+    if (files->clock.now >= dirty->refuses_until || dfs_files_is_writeback(files, &write->wanted) ||
+        dirty->split_handle != 0)
+        return false;
+    if (dirty->edits.has_offsets || dirty->node->is_scratch || !files->config.is_mount)
+        dirty->refuses_until = dfs_time_min(dirty->refuses_until, files->clock.now + REFUSE_NS);
+    return true;
+}
+
+static void write_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct write *write = dfs_container_of(request, struct write, base);
+    struct dfs_files *files = request->files;
+    /* Appends continue after lost writes, which fsync or close reports. Other files must not commit with a hole. */
+    const enum dfs_status error =
+        write->wanted.appends && !request->handle->is_broken ? DFS_OK : request->handle->error;
+
+    if (files->fenced > 0 || error != DFS_OK) {
+        answer(request, error != DFS_OK ? error : DFS_SESSION_ENDED,
+               files->fenced > 0 ? dfs_files_fenced_words
+                                 : "earlier writes to this file were lost; see the mount's log");
+        return;
+    }
+    if (status == DFS_OK && !dfs_files_barrier_for_content(request, request->node)) {
+        write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
+        return;
+    }
+    struct files_dirty *dirty = dfs_files_dirty_of(files, target_of(write));
+    struct dfs_files_write placed = write->wanted;
+
+    placed.offset = write->offset = write->wanted.appends ? dirty->size_bytes : write->wanted.offset;
+    if (status == DFS_OK && is_refused_by_quota(write, dirty))
+        status = DFS_QUOTA_EXCEEDED;
+    if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && files->config.is_mount && dirty->edits.has_offsets)
+        dirty->has_refused_write = true;
+    if (status == DFS_OK &&
+        (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))
+        status = DFS_TOO_LARGE;
+    if (status != DFS_OK) { /* nothing has changed */
+        answer(request, status, words);
+        return;
+    }
+    if (!write->wanted.appends && !dfs_files_writeback_admits(dirty, request)) {
+        write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
+        return;
+    }
+    const bool overwrites = placed.offset < dirty->base_bytes;
+
+    write->dirty = dirty;
+    write->join = (struct files_join){.open = 1, .done = on_written};
+    dfs_files_writeback_before_change(dirty, placed.offset);
+    dfs_files_writeback_before_hole(dirty, placed.offset);
+    if (dfs_files_dirty_write(dirty, &placed, &write->join) != DFS_OK) {
+        write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
+        dfs_files_backpressure_wait(request);
+        return;
+    }
+    /* While it waited for room, the kernel may have dropped the written pages and read the old bytes again. */
+    if ((write->may_lose_pages || write->content != request->node->content) && request->node->readers > 0)
+        dfs_files_pages_stale(files, request->node);
+    dirty->pins++;
+    note_written(write, overwrites);
+    dfs_files_joined(&write->join, DFS_OK);
+}
+
+void dfs_files_on_write(struct dfs_files *files, uint64_t id, const struct dfs_files_write *wanted)
+{
+    struct files_handle *handle = dfs_files_handle_of(files, id, wanted->handle);
+
+    if (handle == NULL)
+        return;
+    if (!handle->access.writes) {
+        dfs_files_answer_status(files, id, DFS_BAD_USAGE, "the file is not open for writing");
+        return;
+    }
+    if (wanted->bytes == 0) {
+        dfs_files_answer_status(files, id, DFS_OK, NULL);
+        return;
+    }
+    struct write *write = dfs_files_request_new(files, id, DFS_FILES_WRITE, sizeof *write);
+
+    dfs_files_request_handle(&write->base, handle);
+    write->base.go = write_go;
+    write->base.buf = dfs_buf_ref(wanted->buf);
+    write->wanted = *wanted;
+    write->content = handle->node->content;
+    write_go(&write->base, DFS_OK, NULL);
+}

@@ -1,0 +1,32 @@
+/*
+ * write.h - WRITE: bytes go to the dirty file, and wait in its stage for a commit.
+ */
+#ifndef DFS_CORE_FILES_CALLS_WRITE_H
+#define DFS_CORE_FILES_CALLS_WRITE_H
+
+#include "core/files/state/request.h"
+
+void dfs_files_on_write(struct dfs_files *files, uint64_t id, const struct dfs_files_write *wanted);
+
+/* The kernel does not know where an append lands, so it must not cache it. Only handles that cannot be mapped can do
+ * without the cache. */
+static inline bool dfs_files_is_direct(const struct dfs_files *files, const struct files_handle *handle)
+{
+    const struct dfs_files_access *access = &handle->access;
+
+    return files->config.is_mount && !files->config.has_writeback_cache && access->appends && !access->reads;
+}
+
+/* Whether the kernel may be writing back pages from its cache. No program would repeat such a write after an error. */
+static inline bool dfs_files_is_writeback(const struct dfs_files *files, const struct dfs_files_write *write)
+{
+    return write->is_mapped || files->config.has_writeback_cache;
+}
+
+/* The handle has sent another request, so the kernel is not in the middle of one of its writes. */
+void dfs_files_write_is_complete(const struct files_handle *handle);
+
+/* Clears the set-ID bits with the next commit. The kernel leaves that to us for O_TRUNC and for direct I/O. */
+void dfs_files_clear_set_id(struct files_dirty *dirty);
+
+#endif

@@ -1,0 +1,207 @@
+#include "core/files/commit/compact.h"
+
+#include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/files/cache/session.h"
+
+#include <string.h>
+
+struct files_rewrite {
+    struct dfs_files *files;
+    struct files_node *node;
+    struct files_call call;
+    struct files_pipe pipe;
+
+    /* What is left of the server's page. */
+    struct dfs_w_span spans[DFS_SPANS_PAGE_MAX];
+    uint32_t spans_count;
+    uint32_t span;
+    uint64_t next;
+
+    /* The batch. */
+    struct dfs_w_patch patches[DFS_SPANS_PAGE_MAX];
+    uint32_t patches_count;
+    uint64_t size_bytes; /* of the version that it reads */
+    uint8_t *bytes;
+    uint64_t count;
+};
+
+static void begin(struct dfs_files *files);
+static void advance(struct files_rewrite *rewrite);
+
+static void end(struct files_rewrite *rewrite)
+{
+    struct dfs_files *files = rewrite->files;
+
+    dfs_files_call_drop(&files->adapter, &rewrite->call);
+    dfs_files_pipe_close(&files->adapter, &rewrite->pipe);
+    dfs_files_node_leave(&files->nodes, rewrite->node);
+    dfs_free(rewrite->bytes);
+    dfs_free(rewrite);
+    files->compaction.rewrite = NULL;
+    files->compaction.file = (struct dfs_id){{0}};
+    begin(files);
+}
+
+static void on_push(struct files_pipe *pipe, const struct files_push *push)
+{
+    struct files_rewrite *rewrite = dfs_container_of(pipe, struct files_rewrite, pipe);
+
+    DFS_ASSERT(rewrite->count + push->offset + push->bytes <= rewrite->files->config.bounds.compact);
+    memcpy(rewrite->bytes + rewrite->count + push->offset, push->buf->bytes + push->buf_offset, push->bytes);
+    dfs_files_pushed(&rewrite->files->adapter, push->token, DFS_OK);
+}
+
+static void on_pull(struct files_pipe *pipe, const struct files_pull *pull)
+{
+    const struct files_rewrite *rewrite = dfs_container_of(pipe, struct files_rewrite, pipe);
+    const uint64_t offset = dfs_min(pull->offset, rewrite->count);
+    const uint64_t count = dfs_min(pull->bytes, rewrite->count - offset);
+
+    memcpy(pull->buf->bytes + pull->buf_offset, rewrite->bytes + offset, count);
+    dfs_files_pulled(&rewrite->files->adapter, pull->token, count, DFS_OK);
+}
+
+static const struct files_pipe_ops pipe_ops = {.pull = on_pull, .push = on_push};
+
+static void on_done(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_rewrite *rewrite = dfs_container_of(call, struct files_rewrite, call);
+    const struct dfs_m_extents_page *page = result->message;
+    const struct dfs_m_put_done *done = result->message;
+
+    if (result->status != DFS_OK) {
+        end(rewrite);
+        return;
+    }
+    if (result->number == DFS_MSG_EXTENTS_PAGE) {
+        for (rewrite->spans_count = 0; rewrite->spans_count < page->spans_count; rewrite->spans_count++)
+            rewrite->spans[rewrite->spans_count] = page->spans[rewrite->spans_count];
+        rewrite->span = 0;
+        rewrite->next = page->next;
+    } else if (result->number == DFS_MSG_GET_PLAN) {
+        struct dfs_w_span *span = &rewrite->spans[rewrite->span];
+
+        rewrite->patches[rewrite->patches_count++] =
+            (struct dfs_w_patch){span->from, span->from + result->bytes, DFS_PATCH_UPLOAD};
+        rewrite->count += result->bytes;
+        span->from += result->bytes;
+    } else {
+        dfs_client_forget_plans(rewrite->files->adapter.client, &rewrite->node->file);
+        rewrite->patches_count = 0;
+        rewrite->count = 0;
+        if (done->may_compact != 0)
+            dfs_files_compact(rewrite->files, rewrite->node);
+    }
+    advance(rewrite);
+}
+
+/* The bytes to read next; 0: the batch is complete, or the page is used up. Only a batch's first span is split. */
+static uint64_t next_bytes(struct files_rewrite *rewrite)
+{
+    const uint64_t room = rewrite->files->config.bounds.compact - rewrite->count;
+
+    for (; rewrite->span < rewrite->spans_count; rewrite->span++) {
+        const struct dfs_w_span *span = &rewrite->spans[rewrite->span];
+        const uint64_t to = dfs_min(span->to, rewrite->size_bytes);
+
+        if (span->from < to)
+            return to - span->from > room && rewrite->count > 0 ? 0 : dfs_min(to - span->from, room);
+    }
+    return 0;
+}
+
+static void fetch(struct files_rewrite *rewrite, const char *path, uint64_t bytes)
+{
+    struct dfs_files *files = rewrite->files;
+    const uint64_t from = rewrite->spans[rewrite->span].from;
+    const struct dfs_client_get get = {.path = path,
+                                       .file = files->compaction.file,
+                                       .sink = rewrite->pipe.number,
+                                       .first = from,
+                                       .last = from + bytes - 1};
+
+    if (rewrite->bytes == NULL)
+        rewrite->bytes = dfs_alloc(files->config.bounds.compact);
+    dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_GET, &get, on_done);
+}
+
+static void store(struct files_rewrite *rewrite, const char *path)
+{
+    struct dfs_files *files = rewrite->files;
+    const struct dfs_client_put put = {
+        .path = path,
+        .source = rewrite->pipe.number,
+        .size_bytes = rewrite->count,
+        .ack = DFS_ACK_ALL, /* the old blocks are deleted, so the new ones must be at least as safe */
+        .durability = DFS_DURABILITY_SYNC,
+        .block_size_bytes = DFS_BLOCK_BYTES_MAX,
+        .rereadable = true,
+        .entry = rewrite->node->entry,
+        .session = files->session.id,
+        .edit = {.kind = DFS_EDIT_COMPACT, .base = files->compaction.file},
+        .is_patch = true,
+        .patches = rewrite->patches,
+        .patches_count = rewrite->patches_count};
+
+    dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_PUT, &put, on_done);
+}
+
+static void advance(struct files_rewrite *rewrite)
+{
+    struct dfs_files *files = rewrite->files;
+    char path[DFS_PATH_BYTES_MAX + 1];
+
+    if (rewrite->count == 0) {
+        files->compaction.file = rewrite->node->file;
+        rewrite->size_bytes = rewrite->node->size_bytes;
+    }
+    const uint64_t bytes = next_bytes(rewrite);
+    const bool is_complete = bytes == 0 && rewrite->count == 0 && rewrite->next == UINT64_MAX;
+
+    (void)dfs_files_path_said(&files->nodes, rewrite->node, path);
+    if (is_complete || rewrite->node->is_frozen || !dfs_files_session_is_usable(files))
+        end(rewrite);
+    else if (bytes > 0)
+        fetch(rewrite, path, bytes);
+    else if (rewrite->count > 0)
+        store(rewrite, path);
+    else
+        dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_EXTENTS,
+                             &(struct dfs_m_extents){files->compaction.file, DFS_SPANS_FRAGMENTED, rewrite->next},
+                             on_done);
+}
+
+static void begin(struct dfs_files *files)
+{
+    struct dfs_list *at = files->compaction.rewrite == NULL ? dfs_list_pop(&files->compaction.queue) : NULL;
+
+    if (at == NULL)
+        return;
+    struct files_rewrite *rewrite = dfs_alloc_zero(sizeof *rewrite);
+
+    rewrite->files = files;
+    rewrite->node = dfs_container_of(at, struct files_node, compacts);
+    files->compaction.rewrite = rewrite;
+    dfs_files_pipe_open(&files->adapter, &rewrite->pipe, &pipe_ops);
+    dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_EXTENTS,
+                         &(struct dfs_m_extents){rewrite->node->file, DFS_SPANS_FRAGMENTED, 0}, on_done);
+}
+
+void dfs_files_compact(struct dfs_files *files, struct files_node *node)
+{
+    if (files->is_stopping || dfs_list_linked(&node->compacts))
+        return;
+    dfs_list_push(&files->compaction.queue, &dfs_files_node_use(node)->compacts);
+    begin(files);
+}
+
+void dfs_files_compaction_stop(struct dfs_files *files)
+{
+    struct dfs_list *at;
+
+    while ((at = dfs_list_pop(&files->compaction.queue)) != NULL)
+        dfs_files_node_leave(&files->nodes, dfs_container_of(at, struct files_node, compacts));
+    if (files->compaction.rewrite != NULL)
+        end(files->compaction.rewrite);
+}

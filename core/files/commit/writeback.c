@@ -1,0 +1,788 @@
+#include "core/files/commit/writeback.h"
+
+#include "core/base/assert.h"
+#include "core/base/seal.h"
+#include "core/env/trace.h"
+#include "core/files/dirty/backpressure.h"
+#include "core/files/commit/compact.h"
+#include "core/files/dirty/fill.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/commit/patch.h"
+#include "core/files/cache/refresh.h"
+#include "core/files/cache/session.h"
+#include "core/files/dirty/upload.h"
+
+#include <stdio.h>
+
+/* Every so many blocks, an append also merges the small ones at the end of the file. */
+#define COMPACT_EVERY 8
+
+/* While the stage is only short, files with less than this share of it are not worth a spill. */
+#define SPILL_SHARE 16
+
+#define LOST_WORDS "cannot store written data in the local cache: the cache is full, or its disk has failed"
+
+#define QUOTA_WORDS "the file is incomplete because it exceeded a quota; see dfs quota list"
+
+/* What a commit waits for while it is PREPARING. */
+struct files_preparation {
+    struct files_request base;
+    struct files_dirty *dirty;
+};
+
+static void enter(struct files_dirty *dirty, enum files_dirty_phase next, const char *why)
+{
+    DFS_GATE(&dirty->files->env, &dfs_files_dirty_gate, dirty->phase, next, why);
+    dfs_files_dirty_due(dirty);
+}
+
+/* What is wanted --------------------------------------------------------------------------------------------------- */
+
+bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node)
+{
+    /* Storing it again creates a version, which a host that only reads must not do. */
+    if (node->state.is_async != 0 && node->writers > 0)
+        return node->is_synced;
+    /* The server tells a mount how a version with blocks was stored. */
+    if (files->config.is_mount && node->blocks > 0 && node->state.is_async == 0 && !node->is_unsynced)
+        return true;
+    return node->is_synced || node->size_bytes == 0 ||
+           (!files->stores_async && files->config.durability != DFS_DURABILITY_ASYNC);
+}
+
+static bool wants_sync(const struct files_dirty *dirty)
+{
+    dfs_list_each(at, &dirty->flushes)
+    {
+        if (dfs_container_of(at, struct files_request, waits)->is_sync)
+            return true;
+    }
+    return false;
+}
+
+static bool only_appends(const struct files_dirty *dirty)
+{
+    return !dirty->edits.has_offsets && !dirty->is_spilled && dirty->size_bytes > dirty->edits.append_from;
+}
+
+static bool is_heavy(const struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+    const uint64_t bytes = dirty->edits.written.bytes;
+
+    if (!files->config.is_mount || dirty->failed == dirty->change)
+        return false;
+    if (!files->lacks_extents && dirty->edits.written.all.count >= files->config.bounds.patches / 2)
+        return true;
+    if (bytes == 0)
+        return false;
+    /* A commit that reuses blocks can name only so many new ones. */
+    if (files->lacks_extents && dirty->base_bytes > 0 && files->session.id != 0 &&
+        bytes / files->session.block_bytes >= DFS_RUNS_PAGE_MAX / 4)
+        return true;
+    return dfs_files_stage_is_short(files) &&
+           (bytes >= files->stages.bytes_max / SPILL_SHARE || !dfs_list_empty(&files->blocked));
+}
+
+static bool wants_commit(const struct files_dirty *dirty)
+{
+    const struct files_node *node = dirty->node;
+    const struct dfs_files_config *config = &dirty->files->config;
+
+    if (!dfs_list_empty(&dirty->flushes))
+        return true;
+    if (!dfs_files_has_changes(node) || node->is_scratch)
+        return false;
+    if (node->writers == 0) /* nobody will come back to close it */
+        return dirty->failed != dirty->change;
+    if (only_appends(dirty) && config->is_mount)
+        return dirty->is_commit_due || is_heavy(dirty) ||
+               (dirty->edits.written.bytes >= config->bounds.stream && dirty->failed == 0);
+    return dirty->is_commit_due && config->commits_all_by_time;
+}
+
+/* It is written from its beginning, and there is enough to begin with. */
+static bool wants_stream(const struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+    const struct files_extent *first = dfs_files_extents_find(&dirty->extents, 0);
+
+    if (files->config.is_mount && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0 ||
+                                   !dfs_files_session_is_usable(files)))
+        return false;
+    if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
+        return false;
+    return dirty->base_bytes == 0 && dirty->node->writers > 0 && dfs_files_has_changes(dirty->node) &&
+           dirty->lost == DFS_OK && first != NULL && !dfs_files_extent_is_zeros(first) && first->from == 0 &&
+           first->to == dirty->size_bytes && first->to >= files->config.bounds.stream &&
+           first->to >= dirty->stream_from;
+}
+
+/* The kind of an upload that sends all changes. */
+static enum dfs_edit kind_of(const struct files_dirty *dirty)
+{
+    if (!wants_commit(dirty))
+        return DFS_EDIT_SPILL;
+    return dirty->edits.replaces ? DFS_EDIT_REPLACE : DFS_EDIT_CHANGE;
+}
+
+/* Failures --------------------------------------------------------------------------------------------------------- */
+
+static enum dfs_status lack_of(const struct files_dirty *dirty)
+{
+    return dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_NO_SPACE;
+}
+
+/* Ends the upload, if there is one, without success. What a stream had dropped from the stage is lost. */
+static void upload_abort(struct files_dirty *dirty)
+{
+    if (dirty->upload == NULL)
+        return;
+    if (dirty->phase == FILES_DIRTY_STREAMING) /* the next one is worthwhile only when much more is there */
+        dirty->stream_from = 2 * dirty->size_bytes;
+    dfs_files_upload_free(dirty->upload);
+    dfs_files_dirty_lose(dirty, 0, dirty->sent_to, lack_of(dirty));
+    dirty->sent_to = 0;
+    dirty->wants_sent = false;
+}
+
+/* The changes stay, and a later fsync or close tries again. */
+static void fail(struct files_dirty *dirty, enum dfs_status status, const char *words)
+{
+    dirty->failed = dirty->change;
+    dirty->is_commit_due = false;
+    if (dfs_list_empty(&dirty->flushes) && status == DFS_QUOTA_EXCEEDED)
+        dirty->refuses_until = DFS_NEVER; /* the next write reports it */
+    if (dfs_list_empty(&dirty->flushes) && words != NULL)
+        dfs_trace_note(&dirty->files->env, status, words); /* no program would hear of it */
+    dfs_files_wake(&dirty->flushes, status, words);
+    if (status == DFS_QUOTA_EXCEEDED) /* that write may be waiting for room already */
+        dfs_files_wake(&dirty->files->blocked, DFS_OK, NULL);
+}
+
+void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status status, const char *words)
+{
+    struct dfs_files *files = dirty->files;
+    struct files_node *node = dirty->node;
+
+    if (!dfs_files_has_changes(node))
+        return;
+    if (dirty->mapped_change > dirty->committed || dfs_files_is_ending(files))
+        dfs_files_note_loss(files, node);
+    dfs_list_each(at, &files->handles_all)
+    {
+        struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
+
+        if (handle->target == node && handle->change > dirty->committed) {
+            handle->error = status;
+            handle->has_unreported_loss = true;
+        }
+    }
+    upload_abort(dirty);
+    dfs_files_fills_drop(dirty);
+    dfs_files_layout_drop(&dirty->layout);
+    node->has_grown |= node->size_bytes > dirty->size_bytes;
+    dfs_files_dirty_reset(dirty);
+    if (dirty->phase != FILES_DIRTY_IDLE)
+        enter(dirty, FILES_DIRTY_IDLE, "aborted");
+    node->cache = 0;
+    node->seen_at = 0;
+    dfs_files_pages_stale(files, node);
+    dfs_files_dirty_due(dirty);
+    dfs_files_wake(&dirty->flushes, status, words);
+    dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
+}
+
+/* The end of an upload --------------------------------------------------------------------------------------------- */
+
+/* Answers those whose changes are committed, and as durably as they want. */
+static void answer_flushes_if(struct files_dirty *dirty, bool is_durable)
+{
+    struct dfs_list done_with;
+
+    dfs_list_init(&done_with);
+    dfs_list_each(at, &dirty->flushes)
+    {
+        const struct files_request *request = dfs_container_of(at, struct files_request, waits);
+
+        if (request->change <= dirty->committed && (is_durable || !request->is_sync)) {
+            dfs_list_remove(at);
+            dfs_list_push(&done_with, at);
+        }
+    }
+    dfs_files_wake(&done_with, DFS_OK, NULL);
+}
+
+static void answer_flushes(struct files_dirty *dirty)
+{
+    answer_flushes_if(dirty, dfs_files_is_durable(dirty->files, dirty->node) || dirty->node->is_frozen);
+}
+
+static void spilled(struct files_upload *upload, const struct dfs_m_put_done *done)
+{
+    struct files_dirty *dirty = upload->dirty;
+    struct files_edits *edits = &dirty->edits;
+    const uint64_t size_bytes = upload->size_bytes;
+
+    edits->has_offsets = true;
+    edits->replaces = edits->replaces || upload->edits.replaces;
+    edits->keeps_previous = edits->keeps_previous || upload->edits.keeps_previous;
+    upload->has_edits = false;
+    dfs_files_dirty_note_spill(dirty, &upload->edits, size_bytes);
+    dfs_files_upload_free(upload);
+    dirty->spill_blocks = done->blocks;
+    dfs_files_dirty_rebase(dirty, &done->file, size_bytes, false);
+    dirty->is_commit_due |= dirty->files->config.commits_all_by_time; /* the upload has stopped the commit timer */
+}
+
+static void committed(struct files_upload *upload, const struct dfs_m_put_done *done)
+{
+    struct files_dirty *dirty = upload->dirty;
+    struct dfs_files *files = dirty->files;
+    struct files_node *node = dirty->node;
+    const bool is_durable = upload->is_sync || done->replicas_durable > 0;
+    const bool may_be_merged = upload->merges && done->state.generation == node->state.generation;
+    /* The server accepts an edit of an empty file on top of any other empty version. */
+    const bool is_all_own =
+        dirty->is_spilled && !may_be_merged && node->size_bytes == 0 && done->item.size_bytes == upload->size_bytes;
+    const bool has_foreign_part = !is_all_own && files->config.is_mount && upload->kind != DFS_EDIT_REPLACE &&
+                                  upload->reuses_blocks && !dfs_id_equal(&done->previous, &node->file);
+    /* The server omits the item if another version has replaced this one already. */
+    const struct dfs_w_item implied = {.entry = node->entry,
+                                       .attributes = node->attributes,
+                                       .changed_ns = node->changed_ns,
+                                       .size_bytes = upload->size_bytes,
+                                       .version = done->version,
+                                       .file = done->file,
+                                       .blocks = done->blocks};
+    const struct files_sighting seen = {done->item.kind != DFS_KIND_ANY ? &done->item : &implied, &done->state,
+                                        ++files->nodes.turn, files->clock.now};
+
+    dirty->committed = upload->change;
+    dirty->is_spilled = false;
+    dirty->is_long = false;
+    dirty->failed = 0;
+    dirty->skips_compaction = false;
+    upload->has_edits = false;
+    upload->sets = 0;
+    dfs_files_upload_free(upload);
+    files->stores_async = files->stores_async || !is_durable;
+    node->is_exclusive = false;
+    (void)dfs_files_node_use(node);
+    dfs_files_observe_commit(files, node, &seen, has_foreign_part);
+    if (dfs_id_equal(&dirty->node->file, &done->file)) {
+        dirty->node->is_synced = is_durable;
+        dirty->node->is_unsynced = !is_durable;
+    }
+    if (done->may_compact != 0)
+        dfs_files_compact(files, dirty->node);
+    dfs_files_node_leave(&files->nodes, node);
+    answer_flushes_if(dirty, is_durable);
+}
+
+/* Whether the commit can succeed in another way, which is then arranged. */
+static bool may_retry(struct files_dirty *dirty, const struct files_upload *upload, enum dfs_status status)
+{
+    struct dfs_files *files = dirty->files;
+    const bool is_conflict = status == DFS_PRECONDITION_FAILED || (status == DFS_EXISTS && !dirty->node->is_exclusive);
+
+    if (is_conflict && !dfs_files_has_changes(dirty->node)) {
+        dfs_files_wake(&dirty->flushes, DFS_OK, NULL); /* what was to be synced is no longer the newest version */
+        return true;
+    }
+    if (is_conflict) {
+        dirty->skips_compaction = true;
+        /* Edits that have left the stage, in a spill or a stream, cannot be applied to another version. */
+        dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.is_mount);
+        return dirty->is_behind;
+    }
+    if (status == DFS_QUOTA_EXCEEDED && dirty->is_compacting && !dirty->skips_compaction) {
+        dirty->skips_compaction = true; /* the appended bytes alone may fit */
+        return true;
+    }
+    if (upload->is_patch && status == DFS_REFUSED) {
+        files->lacks_extents = true;
+        return true;
+    }
+    /* Sending the whole file instead would fill its holes. */
+    if ((upload->is_patch || (upload->reuses_blocks && dirty->node->state.is_sliced != 0)) &&
+        status != DFS_SESSION_ENDED) {
+        const bool may_be_unsynced = status == DFS_NOT_FOUND && !dirty->resyncs;
+
+        dirty->resyncs = dirty->resyncs || may_be_unsynced;
+        return may_be_unsynced;
+    }
+    if (upload->reuses_blocks && status == DFS_TOO_LARGE && !files->config.is_mount && !files->has_short_blocks) {
+        files->has_short_blocks = true;
+        return true;
+    }
+    if (upload->reuses_blocks && (status == DFS_NOT_FOUND || status == DFS_TOO_LARGE)) {
+        dirty->is_plain = true; /* the base is gone or was not synced, or the file has too many blocks */
+        return true;
+    }
+    return status == DFS_SESSION_ENDED; /* in the next session, unless the mount is fenced first */
+}
+
+static bool is_locked(const struct files_node *node)
+{
+    const struct files_node *at = node;
+
+    while (at->lockers == 0 && dfs_files_node_sibling(at) != node)
+        at = dfs_files_node_sibling(at);
+    return at->lockers > 0;
+}
+
+static void upload_failed(struct files_upload *upload, const struct dfs_client_result *result)
+{
+    struct files_dirty *dirty = upload->dirty;
+    struct dfs_files *files = dirty->files;
+    const bool is_unknown = files->config.is_mount && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
+    const bool appends = upload->size_bytes > upload->edits.append_from;
+    const bool is_again = !is_unknown && may_retry(dirty, upload, result->status);
+    const bool is_final = !is_again && files->config.is_mount &&
+                          (result->status == DFS_PRECONDITION_FAILED || result->status == DFS_NOT_FOUND);
+
+    upload_abort(dirty);
+    enter(dirty, FILES_DIRTY_IDLE, is_again ? "retry" : "failed");
+    if (is_unknown) {
+        dirty->node->cache = 0;
+        /* Only the end of the session keeps the commit from landing after the lock has passed to another host. */
+        files->session.is_lost = files->session.is_lost || (is_locked(dirty->node) && files->session.id != 0);
+    }
+    if (is_unknown && appends) /* a retry might append them twice */
+        dfs_files_writeback_discard(dirty, result->status, result->words);
+    else if (is_final)
+        dfs_files_writeback_discard(
+            dirty, DFS_IO,
+            result->status == DFS_NOT_FOUND
+                ? "cannot save the changes: the file was permanently deleted while this mount was disconnected from "
+                  "the metadata server"
+                : "cannot save the changes: another host has also changed the file, and this mount's cache is too "
+                  "small to merge the two versions; lock the file before writing, or raise --cache-size");
+    else if (!is_again)
+        fail(dirty, result->status, result->words);
+}
+
+static void on_uploaded(struct files_upload *upload, const struct dfs_client_result *result)
+{
+    struct files_dirty *dirty = upload->dirty;
+
+    dfs_files_session_check(dirty->files, upload->session, result->status);
+    dirty->is_over_quota = result->status == DFS_QUOTA_EXCEEDED;
+    dirty->refuses_until = 0;
+    if (dirty->phase == FILES_DIRTY_STREAMING) { /* nobody waits for it; the close tries once more */
+        upload_abort(dirty);
+        enter(dirty, FILES_DIRTY_IDLE, "failed");
+        if (dirty->is_over_quota)
+            fail(dirty, result->status, result->words);
+        else if (result->words != NULL) /* a failing close would blame the cache */
+            dfs_trace_note(&dirty->files->env, result->status, result->words);
+        return;
+    }
+    if (result->status != DFS_OK) {
+        upload_failed(upload, result);
+        return;
+    }
+    DFS_ASSERT(result->number == DFS_MSG_PUT_DONE);
+    enter(dirty, FILES_DIRTY_IDLE, "put_done");
+    dirty->sent_to = 0;
+    dirty->wants_sent = false;
+    if (upload->kind == DFS_EDIT_SPILL)
+        spilled(upload, result->message);
+    else
+        committed(upload, result->message);
+}
+
+/* PREPARING -------------------------------------------------------------------------------------------------------- */
+
+static void prepared(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct files_dirty *dirty = dfs_container_of(request, struct files_preparation, base)->dirty;
+
+    dirty->preparing = NULL;
+    if (status == DFS_NOT_FOUND && !dirty->files->config.is_mount) {
+        dirty->edits.has_offsets = true; /* nothing is at the path any more, so the last close wins */
+    } else if (status != DFS_OK) {
+        dirty->fill_status = status;
+        (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s",
+                       words != NULL ? words : dfs_status_words(status));
+    }
+    dfs_files_dirty_due(dirty);
+    dfs_files_end_status(request, status, words);
+}
+
+static struct files_request *preparation_new(struct files_dirty *dirty)
+{
+    struct files_preparation *preparation =
+        dfs_files_request_new(dirty->files, 0, DFS_FILES_FLUSH, sizeof *preparation);
+
+    preparation->dirty = dirty;
+    preparation->base.node = dfs_files_node_use(dirty->node);
+    preparation->base.go = prepared;
+    dirty->preparing = &preparation->base;
+    return dirty->preparing;
+}
+
+static void on_layout(struct files_layout *layout, enum dfs_status status, const char *words)
+{
+    struct files_dirty *dirty = dfs_container_of(layout, struct files_dirty, layout);
+
+    dfs_files_dirty_due(dirty);
+    if (status != DFS_OK && status != DFS_NOT_FOUND && status != DFS_DENIED) {
+        dirty->fill_status = status;
+        (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s", words);
+    } else if (!dfs_id_equal(&layout->file, &dirty->base)) {
+        dirty->is_plain = !only_appends(dirty) || !dirty->files->config.is_mount;
+        dirty->skips_compaction = true;
+    }
+}
+
+/* false: it is being fetched. */
+static bool has_layout(struct files_dirty *dirty)
+{
+    struct dfs_files *files = dirty->files;
+    char path[DFS_PATH_BYTES_MAX + 1];
+
+    if (dfs_id_equal(&dirty->layout.file, &dirty->base))
+        return true;
+    dfs_files_layout_ask(&dirty->layout, &files->adapter,
+                         files->config.is_mount ? NULL : dfs_files_path_said(&files->nodes, dirty->node, path),
+                         dirty->node->version, &dirty->base, on_layout);
+    return false;
+}
+
+static struct files_plan_input plan_input(const struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+    struct files_plan_input input = {.layout = &dirty->layout,
+                                     .changed = &dirty->edits.written,
+                                     .base_bytes = dirty->base_bytes,
+                                     .append_from = dirty->edits.append_from,
+                                     .size_bytes = dirty->size_bytes,
+                                     .most_bytes = files->session.block_bytes};
+
+    if (!files->config.is_mount) {
+        input.append_from = dirty->size_bytes;
+        input.most_bytes = files->has_short_blocks ? 0 : dfs_seal_plain_bytes(DFS_BLOCK_BYTES_MAX);
+    }
+    return input;
+}
+
+/* Returns NONE while the layout is being fetched; otherwise there is a plan, which the caller closes. */
+static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret_plan)
+{
+    const struct dfs_files *files = dirty->files;
+    const struct files_plan_input input = plan_input(dirty);
+    /* Old blocks can be reused only if they are as durable as somebody wants the file to be. */
+    const bool may_reuse = !dirty->is_plain && !dirty->resyncs &&
+                           (dirty->is_spilled || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
+
+    if (files->config.is_mount && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
+        const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 && !dirty->skips_compaction &&
+                              dirty->node->state.is_sliced == 0 && !dfs_files_stage_is_short(files);
+
+        if (compacts && !has_layout(dirty))
+            return DFS_EDIT_NONE;
+        if (compacts && dfs_files_plan_compaction(ret_plan, &input))
+            return DFS_EDIT_CHANGE;
+        dfs_files_plan_range(ret_plan, dirty->edits.append_from, dirty->size_bytes);
+        return DFS_EDIT_APPEND;
+    }
+    if (dfs_files_patch_is_wanted(dirty)) {
+        if (!may_reuse && !dfs_files_patch_has_unsynced(dirty))
+            return DFS_EDIT_NONE;
+        dirty->resyncs = dirty->resyncs || dirty->unsynced.bytes > 0;
+        dfs_files_patch_plan(dirty, kind_of(dirty), ret_plan);
+        return kind_of(dirty);
+    }
+    const bool is_small = dirty->base_bytes <= files->config.bounds.whole && !dirty->is_spilled &&
+                          (!files->config.is_mount || dfs_files_stage_can_spare(files, dirty->base_bytes));
+
+    if (!may_reuse || is_small || dirty->base_bytes == 0 || dirty->node->state.is_sliced != 0)
+        dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
+    else if (has_layout(dirty))
+        dfs_files_plan_changes(ret_plan, &input);
+    else
+        return DFS_EDIT_NONE;
+    return kind_of(dirty);
+}
+
+/* false: the first missing part is being fetched. */
+static bool has_bytes(struct files_dirty *dirty, const struct files_plan *plan)
+{
+    uint64_t from;
+    uint64_t to;
+
+    for (uint32_t i = 0; i < plan->ranges_count; i++) {
+        if (dfs_files_dirty_misses(dirty, plan->ranges[i].from, plan->ranges[i].to, &from, &to)) {
+            dfs_files_fill(dirty, from, plan->ranges[i].to);
+            return false;
+        }
+    }
+    return true;
+}
+
+static void upload_begin(struct files_dirty *dirty)
+{
+    struct files_plan plan;
+    const enum dfs_edit kind = plan_make(dirty, &plan);
+
+    if (kind == DFS_EDIT_NONE)
+        return;
+    dirty->is_compacting = kind == DFS_EDIT_CHANGE && only_appends(dirty) && plan.appended > 0;
+    if (has_bytes(dirty, &plan)) {
+        /* What a spill drops from the stage cannot be sent again for an fsync. */
+        const enum dfs_status status =
+            dfs_files_upload_start(dirty, &plan, kind, wants_sync(dirty) || kind == DFS_EDIT_SPILL, on_uploaded);
+
+        enter(dirty, status == DFS_OK ? FILES_DIRTY_UPLOADING : FILES_DIRTY_IDLE,
+              status == DFS_OK ? "ready" : "failed");
+        if (status != DFS_OK)
+            fail(dirty, status,
+                 "cannot store the file: its path exceeds 1024 bytes, or a parent directory was removed");
+    }
+    dfs_files_plan_close(&plan);
+}
+
+static bool preparation_has_failed(struct files_dirty *dirty)
+{
+    const enum dfs_status fetch_status = dirty->fill_status;
+
+    dirty->fill_status = DFS_OK;
+    if (fetch_status != DFS_OK && dirty->is_compacting) {
+        dirty->skips_compaction = true; /* an append does not depend on the old blocks */
+        dirty->is_compacting = false;
+        return false;
+    }
+    if (fetch_status == DFS_OK && dirty->lost == DFS_OK && !(dirty->has_refused_write && wants_commit(dirty)))
+        return false;
+    enter(dirty, FILES_DIRTY_IDLE, "failed");
+    if (fetch_status != DFS_OK) {
+        dfs_files_dirty_schedule_commit(dirty); /* as after a failed upload: the servers may come back */
+        fail(dirty, fetch_status == DFS_NOT_FOUND ? DFS_IO : fetch_status, dirty->fill_words);
+    } else {
+        fail(dirty, dirty->lost != DFS_OK ? dirty->lost : lack_of(dirty),
+             dirty->is_over_quota ? QUOTA_WORDS : LOST_WORDS);
+    }
+    return true;
+}
+
+static void advance_preparing(struct files_dirty *dirty)
+{
+    struct dfs_files *files = dirty->files;
+
+    if (dirty->preparing != NULL || !dfs_list_empty(&dirty->fills) || dfs_files_call_runs(&dirty->layout.call) ||
+        dfs_files_call_runs(&dirty->unsynced_call) || preparation_has_failed(dirty))
+        return;
+    answer_flushes(dirty);
+    if (!wants_commit(dirty) && !is_heavy(dirty)) {
+        enter(dirty, FILES_DIRTY_IDLE, "aborted");
+    } else if (files->config.is_mount && !dfs_files_session_is_usable(files)) {
+        const bool is_admitted = dfs_files_session_admits(preparation_new(dirty));
+
+        DFS_ASSERT(!is_admitted);
+    } else if (dirty->node->unready > 0) {
+        files->queue.is_urgent = files->queue.is_due = true; /* the queue makes it due again */
+    } else if (dirty->is_behind) {
+        dirty->is_behind = false;
+        dfs_files_refresh(preparation_new(dirty), FILES_REFRESH_CONFLICT);
+    } else if (dirty->split_handle == 0) {
+        upload_begin(dirty);
+    }
+}
+
+/* STREAMING -------------------------------------------------------------------------------------------------------- */
+
+static void stream_close(struct files_dirty *dirty)
+{
+    dfs_files_upload_close(dirty->upload, kind_of(dirty));
+    enter(dirty, FILES_DIRTY_UPLOADING, "command");
+}
+
+static void stream_abort(struct files_dirty *dirty)
+{
+    upload_abort(dirty);
+    enter(dirty, FILES_DIRTY_IDLE, "aborted");
+}
+
+static void advance_streaming(struct files_dirty *dirty)
+{
+    const bool is_short = dfs_files_stage_is_short(dirty->files);
+    const bool is_unwanted = dirty->node->is_scratch && dirty->node->handles == 0;
+    const bool syncs = dfs_files_upload_syncs(dirty->upload);
+
+    if (dirty->lost != DFS_OK || is_unwanted || (dirty->has_refused_write && wants_commit(dirty)) ||
+        (!syncs && wants_sync(dirty))) {
+        stream_abort(dirty);
+    } else if (wants_commit(dirty) || dirty->wants_sent) {
+        stream_close(dirty);
+    } else if (is_short && !syncs) {
+        /* What is dropped from the stage cannot be sent again for an fsync, so it must be synced from the start. */
+        stream_abort(dirty);
+        dirty->stream_from = 0;
+        dirty->is_long = true;
+    } else {
+        if (is_short)
+            (void)dfs_files_upload_give(dirty->upload);
+        dfs_files_upload_grew(dirty->upload);
+    }
+}
+
+void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from)
+{
+    if (dirty->phase != FILES_DIRTY_STREAMING || from >= dirty->upload->pulled_to)
+        return;
+    if (dirty->sent_to > 0 && dirty->files->config.is_mount)
+        stream_close(dirty);
+    else
+        stream_abort(dirty);
+}
+
+void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to)
+{
+    const struct dfs_files *files = dirty->files;
+    /* The writeback cache reorders writes, so its small holes are filled soon. */
+    const uint64_t ignored = files->config.has_writeback_cache ? files->config.bounds.stream : DFS_CHUNK_BYTES;
+
+    if (dirty->phase != FILES_DIRTY_STREAMING || files->lacks_extents || to <= dirty->size_bytes + ignored)
+        return;
+    if (dirty->sent_to == 0)
+        stream_abort(dirty);
+    else if (files->config.is_mount)
+        stream_close(dirty);
+}
+
+/* IDLE ------------------------------------------------------------------------------------------------------------- */
+
+/* The last changes could not be committed, and no writer is left or they block the stage. */
+static void give_up(struct files_dirty *dirty)
+{
+    struct dfs_files *files = dirty->files;
+    struct files_node *node = dirty->node;
+    char path[DFS_PATH_BYTES_MAX + 1];
+    char words[DFS_PATH_BYTES_MAX + 64];
+
+    (void)snprintf(words, sizeof words, "%s: " FILES_LOST_WORDS, dfs_files_path_said(&files->nodes, node, path));
+    dfs_trace_note(&files->env, DFS_IO, words);
+    dfs_files_writeback_discard(dirty, dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_IO, words);
+}
+
+static void end(struct files_dirty *dirty)
+{
+    struct dfs_files *files = dirty->files;
+    struct files_node *node = dirty->node;
+
+    if (dfs_files_has_changes(node) && !node->is_scratch)
+        give_up(dirty);
+    if (node->entry == 0 || (node->state.is_reserved != 0 && node->state.is_removed == 0)) {
+        node->state.is_removed = 1;
+        dfs_files_node_unname(&files->nodes, node);
+        if (node->entry != 0 && files->session.id != 0)
+            dfs_files_tell(&files->adapter, DFS_CLIENT_ABANDON,
+                           &(struct dfs_m_abandon){files->session.id, ++files->session.sequence, node->entry});
+    }
+    dfs_files_dirty_free(dirty);
+}
+
+static void advance_idle(struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+    const struct files_node *node = dirty->node;
+    const bool is_quiet = dirty->pins == 0 && dfs_list_empty(&dirty->fills) && dfs_list_empty(&dirty->waiting) &&
+                          dirty->preparing == NULL;
+    /* Most of the stage holds bytes that were overwritten since. */
+    const bool is_bloated =
+        dirty->stage->end > files->stages.memory_file && dirty->stage->end > 4 * dirty->extents.bytes;
+
+    if (is_quiet && (dfs_files_stage_is_short(files) || is_bloated))
+        dfs_files_dirty_evict(dirty);
+    answer_flushes(dirty);
+    if (!wants_commit(dirty) && wants_stream(dirty) &&
+        dfs_files_upload_start(dirty, NULL, DFS_EDIT_NONE, dirty->is_long, on_uploaded) == DFS_OK) {
+        enter(dirty, FILES_DIRTY_STREAMING, "command");
+    } else if (wants_commit(dirty) || is_heavy(dirty)) {
+        dirty->fill_status = DFS_OK;
+        enter(dirty, FILES_DIRTY_PREPARING, "command");
+    } else if (is_quiet && node->writers == 0 && (!node->is_scratch || node->handles == 0)) {
+        end(dirty);
+    } else if (!dfs_files_has_changes(node)) {
+        dfs_files_stage_rest(dirty->stage);
+    }
+}
+
+/* The machine ------------------------------------------------------------------------------------------------------ */
+
+void dfs_files_writeback_advance(struct files_dirty *dirty)
+{
+    if (dirty->upload == NULL && !dfs_list_empty(&dirty->idle)) {
+        dfs_files_dirty_due(dirty);
+        dfs_files_wake(&dirty->idle, DFS_OK, NULL);
+        return;
+    }
+    if (dirty->must_yield && dirty->phase == FILES_DIRTY_IDLE)
+        give_up(dirty);
+    dirty->must_yield = false;
+    switch (dirty->phase) {
+    case FILES_DIRTY_IDLE:
+        advance_idle(dirty);
+        return;
+    case FILES_DIRTY_PREPARING:
+        advance_preparing(dirty);
+        return;
+    case FILES_DIRTY_STREAMING:
+        DFS_ASSERT(dirty->upload != NULL);
+        advance_streaming(dirty);
+        return;
+    case FILES_DIRTY_UPLOADING:
+        DFS_ASSERT(dirty->upload != NULL);
+        if (dirty->lost != DFS_OK) /* the upload may read what was not written */
+            upload_failed(dirty->upload, &(struct dfs_client_result){
+                                             .status = dirty->lost, .words = LOST_WORDS, .may_be_committed = true});
+        return;
+    case FILES_DIRTY_PHASE_COUNT:
+        break;
+    }
+    dfs_unreachable("unexpected file upload state");
+}
+
+/* Bytes that were fetched for the file, and bytes that were sent. */
+static uint64_t progress_of(const struct files_request *request)
+{
+    const struct files_dirty *dirty = request->node->dirty;
+    uint64_t done = 0;
+    uint64_t total;
+
+    if (dirty == NULL)
+        return 0;
+    if (dirty->upload != NULL)
+        (void)dfs_client_progress(dirty->files->adapter.client, dirty->upload->call.number, &done, &total);
+    return done + dirty->extents.bytes;
+}
+
+bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request)
+{
+    const struct dfs_files *files = dirty->files;
+
+    if (!files->config.is_mount || files->lacks_extents || dirty->phase != FILES_DIRTY_UPLOADING ||
+        dirty->edits.written.all.count <= files->config.bounds.patches / 2)
+        return true;
+    request->progress = progress_of;
+    dfs_list_push(&dirty->idle, &request->waits);
+    return false;
+}
+
+void dfs_files_commit(struct files_dirty *dirty, struct files_request *request, uint64_t change, bool is_sync)
+{
+    request->progress = progress_of;
+    request->change = change;
+    request->is_sync = is_sync;
+    dfs_list_push(&dirty->flushes, &request->waits);
+    dfs_files_dirty_due(dirty);
+}
+
+void dfs_files_writeback_drop(struct files_dirty *dirty)
+{
+    upload_abort(dirty);
+    dfs_files_fills_drop(dirty);
+    dfs_files_dirty_free(dirty);
+}

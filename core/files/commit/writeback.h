@@ -1,0 +1,44 @@
+/*
+ * writeback.h - the state machine of a dirty file (dirty.h): when and how its changes are committed.
+ *
+ * A file is committed at close, fsync and unlock, and by a timer if it was only appended to. A long new file is
+ * streamed while it is written. When the stage runs short, a mount spills into a hidden version, which publishes
+ * nothing.
+ */
+#ifndef DFS_CORE_FILES_COMMIT_WRITEBACK_H
+#define DFS_CORE_FILES_COMMIT_WRITEBACK_H
+
+#include "core/files/dirty/dirty.h"
+
+/* Commits at least the changes up to this one, and then calls request->go. `is_sync`: to stable storage. */
+void dfs_files_commit(struct files_dirty *dirty, struct files_request *request, uint64_t change, bool is_sync);
+
+/* Whether the committed version is on stable storage. Other hosts are assumed to store as this one does. */
+bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node);
+
+/* Call this before bytes from `from` on are changed. */
+void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from);
+
+/* Drops the uncommitted changes. The handles that made them get `status` at their next write, fsync or close. */
+void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status status, const char *words);
+
+/* Does what is to be done next, and frees the dirty file if nobody needs it any more. */
+void dfs_files_writeback_advance(struct files_dirty *dirty);
+
+/* Frees the dirty file without committing it: the machine ends, its requests are gone, and nothing runs in its
+ * stage. */
+void dfs_files_writeback_drop(struct files_dirty *dirty);
+
+static inline bool dfs_files_writes_through(const struct dfs_files *files, const struct files_node *node)
+{
+    return files->config.is_mount && !files->config.has_writeback_cache && dfs_files_node_has_twin(node);
+}
+
+/* Call this before a change that leaves a hole from the end of the file to `to`. A stream would send it as zeros. */
+void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to);
+
+/* Whether the request may change another range. Otherwise request->go is called when the current upload has ended.
+ * With more ranges than a commit can name, the next upload would have to send all that lies between them. */
+bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request *request);
+
+#endif

@@ -1,0 +1,524 @@
+#include "core/files/dirty/dirty.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+
+#include <string.h>
+
+static const char *const phase_names[] = {
+#define X(name) #name,
+    FILES_DIRTY_PHASES(X)
+#undef X
+};
+
+#define TO(phase) (1u << FILES_DIRTY_##phase)
+static const uint32_t phase_edges[FILES_DIRTY_PHASE_COUNT] = {
+    [FILES_DIRTY_IDLE] = TO(PREPARING) | TO(STREAMING),
+    [FILES_DIRTY_PREPARING] = TO(UPLOADING) | TO(IDLE),
+    [FILES_DIRTY_STREAMING] = TO(UPLOADING) | TO(IDLE),
+    [FILES_DIRTY_UPLOADING] = TO(IDLE),
+};
+static const struct dfs_path paths[] = {
+    {FILES_DIRTY_IDLE, "command", TO(PREPARING) | TO(STREAMING)},
+    {FILES_DIRTY_PREPARING, "ready", TO(UPLOADING)},
+    {FILES_DIRTY_PREPARING, "aborted failed", TO(IDLE)},
+    {FILES_DIRTY_STREAMING, "command", TO(UPLOADING)},
+    {FILES_DIRTY_STREAMING, "aborted failed", TO(IDLE)},
+    {FILES_DIRTY_UPLOADING, "put_done retry aborted failed", TO(IDLE)},
+};
+#undef TO
+const struct dfs_gate dfs_files_dirty_gate = {
+    "dirty", phase_names, phase_edges, FILES_DIRTY_PHASE_COUNT, "a file being written", DFS_GATE_PATHS(paths)};
+
+/* Appends are committed within 5 s. */
+#define COMMIT_AFTER_NS (4 * DFS_SECONDS)
+
+/* This share of the stage is reserved for old bytes that reads and commits have to fetch. */
+#define FILL_SHARE 4
+/* Below DFS_BLOCKS_PER_FILE_MAX by what an upload in flight and other hosts may add. */
+#define SLICES_MAX 1000000
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t most(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* Life ------------------------------------------------------------------------------------------------------------- */
+
+static void edits_init(struct files_edits *edits, uint64_t size_bytes)
+{
+    *edits = (struct files_edits){.cut_to = UINT64_MAX, .append_from = size_bytes};
+    dfs_files_extents_init(&edits->written);
+}
+
+static void on_commit_timer(struct client_timer *timer)
+{
+    struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, commit_timer);
+
+    dirty->is_commit_due = true;
+    dfs_files_dirty_due(dirty);
+}
+
+static void on_split_timer(struct client_timer *timer)
+{
+    struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, split_timer);
+
+    dirty->split_handle = 0;
+    dfs_files_dirty_due(dirty);
+}
+
+static void forget_unsynced(struct files_dirty *dirty)
+{
+    dfs_files_call_drop(&dirty->files->adapter, &dirty->unsynced_call);
+    dfs_files_extents_close(&dirty->unsynced);
+    dirty->unsynced_to = 0;
+    dirty->resyncs = false;
+}
+
+void dfs_files_dirty_reset(struct files_dirty *dirty)
+{
+    const struct files_node *node = dirty->node;
+
+    DFS_ASSERT(dirty->upload == NULL && dfs_list_empty(&dirty->fills));
+    dfs_files_extents_cut(&dirty->extents, 0, UINT64_MAX);
+    dfs_files_extents_close(&dirty->edits.written);
+    edits_init(&dirty->edits, node->size_bytes);
+    forget_unsynced(dirty);
+    dirty->base = node->file;
+    dirty->base_size_bytes = node->size_bytes;
+    dirty->base_bytes = node->size_bytes;
+    dirty->size_bytes = node->size_bytes;
+    dirty->change = dirty->files->change_last;
+    dirty->committed = dirty->change;
+    dirty->is_spilled = false;
+    dirty->sets = 0;
+    dirty->lost = DFS_OK;
+    dirty->sent_to = 0;
+    dirty->has_refused_write = false;
+    dirty->is_over_quota = false;
+    dirty->refuses_until = 0;
+    dirty->is_commit_due = false;
+    dfs_client_timer_stop(&dirty->commit_timer);
+}
+
+struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_node *node)
+{
+    struct files_dirty *dirty = node->dirty;
+
+    if (dirty != NULL)
+        return dirty;
+    dirty = dfs_alloc_zero(sizeof *dirty);
+    dirty->files = files;
+    dirty->node = dfs_files_node_use(node);
+    dirty->stage = dfs_files_stage_new(&files->stages);
+    dfs_files_extents_init(&dirty->extents);
+    dfs_files_extents_init(&dirty->edits.written);
+    dfs_files_extents_init(&dirty->spill.written);
+    dfs_files_extents_init(&dirty->unsynced);
+    dfs_client_timer_init(&dirty->commit_timer, &files->clock, on_commit_timer);
+    dfs_client_timer_init(&dirty->split_timer, &files->clock, on_split_timer);
+    dfs_list_init(&dirty->due);
+    dfs_list_init(&dirty->fills);
+    dfs_list_init(&dirty->waiting);
+    dfs_list_init(&dirty->flushes);
+    dfs_list_init(&dirty->idle);
+    dfs_list_push(&files->dirty_files, &dirty->link);
+    dfs_files_dirty_reset(dirty);
+    dfs_files_dirty_due(dirty);
+    node->dirty = dirty;
+    return dirty;
+}
+
+void dfs_files_dirty_free(struct files_dirty *dirty)
+{
+    struct files_node *node = dirty->node;
+
+    DFS_ASSERT(dirty->pins == 0 && dirty->upload == NULL && dfs_list_empty(&dirty->fills) &&
+               dfs_list_empty(&dirty->flushes) && dfs_list_empty(&dirty->waiting) && dfs_list_empty(&dirty->idle));
+    node->dirty = NULL;
+    dfs_files_stage_free(dirty->stage);
+    dfs_files_extents_close(&dirty->extents);
+    dfs_files_extents_close(&dirty->spill.written);
+    dfs_files_extents_close(&dirty->edits.written);
+    dfs_files_layout_drop(&dirty->layout);
+    forget_unsynced(dirty);
+    dfs_client_timer_stop(&dirty->commit_timer);
+    dfs_client_timer_stop(&dirty->split_timer);
+    dfs_list_remove(&dirty->due);
+    dfs_list_remove(&dirty->link);
+    dfs_files_node_leave(&dirty->files->nodes, node);
+    dfs_free(dirty);
+}
+
+void dfs_files_dirty_due(struct files_dirty *dirty)
+{
+    if (!dfs_list_linked(&dirty->due))
+        dfs_list_push(&dirty->files->due, &dirty->due);
+}
+
+/* Changes ---------------------------------------------------------------------------------------------------------- */
+
+void dfs_files_dirty_schedule_commit(struct files_dirty *dirty)
+{
+    const struct dfs_files_config *config = &dirty->files->config;
+
+    if (config->is_mount && !dfs_heap_has(&dirty->commit_timer.item))
+        dfs_client_timer_set_after(&dirty->commit_timer, COMMIT_AFTER_NS);
+}
+
+static void changed(struct files_dirty *dirty)
+{
+    const dfs_wall_ns wall = dirty->files->clock.wall;
+
+    dirty->change = ++dirty->files->change_last;
+    /* The metadata server keeps milliseconds, and the commit must not change what programs have seen. */
+    dirty->node->changed_ns = most(wall - wall % DFS_MILLISECONDS, dirty->node->changed_ns);
+    dfs_files_dirty_due(dirty);
+}
+
+static void content_changed(struct files_dirty *dirty)
+{
+    dirty->node->attributes.modified_ns = dirty->files->clock.wall;
+    dirty->sets |= DFS_SETS_MODIFIED;
+    dirty->has_refused_write = false;
+    dfs_files_dirty_schedule_commit(dirty);
+    changed(dirty);
+}
+
+void dfs_files_attributes_take(struct dfs_w_attributes *own, uint32_t sets, const struct dfs_w_attributes *from)
+{
+    if ((sets & DFS_SETS_MODE) != 0)
+        own->mode = from->mode;
+    if ((sets & DFS_SETS_UID) != 0)
+        own->uid = from->uid;
+    if ((sets & DFS_SETS_GID) != 0)
+        own->gid = from->gid;
+    if ((sets & DFS_SETS_MODIFIED) != 0)
+        own->modified_ns = from->modified_ns;
+}
+
+void dfs_files_dirty_set(struct files_dirty *dirty, uint32_t sets, const struct dfs_w_attributes *attributes)
+{
+    dfs_files_attributes_take(&dirty->node->attributes, sets, attributes);
+    dirty->sets |= sets & DFS_SETS_ALL;
+    changed(dirty);
+}
+
+void dfs_files_dirty_lose(struct files_dirty *dirty, uint64_t from, uint64_t to, enum dfs_status status)
+{
+    if (from >= to)
+        return;
+    if (dirty->lost == DFS_OK) {
+        dirty->lost_from = from;
+        dirty->lost_to = to;
+    }
+    if (from < dirty->lost_from)
+        dirty->lost_from = from;
+    if (to > dirty->lost_to)
+        dirty->lost_to = to;
+    dirty->lost = status;
+    dfs_files_dirty_due(dirty);
+}
+
+/* Frees the room of these bytes in the stage. */
+static void give(struct files_dirty *dirty, uint64_t from, uint64_t to)
+{
+    for (const struct files_extent *extent = dfs_files_extents_find(&dirty->extents, from);
+         extent != NULL && extent->from < to; extent = dfs_files_extents_next(extent)) {
+        const uint64_t first = most(extent->from, from);
+
+        if (!dfs_files_extent_is_zeros(extent))
+            dfs_files_stage_give(dirty->stage, extent->position + (first - extent->from),
+                                 least(extent->to, to) - first);
+    }
+}
+
+void dfs_files_dirty_give(struct files_dirty *dirty, uint64_t to)
+{
+    give(dirty, dirty->sent_to, to);
+    dfs_files_extents_cut(&dirty->extents, 0, to);
+    dirty->sent_to = to;
+}
+
+/* These bytes are right now, so they are not lost any more. What lies between two lost parts counts as lost until it is
+ * written. */
+static void found(struct files_dirty *dirty, uint64_t from, uint64_t to)
+{
+    if (dirty->lost == DFS_OK)
+        return;
+    if (from <= dirty->lost_from && to > dirty->lost_from)
+        dirty->lost_from = to;
+    else if (to >= dirty->lost_to && from < dirty->lost_to)
+        dirty->lost_to = from;
+    if (dirty->lost_from >= dirty->lost_to)
+        dirty->lost = DFS_OK;
+}
+
+/* A write or truncation has depended on offsets up to `end`. Appended bytes that it reaches can no longer move. */
+static void fix_offsets(struct files_dirty *dirty, uint64_t end)
+{
+    struct files_edits *edits = &dirty->edits;
+
+    if (end > edits->append_from)
+        edits->append_from = end = dirty->size_bytes;
+    edits->least_bytes = most(edits->least_bytes, end);
+    edits->has_offsets = true;
+    edits->replaces = edits->replaces || dirty->was_created_empty || dirty->node->is_frozen;
+}
+
+/* A write can wait for room, but a fill cannot, and the commit that would make room may need one. */
+static bool leaves_room_for_fills(const struct dfs_files *files, uint64_t bytes)
+{
+    const struct files_stages *stages = &files->stages;
+
+    return !files->config.is_mount || stages->bytes == 0 ||
+           stages->bytes + bytes <= stages->bytes_max - stages->bytes_max / FILL_SHARE;
+}
+
+bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end)
+{
+    const struct dfs_files *files = dirty->files;
+    const uint64_t stored = dirty->base_bytes == 0 ? 0 : dirty->is_spilled ? dirty->spill_blocks : dirty->node->blocks;
+
+    if (files->lacks_extents)
+        return end / DFS_BLOCKS_PER_FILE_MAX <
+               (files->session.block_bytes != 0 ? files->session.block_bytes : DFS_BLOCK_BYTES_MAX);
+    return end <= INT64_MAX && stored + 2 * dirty->edits.written.all.count < SLICES_MAX;
+}
+
+enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct dfs_files_write *write,
+                                      struct files_join *join)
+{
+    const uint64_t offset = write->offset;
+    const uint64_t end = offset + write->bytes;
+    const struct files_extent *extent = dfs_files_extents_find(&dirty->extents, offset);
+    uint64_t position;
+
+    if (dirty->phase != FILES_DIRTY_UPLOADING && extent != NULL && extent->from <= offset && extent->to >= end &&
+        !dfs_files_extent_is_zeros(extent))
+        position = extent->position + (offset - extent->from);
+    else if (leaves_room_for_fills(dirty->files, write->bytes) &&
+             dfs_files_stage_take(dirty->stage, write->bytes, &position))
+        dfs_files_extents_put(&dirty->extents, offset, end, position);
+    else
+        return DFS_NO_SPACE;
+    dfs_files_extents_put(&dirty->edits.written, offset, end, offset);
+    found(dirty, offset, end);
+    dirty->size_bytes = most(dirty->size_bytes, end);
+    if (!write->appends)
+        fix_offsets(dirty, end);
+    content_changed(dirty);
+    if (write->is_mapped)
+        dirty->mapped_change = dirty->change;
+    dfs_files_stage_write(dirty->stage, position, write->buf, write->buf_offset, write->bytes, join);
+    return DFS_OK;
+}
+
+void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes)
+{
+    struct files_edits *edits = &dirty->edits;
+
+    dfs_files_extents_cut(&dirty->extents, size_bytes, UINT64_MAX);
+    dfs_files_extents_cut(&edits->written, size_bytes, UINT64_MAX);
+    found(dirty, size_bytes, UINT64_MAX);
+    dirty->base_bytes = least(dirty->base_bytes, size_bytes);
+    dirty->size_bytes = size_bytes;
+    fix_offsets(dirty, size_bytes);
+    edits->cut_to = least(edits->cut_to, size_bytes);
+    edits->least_bytes = size_bytes;
+    edits->append_from = size_bytes;
+    edits->replaces = edits->replaces || size_bytes == 0;
+    content_changed(dirty);
+    dirty->refuses_until = 0; /* the file may fit now */
+}
+
+void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to)
+{
+    DFS_ASSERT(from < to && to <= dirty->size_bytes);
+    dfs_files_extents_put(&dirty->extents, from, to, FILES_ZEROS + from);
+    dfs_files_extents_put(&dirty->edits.written, from, to, FILES_ZEROS + from);
+    found(dirty, from, to);
+    fix_offsets(dirty, to);
+    content_changed(dirty);
+}
+
+void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes)
+{
+    DFS_ASSERT(size_bytes >= dirty->size_bytes);
+    dirty->size_bytes = size_bytes;
+    fix_offsets(dirty, size_bytes);
+    content_changed(dirty);
+}
+
+/* Versions --------------------------------------------------------------------------------------------------------- */
+
+void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret_edits)
+{
+    struct files_extents written;
+
+    dfs_files_extents_init(&written);
+    dfs_files_extents_move(&written, &dirty->edits.written);
+    *ret_edits = dirty->edits;
+    dfs_files_extents_move(&ret_edits->written, &written);
+    edits_init(&dirty->edits, dirty->size_bytes);
+    dirty->was_created_empty = false;
+    dirty->is_commit_due = false;
+    dfs_client_timer_stop(&dirty->commit_timer);
+}
+
+void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits *edits)
+{
+    struct files_edits *later = &dirty->edits;
+    struct files_extents written;
+
+    dfs_files_extents_init(&written);
+    dfs_files_extents_copy(&written, &edits->written, 0, later->cut_to, 0);
+    dfs_files_extents_copy(&written, &later->written, 0, UINT64_MAX, 0);
+    dfs_files_extents_move(&later->written, &written);
+    if (later->cut_to == UINT64_MAX && later->least_bytes <= edits->append_from) {
+        later->append_from = edits->append_from;
+        later->least_bytes = most(later->least_bytes, edits->least_bytes);
+    } else {
+        later->least_bytes = later->append_from;
+    }
+    later->cut_to = least(later->cut_to, edits->cut_to);
+    later->has_offsets = later->has_offsets || edits->has_offsets;
+    later->replaces = later->replaces || edits->replaces;
+    later->keeps_previous = later->keeps_previous || edits->keeps_previous;
+    dfs_files_dirty_schedule_commit(dirty);
+}
+
+void dfs_files_edits_add(struct files_edits *edits, const struct files_edits *later)
+{
+    dfs_files_extents_cut(&edits->written, later->cut_to, UINT64_MAX);
+    dfs_files_extents_copy(&edits->written, &later->written, 0, later->append_from, 0);
+    edits->least_bytes = most(least(edits->least_bytes, later->cut_to), later->least_bytes);
+    edits->cut_to = least(edits->cut_to, later->cut_to);
+}
+
+void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_edits *edits, uint64_t size_bytes)
+{
+    if (!dirty->is_spilled) {
+        dfs_files_extents_close(&dirty->spill.written);
+        edits_init(&dirty->spill, UINT64_MAX);
+        dirty->is_spill_fixed = false;
+    }
+    dirty->is_spilled = true;
+    dfs_files_edits_add(&dirty->spill, edits);
+    dirty->is_spill_fixed |= size_bytes > edits->append_from || dirty->spill.written.all.count > DFS_PATCHES_MAX;
+    if (dirty->is_spill_fixed)
+        dfs_files_extents_close(&dirty->spill.written);
+}
+
+/* Keeps only the written bytes in the stage. `gives`: nothing is reading the others, so their room is free at once. */
+static void drop_clean(struct files_dirty *dirty, bool gives)
+{
+    uint64_t from = 0;
+    uint64_t to;
+
+    while (dfs_files_extents_gap(&dirty->edits.written, from, dirty->size_bytes, &from, &to)) {
+        if (gives)
+            give(dirty, from, to);
+        dfs_files_extents_cut(&dirty->extents, from, to);
+        from = to;
+    }
+}
+
+/* The appended bytes begin at `to` from now on. */
+static void move_appended(struct files_dirty *dirty, uint64_t to)
+{
+    const uint64_t from = dirty->edits.append_from;
+    const uint64_t bytes = dirty->size_bytes - from;
+    struct files_extents moved;
+
+    if (to == from)
+        return;
+    dfs_files_extents_init(&moved);
+    dfs_files_extents_copy(&moved, &dirty->extents, from, UINT64_MAX, to);
+    dfs_files_extents_cut(&dirty->extents, from, UINT64_MAX);
+    dfs_files_extents_copy(&dirty->extents, &moved, 0, UINT64_MAX, 0);
+    dfs_files_extents_close(&moved);
+    dfs_files_extents_cut(&dirty->edits.written, from, UINT64_MAX);
+    if (bytes > 0)
+        dfs_files_extents_put(&dirty->edits.written, to, to + bytes, to);
+    if (dirty->lost != DFS_OK && dirty->lost_to > from) /* what the stage failed to store moves too */
+        dfs_files_dirty_lose(dirty, to, to + bytes, dirty->lost);
+    dirty->edits.append_from = to;
+    dirty->size_bytes = to + bytes;
+}
+
+void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base, uint64_t size_bytes, bool is_foreign)
+{
+    DFS_ASSERT(dfs_list_empty(&dirty->fills) || !is_foreign);
+    dirty->base = *base;
+    dirty->base_size_bytes = size_bytes;
+    dirty->base_bytes = least(size_bytes, dirty->edits.cut_to);
+    dirty->is_plain = false;
+    dfs_files_layout_drop(&dirty->layout);
+    forget_unsynced(dirty);
+    dfs_files_dirty_due(dirty);
+    if (!is_foreign)
+        return;
+    drop_clean(dirty, dirty->pins == 0 && dirty->upload == NULL);
+    move_appended(dirty, most(dirty->base_bytes, dirty->edits.least_bytes));
+}
+
+void dfs_files_dirty_evict(struct files_dirty *dirty)
+{
+    DFS_ASSERT(dirty->pins == 0 && dirty->upload == NULL);
+    drop_clean(dirty, true);
+    if (dirty->extents.bytes > 0 || dirty->stage->end == 0)
+        return;
+    dfs_files_stage_free(dirty->stage); /* also the places of bytes that were overwritten or truncated */
+    dirty->stage = dfs_files_stage_new(&dirty->files->stages);
+}
+
+/* Bytes ------------------------------------------------------------------------------------------------------------ */
+
+bool dfs_files_dirty_is_old(const struct files_dirty *dirty, uint64_t from, uint64_t to)
+{
+    const struct files_extent *extent = dfs_files_extents_find(&dirty->extents, from);
+
+    return to <= dirty->base_bytes && (extent == NULL || extent->from >= to);
+}
+
+bool dfs_files_dirty_misses(const struct files_dirty *dirty, uint64_t from, uint64_t to, uint64_t *ret_from,
+                            uint64_t *ret_to)
+{
+    if (to > dirty->base_bytes)
+        to = dirty->base_bytes;
+    return dfs_files_extents_gap(&dirty->extents, from, to, ret_from, ret_to);
+}
+
+void dfs_files_dirty_copy(struct files_dirty *dirty, const struct files_extents *extents, uint64_t offset,
+                          struct dfs_buf *buf, size_t buf_offset, size_t bytes, struct files_join *join)
+{
+    const uint64_t end = offset + bytes;
+    const struct files_extent *extent = dfs_files_extents_find(extents, offset);
+
+    while (offset < end) {
+        const uint64_t from = extent == NULL || extent->from > end ? end : extent->from;
+        uint64_t to;
+
+        if (from > offset) { /* nobody has written there */
+            memset(buf->bytes + buf_offset, 0, from - offset);
+            buf_offset += from - offset;
+            offset = from;
+            continue;
+        }
+        DFS_ASSERT(extent != NULL);
+        to = extent->to < end ? extent->to : end;
+        if (dfs_files_extent_is_zeros(extent))
+            memset(buf->bytes + buf_offset, 0, to - offset);
+        else
+            dfs_files_stage_read(dirty->stage, extent->position + (offset - from), buf, buf_offset, to - offset, join);
+        buf_offset += to - offset;
+        offset = to;
+        extent = dfs_files_extents_next(extent);
+    }
+}

@@ -1,0 +1,197 @@
+/*
+ * dirty.h - a file that is being written on this machine, as programs here see it.
+ *
+ * A byte is what the stage has for it; otherwise, below `base_bytes`, what the base version has; otherwise zero. All
+ * handles of a node share its dirty file. While an upload runs, written bytes get new places in the stage, so that the
+ * upload still reads the old ones.
+ */
+#ifndef DFS_CORE_FILES_DIRTY_DIRTY_H
+#define DFS_CORE_FILES_DIRTY_DIRTY_H
+
+#include "core/base/gate.h"
+#include "core/files/dirty/extents.h"
+#include "core/files/dirty/layout.h"
+#include "core/files/state/request.h"
+
+/*
+ * The state machine of writeback.c:
+ *
+ *     IDLE        nothing is in flight
+ *     PREPARING   a commit or spill waits for the session, the newest version, the layout, or parts of old blocks
+ *     STREAMING   a new file is being uploaded while it is written
+ *     UPLOADING   a snapshot is being uploaded and committed
+ */
+#define FILES_DIRTY_PHASES(X) X(IDLE) X(PREPARING) X(STREAMING) X(UPLOADING)
+
+enum files_dirty_phase {
+#define X(name) FILES_DIRTY_##name,
+    FILES_DIRTY_PHASES(X)
+#undef X
+        FILES_DIRTY_PHASE_COUNT
+};
+
+/* What was done to the base version. It can be applied to a newer one. */
+struct files_edits {
+    struct files_extents written; /* a position is the offset itself, or that of zeros */
+    uint64_t cut_to;              /* the shortest length to which it was truncated; UINT64_MAX: none */
+    uint64_t least_bytes;         /* truncations and writes at an offset have made it at least this long */
+    uint64_t append_from;         /* the bytes from here on were appended, and go after whatever others append */
+    bool has_offsets;             /* there are such truncations or writes */
+    bool replaces;                /* the result does not depend on what other hosts commit */
+    bool keeps_previous;          /* it includes a handle's first overwrite */
+};
+
+struct files_upload;
+
+struct files_dirty {
+    struct dfs_files *files;
+    struct dfs_list link; /* files->dirty_files */
+    struct dfs_list due;  /* files->due */
+    struct files_node *node;
+    enum files_dirty_phase phase;
+
+    struct files_stage *stage;
+    struct files_extents extents; /* what the stage has: written bytes, and fetched ones */
+    struct files_edits edits;     /* since the last snapshot */
+    struct dfs_id base;           /* the node's version, or a spill */
+    uint64_t base_size_bytes;
+    uint64_t base_bytes;
+    uint64_t size_bytes;
+    bool is_spilled;
+    struct files_edits spill; /* what the spills have done to the node's version */
+    bool is_spill_fixed;      /* that is not known, or includes appends, so it cannot be applied to another version */
+    uint32_t spill_blocks;
+    uint32_t sets; /* DFS_SETS_... that go with the next commit */
+    uint32_t pins; /* reads and writes of the stage that are under way */
+
+    uint64_t change;           /* grows with each change */
+    uint64_t committed;        /* the last change that other hosts can see */
+    uint64_t mapped_change;    /* the last one that came through mmap */
+    uint64_t failed;           /* this change could not be committed or spilled; 0: none */
+    dfs_time_ns unreserved_at; /* when the server was asked and said that its reservation is gone; or 0 */
+
+    bool was_created_empty; /* with O_TRUNC: the first write at an offset makes it a replacement */
+    bool has_refused_write; /* the last write found no room, so the file is incomplete and must not be committed */
+
+    bool is_over_quota;        /* a quota has refused the last upload */
+    bool must_yield;           /* and other writes need its space in the stage */
+    dfs_time_ns refuses_until; /* writes fail with QUOTA_EXCEEDED before this time */
+
+    /* Bytes that were to be written, and are not in the stage. Until they are written again, nothing is committed. */
+    uint64_t lost_from;
+    uint64_t lost_to;
+    enum dfs_status lost; /* OK: none */
+
+    /* Bytes below were dropped from the stage because a stream has sent them. If it fails, they are lost. */
+    uint64_t sent_to;
+    bool wants_sent; /* a program needs some of them, so the stream must end in a spill */
+
+    /* The kernel splits a cached append after its first page. A commit must not fall between the two parts. */
+    uint64_t split_handle; /* 0: none is incomplete */
+    struct client_timer split_timer;
+    struct client_timer commit_timer;
+    bool is_commit_due;
+
+    struct dfs_list fills;   /* files_fill */
+    struct dfs_list waiting; /* reads that wait for them */
+    struct dfs_list idle;    /* requests that wait until no upload runs */
+    struct dfs_list flushes; /* requests that wait until their change is committed */
+
+    /* While PREPARING. */
+    struct files_request *preparing; /* waits for the session or the newest version; or NULL */
+    enum dfs_status fill_status;
+    char fill_words[DFS_WORDS_BYTES_MAX];
+    struct files_layout layout; /* of the base version, or of none */
+    bool is_behind;             /* the last commit conflicted */
+    bool is_plain;              /* the next commit sends the whole file */
+    bool is_compacting;         /* what is being fetched is needed only for that */
+    bool skips_compaction;
+    bool resyncs;                  /* the next patch also rewrites what the base has in unsynced blocks */
+    struct files_extents unsynced; /* those ranges, as far as they are known: below `unsynced_to` */
+    uint64_t unsynced_to;
+    struct files_call unsynced_call;
+
+    struct files_upload *upload;
+    bool is_long;         /* there is no room for the whole file */
+    uint64_t stream_from; /* a size below which streaming is not worthwhile */
+};
+
+/* The dirty file of the node; made now if it has none. */
+struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_node *node);
+void dfs_files_dirty_free(struct files_dirty *dirty);
+void dfs_files_dirty_due(struct files_dirty *dirty); /* it may have something to do */
+void dfs_files_dirty_schedule_commit(struct files_dirty *dirty);
+
+static inline bool dfs_files_has_changes(const struct files_node *node)
+{
+    return node->dirty != NULL && node->dirty->change != node->dirty->committed;
+}
+
+/* Its commit will not depend on the newest version, or cannot be applied to another one. */
+static inline bool dfs_files_dirty_overrides(const struct files_dirty *dirty)
+{
+    return dirty->edits.replaces || dirty->is_spilled || dirty->phase == FILES_DIRTY_STREAMING;
+}
+
+static inline bool dfs_files_dirty_is_lost(const struct files_dirty *dirty, uint64_t from, uint64_t to)
+{
+    return from < dirty->sent_to || (dirty->lost != DFS_OK && from < dirty->lost_to && to > dirty->lost_from);
+}
+
+/* Whether the cluster can store the file after another change that ends here. */
+bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end);
+
+/* Changes. `write->offset` is the real one. NO_SPACE: nothing has changed. The buffer is referenced until the join
+ * ends. */
+enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct dfs_files_write *write,
+                                      struct files_join *join) DFS_MUST_CHECK;
+void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes);
+void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes);      /* a longer new base stays longer */
+void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to); /* within the file */
+void dfs_files_dirty_set(struct files_dirty *dirty, uint32_t sets, const struct dfs_w_attributes *attributes);
+void dfs_files_dirty_lose(struct files_dirty *dirty, uint64_t from, uint64_t to, enum dfs_status status);
+
+/* Moves the edits so far to `ret_edits`, for an upload; and takes them back when that has failed. */
+void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret_edits);
+void dfs_files_dirty_restore(struct files_dirty *dirty, const struct files_edits *edits);
+
+/* A spill of `size_bytes` with these edits has succeeded. */
+void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_edits *edits, uint64_t size_bytes);
+/* `edits` become the sum of both, except for appends. */
+void dfs_files_edits_add(struct files_edits *edits, const struct files_edits *later);
+
+/* The edits apply to this version from now on. `is_foreign`: it may differ from what the stage has. No fill may run. */
+void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base, uint64_t size_bytes, bool is_foreign);
+/* Forgets all changes. No fill or upload may run. */
+void dfs_files_dirty_reset(struct files_dirty *dirty);
+
+/* Frees room in the stage: what a stream has sent, or all that can be fetched again. */
+void dfs_files_dirty_give(struct files_dirty *dirty, uint64_t to);
+void dfs_files_dirty_evict(struct files_dirty *dirty);
+
+void dfs_files_attributes_take(struct dfs_w_attributes *own, uint32_t sets, const struct dfs_w_attributes *from);
+
+/* All these bytes are as in the base version. */
+bool dfs_files_dirty_is_old(const struct files_dirty *dirty, uint64_t from, uint64_t to);
+/* The first part of from..to that has to be fetched. false: none. */
+bool dfs_files_dirty_misses(const struct files_dirty *dirty, uint64_t from, uint64_t to, uint64_t *ret_from,
+                            uint64_t *ret_to);
+/* Copies what `extents` know, and zeros; what is missing must have been fetched. */
+void dfs_files_dirty_copy(struct files_dirty *dirty, const struct files_extents *extents, uint64_t offset,
+                          struct dfs_buf *buf, size_t buf_offset, size_t bytes, struct files_join *join);
+
+extern const struct dfs_gate dfs_files_dirty_gate;
+
+/* The size that programs on this host see. */
+static inline uint64_t dfs_files_visible_size(const struct files_node *node)
+{
+    return node->dirty != NULL ? node->dirty->size_bytes : node->size_bytes;
+}
+
+/* The version that has the bytes which the stage lacks. */
+static inline const struct dfs_id *dfs_files_base_of(const struct files_node *node)
+{
+    return node->dirty != NULL ? &node->dirty->base : &node->file;
+}
+
+#endif

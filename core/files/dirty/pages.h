@@ -1,0 +1,26 @@
+/*
+ * pages.h - keeps the kernel's page cache in step with changes that did not go through it.
+ */
+#ifndef DFS_CORE_FILES_DIRTY_PAGES_H
+#define DFS_CORE_FILES_DIRTY_PAGES_H
+
+#include "core/files/state/request.h"
+
+/* The node's bytes have changed. If it is open, its pages are invalidated now; otherwise by the next open. */
+void dfs_files_pages_stale(struct dfs_files *files, struct files_node *node);
+
+/* true: the pages of request->node are valid. Otherwise request->go is called when they are. */
+bool dfs_files_pages_are_valid(struct files_request *request);
+
+/* The same for its siblings, which a commit through request->node has changed. request->go must ask again. */
+bool dfs_files_sibling_pages_are_valid(struct files_request *request);
+
+/* The handle has read, so the kernel has finished opening it. */
+void dfs_files_pages_note_read(const struct files_handle *handle);
+
+void dfs_files_on_invalidated(struct dfs_files *files, const struct dfs_files_node *wanted);
+
+/* The kernel is gone: nothing waits for it any more. */
+void dfs_files_pages_abandon(struct dfs_files *files);
+
+#endif

@@ -1,0 +1,253 @@
+#include "core/files/dirty/upload.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+
+/* Bytes on their way to the client. */
+struct pulling {
+    struct files_join join;
+    struct files_dirty *dirty;
+    struct files_pull pull;
+    uint64_t count;
+};
+
+/* Bytes for the client ------------------------------------------------------------------------------------------------------ */
+
+static void on_pulled(struct files_join *join)
+{
+    struct pulling *pulling = dfs_container_of(join, struct pulling, join);
+    struct files_dirty *dirty = pulling->dirty;
+
+    dfs_files_pulled(&dirty->files->adapter, pulling->pull.token, pulling->count, join->status);
+    dirty->pins--;
+    dfs_files_dirty_due(dirty);
+    dfs_free(pulling);
+}
+
+static bool is_kept(const struct files_upload *upload)
+{
+    return upload->kind != DFS_EDIT_NONE;
+}
+
+/* How much of the file is there from its beginning on. */
+static uint64_t bytes_there(const struct files_upload *upload)
+{
+    const struct files_dirty *dirty = upload->dirty;
+    const uint64_t known = dirty->sent_to > upload->pulled_to ? dirty->sent_to : upload->pulled_to;
+    uint64_t from;
+    uint64_t to;
+
+    if (is_kept(upload))
+        return upload->bytes;
+    (void)dfs_files_extents_gap(&dirty->extents, known, dirty->size_bytes, &from, &to);
+    return from;
+}
+
+static void on_pull(struct files_pipe *pipe, const struct files_pull *pull)
+{
+    struct files_upload *upload = dfs_container_of(pipe, struct files_upload, pipe);
+    struct files_dirty *dirty = upload->dirty;
+    struct pulling *pulling = dfs_alloc_zero(sizeof *pulling);
+    const uint64_t there = bytes_there(upload);
+    const uint64_t left = pull->offset < there ? there - pull->offset : 0;
+
+    *pulling = (struct pulling){.join = {.open = 1, .done = on_pulled}, .dirty = dirty, .pull = *pull};
+    pulling->count = left < pull->bytes ? left : pull->bytes;
+    if (upload->pulled_to < pull->offset + pulling->count)
+        upload->pulled_to = pull->offset + pulling->count;
+    dirty->pins++;
+    if (pull->offset < dirty->sent_to) { /* the PUT begins again, which it cannot */
+        dfs_files_joined(&pulling->join, DFS_NO_SPACE);
+        return;
+    }
+    dfs_files_dirty_copy(dirty, is_kept(upload) ? &upload->extents : &dirty->extents, pull->offset, pull->buf,
+                         pull->buf_offset, pulling->count, &pulling->join);
+    dfs_files_joined(&pulling->join, DFS_OK);
+}
+
+static const struct files_pipe_ops pipe_ops = {.pull = on_pull};
+
+/* The PUT -------------------------------------------------------------------------------------------------------------------- */
+
+static void snapshot(struct files_upload *upload, const struct files_plan *plan, enum dfs_edit kind)
+{
+    struct files_dirty *dirty = upload->dirty;
+
+    DFS_ASSERT(!is_kept(upload) && kind != DFS_EDIT_NONE);
+    for (uint32_t i = 0; i < plan->ranges_count; i++) {
+        const struct files_range *range = &plan->ranges[i];
+
+        dfs_files_extents_copy(&upload->extents, &dirty->extents, range->from, range->to, upload->bytes);
+        upload->bytes += range->to - range->from;
+    }
+    dfs_files_dirty_snapshot(dirty, &upload->edits);
+    upload->has_edits = true;
+    upload->kind = kind;
+    upload->size_bytes = dirty->size_bytes;
+    upload->change = dirty->change;
+    upload->sets = dirty->sets;
+    dirty->sets = 0;
+}
+
+static struct dfs_w_edit edit_of(const struct files_upload *upload, const struct files_plan *plan)
+{
+    const struct files_dirty *dirty = upload->dirty;
+    struct dfs_w_edit edit = plan != NULL ? plan->edit : (struct dfs_w_edit){.kind = DFS_EDIT_NONE};
+
+    edit.base = dirty->base;
+    if (!dirty->files->config.is_mount)
+        return edit;
+    edit.kind = (uint8_t)upload->kind;
+    edit.expected = dirty->node->file;
+    edit.appended = plan != NULL ? plan->appended : 0;
+    edit.keeps_previous = upload->edits.keeps_previous;
+    edit.changed_ns = dirty->node->changed_ns;
+    return edit;
+}
+
+static void tell(struct files_upload *upload)
+{
+    const struct files_dirty *dirty = upload->dirty;
+    const struct dfs_client_put_grew grew = {.command = upload->call.number,
+                                             .bytes = bytes_there(upload),
+                                             .is_whole = is_kept(upload),
+                                             .sets = upload->sets | DFS_SETS_MODIFIED,
+                                             .attributes = dirty->node->attributes,
+                                             .edit = edit_of(upload, NULL)};
+
+    dfs_files_tell(&dirty->files->adapter, DFS_CLIENT_PUT_GREW, &grew);
+}
+
+void dfs_files_upload_grew(struct files_upload *upload)
+{
+    tell(upload);
+}
+
+bool dfs_files_upload_syncs(const struct files_upload *upload)
+{
+    return upload->is_sync || dfs_client_put_is_sync(upload->dirty->files->adapter.client, upload->call.number);
+}
+
+bool dfs_files_upload_give(struct files_upload *upload)
+{
+    struct files_dirty *dirty = upload->dirty;
+    uint64_t stored;
+    const bool is_sending = dfs_client_put_stored(dirty->files->adapter.client, upload->call.number, &stored);
+
+    if (!is_kept(upload) && stored > dirty->sent_to) {
+        dfs_files_dirty_give(dirty, stored);
+        dfs_client_put_gave(dirty->files->adapter.client, upload->call.number);
+    }
+    return is_sending;
+}
+
+void dfs_files_upload_close(struct files_upload *upload, enum dfs_edit kind)
+{
+    struct files_plan plan;
+
+    dfs_files_plan_range(&plan, 0, upload->dirty->size_bytes);
+    snapshot(upload, &plan, kind);
+    dfs_files_plan_close(&plan);
+    tell(upload);
+}
+
+void dfs_files_upload_free(struct files_upload *upload)
+{
+    struct files_dirty *dirty = upload->dirty;
+    struct files_adapter *adapter = &dirty->files->adapter;
+
+    dfs_files_call_drop(adapter, &upload->call);
+    dfs_files_pipe_close(adapter, &upload->pipe);
+    if (upload->has_edits)
+        dfs_files_dirty_restore(dirty, &upload->edits);
+    dirty->sets |= upload->sets;
+    dfs_files_extents_close(&upload->edits.written);
+    dfs_files_extents_close(&upload->extents);
+    dirty->upload = NULL;
+    dfs_free(upload);
+}
+
+static void on_done(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_upload *upload = dfs_container_of(call, struct files_upload, call);
+
+    upload->done(upload, result);
+}
+
+/* Without entries, the last commit to a path wins. Only appends depend on the version, and exclusive creation. */
+static void set_precondition(const struct files_upload *upload, struct dfs_client_put *put)
+{
+    const struct files_node *node = upload->dirty->node;
+    const bool only_appends = !(is_kept(upload) ? &upload->edits : &upload->dirty->edits)->has_offsets;
+
+    put->in_folder = true;
+    if (node->entry == 0 && (node->is_exclusive || only_appends)) {
+        put->precondition = DFS_IF_ABSENT;
+    } else if (only_appends) {
+        put->precondition = DFS_IF_VERSION;
+        put->if_version = node->version;
+    }
+}
+
+static void start(struct files_upload *upload, const struct files_plan *plan, const char *path)
+{
+    const struct files_dirty *dirty = upload->dirty;
+    struct dfs_files *files = dirty->files;
+    struct dfs_client_put put = {
+        .path = path,
+        .source = upload->pipe.number,
+        .size_bytes = is_kept(upload) ? upload->bytes : DFS_SIZE_UNKNOWN,
+        .ack = files->config.ack,
+        .durability = upload->is_sync ? DFS_DURABILITY_SYNC : files->config.durability,
+        .rereadable = true,
+        .grows = !is_kept(upload),
+        .block_size_bytes = is_kept(upload) ? 0 : DFS_BLOCK_BYTES_MAX, /* the server reduces it to its own limit */
+        .sets = upload->sets | DFS_SETS_MODIFIED,                      /* a SYNC of an unchanged file leaves its time */
+        .attributes = dirty->node->attributes,
+        .parts = plan != NULL ? plan->parts : NULL,
+        .parts_count = plan != NULL ? plan->parts_count : 0,
+        .edit = edit_of(upload, plan),
+        .is_patch = upload->is_patch,
+        .patches = plan != NULL ? plan->patches : NULL,
+        .patches_count = plan != NULL ? plan->patches_count : 0};
+
+    if (files->config.is_mount) {
+        put.entry = dirty->node->entry;
+        put.is_awaited = !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
+        put.session = upload->session = files->session.id;
+    } else {
+        set_precondition(upload, &put);
+    }
+    dfs_files_call_start(&files->adapter, &upload->call, DFS_CLIENT_PUT, &put, on_done);
+}
+
+enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind,
+                                       bool is_sync,
+                                       void (*done)(struct files_upload *, const struct dfs_client_result *))
+{
+    struct dfs_files *files = dirty->files;
+    char path[DFS_PATH_BYTES_MAX + 1];
+    const enum dfs_status status = dfs_files_path_of(&files->nodes, dirty->node, "", path);
+
+    DFS_ASSERT(dirty->upload == NULL && (plan == NULL) == (kind == DFS_EDIT_NONE));
+    if (status != DFS_OK && !files->config.is_mount)
+        return status;
+    struct files_upload *upload = dfs_alloc_zero(sizeof *upload);
+
+    upload->dirty = dirty;
+    upload->is_sync = is_sync || files->config.durability == DFS_DURABILITY_SYNC;
+    upload->is_patch = plan != NULL && plan->is_patch;
+    upload->merges = upload->is_patch && plan->edit.merges != 0;
+    upload->reuses_blocks = upload->is_patch || kind == DFS_EDIT_APPEND || (plan != NULL && plan->parts_count > 0);
+    upload->done = done;
+    dfs_files_extents_init(&upload->extents);
+    dfs_files_extents_init(&upload->edits.written);
+    dfs_files_pipe_open(&files->adapter, &upload->pipe, &pipe_ops);
+    dirty->upload = upload;
+    if (plan != NULL)
+        snapshot(upload, plan, kind);
+    start(upload, plan, dfs_files_path_said(&files->nodes, dirty->node, path));
+    if (plan == NULL)
+        tell(upload);
+    return DFS_OK;
+}

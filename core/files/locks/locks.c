@@ -1,0 +1,682 @@
+#include "core/files/locks/locks.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/files/state/barrier.h"
+#include "core/files/locks/grants.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/cache/refresh.h"
+#include "core/files/cache/session.h"
+#include "core/files/commit/writeback.h"
+
+#define WAITS_MAX 1024
+
+/* Waits at the server take up the connection's window of requests. Further ones poll. */
+#define PARKED_MAX 8
+#define POLL_NS (100 * DFS_MILLISECONDS)
+
+/* A range that another host may only be caching counts as locked if that host does not answer within this time. */
+#define RECALL_WAIT_NS (2 * DFS_SECONDS)
+
+/* As in Linux. */
+#define DEADLOCK_DEPTH 10
+
+/* The ranges of one owner in one class. */
+struct owner {
+    struct dfs_list link;
+    uint64_t id;
+    uint8_t lock_class;
+    uint32_t pid;
+    uint64_t handle;
+    struct files_node *node; /* used */
+    struct dfs_ranges ranges;
+};
+
+struct files_lock_request {
+    struct files_request base;
+    struct files_locks *locks;
+    struct dfs_files_lock wanted;
+    struct files_request *caller; /* resumes when this request ends; may be NULL */
+    enum dfs_status status;       /* of the commit before an unlock */
+    uint64_t commit_to;           /* the changes before it began */
+    struct dfs_ranges before;     /* the owner's ranges, in case the file cannot be refreshed */
+    uint64_t ticket;
+    dfs_time_ns begun_at;
+    dfs_time_ns ask_at; /* not before this; 0: it has never asked */
+};
+
+static struct files_lock_request *request_of(struct files_request *base)
+{
+    return dfs_container_of(base, struct files_lock_request, base);
+}
+
+/* Owners ----------------------------------------------------------------------------------------------------------- */
+
+static struct owner *owner_find(const struct files_locks *locks, uint64_t id, uint8_t lock_class)
+{
+    for (struct dfs_list *at = locks->owners.next; at != &locks->owners; at = at->next) {
+        struct owner *owner = dfs_container_of(at, struct owner, link);
+
+        if (owner->id == id && owner->lock_class == lock_class)
+            return owner;
+    }
+    return NULL;
+}
+
+static void owner_free(struct files_locks *locks, struct owner *owner)
+{
+    locks->files->session.unlocked_at = locks->files->clock.now;
+    owner->node->lockers--;
+    dfs_files_node_leave(&locks->files->nodes, owner->node);
+    dfs_ranges_clear(&owner->ranges);
+    dfs_list_remove(&owner->link);
+    dfs_free(owner);
+}
+
+static struct owner *owner_of(struct files_lock_request *request)
+{
+    struct files_locks *locks = request->locks;
+    struct owner *owner = owner_find(locks, request->wanted.owner, request->wanted.range.lock_class);
+
+    if (owner == NULL) {
+        owner = dfs_alloc_zero(sizeof *owner);
+        owner->id = request->wanted.owner;
+        owner->lock_class = request->wanted.range.lock_class;
+        owner->node = dfs_files_node_use(request->base.node);
+        owner->node->lockers++;
+        dfs_list_push(&locks->owners, &owner->link);
+    }
+    return owner;
+}
+
+/* Call this after an owner's ranges have changed. */
+static void owners_changed(struct files_locks *locks)
+{
+    dfs_ranges_clear(&locks->used);
+    dfs_list_each(at, &locks->owners)
+    {
+        struct owner *owner = dfs_container_of(at, struct owner, link);
+
+        if (locks->used.count == 0)
+            dfs_ranges_assign(&locks->used, &owner->ranges);
+        else
+            for (uint32_t i = 0; i < owner->ranges.count; i++)
+                dfs_ranges_raise(&locks->used, &owner->ranges.at[i]);
+        if (owner->ranges.count == 0)
+            owner_free(locks, owner);
+    }
+    locks->release_at = locks->files->clock.now + FILES_KEEP_UNUSED_NS;
+    locks->is_flushed = false;
+    dfs_files_locks_due(locks);
+}
+
+/* Another owner on this host who excludes the request, or NULL. */
+static const struct owner *blocker_of(const struct files_lock_request *request, const struct dfs_w_range **ret_range)
+{
+    const struct dfs_list *owners = &request->locks->owners;
+
+    for (const struct dfs_list *at = owners->next; at != owners; at = at->next) {
+        const struct owner *owner = dfs_container_of_const(at, struct owner, link);
+
+        *ret_range = dfs_ranges_conflict(&owner->ranges, &request->wanted.range);
+        if (*ret_range != NULL && owner->id != request->wanted.owner)
+            return owner;
+    }
+    return NULL;
+}
+
+/* The POSIX lock that this owner is waiting for, or NULL. */
+static const struct files_lock_request *wait_of(const struct dfs_files *files, uint64_t owner)
+{
+    for (const struct dfs_list *file = files->locks_all.next; file != &files->locks_all; file = file->next) {
+        const struct dfs_list *queue = &dfs_container_of_const(file, struct files_locks, link)->queue;
+
+        for (const struct dfs_list *at = queue->next; at != queue; at = at->next) {
+            const struct files_lock_request *waiting =
+                dfs_container_of_const(at, struct files_lock_request, base.waits);
+
+            if (waiting->wanted.owner == owner && waiting->wanted.waits &&
+                waiting->wanted.range.lock_class == DFS_LOCK_POSIX)
+                return waiting;
+        }
+    }
+    return NULL;
+}
+
+static bool would_deadlock(const struct files_lock_request *request)
+{
+    const struct files_lock_request *waiting = request;
+    const struct dfs_w_range *range;
+
+    if (!request->wanted.waits || request->wanted.range.lock_class != DFS_LOCK_POSIX)
+        return false;
+    for (unsigned depth = 0; depth < DEADLOCK_DEPTH && waiting != NULL; depth++) {
+        const struct owner *blocker = blocker_of(waiting, &range);
+
+        if (blocker == NULL || blocker->id == request->wanted.owner)
+            return blocker != NULL;
+        waiting = wait_of(request->base.files, blocker->id);
+    }
+    return false;
+}
+
+/* The end of a request --------------------------------------------------------------------------------------------- */
+
+static void dequeue(struct files_lock_request *request)
+{
+    if (request->base.cancel == NULL)
+        return;
+    if (request->locks->asking == request)
+        dfs_files_grants_cancel(request->locks);
+    request->base.cancel = NULL;
+    request->base.files->lock_waits--;
+    dfs_list_remove(&request->base.waits);
+}
+
+static void end(struct files_lock_request *request, struct dfs_files_result *result)
+{
+    struct files_request *caller = request->caller;
+
+    dequeue(request);
+    request->locks->uses--;
+    dfs_files_locks_due(request->locks);
+    dfs_ranges_clear(&request->before);
+    dfs_files_end(&request->base, result);
+    if (caller != NULL)
+        caller->go(caller, result->status, result->words);
+}
+
+static void end_status(struct files_request *base, enum dfs_status status, const char *words)
+{
+    end(request_of(base), &(struct dfs_files_result){.status = status, .words = words});
+}
+
+/* The answer to TEST_LOCK, or a refusal. `range` NULL: nothing conflicts. */
+static void end_conflict(struct files_lock_request *request, const struct dfs_w_range *range, uint32_t pid)
+{
+    struct dfs_files_result result = {.status = request->base.code == DFS_FILES_TEST_LOCK ? DFS_OK : DFS_LOCKED,
+                                      .pid = pid};
+
+    if (range != NULL)
+        result.lock = *range;
+    end(request, &result);
+}
+
+static void settled(struct files_request *base, enum dfs_status status, const char *words)
+{
+    (void)status, (void)words;
+    end_status(base, request_of(base)->status, base->text);
+}
+
+/* If other hosts are waiting, the call must not return until they can acquire the released ranges. */
+static void settle(struct files_request *base, enum dfs_status status, const char *words)
+{
+    struct files_locks *locks = request_of(base)->locks;
+
+    (void)status, (void)words;
+    base->go = settled;
+    dfs_list_push(&locks->settling, &base->waits);
+    dfs_files_locks_due(locks);
+}
+
+/* Acquiring -------------------------------------------------------------------------------------------------------- */
+
+/* A node that was frozen takes the name back, unless programs use the one that has replaced it. */
+static void reunite(struct dfs_files *files, struct files_node *node)
+{
+    struct files_node *primary = dfs_files_node_primary(&files->nodes, node->entry);
+
+    if (primary == node || (primary != NULL && (primary->handles > 0 || primary->dirty != NULL)))
+        return;
+    if (primary != NULL)
+        dfs_files_node_unname(&files->nodes, primary);
+    dfs_files_node_promote(&files->nodes, node, node->entry);
+}
+
+static void refreshed(struct files_request *base, enum dfs_status status, const char *words)
+{
+    struct files_lock_request *request = request_of(base);
+    struct owner *owner = owner_find(request->locks, request->wanted.owner, request->wanted.range.lock_class);
+
+    base->node->lockers--;
+    if (status == DFS_OK && base->node->is_frozen) {
+        status = DFS_PRECONDITION_FAILED;
+        words = "another host has changed the file; open it again, or mount without --writeback";
+    }
+    if (status == DFS_OK) {
+        reunite(base->files, base->node);
+        base->go = settle;
+        if (dfs_files_pages_are_valid(base))
+            settle(base, DFS_OK, NULL);
+        return;
+    }
+    if (owner != NULL && dfs_ranges_cover_all(&request->locks->granted, &request->before))
+        dfs_ranges_assign(&owner->ranges, &request->before);
+    else if (owner != NULL)
+        dfs_ranges_set(&owner->ranges, &(struct dfs_w_range){request->wanted.range.lock_class, DFS_LOCK_NONE,
+                                                             request->wanted.range.first, request->wanted.range.last});
+    owners_changed(request->locks);
+    end_status(base, status == DFS_NOT_FOUND ? DFS_PRECONDITION_FAILED : status, words);
+}
+
+/* The lock's holder must see what this host has written through the node's twins. */
+static void commit_twins(struct files_request *base, enum dfs_status status, const char *words)
+{
+    const struct files_node *node = base->node;
+
+    for (const struct files_node *other = dfs_files_node_sibling(node); other != node && status == DFS_OK;
+         other = dfs_files_node_sibling(other)) {
+        if (!other->is_frozen && !node->is_frozen && dfs_files_has_changes(other) &&
+            other->dirty->committed < request_of(base)->commit_to) {
+            dfs_files_commit(other->dirty, base, other->dirty->change, false);
+            return;
+        }
+    }
+    base->go = refreshed;
+    if (status == DFS_OK)
+        dfs_files_refresh(base, FILES_REFRESH_CONTENT);
+    else
+        refreshed(base, status, words);
+}
+
+static void grant(struct files_lock_request *request)
+{
+    struct files_locks *locks = request->locks;
+    struct files_node *node = request->base.node;
+    struct owner *owner = owner_of(request);
+
+    if (owner->ranges.count >= DFS_LOCK_RANGES_FILE_MAX) {
+        end_status(&request->base, DFS_QUOTA_EXCEEDED, "too many locks: a file can have at most 1,024 locked ranges");
+        return;
+    }
+    dequeue(request);
+    owner->pid = request->wanted.pid;
+    owner->handle = request->wanted.handle;
+    dfs_ranges_assign(&request->before, &owner->ranges);
+    dfs_ranges_set(&owner->ranges, &request->wanted.range);
+    owners_changed(locks);
+    (void)dfs_files_node_use(node);
+    dfs_files_node_leave(&locks->files->nodes, locks->node);
+    locks->node = node;
+    if (!locks->files->config.has_writeback_cache)
+        node->is_frozen = false; /* a lock is on the file, so the handle follows it from now on */
+    node->lockers++; /* until it is refreshed: the owner may count for a sibling, through which it locked first */
+    request->commit_to = locks->files->change_last;
+    request->base.go = commit_twins;
+    commit_twins(&request->base, DFS_OK, NULL);
+}
+
+static void answered(struct files_lock_request *request, enum dfs_status status, const char *words,
+                     const struct dfs_m_locked *locked)
+{
+    const dfs_time_ns now = request->base.files->clock.now;
+    const struct dfs_w_range *range;
+
+    if (locked == NULL) {
+        end_status(&request->base, status == DFS_NOT_FOUND ? DFS_PRECONDITION_FAILED : status, words);
+    } else if (locked->conflicts_count == 0 && request->base.code == DFS_FILES_TEST_LOCK) {
+        end_conflict(request, NULL, 0);
+    } else if (locked->conflicts_count == 0) {
+        if (blocker_of(request, &range) == NULL) /* at once, or the range would be released as unused */
+            grant(request);
+    } else if (!request->wanted.waits && (locked->is_certain != 0 || now - request->begun_at >= RECALL_WAIT_NS)) {
+        end_conflict(request, locked->conflicts, 0);
+    } else {
+        request->ticket = locked->ticket;
+        request->ask_at += POLL_NS; /* which has passed if the server has held the request back */
+    }
+}
+
+static void ask(struct files_lock_request *request)
+{
+    struct dfs_files *files = request->base.files;
+    struct dfs_m_lock message = {.wanted = &request->wanted.range,
+                                 .wanted_count = 1,
+                                 .waits = request->wanted.waits && files->lock_parked < PARKED_MAX,
+                                 .ticket = request->ticket,
+                                 .is_test = request->base.code == DFS_FILES_TEST_LOCK};
+
+    request->ask_at = files->clock.now;
+    request->locks->answered = answered;
+    dfs_files_grants_ask(request->locks, request, &message);
+}
+
+/* Decides the request if this host can. Returns whether it has to ask the server. */
+static bool must_ask(struct files_lock_request *request)
+{
+    const struct dfs_w_range *range;
+    const struct owner *blocker = blocker_of(request, &range);
+
+    if (blocker != NULL && !request->wanted.waits)
+        end_conflict(request, range, blocker->pid);
+    else if (blocker != NULL || request->locks->asking == request)
+        return false;
+    else if (!dfs_files_grants_cover(request->locks, &request->wanted.range))
+        return true;
+    else if (request->base.code == DFS_FILES_TEST_LOCK)
+        end_conflict(request, NULL, 0);
+    else
+        grant(request);
+    return false;
+}
+
+/* Whether an earlier waiter wants no more than this one, so that this one cannot succeed sooner. */
+static bool is_queued_behind(const struct files_lock_request *request)
+{
+    const struct dfs_w_range *wanted = &request->wanted.range;
+    const struct dfs_w_range *range;
+
+    for (const struct dfs_list *at = request->locks->queue.next; at != &request->base.waits; at = at->next) {
+        const struct files_lock_request *earlier = dfs_container_of_const(at, struct files_lock_request, base.waits);
+        const struct dfs_w_range *part = &earlier->wanted.range;
+
+        if (earlier->wanted.waits && part->lock_class == wanted->lock_class && part->type <= wanted->type &&
+            part->first >= wanted->first && part->last <= wanted->last && blocker_of(earlier, &range) == NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Waiters take turns at the server, so that a stream of new ones cannot starve an old one. */
+static dfs_time_ns turn_of(const struct files_lock_request *request)
+{
+    return request->ask_at == 0 && request->wanted.waits ? request->begun_at : request->ask_at;
+}
+
+static void advance_queue(struct files_locks *locks)
+{
+    struct files_lock_request *next = NULL;
+
+    dfs_list_each(at, &locks->queue)
+    {
+        struct files_lock_request *request = dfs_container_of(at, struct files_lock_request, base.waits);
+
+        if (must_ask(request) && (next == NULL || turn_of(request) < turn_of(next)) &&
+            !(request->wanted.waits && is_queued_behind(request)))
+            next = request;
+    }
+    if (next == NULL || dfs_list_linked(&locks->due))
+        return;
+    /* A new request does not wait until the server gives up on an older one. */
+    if (locks->asking != NULL && locks->may_be_parked && next->ask_at == 0 && !next->wanted.waits)
+        dfs_files_grants_cancel(locks);
+    if (dfs_files_call_runs(&locks->call))
+        return;
+    if (next->ask_at > locks->files->clock.now)
+        dfs_files_locks_due_at(locks, next->ask_at);
+    else
+        ask(next);
+}
+
+static void cancel(struct files_request *base)
+{
+    if (request_of(base)->wanted.waits)
+        end_status(base, DFS_ABORTED, "interrupted while waiting for a lock");
+}
+
+/* The request is still waiting for the session, and is in no queue. */
+static void cancel_early(struct files_request *base)
+{
+    base->cancel = NULL;
+    cancel(base);
+}
+
+static void enqueue(struct files_request *base, enum dfs_status status, const char *words)
+{
+    struct files_lock_request *request = request_of(base);
+
+    base->go = enqueue;
+    base->cancel = NULL;
+    if (status == DFS_OK && base->is_interrupted && request->wanted.waits)
+        status = DFS_ABORTED;
+    if (status != DFS_OK) {
+        end_status(base, status, words);
+        return;
+    }
+    base->cancel = cancel_early;
+    if (!dfs_files_session_admits(base) || !dfs_files_barrier(base))
+        return;
+    base->cancel = NULL;
+    if (would_deadlock(request)) {
+        end_status(base, DFS_REFUSED, "waiting for this lock would deadlock");
+    } else if (request->wanted.waits && base->files->lock_waits >= WAITS_MAX) {
+        end_status(base, DFS_QUOTA_EXCEEDED, "too many processes are waiting for locks: the limit is 1,024");
+    } else {
+        base->cancel = cancel;
+        base->files->lock_waits++;
+        request->begun_at = base->files->clock.now;
+        dfs_list_push(&request->locks->queue, &base->waits);
+        dfs_files_locks_due(request->locks);
+    }
+}
+
+/* Releasing -------------------------------------------------------------------------------------------------------- */
+
+/* The owner that gives up some bytes, or its exclusive hold on them, with this request; or NULL. */
+static struct owner *weakened(const struct files_lock_request *request)
+{
+    const struct dfs_w_range *wanted = &request->wanted.range;
+    struct owner *owner = owner_find(request->locks, request->wanted.owner, wanted->lock_class);
+    struct dfs_w_range probe = *wanted;
+
+    if (owner == NULL || request->base.code == DFS_FILES_TEST_LOCK)
+        return NULL;
+    if (wanted->lock_class == DFS_LOCK_FLOCK) /* Linux converts an flock by releasing it first */
+        return owner->ranges.at[0].type != wanted->type ? owner : NULL;
+    probe.type = wanted->type == DFS_LOCK_NONE ? DFS_LOCK_EXCLUSIVE : DFS_LOCK_SHARED;
+    return wanted->type != DFS_LOCK_EXCLUSIVE && dfs_ranges_conflict(&owner->ranges, &probe) != NULL ? owner : NULL;
+}
+
+static uint64_t last_change(const struct files_node *first)
+{
+    const struct files_node *node = first;
+    uint64_t last = 0;
+
+    do {
+        if (node->dirty != NULL && node->dirty->change > last)
+            last = node->dirty->change;
+        node = dfs_files_node_sibling(node);
+    } while (node != first);
+    return last;
+}
+
+/* A dirty file of the entry with changes from before the request that are not committed; or NULL. */
+static struct files_dirty *uncommitted(const struct files_lock_request *request)
+{
+    const struct files_node *node = request->base.node;
+
+    do {
+        if (dfs_files_has_changes(node) && node->dirty->committed < request->commit_to)
+            return node->dirty;
+        node = dfs_files_node_sibling(node);
+    } while (node != request->base.node);
+    return NULL;
+}
+
+/* Commits the file, and then releases. If that fails, the next holder must not get the changes later. */
+static void release(struct files_request *base, enum dfs_status status, const char *words)
+{
+    struct files_lock_request *request = request_of(base);
+    struct files_dirty *dirty = uncommitted(request);
+    struct dfs_w_range range = request->wanted.range;
+    /* After the last close, a delayed commit would publish what other programs write meanwhile. */
+    const bool commits_first = dirty != NULL && base->id == 0 && request->caller == NULL;
+
+    /* What was done under the lock must survive a crash once the unlock has returned. */
+    if (status == DFS_OK && !commits_first && !dfs_files_barrier(base))
+        return;
+    if (status != DFS_OK && request->status == DFS_OK) {
+        request->status = status;
+        base->text = dfs_client_copy_text(words != NULL ? words : dfs_status_words(status));
+    }
+    if (request->status == DFS_OK && base->id != 0 && base->handle->is_fenced) /* while it waited for the queue */
+        request->status = DFS_SESSION_ENDED;
+    if (dirty != NULL && status != DFS_OK) {
+        dfs_files_writeback_discard(dirty, status, base->text);
+        dirty = uncommitted(request);
+    }
+    if (dirty != NULL) {
+        dfs_files_commit(dirty, base, dirty->change < request->commit_to ? dirty->change : request->commit_to, false);
+        return;
+    }
+    struct owner *owner = weakened(request);
+
+    if (owner != NULL && (range.type == DFS_LOCK_NONE || range.lock_class == DFS_LOCK_FLOCK)) {
+        range.type = DFS_LOCK_NONE;
+        dfs_ranges_set(&owner->ranges, &range);
+        owners_changed(request->locks);
+    }
+    if (request->wanted.range.type == DFS_LOCK_NONE || request->status != DFS_OK)
+        settle(base, DFS_OK, NULL);
+    else
+        enqueue(base, DFS_OK, NULL);
+}
+
+/* Commands --------------------------------------------------------------------------------------------------------- */
+
+static void start(struct files_handle *handle, struct files_locks *locks, uint64_t id, uint32_t code,
+                  const struct dfs_files_lock *wanted, struct files_request *caller)
+{
+    struct files_lock_request *request = dfs_files_request_new(locks->files, id, code, sizeof *request);
+
+    dfs_files_request_handle(&request->base, handle);
+    request->locks = locks;
+    request->wanted = *wanted;
+    request->wanted.waits = wanted->waits && code == DFS_FILES_LOCK;
+    request->caller = caller;
+    request->commit_to = last_change(handle->node);
+    request->base.go = release;
+    locks->uses++;
+    /* An unlock promises a commit, so it must not succeed if the writes have been discarded. */
+    if (id != 0 && wanted->range.type == DFS_LOCK_NONE)
+        request->status = handle->error;
+    if (weakened(request) != NULL)
+        release(&request->base, DFS_OK, NULL);
+    else if (wanted->range.type == DFS_LOCK_NONE)
+        end_status(&request->base, DFS_OK, NULL);
+    else
+        enqueue(&request->base, DFS_OK, NULL);
+}
+
+void dfs_files_on_lock(struct dfs_files *files, uint64_t id, uint32_t code, const struct dfs_files_lock *wanted)
+{
+    struct files_handle *handle = dfs_files_handle_of(files, id, wanted->handle);
+    const struct dfs_w_range *range = &wanted->range;
+
+    if (handle == NULL)
+        return;
+    if (!files->config.is_mount || handle->node->kind != DFS_KIND_FILE || range->first > range->last ||
+        range->type > DFS_LOCK_EXCLUSIVE || range->lock_class > DFS_LOCK_CLASS_LAST)
+        dfs_files_answer_status(files, id, DFS_BAD_REQUEST, "invalid lock request");
+    else if (handle->is_fenced)
+        dfs_files_answer_status(files, id, DFS_SESSION_ENDED, dfs_files_fenced_words);
+    else
+        start(handle, dfs_files_locks_of(files, handle->node->entry), id, code, wanted, NULL);
+}
+
+void dfs_files_unlock_owner(struct files_request *request, uint64_t owner)
+{
+    struct files_locks *locks = dfs_map_find(&request->files->locks, &request->handle->node->entry);
+    const struct dfs_files_lock all = {.owner = owner, .range = {.lock_class = DFS_LOCK_POSIX, .last = UINT64_MAX}};
+
+    if (locks == NULL)
+        request->go(request, DFS_OK, NULL);
+    else
+        start(request->handle, locks, 0, DFS_FILES_LOCK, &all, request);
+}
+
+void dfs_files_unlock_handle(struct dfs_files *files, struct files_handle *handle)
+{
+    struct files_locks *locks = dfs_map_find(&files->locks, &handle->node->entry);
+
+    if (locks == NULL || files->is_over)
+        return;
+    dfs_list_each(at, &locks->owners)
+    {
+        const struct owner *owner = dfs_container_of(at, struct owner, link);
+        const struct dfs_files_lock all = {.owner = owner->id,
+                                           .range = {.lock_class = owner->lock_class, .last = UINT64_MAX}};
+
+        if (owner->handle == handle->number)
+            start(handle, locks, 0, DFS_FILES_LOCK, &all, NULL);
+    }
+}
+
+void dfs_files_locks_recall(struct dfs_files *files, uint64_t entry)
+{
+    dfs_files_grants_recall(dfs_files_locks_of(files, entry));
+}
+
+/* The module ------------------------------------------------------------------------------------------------------- */
+
+void dfs_files_locks_advance(struct dfs_files *files)
+{
+    struct dfs_list *at;
+
+    while (!files->session.is_lost && (at = dfs_list_pop(&files->due_locks)) != NULL) {
+        struct files_locks *locks = dfs_container_of(at, struct files_locks, due);
+
+        if (dfs_files_grants_release(locks))
+            continue;
+        dfs_files_wake(&locks->settling, DFS_OK, NULL);
+        advance_queue(locks);
+        /* It remembers a conflict for a while, so that the next lock is not cached. */
+        if (locks->uses > 0 || locks->granted.count > 0 || locks->must_report || dfs_files_call_runs(&locks->call))
+            continue;
+        if (files->clock.now < locks->contended_until && !files->is_stopping)
+            dfs_files_locks_due_at(locks, locks->contended_until);
+        else
+            dfs_files_locks_free(locks);
+    }
+}
+
+void dfs_files_locks_init(struct dfs_files *files)
+{
+    dfs_map_init(&files->locks, offsetof(struct files_locks, entry), sizeof(uint64_t), files->seed);
+    dfs_list_init(&files->locks_all);
+    dfs_list_init(&files->due_locks);
+}
+
+static void owners_free(struct files_locks *locks)
+{
+    dfs_list_each(at, &locks->owners) owner_free(locks, dfs_container_of(at, struct owner, link));
+    dfs_ranges_clear(&locks->used);
+}
+
+void dfs_files_locks_forget(struct dfs_files *files)
+{
+    dfs_list_each(file, &files->locks_all)
+    {
+        struct files_locks *locks = dfs_container_of(file, struct files_locks, link);
+        struct dfs_list waiting;
+
+        owners_free(locks);
+        dfs_list_init(&waiting);
+        dfs_list_each(at, &locks->queue)
+        {
+            dequeue(dfs_container_of(at, struct files_lock_request, base.waits));
+            dfs_list_push(&waiting, at);
+        }
+        dfs_files_grants_forget(locks);
+        dfs_files_wake(&waiting, DFS_OK, NULL); /* they ask again in the next session, unless the mount is fenced */
+    }
+}
+
+void dfs_files_locks_close(struct dfs_files *files)
+{
+    dfs_list_each(at, &files->requests)
+    {
+        struct files_request *request = dfs_container_of(at, struct files_request, link);
+
+        if (request->code == DFS_FILES_LOCK || request->code == DFS_FILES_TEST_LOCK) {
+            dfs_ranges_clear(&request_of(request)->before);
+            dfs_list_remove(&request->waits);
+        }
+    }
+    dfs_list_each(at, &files->locks_all)
+    {
+        owners_free(dfs_container_of(at, struct files_locks, link));
+        dfs_files_locks_free(dfs_container_of(at, struct files_locks, link));
+    }
+    dfs_map_close(&files->locks);
+}
