@@ -25,6 +25,7 @@ struct asked {
     bool is_passed; /* a later one was answered: this answer is lost, or late */
     bool may_wait;  /* metadata reads no more from a client to which it owes many answers: it may have got this later */
     bool is_composed;
+    bool may_detach;       /* it may give its name another inode: a RESTORE, or the COMMIT of an old client */
     uint64_t arrival;      /* counts requests */
     bool is_parked;        /* after the previous step */
     bool is_undecided;     /* it has no outcome: it waits, or its client must retry */
@@ -152,6 +153,13 @@ static struct asked *asked_new(const struct sim_run *run, const struct sim_tree_
     return asked;
 }
 
+static bool is_old(const struct sim_host *host)
+{
+    const struct sim_node *node = host == NULL ? NULL : sim_host_user(host);
+
+    return node != NULL && node->protocol != 0 && node->protocol < DFS_PROTOCOL_6;
+}
+
 static void asked_add(struct sim_run *run, struct state *state, const struct sim_seen *seen,
                       const struct sim_tree_request *asks, bool is_composed)
 {
@@ -161,6 +169,8 @@ static void asked_add(struct sim_run *run, struct state *state, const struct sim
     asked->request = seen->request;
     asked->may_wait = owes_much(run, state, seen->message->conn);
     asked->is_composed = is_composed;
+    asked->may_detach =
+        asks->verb == SIM_TREE_RESTORE || (asks->verb == SIM_TREE_COMMIT && is_old(seen->message->from));
     asked->is_new = true;
     asked->arrival = ++state->arrivals;
     dfs_list_push(&state->asked, &asked->link);
@@ -520,6 +530,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
                               !sim_watch_is_decided(meta, &asked->asks.operation);
         asked->is_accepted |=
             asked->is_new && asked->asks.verb == SIM_TREE_OPEN && sim_watch_has_upload(meta, &asked->asks.operation);
+        if (asked->is_new && asked->may_detach)
+            asked->asks.sole_entry = sim_watch_sole_entry(meta, &asked->asks);
         asked->is_new = false;
     }
 }
@@ -531,13 +543,6 @@ static void state_take(const struct dfs_w_state *state, struct sim_tree_answer *
     answer->state = state;
     answer->is_removed = state->is_removed != 0;
     answer->is_reserved = state->is_reserved != 0;
-}
-
-static bool is_old(const struct sim_host *host)
-{
-    const struct sim_node *node = host == NULL ? NULL : sim_host_user(host);
-
-    return node != NULL && node->protocol != 0 && node->protocol < DFS_PROTOCOL_6;
 }
 
 /* What an answer says of names. false: nothing. */

@@ -116,3 +116,12 @@ bool sim_watch_has_upload(const struct dfs_meta *meta, const struct dfs_id *oper
 {
     return meta_uploads_find_operation(meta->uploads, operation) != NULL;
 }
+
+uint64_t sim_watch_sole_entry(const struct dfs_meta *meta, const struct sim_tree_request *request)
+{
+    const struct meta_version *version = request->verb == SIM_TREE_COMMIT
+                                             ? meta_namespace_file(meta->ns, &request->operation)
+                                             : meta_namespace_current(meta->ns, request->path.at, request->path.count);
+
+    return version != NULL && meta_namespace_alias(meta->ns, version->entry, NULL) == NULL ? version->entry : 0;
+}

@@ -1,6 +1,6 @@
 /*
  * tree_watch.h - what the checker `tree` must read from the leader's private state, because no message shows it: which
- * requests are parked or refused, and when a session leaves a reservation.
+ * requests are parked or refused, when a session leaves a reservation, and which inode a restore has revived.
  */
 #ifndef DFS_SIM_CHECKERS_TREE_WATCH_H
 #define DFS_SIM_CHECKERS_TREE_WATCH_H
@@ -45,5 +45,8 @@ bool sim_watch_is_decided(const struct dfs_meta *meta, const struct dfs_id *oper
 
 /* Whether the leader has accepted an upload for this operation. */
 bool sim_watch_has_upload(const struct dfs_meta *meta, const struct dfs_id *operation);
+
+/* After the step that has decided a RESTORE or COMMIT: the entry of its file if that has only one name; otherwise 0. */
+uint64_t sim_watch_sole_entry(const struct dfs_meta *meta, const struct sim_tree_request *request);
 
 #endif

@@ -513,13 +513,19 @@ static enum dfs_status exchange(struct sim_tree *tree, struct sim_tree_names *na
 }
 
 /* The name gets new content. A file that replaces anything but a file inherits nothing. */
-static void replace_content(struct sim_tree *tree, struct sim_tree_node *node)
+static void replace_content(struct sim_tree *tree, struct sim_tree_node *node, uint64_t sole_entry)
 {
+    const bool is_file = node->kind == DFS_KIND_FILE;
+
     sim_tree_prefer(tree, node);
-    if (node->kind == DFS_KIND_FILE)
+    if (is_file && sole_entry == 0)
         return;
     sim_tree_detach(tree, node);
-    *node = (struct sim_tree_node){.birth = node->birth, .folder = node->folder, .name = node->name, .xattrs = ""};
+    *node = (struct sim_tree_node){.birth = node->birth,
+                                   .folder = node->folder,
+                                   .name = node->name,
+                                   .entry = sole_entry,
+                                   .xattrs = is_file ? NULL : ""};
 }
 
 /* Is the version another one than the request wants? Where it is not known, the answer decides. */
@@ -563,7 +569,7 @@ static enum dfs_status restore(struct sim_tree *tree, struct sim_tree_names *nam
 
         place = node_add(tree, names, spot.folder, spot.name, DFS_KIND_FILE);
     }
-    replace_content(tree, &tree->nodes[place]);
+    replace_content(tree, &tree->nodes[place], request->sole_entry);
     tree->nodes[place] = (struct sim_tree_node){.birth = tree->nodes[place].birth,
                                                 .inode = tree->nodes[place].inode,
                                                 .folder = tree->nodes[place].folder,
@@ -639,7 +645,8 @@ static enum dfs_status commit(struct sim_tree *tree, struct sim_tree_names *name
             spot = spot_make(tree, names, request->path);
         place = node_add(tree, names, spot.folder, spot.name, DFS_KIND_FILE);
     }
-    replace_content(tree, &tree->nodes[place]);
+    replace_content(tree, &tree->nodes[place],
+                    sim_tree_other_names(tree, &tree->nodes[place]) > 0 ? request->sole_entry : 0);
     sim_tree_store(&tree->nodes[place], request);
     *ret_place = place;
     return DFS_OK;

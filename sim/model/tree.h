@@ -113,6 +113,9 @@ struct sim_tree_request {
     uint64_t to_at;         /* the same for `to_path` of RENAME */
     uint64_t holder;        /* the bit of its session in `holders`; 0: it has none */
     struct dfs_id expected; /* EDIT: the version that it changes; zeros: it is unconditional */
+    /* RESTORE, COMMIT: the name has got this inode, which has no other name; 0: the inode at the name gets the version.
+     * The tree has no trash and knows no protocols, so it must be told. */
+    uint64_t sole_entry;
 };
 
 /* What an answer says. Texts are valid during the call only. */
