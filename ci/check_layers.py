@@ -20,7 +20,8 @@ PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copi
         "journal/epochs", "nodes/keyring", "nodes/lateness", "nodes/placement", "nodes/room", "state/blockmap", "state/folders", "state/index", "state/layouts", "state/namespace",
         "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/tally",
         "state/usage", "state/walk")  # decision files of core/meta
-META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "requests", "names")  # folders of core/meta: each uses those before it
+META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "access", "tree", "sessions", "admit",
+        "content", "names", "admin")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",
@@ -60,7 +61,7 @@ ARROWS = {
 # Single headers that a layer may include beside its arrows.
 EXCEPTIONS = {
     # Everyone checks tokens; the client also logs in.
-    "core/auth/token.h": ("core/meta/server", "core/meta/requests", "core/data/member", "core/client"),
+    "core/auth/token.h": ("core/meta/server", "core/meta/access", "core/data/member", "core/client"),
     "core/auth/auth_client.h": ("core/client",),
     # The interface that a host needs of a server, with its settings.
     "core/data/data.h": tuple(f"core/data/{folder}" for folder in DATA),

@@ -5,7 +5,7 @@
 #include "core/base/limits.h"
 #include "core/files/bounds.h"
 #include "core/meta/meta.h"
-#include "core/meta/requests/session.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/state/paths.h"
 
 #include <jansson.h>

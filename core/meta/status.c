@@ -3,12 +3,12 @@
 #include "core/base/mem.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/hosts.h"
-#include "core/meta/requests/checks.h"
-#include "core/meta/requests/health.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/nodes_page.h"
-#include "core/meta/requests/sessions_page.h"
-#include "core/meta/requests/usage.h"
+#include "core/meta/admin/checks.h"
+#include "core/meta/admin/health.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/admin/nodes_page.h"
+#include "core/meta/admin/sessions_page.h"
+#include "core/meta/tree/usage.h"
 
 #define ARENA_BYTES_MAX (16u << 20)
 

@@ -17,7 +17,7 @@
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/verify.h"
-#include "core/meta/requests/session.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/outcomes.h"

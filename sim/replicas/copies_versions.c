@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/meta/requests/change.h"
+#include "core/meta/tree/change.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -16,7 +16,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/persist/checkpoint_inside.h"
-#include "core/meta/requests/usage.h"
+#include "core/meta/tree/usage.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/namespace.h"
 #include "tests/support/clients_rig.h"

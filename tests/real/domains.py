@@ -8,7 +8,7 @@ import harness
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
 COVERS = ["core/meta/nodes/*.c", "core/meta/copies/rebalance.c", "core/meta/copies/repair_domains.c",
-          "core/meta/requests/fsck.c", "apps/cli/admin/cmd_health.c", "apps/dfs_data.c"]
+          "core/meta/admin/fsck.c", "apps/cli/admin/cmd_health.c", "apps/dfs_data.c"]
 
 FILES = 30
 GROUPS = (("d1", "d2"), ("d3", "d4"), ("d5", "d6"))

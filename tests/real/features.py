@@ -18,7 +18,8 @@ from mount_rig import Mount, expect_content, expect_error, read, skip_without_fu
 from releases import FIRST, old_programs
 
 COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/*", "apps/lib/files.c", "core/files/commit/patch.*",
-          "core/meta/requests/*"]
+          "core/meta/admit/*", "core/meta/content/*",
+          "core/meta/sessions/*", "core/meta/tree/*"]
 
 
 def old_server(cluster: Cluster, source: Path) -> None:

@@ -18,7 +18,7 @@ from backup import start_metadata
 from harness import NEVER_EVICTS, Cluster, expect
 
 COVERS = ["apps/cli/transfer/*", "apps/cli/files/*", "apps/common/os/tree.*", "apps/common/os/xattrs.*",
-          "apps/lib/files.c", "net_real/sparse.*", "core/meta/requests/links.*", "core/meta/names/*"]
+          "apps/lib/files.c", "net_real/sparse.*", "core/meta/tree/links.*", "core/meta/names/*"]
 
 MIB = 1 << 20
 ODD = os.fsdecode(b"\x1b[2J\n\xe4")

@@ -28,7 +28,8 @@ from mount_rig import Mount, end_silent_sessions, read, skip_without_fuse, write
 from mount_workloads import WORKLOADS, Events, remove_stale_lock_files
 from two_metadata import killed
 
-COVERS = ["apps/mount/*", "core/files/*", "core/meta/requests/*", "tests/real/mount_workloads.py"]
+COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
+          "core/meta/sessions/*", "core/meta/tree/*", "tests/real/mount_workloads.py"]
 
 HOSTS = 3
 

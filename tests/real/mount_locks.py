@@ -19,7 +19,8 @@ from mount_rig import (Mount, Place, end_silent_sessions, expect_content, expect
                        skip_without_fuse, write)
 from trace_host import Host
 
-COVERS = ["apps/mount/*", "core/files/*", "core/meta/requests/*"]
+COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
+          "core/meta/sessions/*", "core/meta/tree/*"]
 
 
 def on_two_mounts(*cases) -> None:

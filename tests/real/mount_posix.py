@@ -17,7 +17,8 @@ import harness
 from harness import Cluster, expect
 from mount_rig import Mount, Place, expect_content, expect_error, run_cases, skip_without_fuse, write
 
-COVERS = ["apps/mount/*", "core/files/*", "core/meta/requests/*", "tests/mounted/*"]
+COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
+          "core/meta/sessions/*", "core/meta/tree/*", "tests/mounted/*"]
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 KEEP_SIZE, PUNCH_HOLE, COLLAPSE_RANGE, ZERO_RANGE = 1, 2, 8, 16

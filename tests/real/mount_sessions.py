@@ -15,7 +15,7 @@ from releases import SECOND, old_programs
 from status_page import page_json, page_token
 from trace_host import Host
 
-COVERS = ["apps/cli/admin/cmd_sessions.c", "core/meta/requests/sessions_page.c", "core/meta/requests/checks.c"]
+COVERS = ["apps/cli/admin/cmd_sessions.c", "core/meta/admin/sessions_page.c", "core/meta/admin/checks.c"]
 
 # More than one page of the reply.
 LOCKED_FILES = 40

@@ -22,7 +22,8 @@ import harness
 from harness import COMMAND_S, Cluster, expect, run, wait_until
 from mount_rig import Mount, Place, expect_content, expect_error, read, run_cases, skip_without_fuse, write
 
-COVERS = ["apps/mount/*", "core/files/*", "core/meta/requests/*"]
+COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
+          "core/meta/sessions/*", "core/meta/tree/*"]
 
 # Of d_name in struct dirent.
 NAME_OFFSET = 19

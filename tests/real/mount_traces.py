@@ -30,7 +30,8 @@ from trace_generator import BLOCK, generate
 from trace_host import Call, Host, content
 from trace_reference import COMMANDS, Reference, Step
 
-COVERS = ["apps/mount/*", "core/files/*", "core/meta/requests/*", "tests/real/trace_*", "tests/real/traces/*"]
+COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
+          "core/meta/sessions/*", "core/meta/tree/*", "tests/real/trace_*", "tests/real/traces/*"]
 
 HOSTS = 3
 SAVED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "traces", "*.jsonl")

@@ -17,7 +17,8 @@ import harness
 from harness import BLOCK_FILE, COMMAND_S, Cluster, expect, wait_until
 from mount_rig import Mount, skip_without_fuse
 
-COVERS = ["core/files/*", "core/meta/requests/*"]
+COVERS = ["core/files/*", "core/meta/admit/*", "core/meta/content/*",
+          "core/meta/sessions/*", "core/meta/tree/*"]
 
 FULL = bool(os.environ.get("DFS_FULL_SIZE"))
 MIB = 1 << 20

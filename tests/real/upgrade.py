@@ -29,7 +29,7 @@ from model import Client, Model, at_work, check_everything
 from releases import FIRST, NUMBERS, SECOND, THIRD, current_version, old_programs
 
 COVERS = ["core/wire/version.*", "core/meta/journal/record.*", "core/wire/release.*",
-          "core/meta/requests/releases.*", "apps/common/status/versions.*"]
+          "core/meta/access/releases.*", "apps/common/status/versions.*"]
 
 # "-d1": this server goes back to the old program. Metadata does not, once a newer one has written its journal.
 ORDERS = {

@@ -29,7 +29,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/requests/hello.h"
+#include "core/meta/access/hello.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/namespace.h"

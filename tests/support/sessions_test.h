@@ -9,7 +9,7 @@
 #include "tests/support/clients_test.h"
 
 #include "core/meta/persist/checkpoint.h"
-#include "core/meta/requests/session.h"
+#include "core/meta/sessions/session.h"
 #include "tests/support/sessions_rig.h"
 
 #define TIMEOUT_S ((unsigned)(DFS_SESSION_TIMEOUT_NS / DFS_SECONDS))

@@ -3,7 +3,7 @@
 #include "apps/cli/setup/making.h"
 #include "apps/common/control/call.h"
 #include "apps/common/map_file.h"
-#include "core/meta/requests/backup.h"
+#include "core/meta/content/backup.h"
 #include "core/wire/bytes_8.h"
 
 #include <stdio.h>

@@ -2,21 +2,21 @@
  * CREATE: reserves a name for a mount. The reservation is an empty current version that is marked as reserved, so every
  * other change finds the name taken, and only lookups and listings have to hide it.
  */
+#include "core/meta/access/hello.h"
+#include "core/meta/content/quota.h"
 #include "core/meta/names/names.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/put.h"
-#include "core/meta/requests/quota.h"
-#include "core/meta/requests/recall.h"
-#include "core/meta/requests/write_lease.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/recall.h"
+#include "core/meta/sessions/write_lease.h"
 #include "core/meta/state/outcomes.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/tree/file_id.h"
 
 /* Why the name can be neither reserved nor opened, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_session *session,

@@ -1,8 +1,8 @@
 /*
  * EXTENTS: ranges of a version, for SEEK_HOLE, for an fsync of unsynced data, and for compaction.
  */
-#include "core/meta/requests/fragments.h"
-#include "core/meta/requests/read.h"
+#include "core/meta/content/fragments.h"
+#include "core/meta/tree/read.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 

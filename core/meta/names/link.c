@@ -1,17 +1,17 @@
 /*
- * LINK: a file gets another name (requests/links.h).
+ * LINK: a file gets another name (tree/links.h).
  */
+#include "core/meta/access/hello.h"
+#include "core/meta/content/quota.h"
 #include "core/meta/names/names.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/features.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/links.h"
-#include "core/meta/requests/put.h"
-#include "core/meta/requests/quota.h"
-#include "core/meta/requests/recall.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/features.h"
+#include "core/meta/sessions/recall.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/tree/file_id.h"
+#include "core/meta/tree/links.h"
 
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_link *body,
                                const struct meta_found *source, const char **ret_words)

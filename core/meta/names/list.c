@@ -3,8 +3,8 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/persist/sharing.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/read.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/tree/read.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/order.h"

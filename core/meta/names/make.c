@@ -1,18 +1,18 @@
 /*
  * MAKE, MAKE_SPECIAL and SET_ATTRIBUTES: folders, symbolic links, FIFOs, sockets, and what programs set of files and folders.
  */
+#include "core/meta/access/hello.h"
+#include "core/meta/content/quota.h"
 #include "core/meta/names/names.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/features.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/put.h"
-#include "core/meta/requests/quota.h"
-#include "core/meta/requests/recall.h"
-#include "core/meta/requests/write_lease.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/features.h"
+#include "core/meta/sessions/recall.h"
+#include "core/meta/sessions/write_lease.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/tree/file_id.h"
 
 /* Why nothing can be made there, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_make *body, const char **ret_words)

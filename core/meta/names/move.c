@@ -1,11 +1,11 @@
 /*
  * MOVE: a file gets another path, at once; what was there goes to the trash.
  */
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/links.h"
-#include "core/meta/requests/quota.h"
-#include "core/meta/requests/recall.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/tree/links.h"
+#include "core/meta/content/quota.h"
+#include "core/meta/sessions/recall.h"
 #include "core/meta/server/handlers.h"
 
 void meta_on_move(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_move *body)

@@ -3,8 +3,8 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/hello.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/access/hello.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/outcomes.h"
 

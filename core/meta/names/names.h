@@ -4,7 +4,7 @@
 #ifndef DFS_CORE_META_NAMES_NAMES_H
 #define DFS_CORE_META_NAMES_NAMES_H
 
-#include "core/meta/requests/item.h"
+#include "core/meta/tree/item.h"
 
 /* MADE, with what is at the path now; `found` NULL: nothing. words NULL: the status's own. */
 void meta_made_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,

@@ -2,10 +2,10 @@
  * REMOVE: a path's current version goes to the trash.
  */
 #include "core/meta/persist/append.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/links.h"
-#include "core/meta/requests/recall.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/tree/links.h"
+#include "core/meta/sessions/recall.h"
 #include "core/meta/server/handlers.h"
 
 void meta_on_remove(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_remove *body)

@@ -2,15 +2,15 @@
  * RESTORE: a version comes back out of the trash of its path, under a new number; what was current goes there
  * instead.
  */
-#include "core/meta/requests/links.h"
-#include "core/meta/requests/quota.h"
-#include "core/meta/requests/read.h"
+#include "core/meta/tree/links.h"
+#include "core/meta/content/quota.h"
+#include "core/meta/tree/read.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/recall.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/sessions/recall.h"
 #include "core/meta/server/handlers.h"
 
 static bool is_readable(const struct dfs_meta *meta, const struct meta_version *version)

@@ -4,7 +4,7 @@
 #include "core/base/assert.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/sharing.h"
-#include "core/meta/requests/read.h"
+#include "core/meta/tree/read.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/trees.h"

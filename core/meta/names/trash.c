@@ -3,10 +3,10 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/expiry.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/read.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/content/expiry.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/tree/read.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 

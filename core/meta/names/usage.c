@@ -1,13 +1,13 @@
 /*
  * usage.c - USAGE, SET_QUOTA and QUOTAS.
  */
-#include "core/meta/requests/usage.h"
+#include "core/meta/tree/usage.h"
 
 #include "core/meta/persist/append.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/features.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/item.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/sessions/features.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/tree/item.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/tally.h"

@@ -2,7 +2,7 @@
  * VERSIONS: what a path has been, the newest first.
  */
 #include "core/base/assert.h"
-#include "core/meta/requests/hello.h"
+#include "core/meta/access/hello.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/namespace.h"

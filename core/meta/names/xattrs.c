@@ -3,9 +3,9 @@
  */
 #include "core/meta/names/names.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/requests/change.h"
-#include "core/meta/requests/features.h"
-#include "core/meta/requests/recall.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/sessions/features.h"
+#include "core/meta/sessions/recall.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/wire/xattrs.h"

@@ -17,7 +17,7 @@
 /* A member without a control connection is not acknowledged after so many intervals: it may not know, and finds out when its lease ends. */
 #define META_UNLINKED_INTERVALS 10
 
-/* A data server that needs so long for an answer may be slow (requests/checks.h compares it with the others). */
+/* A data server that needs so long for an answer may be slow (admin/checks.h compares it with the others). */
 #define META_SLOW_NS (500 * DFS_MILLISECONDS)
 
 /* Part of struct meta_node. One direction of a connection may be dead without an error, while heartbeats go on beside it: these are the messages that are due. */

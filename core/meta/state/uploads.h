@@ -72,7 +72,7 @@ struct meta_upload {
     char *path;
     uint32_t path_bytes;
     uint64_t folder;           /* the file will lie in this one, wherever that is then; 0: at `path` */
-    uint64_t entry;            /* an edit of this file, wherever it is then (requests/edit.h); 0: none */
+    uint64_t entry;            /* an edit of this file, wherever it is then (content/edit.h); 0: none */
     uint64_t session;          /* that makes the edit */
     uint64_t size_bytes;       /* DFS_SIZE_UNKNOWN */
     uint32_t blocks;           /* of a known size */
@@ -83,7 +83,7 @@ struct meta_upload {
     uint8_t durability;
     uint8_t copies_wanted;
     bool composed; /* it has new blocks of a file, of any lengths; the commit says which blocks the file consists of */
-    bool is_patch; /* the commit says where in the file its bytes go (requests/patch.h) */
+    bool is_patch; /* the commit says where in the file its bytes go (content/patch.h) */
     bool is_spare; /* it has no file yet (enum dfs_spare) */
     bool is_overtaken; /* its session has committed a later upload to the same entry */
     struct dfs_w_patch *patches;
@@ -102,7 +102,7 @@ struct meta_upload {
     uint32_t vain_count;
     uint32_t vain_room;
 
-    /* For requests/quota.h. */
+    /* For content/quota.h. */
     const struct meta_account *account;
     uint64_t pending_bytes; /* its size, or that of its first pending_blocks */
     uint32_t pending_blocks;

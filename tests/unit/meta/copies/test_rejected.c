@@ -2,8 +2,8 @@
 #include "tests/support/nodes_test.h"
 
 #include "core/meta/copies/rejected.h"
-#include "core/meta/requests/checks.h"
-#include "core/meta/requests/read.h"
+#include "core/meta/admin/checks.h"
+#include "core/meta/tree/read.h"
 
 static uint32_t file;
 

@@ -2,7 +2,7 @@
 #include "tests/support/sessions_test.h"
 
 #include "core/meta/nodes/table.h"
-#include "core/meta/requests/nodes_page.h"
+#include "core/meta/admin/nodes_page.h"
 #include "core/meta/status.h"
 #include "tests/support/limits_test.h"
 

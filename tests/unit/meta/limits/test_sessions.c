@@ -3,8 +3,8 @@
 
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/requests/hello.h"
-#include "core/meta/requests/session.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/status.h"
 #include "tests/support/limits_test.h"
 

@@ -3,7 +3,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/meta/persist/checkpoint.h"
-#include "core/meta/requests/checks.h"
+#include "core/meta/admin/checks.h"
 #include "core/meta/state/layouts.h"
 
 #include <stdio.h>

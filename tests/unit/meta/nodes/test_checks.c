@@ -2,8 +2,8 @@
 #include "tests/support/nodes_test.h"
 
 #include "core/meta/persist/presence.h"
-#include "core/meta/requests/checks.h"
-#include "core/meta/requests/hello.h"
+#include "core/meta/admin/checks.h"
+#include "core/meta/access/hello.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "core/meta/requests/checks.h"
-#include "core/meta/requests/hello.h"
+#include "core/meta/admin/checks.h"
+#include "core/meta/access/hello.h"
 #include "tests/support/clients_rig.h"
 
 static struct clients_rig r;

@@ -1,7 +1,7 @@
 /* The releases that the metadata server reports for itself and the other servers. */
 #include "tests/support/nodes_test.h"
 
-#include "core/meta/requests/health.h"
+#include "core/meta/admin/health.h"
 #include "core/wire/release.h"
 
 #define OWN DFS_RELEASE(0, 4, 0)

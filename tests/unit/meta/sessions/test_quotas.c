@@ -1,7 +1,7 @@
 /* Quotas in cases that need a misbehaving client, or control over the server's disk. */
 #include "tests/support/sessions_test.h"
 
-#include "core/meta/requests/usage.h"
+#include "core/meta/tree/usage.h"
 
 static struct dfs_w_quota usage_of(const struct fake_mount *mount)
 {

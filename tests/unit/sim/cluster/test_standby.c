@@ -2,7 +2,7 @@
 #include "tests/support/files_test.h"
 
 #include "core/meta/persist/export.h"
-#include "core/meta/requests/checks.h"
+#include "core/meta/admin/checks.h"
 #include "net_sim/faults.h"
 
 #include <stdio.h>

@@ -1,0 +1,18 @@
+/*
+ * releases.h - which releases the servers run (core/wire/release.h). Nothing of this is journaled.
+ */
+#ifndef DFS_CORE_META_ACCESS_RELEASES_H
+#define DFS_CORE_META_ACCESS_RELEASES_H
+
+#include "core/meta/server/conn.h"
+
+/* Sends KEYS_GET on a new connection to an auth server. */
+void meta_releases_ask_auth(const struct dfs_meta *meta, struct meta_peer *auth);
+/* The release of the auth server that has replied with these keys. */
+uint32_t meta_release_of_auth(const struct dfs_m_keys *keys);
+
+/* Fills the releases of a reply that already lists the metadata and auth servers. The lists are in the arena. */
+void meta_releases_add_control(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done);
+void meta_releases_add_data(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done);
+
+#endif

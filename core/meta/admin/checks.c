@@ -1,0 +1,563 @@
+#include "core/meta/admin/checks.h"
+
+#include "core/meta/copies/repair.h"
+#include "core/meta/copies/safety.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/agreement.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/following.h"
+#include "core/meta/persist/hosts.h"
+#include "core/meta/persist/presence.h"
+#include "core/meta/persist/servers.h"
+#include "core/meta/persist/settings.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/content/put.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/tree/usage.h"
+#include "core/meta/state/layouts.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+/* Lost blocks that one answer looks at, to leave out those of removed files. Further ones count. */
+#define LOST_LOOKS_MAX 16384
+
+/* A disk is nearly full when less than this part of it can still be used. */
+#define NEARLY_FULL_PART 10
+
+/* Of its quota. The journal alone stays below this. */
+#define ETCD_NEARLY_FULL_PERCENT 75
+
+/* A cluster has time for its first backup, and for the next ones. */
+#define FIRST_BACKUP_MS (UINT64_C(24) * 3600 * 1000)
+#define OLD_BACKUP_MS (7 * FIRST_BACKUP_MS)
+
+/* A write by an old client, or a lock request, counts as recent for this long. */
+#define OLD_CLIENT_NS (600 * DFS_SECONDS)
+
+/* A certificate's end is announced so long before. */
+#define CERTIFICATE_LEFT_S (UINT64_C(30) * 24 * 3600)
+
+/* A slow server takes META_SLOW_NS to answer, and so many times as long as half of the others. */
+#define SLOW_TIMES 8
+
+static const struct {
+    const char *name;
+    const char *remedy;
+} checks[META_CHECK_COUNT] = {
+#define X(name_, remedy_) {.name = #name_, .remedy = (remedy_)},
+    META_CHECK_MAP(X)
+#undef X
+};
+
+#define OR_REMOVE(remedy) (remedy "; if that host is permanently lost, run dfs control remove NAME")
+#define BACK_UP "back up the cluster nightly with dfs cluster backup"
+#define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
+
+/* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
+static const char *const control_remedies[META_CHECK_COUNT] = {
+    [META_CHECK_OTHER_JOURNAL] =
+        ("if those data servers joined an abandoned recovery, restart them with --accept-older-journal; otherwise "
+         "put the newest metadata directory back, or restore a backup with dfs cluster restore"),
+    [META_CHECK_STANDBY_GONE] = OR_REMOVE("restart dfs-meta there and check its log"),
+    [META_CHECK_DUPLICATE_SERVER] =
+        "stop one of the two processes; add hosts with dfs control join, not by copying one",
+    [META_CHECK_JOURNAL_AWAY] =
+        "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs control recover",
+    [META_CHECK_JOURNAL_MEMBERS] =
+        ("start dfs-control on that host, or check its log; if the host is lost or its etcd keeps crashing, run "
+         "dfs control remove NAME. dfs stops if etcd loses its majority"),
+    [META_CHECK_JOURNAL_FULL] =
+        OR_REMOVE("start the metadata server that is down, so that old journal entries can be deleted"),
+    [META_CHECK_ETCD_NEARLY_FULL] = MANAGED_ETCD,
+    [META_CHECK_ETCD_NOT_COMPACTED] = MANAGED_ETCD,
+    [META_CHECK_ETCD_CERTIFICATE] = "dfs-control renews this certificate; check journalctl -u dfs-control on that host",
+    [META_CHECK_FIRST_AUTH_AWAY] = OR_REMOVE("start dfs-auth there"),
+    [META_CHECK_SECOND_AUTH_AWAY] = OR_REMOVE("start dfs-auth there; if it is running, check its log"),
+    [META_CHECK_NO_BACKUP] = BACK_UP,
+    [META_CHECK_OLD_BACKUP] = BACK_UP,
+};
+
+bool meta_has_control_hosts(const struct dfs_meta *meta)
+{
+    return meta_hosts_find(&meta->hosts->record, &meta->config.node) != NULL;
+}
+
+const char *meta_check_name(enum meta_check_name check)
+{
+    return checks[check].name;
+}
+
+static uint32_t servers_present(const struct meta_nodes *nodes)
+{
+    return nodes->count - nodes->states[DFS_NODE_EVICTED] - nodes->states[DFS_NODE_MAINTENANCE];
+}
+
+const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check)
+{
+    if (check == META_CHECK_LOST_BLOCKS && (servers_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
+        return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
+               "have not joined; get those servers to join first";
+    if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed)
+        return "start all data servers. If that does not help, stop this control host, and recover a more recent one, "
+               "or accept the loss with dfs control recover --force";
+    if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
+        return control_remedies[check];
+    return checks[check].remedy;
+}
+
+const char *meta_check_public_words(enum meta_check_name check, const char *words)
+{
+    if (check == META_CHECK_OLD_CLIENT)
+        return "mounts are using file locks, but an account writes files with an older client that ignores locks";
+    if (check == META_CHECK_QUOTA_NEARLY_FULL)
+        return "a directory or an account has used most or all of its quota";
+    return words;
+}
+
+struct saying {
+    const struct dfs_meta *meta;
+    meta_check_say say;
+    void *ctx;
+    dfs_duration_ns usual; /* answer of a data server */
+    uint32_t *labels;      /* of data servers so far */
+};
+
+__attribute__((format(printf, 4, 5))) static void say(const struct saying *saying, enum meta_check_name check,
+                                                      const struct meta_node *node, const char *format, ...)
+{
+    char words[DFS_WORDS_BYTES_MAX];
+    size_t count = 0;
+    va_list arguments;
+
+    /* A label takes a pass over all servers. Later problems are only counted. */
+    if (node != NULL && (*saying->labels)++ < META_CHECKS_SHOWN_MAX) {
+        char label[META_LABEL_BYTES];
+
+        count = (size_t)snprintf(words, sizeof words, "%s: ", meta_node_label(saying->meta, node, label));
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(words + count, sizeof words - count, format, arguments);
+    va_end(arguments);
+    saying->say(saying->ctx, check, node == NULL ? NULL : &node->id, words);
+}
+
+/* Blocks --------------------------------------------------------------------------------------------------- */
+
+uint64_t meta_lost_blocks(const struct dfs_meta *meta)
+{
+    const struct meta_repair *repair = meta->repair;
+    meta_block_no number = repair->queues[META_QUEUE_LOST].first;
+    uint64_t removed = 0;
+
+    for (uint32_t left = LOST_LOOKS_MAX; number != 0 && left > 0; left--) {
+        const struct meta_block *block = meta_blockmap_block(meta->map, number);
+        const struct meta_version *version = dfs_container_of_const(block->file, struct meta_version, file);
+
+        /* A newer version of the file may share the block. */
+        removed += (version->trash != 0 || (version->file.flags & META_FILE_EXPIRING) != 0) &&
+                   meta_layouts_holders(meta->layouts, number) == 0;
+        number = ((const struct meta_queued *)meta_pool_at(&repair->queued, block->queued))->next;
+    }
+    return repair->lost > removed ? repair->lost - removed : 0;
+}
+
+static void check_blocks(const struct saying *saying)
+{
+    const struct meta_repair *repair = saying->meta->repair;
+    const uint64_t lost = meta_lost_blocks(saying->meta);
+    const uint32_t unplaced = repair->queues[META_QUEUE_UNPLACED].count;
+
+    if (!saying->meta->nodes->warm)
+        return;
+    if (lost > 0)
+        say(saying, META_CHECK_LOST_BLOCKS, NULL, "%llu blocks have no replica on any available data server",
+            (unsigned long long)lost);
+    if (saying->meta->map->closed_count > 0)
+        say(saying, META_CHECK_REJECTED_REPLICAS, NULL,
+            "clients could not decrypt %llu replicas, which were corrupted or tampered with",
+            (unsigned long long)saying->meta->map->closed_count);
+    if (repair->one_copy > 0)
+        say(saying, META_CHECK_ONE_COPY, NULL, "%llu blocks have only one replica left",
+            (unsigned long long)repair->one_copy);
+    if (unplaced > 0)
+        say(saying, META_CHECK_FEW_COPIES, NULL,
+            "%u blocks are under-replicated, and no other data server can accept a replica", unplaced);
+}
+
+/* Data servers --------------------------------------------------------------------------------------------- */
+
+dfs_duration_ns meta_answers_usual(const struct dfs_meta *meta)
+{
+    uint32_t counts[64] = {0}; /* by the highest bit of the time */
+    uint32_t known = 0;
+    uint32_t bit = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (!node->member.present || node->control.took_ns == 0)
+            continue;
+        counts[63 - __builtin_clzll(node->control.took_ns)]++;
+        known++;
+    }
+    if (known == 0)
+        return DFS_NEVER;
+    for (uint32_t below = counts[0]; 2 * below < known; below += counts[bit])
+        bit++;
+    return UINT64_C(2) << bit;
+}
+
+bool meta_node_is_slow(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual)
+{
+    const dfs_duration_ns answer = meta_node_answer(meta, node);
+
+    return node->member.present && node->control.peer != NULL &&
+           (meta_lateness_is_slow(&node->lateness) || (answer >= META_SLOW_NS && answer / SLOW_TIMES >= usual));
+}
+
+dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    const struct meta_control *control = &node->control;
+    /* While etcd accepts nothing, the request has not even been sent. */
+    const bool is_held =
+        meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full || meta->journal->shared.is_full;
+    const dfs_duration_ns waited = control->asked_since == 0 || is_held ? 0 : meta->fair - control->asked_since;
+
+    return waited > control->took_ns ? waited : control->took_ns;
+}
+
+static void check_disk(const struct saying *saying, const struct meta_node *node)
+{
+    const struct meta_room *room = &saying->meta->nodes->rooms.at[node->index];
+
+    if (node->store_away)
+        say(saying, META_CHECK_SERVER_DISK, node, "the data server is running, but its disk is missing or unreadable");
+    else if (node->free_bytes == DFS_ROOM_NONE)
+        say(saying, META_CHECK_SERVER_DISK, node, "the data server's disk rejects writes, and may be failing");
+    else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes == 0)
+        say(saying, META_CHECK_SERVER_FULL, node, "the server's disk is full");
+    else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
+        say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk is nearly full");
+}
+
+/* Of `node`, or of the server that `whose` names. */
+static void check_certificate(const struct saying *saying, const struct meta_node *node, const char *whose,
+                              uint64_t end_s)
+{
+    const uint64_t wall_s = saying->meta->wall / DFS_SECONDS;
+
+    if (end_s == 0 || end_s > wall_s + CERTIFICATE_LEFT_S)
+        return;
+    if (end_s <= wall_s)
+        say(saying, META_CHECK_CERTIFICATE_ENDS, node,
+            "%sthis server cannot reconnect because its certificate has expired", whose);
+    else
+        say(saying, META_CHECK_CERTIFICATE_ENDS, node, "%sits certificate expires in %llu days", whose,
+            (unsigned long long)((end_s - wall_s) / (24 * 3600)));
+}
+
+static void check_server(const struct saying *saying, const struct meta_node *node)
+{
+    const struct dfs_meta *meta = saying->meta;
+
+    /* It joins again and again, so its state changes all the time. A host that died after a lost heartbeat looks the
+     * same at first, but then stays silent. */
+    if (node->udp_blocked && !node->forgotten && node->control.peer != NULL &&
+        meta->fair - node->control.peer->heard_at < 2 * meta->config.heartbeat_interval_ns * DFS_REJOIN_INTERVALS_MAX) {
+        say(saying, META_CHECK_UDP_BLOCKED, node, "the server is connected, but its UDP heartbeats do not arrive");
+        return;
+    }
+    if (node->state == DFS_NODE_EVICTED) {
+        /* One that was drained is not missed, and one that has not come since the start is still waited for. */
+        if (!node->forgotten && !node->member.draining && node->gone_ms != 0 && !node->expected)
+            say(saying, META_CHECK_SERVER_GONE, node, "%s", node->gone);
+        return;
+    }
+    if (node->state == DFS_NODE_MAINTENANCE || node->member.leaving)
+        return;
+    if (node->state == DFS_NODE_SUSPECT)
+        say(saying, META_CHECK_SERVER_SILENT, node,
+            node->control.peer == NULL ? "the server's connection was lost" : "the server missed its last heartbeat");
+    if (node->member.present && meta_lateness_is_slow(&node->lateness))
+        say(saying, META_CHECK_SERVER_SLOW, node,
+            "this server stores or acknowledges new blocks much more slowly than the others");
+    else if (meta_node_is_slow(meta, node, saying->usual))
+        say(saying, META_CHECK_SERVER_SLOW, node, "this server takes %llu ms to respond, much longer than the others",
+            (unsigned long long)(meta_node_answer(meta, node) / DFS_MILLISECONDS));
+    check_disk(saying, node);
+    check_certificate(saying, node, "", node->control.certificate_s);
+}
+
+/* The cluster ---------------------------------------------------------------------------------------------- */
+
+static void check_room(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_nodes *nodes = meta->nodes;
+    const uint32_t needed = meta_copies_needed((uint8_t)meta->config.ack, meta->config.replication);
+    uint64_t capacity_bytes = 0;
+    uint64_t room_bytes = 0;
+    uint32_t with_room = 0;
+    uint32_t writable = 0;
+
+    for (uint16_t i = 0; i < nodes->count; i++) {
+        if ((meta_room_rights(&nodes->rooms, i) & META_RIGHT_TARGET) == 0)
+            continue;
+        writable += nodes->by_index[i]->free_bytes != DFS_ROOM_NONE;
+        capacity_bytes += nodes->by_index[i]->capacity_bytes;
+        room_bytes += nodes->rooms.at[i].free_bytes;
+        with_room += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes);
+    }
+    if (servers_present(nodes) == 0)
+        say(saying, META_CHECK_NO_SERVERS, NULL, "no data servers are connected: nothing can be read or stored");
+    else if (meta_nodes_placeable(meta) < needed && nodes->warm)
+        say(saying, META_CHECK_FEW_SERVERS, NULL,
+            "files cannot be stored: %u data servers accept blocks, but %u are required", meta_nodes_placeable(meta),
+            needed);
+    else if (writable < needed && nodes->warm)
+        say(saying, META_CHECK_FEW_SERVERS, NULL,
+            "files cannot be stored: %u data servers have a writable disk, but %u are required", writable, needed);
+    else if (with_room < needed && nodes->warm)
+        say(saying, META_CHECK_CLUSTER_FULL, NULL,
+            "files cannot be stored: %u data servers have free space, but %u are required", with_room, needed);
+    else if (room_bytes < capacity_bytes / NEARLY_FULL_PART)
+        say(saying, META_CHECK_CLUSTER_NEARLY_FULL, NULL, "the cluster's disks are nearly full");
+}
+
+static void check_metadata(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const uint32_t refusals = meta_following_refusals(meta);
+
+    if (meta->presence->lost)
+        say(saying, META_CHECK_METADATA_FILES_GONE, NULL, "%s", META_WORDS_FILES_REMOVED);
+    if (meta->space->is_short)
+        say(saying, META_CHECK_METADATA_DISK_FULL, NULL, "%s", META_WORDS_DISK_FULL);
+    if (meta->unconfirmed)
+        say(saying, META_CHECK_OTHER_JOURNAL, NULL, "%s", meta_following_trouble(meta));
+    else if (refusals > 0)
+        say(saying, META_CHECK_OTHER_JOURNAL, NULL,
+            "%u data servers cannot join: they have seen newer metadata than the metadata server has%s", refusals,
+            meta_following_trouble(meta) != NULL ? "; changes and deletions are blocked" : "");
+    if (!meta->nodes->warm)
+        say(saying, META_CHECK_STARTING, NULL,
+            "the metadata server has just started and is waiting for %u data servers to rejoin", meta->nodes->expected);
+    if (meta->safety->safe_mode)
+        say(saying, META_CHECK_SAFE_MODE, NULL,
+            "many data servers failed at once: only blocks with a single replica are repaired, and "
+            "nothing is deleted");
+}
+
+static void check_etcd_certificate(const struct saying *saying, const struct meta_server *server, uint64_t end_s)
+{
+    const uint64_t wall_s = saying->meta->wall / DFS_SECONDS;
+    char text[META_SERVER_LABEL_BYTES];
+
+    if (end_s == 0 || end_s > wall_s + CERTIFICATE_LEFT_S)
+        return;
+    if (end_s <= wall_s)
+        say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
+            "the metadata server %s cannot reconnect to etcd because its etcd client certificate has expired",
+            meta_server_label(server, text));
+    else
+        say(saying, META_CHECK_ETCD_CERTIFICATE, NULL,
+            "the metadata server %s: its etcd client certificate expires in %llu days", meta_server_label(server, text),
+            (unsigned long long)((end_s - wall_s) / (24 * 3600)));
+}
+
+static void check_standby(const struct saying *saying, const struct meta_server *server)
+{
+    const struct dfs_meta *meta = saying->meta;
+    char text[META_SERVER_LABEL_BYTES];
+    char names[META_AGREEMENT_NAMES_BYTES];
+    /* Its report may be older than a recent change. */
+    const bool is_settled =
+        meta->settings->changed_at == 0 || (server->heard_at > meta->settings->changed_at + META_SERVER_SILENCE_NS);
+
+    (void)meta_server_label(server, text);
+    if (!meta_server_is_heard(meta, server) && !meta->servers->is_engine_full) /* nobody can write to a full one */
+        say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server %s is not responding", text);
+    if (is_settled && meta_agreement_differs(&meta->config, server->told.settings, names))
+        say(saying, META_CHECK_SETTINGS_DIFFER, NULL,
+            "the metadata server %s has different settings than the leader: %s", text, names);
+    check_etcd_certificate(saying, server, server->told.certificate_s);
+}
+
+static void report_absent_members(const struct saying *saying)
+{
+    const struct meta_servers *servers = saying->meta->servers;
+    char names[DFS_WORDS_BYTES_MAX / 3] = "";
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < servers->engine_count && count < sizeof names; i++)
+        if (servers->engine[i].failure[0] != '\0')
+            count += (size_t)snprintf(names + count, sizeof names - count, "%s%.64s",
+                                      count == 0 ? ", but not " : " or ", servers->engine[i].name);
+    say(saying, META_CHECK_JOURNAL_MEMBERS, NULL, "%u of %u etcd members are responding%s; %s",
+        servers->members_present, servers->members, names, servers->absent_words);
+}
+
+static void check_etcd(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_servers *servers = meta->servers;
+    const struct meta_server *own = meta_servers_find(servers, &meta->config.node);
+    const struct meta_server unreported = {.told.addr = meta->config.addr};
+    const dfs_duration_ns refused_ns = meta_history_refused_for(&servers->history, meta->now);
+
+    if (meta_lead_is_cut_off(meta->lead))
+        say(saying, META_CHECK_JOURNAL_AWAY, NULL,
+            "the shared journal is unavailable: changes are blocked, and this status may be out of date");
+    else if (servers->members_present < servers->members)
+        report_absent_members(saying);
+    if (servers->is_engine_full || meta->journal->shared.is_full)
+        say(saying, META_CHECK_ETCD_FULL, NULL, META_WORDS_ETCD_FULL ": changes are blocked, and reads may stall");
+    else if (servers->quota_bytes != 0 &&
+             servers->engine_bytes >= servers->quota_bytes / 100 * ETCD_NEARLY_FULL_PERCENT)
+        say(saying, META_CHECK_ETCD_NEARLY_FULL, NULL, "the etcd database uses %.1f MB of its %.1f MB quota",
+            (double)servers->engine_bytes / 1e6, (double)servers->quota_bytes / 1e6);
+    if (refused_ns >= META_HISTORY_OVERDUE_NS)
+        say(saying, META_CHECK_ETCD_NOT_COMPACTED, NULL,
+            "etcd has not compacted its history for %llu hours, and dfs is not permitted to do so; the etcd database "
+            "will fill up",
+            (unsigned long long)(refused_ns / (3600 * DFS_SECONDS)));
+    check_etcd_certificate(saying, own != NULL ? own : &unreported, servers->certificate_s);
+}
+
+/* A report from before a recovery is far behind this leader's first batch. */
+static void check_lost_data(const struct saying *saying, const struct meta_server *server)
+{
+    char label[META_SERVER_LABEL_BYTES];
+
+    if (server->told.ahead != 0 && server->told.applied >= saying->meta->journal->own &&
+        meta_server_is_heard(saying->meta, server))
+        say(saying, META_CHECK_ETCD_LOST_DATA, NULL, "etcd has lost changes that the metadata server %s has",
+            meta_server_label(server, label));
+}
+
+static void check_twin(const struct saying *saying, const struct meta_server *server)
+{
+    char label[META_SERVER_LABEL_BYTES];
+    char twin[DFS_HOST_TEXT_BYTES];
+
+    if (server->told.twin.port != 0 && meta_server_is_heard(saying->meta, server))
+        say(saying, META_CHECK_DUPLICATE_SERVER, NULL, "the metadata server %s has the same identity as the one at %s",
+            meta_server_label(server, label), dfs_addr_text(&server->told.twin, twin));
+}
+
+/* The metadata servers, and the journal that they share. */
+static void check_shared(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_servers *servers = meta->servers;
+    const uint64_t used = meta_servers_room_used(meta);
+
+    if (meta_lead_is_alone(meta->lead))
+        return;
+    for (uint32_t i = 0; i < servers->count; i++) {
+        if (!dfs_id_equal(&servers->at[i].id, &meta->config.node))
+            check_standby(saying, &servers->at[i]);
+        check_lost_data(saying, &servers->at[i]);
+        check_twin(saying, &servers->at[i]);
+    }
+    check_etcd(saying);
+    if (used >= meta_servers_room(meta) / 2)
+        say(saying, META_CHECK_JOURNAL_FULL, NULL, "the shared journal uses %llu of %llu MB",
+            (unsigned long long)(used / 1000000), (unsigned long long)(meta_servers_room(meta) / 1000000));
+}
+
+static void check_other_auth(const struct saying *saying, uint32_t index, bool is_probed)
+{
+    const struct meta_hello *hello = saying->meta->hello;
+    const struct meta_auth_other *other = &hello->probe.others[index];
+    char whose[DFS_HOST_TEXT_BYTES + 16];
+
+    (void)snprintf(whose, sizeof whose, "auth server %s: ", hello->others_trouble[index].host);
+    if (is_probed && other->failure[0] != '\0')
+        say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; this secondary cannot serve logins if the primary fails",
+            whose, other->failure);
+    check_certificate(saying, NULL, whose, other->certificate_s);
+}
+
+static void check_auth(const struct saying *saying)
+{
+    const char *host = saying->meta->hello->trouble.host;
+    const char *why = meta_hello_auth_away(saying->meta);
+    const char *first = meta_hello_first_auth_away(saying->meta);
+    char whose[DFS_HOST_TEXT_BYTES + 16] = "auth server: ";
+
+    if (saying->meta->config.auth_others.count > 0 || meta_has_control_hosts(saying->meta))
+        (void)snprintf(whose, sizeof whose, "auth server %s: ", host);
+    if (why != NULL)
+        say(saying, META_CHECK_AUTH_AWAY, NULL, "logins are unavailable: auth server %s: %s", host, why);
+    else if (first != NULL)
+        say(saying, META_CHECK_FIRST_AUTH_AWAY, NULL, "primary auth server %s: %s", host, first);
+    check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
+    for (uint32_t i = 0; i < saying->meta->config.auth_others.count; i++)
+        check_other_auth(saying, i, why == NULL && first == NULL);
+}
+
+static void check_backup(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const uint64_t wall_ms = meta->wall / DFS_MILLISECONDS;
+    const uint64_t backup_ms = meta->records->backup.wall_ms;
+
+    if (meta->ns->versions.count == 0)
+        return;
+    if (backup_ms == 0 && meta_served_ms(meta) >= FIRST_BACKUP_MS)
+        say(saying, META_CHECK_NO_BACKUP, NULL,
+            "the metadata has not been backed up since the cluster was created or restored: if the metadata disk "
+            "fails, all files stored since then will be lost");
+    else if (backup_ms != 0 && wall_ms > backup_ms + OLD_BACKUP_MS)
+        say(saying, META_CHECK_OLD_BACKUP, NULL, "the last recorded metadata backup is %llu days old",
+            (unsigned long long)((wall_ms - backup_ms) / FIRST_BACKUP_MS));
+}
+
+/* Only while others rely on locks, so that an upgrade alone raises no alarm. */
+static void check_clients(const struct saying *saying)
+{
+    const struct meta_clients *clients = saying->meta->clients;
+
+    if (clients->old_mount_at != 0 && saying->meta->now - clients->old_mount_at < OLD_CLIENT_NS &&
+        clients->locked_at != 0 && saying->meta->now - clients->locked_at < OLD_CLIENT_NS)
+        say(saying, META_CHECK_OLD_CLIENT, NULL,
+            "mounts are using file locks, but account %s writes files with an older client that ignores locks",
+            clients->old_mount_user);
+}
+
+/* The text names a directory or an account, so it is only for administrators. */
+static void check_quotas(const struct saying *saying)
+{
+    const struct meta_quota_census census = meta_quota_census(saying->meta);
+
+    if (census.nearly_full == 1)
+        say(saying, META_CHECK_QUOTA_NEARLY_FULL, NULL, "a quota is %u%% full: %s", census.percent, census.fullest);
+    else if (census.nearly_full > 1)
+        say(saying, META_CHECK_QUOTA_NEARLY_FULL, NULL, "%u quotas are at least %d%% full (see dfs quota list): %s",
+            census.nearly_full, META_QUOTA_NEARLY_FULL_PERCENT, census.fullest);
+}
+
+void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
+{
+    uint32_t labels = 0;
+    const struct saying saying = {
+        .meta = meta, .say = say_one, .ctx = ctx, .usual = meta_answers_usual(meta), .labels = &labels};
+
+    if (!meta_is_serving(meta))
+        return;
+    check_metadata(&saying);
+    check_blocks(&saying);
+    check_room(&saying);
+    check_shared(&saying);
+    check_auth(&saying);
+    check_clients(&saying);
+    check_quotas(&saying);
+    /* After those: an answer has room for a limited number of checks. */
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);
+    check_backup(&saying);
+}

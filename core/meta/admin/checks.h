@@ -1,0 +1,103 @@
+/*
+ * checks.h - what is wrong with the cluster, in words for an operator. HEALTH_2 and the metrics say the same.
+ */
+#ifndef DFS_CORE_META_ADMIN_CHECKS_H
+#define DFS_CORE_META_ADMIN_CHECKS_H
+
+#include "core/meta/persist/servers.h"
+#include "core/meta/server/server.h"
+
+/* X(NAME, remedy) */
+#define META_CHECK_MAP(X) \
+    X(LOST_BLOCKS, "bring the failed data servers back; dfs fsck lists the affected files; delete these files " \
+                   "with dfs rm only if those servers are permanently lost") \
+    X(ONE_COPY, "keep all data servers running until these blocks are re-replicated") \
+    X(FEW_COPIES, \
+      "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
+    X(REJECTED_REPLICAS, "wait until dfs replaces the damaged replicas with intact ones; if dfs fsck reports a file " \
+                         "as BLOCK_LOST, store it again") \
+    X(NO_SERVERS, "start the data servers; if they cannot join, check their logs") \
+    X(FEW_SERVERS, "start the data servers that are down, or add one") \
+    X(CLUSTER_FULL, "add a data server or disk, or delete files and empty the trash") \
+    X(CLUSTER_NEARLY_FULL, "add a data server or disk, or delete files") \
+    X(SERVER_FULL, "free some space on the server's disk, or run dfs rebalance to move blocks to emptier data " \
+                   "servers") \
+    X(SERVER_NEARLY_FULL, "free some space on the server's disk, or run dfs rebalance to move blocks to emptier " \
+                          "data servers") \
+    X(SERVER_DISK, "check that the disk is mounted and writable; see the kernel log and the data server's log; " \
+                   "if the disk works again, restart the server") \
+    X(SERVER_GONE, "restart the data server; if it is running, check its log; if it is permanently lost, run dfs " \
+                   "node forget") \
+    X(UDP_BLOCKED, "allow UDP to the metadata server's port in every firewall between the two hosts") \
+    X(SERVER_SILENT, "if the data server does not recover, check its host and its log") \
+    X(SERVER_SLOW, "check the load, disk and network of the data server's host") \
+    X(CERTIFICATE_ENDS, \
+      "on that server's host, run dfs ca renew CONFIG, then reload the server with systemctl reload") \
+    X(STARTING, "wait; data servers join automatically") \
+    X(SAFE_MODE, \
+      "look for a common cause of the failures; normal repair resumes automatically once the failures stop") \
+    X(METADATA_DISK_FULL, "free some space on the metadata server's disk") \
+    X(METADATA_FILES_GONE, "do not touch the metadata directory; the server rewrites the deleted files automatically") \
+    X(OTHER_JOURNAL, "put the newest metadata directory back, or restore a backup with dfs meta restore") \
+    X(STANDBY_GONE, "restart that metadata server and check its log; if it is permanently lost, run dfs node " \
+                    "forget") \
+    X(DUPLICATE_SERVER, "stop one of the two processes; every metadata server needs its own certificate") \
+    X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
+    X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \
+                    "metadata servers") \
+    X(JOURNAL_MEMBERS, \
+      "start the etcd members that are down; dfs still works, but will stop if etcd loses its majority") \
+    X(JOURNAL_FULL, "start the metadata servers that are down, or remove them with dfs node forget: old journal " \
+                    "entries are deleted only after enough servers have written a metadata snapshot") \
+    X(ETCD_FULL, META_REMEDY_ETCD_FULL) \
+    X(ETCD_NEARLY_FULL, "start etcd with " META_HISTORY_FLAG " and run etcdctl defrag --cluster, or raise etcd's " \
+                        "--quota-backend-bytes") \
+    X(ETCD_NOT_COMPACTED, "restart the etcd members one at a time with " META_HISTORY_FLAG) \
+    X(ETCD_CERTIFICATE, META_REMEDY_ETCD_CERTIFICATE) \
+    X(SETTINGS_DIFFER, \
+      "set them with dfs config set, or use the same files on all metadata servers and restart those that you " \
+      "change; otherwise a failover changes the cluster's behavior") \
+    X(AUTH_AWAY, "start dfs-auth there; if it is running, check its log and that the metadata server can reach it") \
+    X(FIRST_AUTH_AWAY, \
+      "start dfs-auth there; if that host is permanently lost, promote a secondary with dfs-auth promote") \
+    X(SECOND_AUTH_AWAY, \
+      "start dfs-auth there; if it is running, check its log; if that host is permanently lost, remove its " \
+      "address from \"auth\" in the metadata server's configuration") \
+    X(OLD_CLIENT, "upgrade the mounts and libdfs programs of that account") \
+    X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \
+    X(NO_BACKUP, "back up the metadata nightly with dfs meta backup FILE") \
+    X(OLD_BACKUP, "back up the metadata nightly with dfs meta backup FILE")
+
+enum meta_check_name {
+#define X(name, remedy) META_CHECK_##name,
+    META_CHECK_MAP(X)
+#undef X
+        META_CHECK_COUNT
+};
+
+/* "LOST_BLOCKS" */
+const char *meta_check_name(enum meta_check_name check);
+const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check);
+/* The check's text without paths and account names. A check that names either needs a case here. */
+const char *meta_check_public_words(enum meta_check_name check, const char *words);
+
+/* A list of hosts that lacks this server comes from a backup, and does not count. */
+bool meta_has_control_hosts(const struct dfs_meta *meta);
+
+/* The limit of HEALTH_2_DONE. The words of later problems do not name their data server. */
+#define META_CHECKS_SHOWN_MAX 48
+
+/* Calls `say` for everything that is wrong. `node`: the data server that it is about, or NULL. `words` are valid during the call only. */
+typedef void (*meta_check_say)(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words);
+void meta_checks(const struct dfs_meta *meta, meta_check_say say, void *ctx);
+
+/* A data server's response time (0: unknown), the approximate median of all, and whether one is much slower. */
+struct meta_node;
+dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node);
+dfs_duration_ns meta_answers_usual(const struct dfs_meta *meta);
+bool meta_node_is_slow(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual);
+
+/* Blocks of files that are not removed, without a copy on any data server that is here. */
+uint64_t meta_lost_blocks(const struct dfs_meta *meta);
+
+#endif

@@ -1,0 +1,117 @@
+/*
+ * forget.c - FORGET: a data server that is gone for good leaves the list. Its number stays taken, as it stands in the journal. It is listed again if it joins.
+ * With `revoke` it is a member no more, and may never join again: somebody else may have its key. A metadata server that says nothing can be forgotten too: then
+ * the shared journal is not kept for it any more.
+ */
+#include "core/meta/copies/repair.h"
+#include "core/meta/copies/safety.h"
+#include "core/meta/members/members.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/servers.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+#include "core/meta/state/outcomes.h"
+
+#include <stdio.h>
+
+/* Why it must not be forgotten; NULL: it may. `words` is room for the sentence. */
+static const char *objection(const struct dfs_meta *meta, const struct meta_node *node, bool force,
+                             char words[DFS_WORDS_BYTES_MAX])
+{
+    const struct meta_repair *repair = meta->repair;
+
+    if (node->state != DFS_NODE_EVICTED && node->state != DFS_NODE_MAINTENANCE)
+        return "this data server is still a member of the cluster; drain it and shut it down first";
+    if (force)
+        return NULL;
+    if (!meta->nodes->warm)
+        return "the metadata server has just started and is waiting for the data servers to rejoin";
+    if (node->state == DFS_NODE_MAINTENANCE && (!node->member.draining || repair->under > 0)) {
+        (void)snprintf(
+            words, DFS_WORDS_BYTES_MAX,
+            "this data server was shut down cleanly, and not all of its blocks have been re-replicated yet%s",
+            node->member.draining ? "" : "; run dfs node drain first");
+        return words;
+    }
+    if (repair->lost > 0) {
+        (void)snprintf(words, DFS_WORDS_BYTES_MAX,
+                       "this data server may hold the last replicas of %llu blocks; bring it back and drain it first",
+                       (unsigned long long)repair->lost);
+        return words;
+    }
+    return NULL;
+}
+
+static void forget(struct dfs_meta *meta, struct meta_node *node, const struct dfs_id *operation, bool revoke)
+{
+    struct meta_r_server record;
+
+    if (revoke && node->control.peer != NULL)
+        meta_send_status(meta, node->control.peer, 0, DFS_SUPERSEDED,
+                         "this data server's certificate was revoked; rejoin with a new certificate: dfs node join");
+    if (node->state != DFS_NODE_EVICTED) {
+        node->member.present = false;
+        meta_member_refresh(meta, node, "forget");
+    }
+    meta_safety_met(meta, node); /* nobody waits for it any more */
+    meta_server_record(node, &record);
+    record.forgotten = true;
+    record.revoked = revoke || node->revoked;
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_SERVER, &record);
+    meta_append(meta, META_RECORD_OUTCOME, &(struct meta_r_outcome){.operation = *operation, .status = DFS_OK});
+}
+
+/* Appends nothing, and must not wait for room in the journal: it may be full because this server is lost. */
+static void forget_standby(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                           const struct dfs_m_forget *body, const struct meta_server *server)
+{
+    if (body->revoke != 0) {
+        meta_changed_send(
+            meta, peer, request, DFS_REFUSED, 0,
+            "a metadata server cannot be revoked; if it is compromised, replace the CA and the root secret");
+        return;
+    }
+    if (meta_server_is_heard(meta, server)) {
+        meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0,
+                          "this is a running metadata server; stop it, wait until dfs status reports it, and retry");
+        return;
+    }
+    meta_audit_node(meta, peer, "metadata server forgotten (removed from the cluster)", &body->node);
+    meta_servers_forget(meta, &body->node);
+    meta_outcomes_add(meta->outcomes, &(struct meta_outcome){.operation = body->operation, .status = DFS_OK});
+    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+}
+
+void meta_on_forget(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_forget *body)
+{
+    struct meta_node *node = meta_node_by_id(meta, &body->node);
+    const struct meta_server *server = meta_servers_find(meta->servers, &body->node);
+    char words[DFS_WORDS_BYTES_MAX];
+    const char *why;
+
+    /* While etcd itself is full, no server can report, so all of them seem to be lost. */
+    if (node == NULL && server != NULL && !meta->servers->is_engine_full) {
+        forget_standby(meta, peer, request, body, server);
+        return;
+    }
+    if (meta_change_answered(meta, peer, request, &body->operation))
+        return;
+    if (node == NULL || (node->forgotten && (body->revoke == 0 || node->revoked))) {
+        meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0, "no such data server; see dfs node list");
+        return;
+    }
+    why = body->revoke != 0 ? NULL : objection(meta, node, body->force != 0, words);
+    if (why != NULL) {
+        meta_changed_send(meta, peer, request, DFS_REFUSED, 0, why);
+        return;
+    }
+    meta_audit_node(meta, peer,
+                    body->revoke != 0 ? "data server revoked (its certificate is no longer accepted)"
+                                      : "data server forgotten (removed from the cluster)",
+                    &body->node);
+    forget(meta, node, &body->operation, body->revoke != 0);
+    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+}

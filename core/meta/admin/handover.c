@@ -1,0 +1,111 @@
+#include "core/meta/admin/handover.h"
+
+#include "core/meta/journal/lead.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/hosts.h"
+#include "core/meta/persist/position.h"
+#include "core/meta/persist/servers.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A standby's report must be this recent, which is two of its intervals. */
+#define REPORT_FRESH_NS (5 * DFS_SECONDS)
+/* The report of a call takes two short intervals. If it arrives sooner than this after the leader's last contact, the
+ * caller may have reached both servers. */
+#define SILENCE_NS (2 * DFS_SECONDS)
+/* The time that the caller has to follow the standby's hint. */
+#define FOLLOW_NS DFS_SECONDS
+/* For this long, a leader without data servers reads the reports more often. */
+#define HURRY_NS (6 * DFS_SECONDS)
+
+static bool can_lead(const struct dfs_meta *meta, const struct meta_server *server)
+{
+    return meta->now - server->heard_at < REPORT_FRESH_NS && server->told.ahead == 0 &&
+           !meta->servers->is_engine_full && !meta_hosts_revokes(meta->hosts, &server->id) &&
+           !dfs_id_equal(&server->id, &meta->config.node);
+}
+
+static void begin(struct dfs_meta *meta, const struct meta_server *successor, const char *reason)
+{
+    char words[DFS_WORDS_BYTES_MAX];
+    char label[META_SERVER_LABEL_BYTES];
+
+    (void)snprintf(words, sizeof words, "transferring the leadership to the metadata server %s: %s",
+                   meta_server_label(successor, label), reason);
+    dfs_trace_note(&meta->env, DFS_OK, words);
+    meta->lead->successor = successor->id;
+    meta_position_tell_all(meta);
+    meta_enter(meta, META_STOPPING, "command");
+}
+
+void meta_on_hand_over(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                       const struct dfs_m_hand_over *body)
+{
+    const struct meta_server *server = meta_servers_find(meta->servers, &body->node);
+
+    if (dfs_id_equal(&body->node, &meta->config.node)) {
+        meta_reply_status(meta, peer, request, DFS_OK, NULL);
+    } else if (server == NULL) {
+        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, "no such standby metadata server; see dfs status");
+    } else if (!can_lead(meta, server)) {
+        meta_reply_status(meta, peer, request, DFS_REFUSED,
+                          "that standby is not following the journal; see dfs status");
+    } else {
+        meta_audit_node(meta, peer, "leadership transferred", &body->node);
+        meta_reply_status(meta, peer, request, DFS_OK, NULL);
+        begin(meta, server, "an administrator requested it");
+    }
+}
+
+static void look_for_calls(struct dfs_meta *meta)
+{
+    struct meta_handover *handover = meta->handover;
+
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (server->told.is_called != 0 && can_lead(meta, server) &&
+            meta->fair - handover->reached_at >= SILENCE_NS + (meta->now - server->heard_at)) {
+            handover->called_at = meta->fair;
+            handover->called = server->id;
+        }
+    }
+}
+
+static void check_isolation(struct dfs_meta *meta)
+{
+    struct meta_handover *handover = meta->handover;
+    const struct meta_nodes *nodes = meta->nodes;
+
+    if (handover->reached_at == 0) /* data servers may be in their longest back-off */
+        handover->reached_at = meta->fair + DFS_REJOIN_INTERVALS_MAX * meta->config.heartbeat_interval_ns;
+    if (nodes->states[DFS_NODE_ACTIVE] + nodes->states[DFS_NODE_DRAINING] + nodes->states[DFS_NODE_JOINING] > 0)
+        handover->reached_at = meta->fair;
+    if (meta->fair <= handover->reached_at || meta->servers->count < 2)
+        return;
+    if (meta->fair - handover->reached_at < HURRY_NS && nodes->states[DFS_NODE_MAINTENANCE] < nodes->count)
+        meta_servers_hurry(meta);
+    if (handover->called_at <= handover->reached_at) {
+        look_for_calls(meta);
+    } else if (meta->fair - handover->called_at >= FOLLOW_NS) {
+        const struct meta_server *server = meta_servers_find(meta->servers, &handover->called);
+
+        handover->called_at = 0;
+        if (server != NULL && can_lead(meta, server))
+            begin(meta, server, "data servers can reach it, but not this server");
+    }
+}
+
+void meta_handover_step(struct dfs_meta *meta)
+{
+    const struct meta_lead *lead = meta->lead;
+
+    if (meta_is_serving(meta) && lead->phase == META_LEAD_LEADING)
+        check_isolation(meta);
+    else if (!dfs_id_is_zero(&lead->successor) && lead->phase == META_LEAD_FOLLOWING && !lead->claiming)
+        meta_fail(meta, DFS_SUPERSEDED, "the leadership was transferred; this server is now a standby");
+}

@@ -1,0 +1,22 @@
+/*
+ * handover.h - the leader passes its term to a standby: on request, or because no data server reaches it.
+ *
+ * It stops as for a shutdown, but without a checkpoint, and then fails with SUPERSEDED, so that its host restarts it
+ * as a standby. If the successor does not claim the term within lead_timeout, any server may.
+ */
+#ifndef DFS_CORE_META_ADMIN_HANDOVER_H
+#define DFS_CORE_META_ADMIN_HANDOVER_H
+
+#include "core/meta/server/server.h"
+
+struct meta_handover {
+    /* In fair time. */
+    dfs_time_ns reached_at; /* a data server was last in contact; 0: this server is not yet the leader */
+    dfs_time_ns called_at;  /* `called` was seen to be in contact with one; void unless after reached_at */
+    struct dfs_id called;
+};
+
+/* In each step, while the server is the leader or is stopping without a command. */
+void meta_handover_step(struct dfs_meta *meta);
+
+#endif

@@ -1,0 +1,428 @@
+#include "core/meta/admin/health.h"
+
+#include "core/base/assert.h"
+#include "core/base/minmax.h"
+#include "core/meta/copies/rebalance.h"
+#include "core/meta/copies/safety.h"
+#include "core/meta/copies/scan.h"
+#include "core/meta/copies/transfers.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/following.h"
+#include "core/meta/persist/hosts.h"
+#include "core/meta/persist/presence.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/admin/checks.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/access/releases.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/persist/servers.h"
+#include "core/meta/server/reply.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The smallest etcd cluster that survives the loss of a member. */
+#define CONTROL_HOSTS_WANTED 3
+
+/* Without large_dir, the index of an ext4 directory is full at about 6.3 million block names. */
+#define MANY_REPLICAS 5000000
+
+static void *take(struct dfs_arena *arena, size_t count, size_t size)
+{
+    void *memory = dfs_arena_take(arena, count, size);
+
+    DFS_ASSERT(memory != NULL);
+    return memory;
+}
+
+static struct dfs_text keep(struct dfs_arena *arena, const char *words)
+{
+    const size_t bytes = strlen(words) + 1;
+
+    return dfs_text_of(memcpy(take(arena, bytes, 1), words, bytes));
+}
+
+static const char *words_of(const struct dfs_meta *meta, uint64_t lost)
+{
+    const struct meta_nodes *nodes = meta->nodes;
+
+    if (meta->presence->lost)
+        return META_WORDS_FILES_REMOVED;
+    if (meta->space->is_short)
+        return META_WORDS_DISK_FULL;
+    if (!nodes->warm)
+        return "starting: waiting for the data servers to rejoin";
+    if (lost > 0)
+        return "some blocks have no replica on any running data server";
+    if (meta->safety->safe_mode)
+        return "repair is paused: too many data servers failed at once";
+    if (meta->repair->one_copy > 0)
+        return "some blocks have only one replica left";
+    if (meta->repair->under > meta->repair->lost)
+        return "some blocks are under-replicated";
+    if (nodes->states[DFS_NODE_SUSPECT] > 0)
+        return "a data server is not responding";
+    return "well";
+}
+
+/* How many failure domains every block can lose. Nothing is promised while the replicas are still being counted. */
+static void add_domains(const struct dfs_meta *meta, uint64_t lost, struct dfs_m_health_done *done)
+{
+    const struct meta_repair *repair = meta->repair;
+    const struct meta_least least = meta_repair_least(repair, meta->config.replication);
+
+    done->hosts = repair->census.domains.hosts;
+    done->zones = repair->census.domains.zones;
+    done->misplaced = repair->census.misplaced;
+    if (!meta->nodes->warm || meta->scans->block != 0 || lost > 0 || repair->one_copy > 0 || least.servers == 0)
+        return;
+    done->host_losses = least.domains.hosts - 1;
+    done->zone_losses = least.domains.zones - 1;
+    /* A cluster on a single host can only be protected against the loss of disks. A note says so. */
+    done->losses_survivable = meta_nodes_span_hosts(meta->nodes) ? done->host_losses : least.servers - 1;
+}
+
+/* Notes: what an operator should know beside the figures. Each function writes one sentence, or returns false. --------- */
+
+static bool note_refusals(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint32_t refusals = meta_following_refusals(meta);
+
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "data servers that cannot join: %u; they have seen newer metadata than the metadata server has",
+                   refusals);
+    return refusals > 0;
+}
+
+static bool note_no_changes(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const char *why = meta_no_changes_now(meta);
+
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s", why != NULL ? why : "");
+    return why != NULL;
+}
+
+static bool note_plain(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "data_transport is plain: anyone on the network can read file contents");
+    return meta->config.has_clear_bulk;
+}
+
+/* No alarm yet: etcd's own compaction takes some minutes to show. */
+static bool note_history(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, META_WORDS_HISTORY_REFUSED);
+    return meta_history_is_in_doubt(&meta->servers->history);
+}
+
+/* Planned, so no alarm: but somebody may have started it with a wrong configuration. */
+static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct meta_node *stopped = NULL;
+    char label[META_LABEL_BYTES];
+
+    for (uint32_t i = 0; i < meta->nodes->count && stopped == NULL; i++)
+        if (meta_node_reported_state(meta_node_at(meta, (uint16_t)i)) == DFS_NODE_MAINTENANCE)
+            stopped = meta_node_at(meta, (uint16_t)i);
+    if (stopped == NULL)
+        return false;
+    const dfs_time_ns until = stopped->state == DFS_NODE_MAINTENANCE ? stopped->member.until : stopped->away_until;
+    const dfs_duration_ns left = until > meta->fair ? until - meta->fair : 0;
+
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "%s was shut down, and its blocks will be re-replicated unless it returns within %llu s; if you "
+                   "have already restarted this server, check its log",
+                   meta_node_label(meta, stopped, label), (unsigned long long)(left / DFS_SECONDS));
+    return true;
+}
+
+/* The replicas of stopped servers still count, so the other figures do not show this. */
+static bool note_unreadable(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "some files may be unreadable, because all replicas of a block can be on stopped data servers");
+    return meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) >= meta->config.replication;
+}
+
+static bool note_few_hosts(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint32_t hosts = meta->repair->census.domains.hosts;
+
+    if (hosts == 1)
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "all data servers are on one host: replicas protect against the loss of a data server, but not "
+                       "of that host; add data servers on other hosts");
+    else
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "%u hosts have data servers, so some of a block's %u replicas share a host; add data servers on "
+                       "other hosts",
+                       hosts, meta->config.replication);
+    return meta->nodes->warm && hosts > 0 && hosts < meta->config.replication && meta->repair->census.servers > hosts;
+}
+
+static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint64_t misplaced = meta->repair->census.misplaced;
+
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%llu blocks have replicas that share a host or zone; %s",
+                   (unsigned long long)misplaced,
+                   meta->rebalance->is_stuck
+                       ? "the replicas cannot be moved now. Possible causes: other hosts or zones are full, the "
+                         "blocks need repair first, or a server is down"
+                       : "the replicas are being moved in the background, at the rate set by rebalance_bandwidth");
+    return misplaced > 0;
+}
+
+/* A note and not a check, because reading a file system's features requires access to its device. */
+static bool note_many_replicas(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const struct meta_node *first = NULL;
+    char label[META_LABEL_BYTES];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        if (meta_blockmap_node(meta->map, (uint16_t)i).count >= MANY_REPLICAS && count++ == 0)
+            first = meta_node_at(meta, (uint16_t)i);
+    if (first == NULL)
+        return false;
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "%s%s at least %d million replicas; ext4 holds only about 6 million unless large_dir is enabled "
+                   "(tune2fs -O large_dir DEVICE)",
+                   meta_node_label(meta, first, label), count > 1 ? " and other data servers each have" : " has",
+                   MANY_REPLICAS / 1000000);
+    return true;
+}
+
+static bool note_joining(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    for (uint32_t i = 0; meta_has_control_hosts(meta) && i < meta->hosts->record.hosts_count; i++) {
+        if ((meta->hosts->at[i].flags & DFS_HOST_JOINING) == 0)
+            continue;
+        (void)snprintf(
+            ret_words, DFS_WORDS_BYTES_MAX,
+            "the control host %s has not finished joining; if dfs control join was interrupted, run it there again, or cancel with dfs control remove",
+            meta->hosts->names[i]);
+        return true;
+    }
+    return false;
+}
+
+/* A note and not a check, because a single control host is a valid choice. */
+static bool note_availability(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    const uint32_t count = meta->hosts->record.hosts_count;
+
+    if (!meta_has_control_hosts(meta))
+        return false;
+    if (count < CONTROL_HOSTS_WANTED) {
+        (void)snprintf(
+            ret_words, DFS_WORDS_BYTES_MAX,
+            "no failover: the cluster has %u of the %d control hosts that it needs to survive the loss of one; add %u more with dfs control token NAME and dfs control join",
+            count, CONTROL_HOSTS_WANTED, CONTROL_HOSTS_WANTED - count);
+        return true;
+    }
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "no failover yet: %s; see dfs control list",
+                   meta_lead_is_alone(meta->lead) ? "the journal has not moved to etcd"
+                                                  : "there is no standby metadata server");
+    return meta_lead_is_alone(meta->lead) || meta->servers->count == 1;
+}
+
+/* A note, because their configuration files may list all metadata servers. */
+static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
+
+        count += node->member.present && node->version != 0 && node->version < DFS_PROTOCOL_6;
+    }
+    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                   "failover is at risk: %u data server%s too old to learn the addresses of new control hosts; upgrade "
+                   "and restart all data servers",
+                   count, count == 1 ? " is" : "s are");
+    return count > 0 && meta_has_control_hosts(meta) && meta->hosts->record.hosts_count > 1;
+}
+
+static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
+    note_no_changes, note_refusals, note_history, note_stopped,      note_unreadable,  note_few_hosts,
+    note_misplaced,  note_plain,    note_joining, note_availability, note_old_servers, note_many_replicas};
+#define NOTES (sizeof notes / sizeof notes[0])
+
+/* Checks and room ------------------------------------------------------------------------------------------ */
+
+#define CHECKS_MAX META_CHECKS_SHOWN_MAX
+
+struct found {
+    const struct dfs_meta *meta;
+    struct dfs_arena *arena;
+    bool is_public;
+    struct dfs_w_check *at;
+    uint32_t count;
+};
+
+static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+{
+    struct found *found = ctx;
+
+    if (found->count == CHECKS_MAX)
+        return;
+    if (found->is_public)
+        words = meta_check_public_words(check, words);
+    found->at[found->count++] = (struct dfs_w_check){.name = dfs_text_of(meta_check_name(check)),
+                                                     .node = node != NULL ? *node : (struct dfs_id){{0}},
+                                                     .words = keep(found->arena, words),
+                                                     .remedy = dfs_text_of(meta_check_remedy(found->meta, check))};
+}
+
+static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done)
+{
+    bool is_counted[DFS_NODES_MAX] = {false}; /* file systems, by meta_room.first */
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
+
+        if (!node->member.present)
+            continue;
+        const uint16_t first = meta->nodes->rooms.at[i].first;
+
+        done->own_bytes += meta_blockmap_node(meta->map, node->index).bytes;
+        if (is_counted[first])
+            continue;
+        is_counted[first] = true;
+        done->capacity_bytes += node->capacity_bytes;
+        done->free_bytes += node->free_bytes;
+    }
+    done->rebalances = meta_rebalance_runs(meta);
+    done->rebalance_bytes = done->rebalances != 0 ? meta_rebalance_look(meta) : 0;
+    done->usable_bytes = meta_rooms_usable(&meta->nodes->rooms, meta->config.replication);
+}
+
+/* The metadata servers, if several share a journal. */
+static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
+{
+    const struct meta_servers *servers = meta->servers;
+    const uint64_t newest = meta->journal->synced;
+
+    if (meta_lead_is_alone(meta->lead))
+        return;
+    done->metadata = take(arena, DFS_METADATA_MAX, sizeof *done->metadata);
+    done->metadata_names = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_names);
+    for (uint32_t i = 0; i < servers->count; i++) {
+        const struct meta_server *server = &servers->at[i];
+        const struct meta_r_told *told = &server->told;
+        const bool is_own = dfs_id_equal(&server->id, &meta->config.node);
+        const bool has_term = dfs_id_equal(&server->id, &meta->lead->term.node) && meta->lead->term.released == 0;
+
+        done->metadata_names[i].words = dfs_text_of(server->name);
+        done->metadata[i] =
+            (struct dfs_w_metadata_server){.node = server->id,
+                                           .addr = told->addr,
+                                           .leads = meta_is_serving(meta) ? is_own : has_term && !is_own,
+                                           .behind = is_own || told->applied >= newest ? 0 : newest - told->applied,
+                                           .unsaved = told->checkpoint == 0       ? UINT64_MAX
+                                                      : told->checkpoint > newest ? 0
+                                                                                  : newest + 1 - told->checkpoint,
+                                           .silent_ms = is_own ? 0 : (meta->now - server->heard_at) / DFS_MILLISECONDS,
+                                           .nodes = told->nodes};
+    }
+    done->metadata_names_count = servers->count;
+    done->metadata_count = servers->count;
+    done->journal_bytes = meta_servers_room_used(meta);
+    done->journal_room_bytes = meta_servers_room(meta);
+    done->engine_members = servers->members;
+    done->engine_present = servers->members_present;
+}
+
+void meta_health_add_control(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
+{
+    add_metadata(meta, arena, done);
+    done->engine = take(arena, DFS_METADATA_MAX, sizeof *done->engine);
+    done->engine_count = meta->servers->engine_count;
+    for (uint32_t i = 0; i < done->engine_count; i++) {
+        const struct meta_engine_member *member = &meta->servers->engine[i];
+
+        done->engine[i] = (struct dfs_w_service){
+            .name = dfs_text_of(member->name), .is_first = member->is_leader, .failure = dfs_text_of(member->failure)};
+    }
+    done->control_hosts = meta->hosts->at;
+    done->control_hosts_count = meta_has_control_hosts(meta) ? meta->hosts->record.hosts_count : 0;
+    meta_releases_add_control(meta, arena, done);
+}
+
+static struct dfs_w_service auth_server(const char *name, bool is_primary, const char *failure)
+{
+    return (struct dfs_w_service){.name = {name, (uint32_t)dfs_min(strlen(name), DFS_WORDS_BYTES_MAX)},
+                                  .is_first = is_primary,
+                                  .failure = dfs_text_of(failure)};
+}
+
+static void add_auth(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
+{
+    const struct meta_hello *hello = meta->hello;
+    const char *away = meta_hello_auth_away(meta);
+
+    done->auth = take(arena, DFS_METADATA_MAX, sizeof *done->auth);
+    done->auth[done->auth_count++] = auth_server(hello->trouble.host, true, away != NULL ? away : hello->failed);
+    for (uint32_t i = 0; i < meta->config.auth_others.count; i++)
+        done->auth[done->auth_count++] =
+            auth_server(hello->others_trouble[i].host, false,
+                        hello->away[0] != '\0' ? "not responding" : hello->probe.others[i].failure);
+}
+
+void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_public,
+                 struct dfs_m_health_done *ret_done)
+{
+    struct dfs_w_number *states = take(arena, DFS_NODE_STATE_COUNT, sizeof *states);
+    struct dfs_w_note *said = take(arena, NOTES, sizeof *said);
+    struct found found = {
+        .meta = meta, .arena = arena, .is_public = is_public, .at = take(arena, CHECKS_MAX, sizeof *found.at)};
+    char words[DFS_WORDS_BYTES_MAX];
+    const uint64_t lost = meta_lost_blocks(meta);
+    struct dfs_m_health_done done = {
+        .is_extended = true,
+        .health = dfs_text_of(words_of(meta, lost)),
+        .nodes = states,
+        .nodes_count = DFS_NODE_STATE_COUNT,
+        .under = meta->repair->under - (meta->repair->lost - lost), /* without blocks of removed files */
+        .one_copy = meta->repair->one_copy,
+        .repair_running = meta->repair->running,
+        .repair_bytes_per_s = meta->transfers->rate_per_s,
+        .epoch = meta->epoch,
+        .backup_ms = meta->records->backup.wall_ms,
+        .notes = said,
+        .checked = true,
+        .checks = found.at,
+    };
+
+    done.repair_queued = done.under > done.repair_running ? done.under - done.repair_running : 0;
+    for (uint32_t i = 0; i < DFS_NODE_STATE_COUNT; i++)
+        states[i].value = meta_nodes_reported(meta, (enum dfs_node_state)i);
+    for (size_t i = 0; i < NOTES; i++)
+        if (notes[i](meta, words))
+            said[done.notes_count++].words = keep(arena, words);
+    meta_checks(meta, add_check, &found);
+    done.checks_count = found.count;
+    add_room(meta, &done);
+    add_domains(meta, lost, &done);
+    add_auth(meta, arena, &done);
+    meta_health_add_control(meta, arena, &done);
+    meta_releases_add_data(meta, arena, &done);
+    *ret_done = done;
+}
+
+void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_health *ask)
+{
+    struct dfs_m_health_done done;
+
+    meta_health(meta, &meta->scratch, false, &done);
+    done.is_extended = ask->is_extended;
+    /* It does not wait for the journal: a disk that takes nothing is what an operator has to hear of, and so is a shared journal that does not answer.
+     * HEALTH_DONE has no checks that could say the latter, so it waits for that. */
+    if (done.is_extended && (meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full))
+        dfs_link_send(&peer->link, request, DFS_MSG_HEALTH_DONE, &done);
+    else
+        meta_send(meta, peer, request, DFS_MSG_HEALTH_DONE, &done);
+}

@@ -1,0 +1,130 @@
+/*
+ * nodes_page.c - NODES and NODES_2: present and former members, in order of id, a page at a time.
+ */
+#include "core/meta/admin/nodes_page.h"
+
+#include "core/meta/nodes/table.h"
+#include "core/meta/admin/checks.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/tree/read.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+#include "core/meta/state/blockmap.h"
+
+static uint64_t silent_ms(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    return node->heard_mono == 0 || node->heard_mono > meta->now ? 0
+                                                                 : (meta->now - node->heard_mono) / DFS_MILLISECONDS;
+}
+
+static void fill(const struct dfs_meta *meta, const struct meta_node *node, struct dfs_w_node *ret_node)
+{
+    *ret_node = (struct dfs_w_node){
+        .node = node->id,
+        .state = (uint8_t)meta_node_reported_state(node),
+        .incarnation = node->member.incarnation,
+        .zone = dfs_text_of(node->zone),
+        .addr = node->addr,
+        .capacity_bytes = node->capacity_bytes,
+        .used_bytes = node->capacity_bytes > node->free_bytes ? node->capacity_bytes - node->free_bytes : 0,
+        .blocks = meta_blockmap_node(meta->map, node->index).count,
+        .last_heartbeat_ms = silent_ms(meta, node),
+        .fenced = node->member.fenced,
+    };
+}
+
+void meta_on_nodes(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_nodes *ask)
+{
+    const struct meta_nodes *nodes = meta->nodes;
+    struct dfs_m_nodes_page page = {0};
+    uint32_t at = 0;
+
+    page.nodes = dfs_arena_take(&meta->scratch, meta->config.bounds.nodes_page, sizeof page.nodes[0]);
+    DFS_ASSERT(page.nodes != NULL);
+    while (at < nodes->count && dfs_id_compare(&nodes->by_index[nodes->by_id[at]]->id, &ask->after) <= 0)
+        at++;
+    for (; at < nodes->count && page.nodes_count < meta->config.bounds.nodes_page; at++) {
+        const struct meta_node *node = nodes->by_index[nodes->by_id[at]];
+
+        if (!node->forgotten)
+            fill(meta, node, &page.nodes[page.nodes_count++]);
+    }
+    page.more = at < nodes->count;
+    meta_reply(meta, peer, request, DFS_MSG_NODES_PAGE, &page);
+}
+
+/* What everybody may know. */
+static void fill_server(const struct meta_node *node, struct dfs_w_server *ret_server)
+{
+    *ret_server = (struct dfs_w_server){.node = node->id,
+                                        .name = dfs_text_of(node->name),
+                                        .state = (uint8_t)meta_node_reported_state(node),
+                                        .addr = node->addr};
+}
+
+static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual,
+                       struct dfs_w_server *server)
+{
+    const struct meta_node_copies copies = meta_blockmap_node(meta->map, node->index);
+
+    server->incarnation = node->member.incarnation;
+    server->zone = dfs_text_of(node->zone);
+    server->capacity_bytes = node->capacity_bytes;
+    server->free_bytes = node->free_bytes;
+    server->own_bytes = copies.bytes;
+    server->blocks = copies.count;
+    server->last_heartbeat_ms = silent_ms(meta, node);
+    server->fenced = node->member.fenced;
+    server->draining = node->member.draining;
+    server->certificate_ends_ms = node->control.certificate_s * 1000;
+    server->answer_us = meta_node_answer(meta, node) / DFS_MICROSECONDS;
+    server->slow = meta_node_is_slow(meta, node, usual);
+    if (server->state != DFS_NODE_EVICTED)
+        return;
+    server->gone = dfs_text_of(node->gone);
+    server->gone_ms = node->gone_ms;
+}
+
+struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual)
+{
+    struct dfs_w_server server;
+
+    fill_server(node, &server);
+    fill_facts(meta, node, usual, &server);
+    return server;
+}
+
+void meta_on_nodes_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_nodes_2 *ask)
+{
+    const struct meta_nodes *nodes = meta->nodes;
+    struct dfs_w_number releases[DFS_SERVERS_PAGE_MAX];
+    struct dfs_m_nodes_2_page page = {.releases = releases};
+    size_t bytes = 0;
+    uint32_t at = 0;
+
+    const bool all = dfs_scope_allows(peer->claims.scope, 'a', "", 0);
+    const dfs_duration_ns usual = meta_answers_usual(meta);
+
+    page.servers = dfs_arena_take(&meta->scratch, meta->config.bounds.nodes_page, sizeof page.servers[0]);
+    DFS_ASSERT(page.servers != NULL);
+    while (at < nodes->count && dfs_id_compare(&nodes->by_index[nodes->by_id[at]]->id, &ask->after) <= 0)
+        at++;
+    for (; at < nodes->count && page.servers_count < meta->config.bounds.nodes_page; at++) {
+        const struct meta_node *node = nodes->by_index[nodes->by_id[at]];
+        struct dfs_w_server *server = &page.servers[page.servers_count];
+
+        if (node->forgotten)
+            continue;
+        fill_server(node, server);
+        if (all)
+            fill_facts(meta, node, usual, server);
+        bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value;
+        if (bytes > META_PAGE_BYTES_MAX)
+            break;
+        page.servers_count++;
+        if (all)
+            releases[page.releases_count++].value = node->release;
+    }
+    page.more = at < nodes->count;
+    meta_reply(meta, peer, request, DFS_MSG_NODES_2_PAGE, &page);
+}

@@ -1,0 +1,13 @@
+/*
+ * nodes_page.h - a data server as administrators see it.
+ */
+#ifndef DFS_CORE_META_ADMIN_NODES_PAGE_H
+#define DFS_CORE_META_ADMIN_NODES_PAGE_H
+
+#include "core/meta/server/server.h"
+
+/* usual: from meta_answers_usual. */
+struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node,
+                                       dfs_duration_ns usual);
+
+#endif

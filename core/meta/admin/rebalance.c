@@ -1,0 +1,44 @@
+/*
+ * rebalance.c - REBALANCE: an operator has blocks moved to emptier data servers, ends that, or asks how far it is.
+ */
+#include "core/meta/copies/rebalance.h"
+
+#include "core/base/assert.h"
+#include "core/meta/copies/repair.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+
+void meta_on_rebalance(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                       const struct dfs_m_rebalance *body)
+{
+    const struct meta_rebalance *rebalance = meta->rebalance;
+    const bool on = body->action == DFS_REBALANCE_BEGIN;
+    struct dfs_m_rebalance_done done = {.bytes_per_s = meta->config.rebalance_bandwidth_bytes_per_s};
+
+    if (body->action != DFS_REBALANCE_ASK && on != meta_rebalance_runs(meta)) {
+        if (meta_change_must_wait(meta, peer, request))
+            return;
+        meta_append_group(meta);
+        meta_append(meta, META_RECORD_REBALANCE, &(struct meta_r_rebalance){.on = on});
+        meta_rebalance_begin(meta);
+    }
+    done.runs = meta_rebalance_runs(meta);
+    done.left_bytes = meta_rebalance_look(meta);
+    done.moving = meta->repair->moves.count;
+    done.moved_blocks = rebalance->moved_blocks;
+    done.moved_bytes = rebalance->moved_bytes;
+    done.shares = dfs_arena_take(&meta->scratch, DFS_SHARES_MAX, sizeof *done.shares);
+    DFS_ASSERT(done.shares != NULL);
+    for (uint16_t i = 0; i < meta->nodes->count && done.shares_count < DFS_SHARES_MAX; i++) {
+        const struct meta_share *share = &rebalance->shares[i];
+
+        if (share->takes_part)
+            done.shares[done.shares_count++] = (struct dfs_w_share){
+                .node = meta_node_at(meta, i)->id, .has_bytes = share->has_bytes, .share_bytes = share->share_bytes};
+    }
+    meta_reply(meta, peer, request, DFS_MSG_REBALANCE_DONE, &done);
+}

@@ -1,0 +1,121 @@
+/*
+ * settings.c - SETTINGS and SET_SETTING.
+ */
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/discovery.h"
+#include "core/meta/persist/seal.h"
+#include "core/meta/persist/servers.h"
+#include "core/meta/persist/settings.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/sessions/features.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void meta_on_settings(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                      const struct dfs_m_settings *body)
+{
+    struct dfs_w_setting listed[DFS_META_SETTING_COUNT];
+
+    (void)body;
+    for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++) {
+        const struct meta_setting *setting = &meta->settings->at[i];
+
+        listed[i] = (struct dfs_w_setting){dfs_text_of(meta_setting_name((enum dfs_meta_setting)i)), setting->value,
+                                           setting->is_set, setting->file_value};
+    }
+    meta_reply(meta, peer, request, DFS_MSG_SETTINGS_DONE,
+               &(struct dfs_m_settings_done){.settings = listed, .settings_count = DFS_META_SETTING_COUNT});
+}
+
+/* NULL: all metadata servers could read sealed files. */
+static const char *objection_to_sealing(const struct dfs_meta *meta)
+{
+    static const char none[] = "a metadata server has no data secret; add one with dfs cluster secret";
+
+    if (meta->config.data_secrets_count == 0)
+        return none;
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (dfs_id_equal(&server->id, &meta->config.node))
+            continue;
+        if (server->told.secret == 0)
+            return none;
+        if (!meta_seal_has(meta, server->told.secret))
+            return "a standby has a data secret that the leader lacks; use the same secrets on all metadata servers";
+    }
+    return NULL;
+}
+
+static uint32_t count_data_servers(const struct dfs_meta *meta)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        count += !meta_node_at(meta, (uint16_t)i)->forgotten;
+    return count;
+}
+
+/* NULL: the value is acceptable. */
+static const char *objection(const struct dfs_meta *meta, enum dfs_meta_setting setting,
+                             const struct dfs_m_set_setting *body)
+{
+    if (setting == DFS_META_SETTING_COUNT)
+        return "this setting cannot be stored in the cluster; see dfs config list";
+    if (body->is_set == 0)
+        return NULL;
+    if (body->value < meta->config.ranges[setting].min || body->value > meta->config.ranges[setting].max)
+        return "the value is out of range; see dfs-meta --help-config";
+    if (setting == DFS_META_SETTING_data_transport && DFS_TRANSPORT_TLS + body->value == DFS_TRANSPORT_SEALED)
+        return objection_to_sealing(meta);
+    if (setting == DFS_META_SETTING_replication && body->value > meta->config.replication &&
+        body->value > count_data_servers(meta))
+        return "the cluster has fewer data servers than that, so writes would fail; add data servers first";
+    return NULL;
+}
+
+static void audit(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_meta_setting setting, uint64_t before)
+{
+    const struct meta_setting *now = &meta->settings->at[setting];
+    char text[DFS_WORDS_BYTES_MAX];
+    char values[2][DFS_META_VALUE_BYTES];
+
+    meta->config.print_setting(setting, before, values[0]);
+    meta->config.print_setting(setting, now->value, values[1]);
+    (void)snprintf(text, sizeof text, "%s from %s to %s", meta_setting_name(setting), values[0], values[1]);
+    meta_audit(meta, peer, now->is_set ? "setting changed" : "setting unset", text, strlen(text));
+}
+
+void meta_on_set_setting(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                         const struct dfs_m_set_setting *body)
+{
+    const enum dfs_meta_setting setting = meta_setting_find(body->name);
+    const char *why = objection(meta, setting, body);
+    struct meta_settings next = *meta->settings;
+    struct dfs_w_value values[DFS_META_SETTING_COUNT];
+
+    if (meta_change_answered(meta, peer, request, &body->operation) || !meta_format_admits(meta, peer, request))
+        return;
+    if (why != NULL) {
+        meta_change_refused(meta, peer, request, &body->operation, DFS_REFUSED, 0, why);
+        return;
+    }
+    const uint64_t before = next.at[setting].value;
+
+    next.at[setting].is_set = body->is_set;
+    next.at[setting].value = body->value;
+    const struct meta_r_settings record = meta_settings_record(&next, values);
+
+    meta_append_group(meta);
+    meta_append_format(meta);
+    meta_append(meta, META_RECORD_SETTINGS, &record);
+    meta_change_outcome(meta, &body->operation, 0);
+    meta_discovery_on_append(meta);
+    audit(meta, peer, setting, before);
+    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+}

@@ -1,0 +1,347 @@
+#include "core/meta/content/backup.h"
+
+#include "core/base/mem.h"
+#include "core/meta/journal/epochs.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/checkpoint.h"
+#include "core/meta/persist/export.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+#include "core/meta/state/namespace.h"
+#include "core/wire/bytes_8.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A question whose answer needs the disk. */
+struct question {
+    meta_peer_name peer;
+    uint32_t request; /* 0: none */
+};
+
+struct meta_backup {
+    struct dfs_id operation; /* zero: no client takes a backup */
+    dfs_time_ns heard_at;    /* fair */
+    bool pinned;             /* the checkpoint stands, and is kept */
+    bool whole;              /* and so does the journal after it */
+    bool is_kept;            /* an operator takes it, not a standby */
+    uint64_t serial_last;    /* versions up to this one may be in such a backup */
+    struct meta_checkpoint_pin files;
+    uint64_t first;     /* with a shared journal: the batch that follows the checkpoint */
+    uint64_t exporting; /* the first batch of the export that runs, perhaps for a backup before this one */
+    uint64_t position;
+    uint64_t taken_ms;
+    struct question begin; /* BACKUP: waits for its checkpoint */
+
+    struct question read; /* BACKUP_READ: waits for its page */
+    struct dfs_buf *page; /* of the read under way; NULL: none */
+    uint64_t reads;       /* names it */
+    uint64_t offset;
+    size_t wanted;
+};
+
+/* Init and close ----------------------------------------------------------------------------------------- */
+
+void meta_backup_init(struct dfs_meta *meta)
+{
+    meta->backup = dfs_alloc_zero(sizeof *meta->backup);
+}
+
+void meta_backup_close(struct dfs_meta *meta)
+{
+    if (meta->backup->page != NULL)
+        dfs_buf_unref(meta->backup->page);
+    dfs_free(meta->backup);
+    meta->backup = NULL;
+}
+
+/* The files may go. A page that is being read is let come, for the buffer is the disk's until then. */
+static void backup_end(struct dfs_meta *meta)
+{
+    struct meta_backup *backup = meta->backup;
+
+    DFS_ASSERT(!backup->pinned || !dfs_id_is_zero(&backup->operation));
+    if (backup->pinned)
+        meta_checkpoint_unpin(meta);
+    backup->pinned = false;
+    backup->whole = false;
+    backup->is_kept = false;
+    backup->operation = (struct dfs_id){{0}};
+    backup->begin.request = 0;
+    backup->read.request = 0;
+}
+
+dfs_time_ns meta_backup_step(struct dfs_meta *meta)
+{
+    const dfs_time_ns until =
+        dfs_time_add(meta->backup->heard_at, META_BACKUP_TIMEOUTS * meta->config.request_timeout_ns);
+
+    if (dfs_id_is_zero(&meta->backup->operation))
+        return DFS_NEVER;
+    if (meta->fair < until)
+        return meta_mono(meta, until);
+    backup_end(meta);
+    return DFS_NEVER;
+}
+
+/* BACKUP ------------------------------------------------------------------------------------------------- */
+
+/* Answers what waits. The peer may have gone. */
+static void answer_status(struct dfs_meta *meta, struct question *question, enum dfs_status status, const char *words)
+{
+    struct meta_peer *peer = question->request == 0 ? NULL : meta_peer_find(meta, question->peer);
+
+    if (peer != NULL)
+        meta_reply_status(meta, peer, question->request, status, words);
+    question->request = 0;
+}
+
+static void answer_files(struct dfs_meta *meta)
+{
+    struct meta_backup *backup = meta->backup;
+    struct meta_peer *peer = backup->begin.request == 0 ? NULL : meta_peer_find(meta, backup->begin.peer);
+    char names[2][DFS_FILE_NAME_BYTES_MAX];
+    struct dfs_w_backup_file files[2];
+    const struct dfs_m_backup_files answer = {.operation = backup->operation,
+                                              .position = backup->position,
+                                              .taken_ms = backup->taken_ms,
+                                              .files = files,
+                                              .files_count = 2};
+
+    meta_checkpoint_name(backup->files.checkpoint, names[0]);
+    meta_segment_name(backup->files.segment, names[1]);
+    files[0] = (struct dfs_w_backup_file){.name = dfs_text_of(names[0]), .size_bytes = backup->files.checkpoint_bytes};
+    files[1] = (struct dfs_w_backup_file){.name = dfs_text_of(names[1]), .size_bytes = backup->files.segment_bytes};
+    if (peer != NULL)
+        meta_reply(meta, peer, backup->begin.request, DFS_MSG_BACKUP_FILES, &answer);
+    backup->begin.request = 0;
+}
+
+static void complete(struct dfs_meta *meta)
+{
+    meta->backup->whole = true;
+    if (meta->backup->is_kept)
+        meta->backup->serial_last = meta->ns->sequence;
+    answer_files(meta);
+}
+
+bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial)
+{
+    const struct meta_backup *backup = meta->backup;
+
+    return (backup->is_kept && !backup->whole) || serial <= backup->serial_last ||
+           serial <= meta->clients->serial_before;
+}
+
+/* When an export still runs for an earlier backup, this one begins at its end. */
+static void export_begin(struct dfs_meta *meta)
+{
+    if (meta_export_is_running(meta))
+        return;
+    meta->backup->exporting = meta->backup->first;
+    meta_export_begin(meta, meta->backup->first, false);
+}
+
+void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
+{
+    struct meta_backup *backup = meta->backup;
+
+    if (dfs_id_is_zero(&backup->operation) || backup->pinned)
+        return;
+    if (status != DFS_OK) {
+        answer_status(
+            meta, &backup->begin, DFS_IO,
+            "backup failed: the metadata server cannot write a checkpoint (metadata snapshot); check its log");
+        backup_end(meta);
+        return;
+    }
+    meta_checkpoint_pin(meta, &backup->files);
+    backup->pinned = true;
+    backup->position = meta_journal_position(meta->journal);
+    backup->taken_ms = meta->wall / DFS_MILLISECONDS;
+    backup->heard_at = meta->fair;
+    if (!meta_journal_is_shared(meta->journal)) {
+        complete(meta);
+        return;
+    }
+    backup->first = meta_checkpoint_batch(meta);
+    export_begin(meta);
+}
+
+void meta_backup_on_export(struct dfs_meta *meta, enum dfs_status status, uint64_t bytes)
+{
+    struct meta_backup *backup = meta->backup;
+
+    if (!backup->pinned || backup->whole)
+        return;
+    if (backup->exporting != backup->first) {
+        export_begin(meta);
+        return;
+    }
+    if (status != DFS_OK) {
+        answer_status(meta, &backup->begin, status,
+                      "the metadata server cannot copy the shared journal for the backup");
+        backup_end(meta);
+        return;
+    }
+    backup->files.segment_bytes = bytes;
+    complete(meta);
+}
+
+/* Is another client taking one? One that has gone is noticed by its silence. */
+static bool is_taken(const struct dfs_meta *meta, const struct dfs_id *operation)
+{
+    const struct meta_backup *backup = meta->backup;
+
+    return !dfs_id_is_zero(&backup->operation) && !dfs_id_equal(&backup->operation, operation) &&
+           (!backup->pinned || meta->fair < dfs_time_add(backup->heard_at, meta->config.request_timeout_ns));
+}
+
+void meta_on_backup(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_backup *ask)
+{
+    struct meta_backup *backup = meta->backup;
+
+    if (dfs_id_is_zero(&ask->operation)) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "invalid backup request: it has no operation ID");
+        return;
+    }
+    if (ask->mark != 0 &&
+        meta_epochs_judge(meta->epochs, ask->mark, ask->batch, meta->journal->synced) != META_EPOCHS_FOLLOWS) {
+        meta_reply_status(
+            meta, peer, request, DFS_OLDER_JOURNAL,
+            "cannot send a metadata snapshot to this standby: the standby has changes that the leader's journal "
+            "lacks");
+        return;
+    }
+    if (is_taken(meta, &ask->operation)) {
+        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE, "another backup is in progress; wait for it to finish");
+        return;
+    }
+    if (!dfs_id_equal(&backup->operation, &ask->operation))
+        backup_end(meta);
+    backup->operation = ask->operation;
+    backup->is_kept = peer->kind == META_PEER_CLIENT || ask->batch == META_BACKUP_OF_OPERATOR;
+    backup->heard_at = meta->fair;
+    backup->begin = (struct question){.peer = meta_peer_name_of(peer), .request = request};
+    if (backup->whole)
+        answer_files(meta);
+    else if (!backup->pinned && !meta_checkpoint_is_running(meta))
+        meta_checkpoint_ask(meta);
+}
+
+/* BACKUP_READ -------------------------------------------------------------------------------------------- */
+
+/* How much of the file with this name belongs to the backup; 0: nothing. *ret_name is the file on the disk, which may have another name. */
+static uint64_t file_of(const struct dfs_meta *meta, struct dfs_text name, char ret_name[DFS_FILE_NAME_BYTES_MAX])
+{
+    const struct meta_backup *backup = meta->backup;
+    bool is_segment;
+
+    meta_checkpoint_name(backup->files.checkpoint, ret_name);
+    if (dfs_text_equal(name, dfs_text_of(ret_name)))
+        return backup->files.checkpoint_bytes;
+    meta_segment_name(backup->files.segment, ret_name);
+    is_segment = dfs_text_equal(name, dfs_text_of(ret_name));
+    if (meta_journal_is_shared(meta->journal))
+        (void)snprintf(ret_name, DFS_FILE_NAME_BYTES_MAX, "%s", META_EXPORT_NAME);
+    return is_segment ? backup->files.segment_bytes : 0;
+}
+
+static void page_read(struct dfs_meta *meta, const char *name, uint64_t offset, uint64_t left)
+{
+    struct meta_backup *backup = meta->backup;
+
+    backup->offset = offset;
+    backup->wanted = left < DFS_BACKUP_PAGE_BYTES ? (size_t)left : DFS_BACKUP_PAGE_BYTES;
+    const struct dfs_disk_op op = {.verb = DFS_DISK_READ,
+                                   .token = META_DISK_TOKEN(META_DISK_BACKUP, ++backup->reads),
+                                   .name = name,
+                                   .buf = backup->page,
+                                   .offset = offset,
+                                   .length = backup->wanted};
+
+    meta->env.disk->submit(meta->env.ctx, &op);
+}
+
+void meta_on_backup_read(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                         const struct dfs_m_backup_read *ask)
+{
+    struct meta_backup *backup = meta->backup;
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    uint64_t bytes;
+
+    if (!backup->whole || !dfs_id_equal(&backup->operation, &ask->operation)) {
+        meta_reply_status(
+            meta, peer, request, DFS_NOT_FOUND,
+            "the backup is no longer available: the metadata server restarted, or the client was idle for "
+            "too long; start the backup again");
+        return;
+    }
+    backup->heard_at = meta->fair;
+    bytes = file_of(meta, ask->name, name);
+    if (ask->offset >= bytes) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST,
+                          "the client requested a file or offset that is not in the backup");
+        return;
+    }
+    /* One page at a time: a client asks for the next one when it has this one, or again over a new connection. */
+    if (backup->page != NULL || (backup->page = dfs_buf_new(&meta->journal->pool, DFS_BACKUP_PAGE_BYTES)) == NULL) {
+        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
+                          "the metadata server is busy sending another part of the backup; try again");
+        return;
+    }
+    backup->read = (struct question){.peer = meta_peer_name_of(peer), .request = request};
+    page_read(meta, name, ask->offset, bytes - ask->offset);
+}
+
+static void answer_page(struct dfs_meta *meta, struct meta_peer *peer)
+{
+    const struct meta_backup *backup = meta->backup;
+    const size_t items = dfs_bytes_8_parts(backup->wanted);
+    struct dfs_m_backup_data answer = {
+        .offset = backup->offset, .count = (uint32_t)backup->wanted, .bytes_count = (uint32_t)items};
+
+    dfs_arena_reset(&meta->scratch);
+    answer.bytes = dfs_arena_take_raw(&meta->scratch, items, sizeof *answer.bytes);
+    dfs_bytes_8_write(backup->page->bytes, backup->wanted, answer.bytes);
+    /* All of it was synced when the backup began: it need not wait for the journal. */
+    meta_send(meta, peer, backup->read.request, DFS_MSG_BACKUP_DATA, &answer);
+}
+
+void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
+{
+    struct meta_backup *backup = meta->backup;
+    struct meta_peer *peer = backup->read.request == 0 ? NULL : meta_peer_find(meta, backup->read.peer);
+
+    if (backup->page == NULL || done->token != META_DISK_TOKEN(META_DISK_BACKUP, backup->reads))
+        return;
+    if (peer != NULL && done->status == DFS_OK && done->count == backup->wanted)
+        answer_page(meta, peer);
+    else
+        answer_status(meta, &backup->read, done->status == DFS_UNAVAILABLE ? DFS_UNAVAILABLE : DFS_IO,
+                      "the metadata server cannot read a backup file; check its log");
+    backup->read.request = 0;
+    dfs_buf_unref(backup->page);
+    backup->page = NULL;
+}
+
+/* BACKUP_END --------------------------------------------------------------------------------------------- */
+
+void meta_on_backup_end(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                        const struct dfs_m_backup_end *end)
+{
+    const struct meta_r_backup record = {.wall_ms = end->taken_ms, .position = end->position};
+
+    if (dfs_id_equal(&meta->backup->operation, &end->operation))
+        backup_end(meta);
+    /* Its files may have gone while the client synced a large one: the backup is whole all the same. */
+    if (end->done && end->taken_ms > meta->records->backup.wall_ms) {
+        meta_append_group(meta);
+        meta_append(meta, META_RECORD_BACKUP, &record);
+    }
+    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+}

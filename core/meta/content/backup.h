@@ -1,0 +1,34 @@
+/*
+ * backup.h - BACKUP, BACKUP_READ, BACKUP_END: a client copies the newest checkpoint and the journal from there on, while metadata serves.
+ *
+ * One backup at a time. It is known by its operation id, not by its connection, so that a client goes on after a lost one. Its files are kept while the client
+ * asks for them; once it has been silent for a request timeout, another backup may take its place.
+ */
+#ifndef DFS_CORE_META_CONTENT_BACKUP_H
+#define DFS_CORE_META_CONTENT_BACKUP_H
+
+#include "core/meta/server/server.h"
+
+/* The files of a client that says nothing for so many request timeouts are no longer kept. */
+#define META_BACKUP_TIMEOUTS 10
+
+/* BACKUP's `batch`, with mark 0: the sender has a metadata server's certificate, but is not a standby. */
+#define META_BACKUP_OF_OPERATOR UINT64_MAX
+
+void meta_backup_init(struct dfs_meta *meta);
+void meta_backup_close(struct dfs_meta *meta);
+
+/* A checkpoint has ended, whatever began it. */
+void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status);
+/* The shared journal after the checkpoint is a file now. */
+void meta_backup_on_export(struct dfs_meta *meta, enum dfs_status status, uint64_t bytes);
+void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
+
+/* Returns when it wants to be asked again (mono). */
+dfs_time_ns meta_backup_step(struct dfs_meta *meta);
+
+/* Whether a backup, also one from an earlier leader, may list this version as current. Its blocks must then stay for
+ * trash_keep after it is edited, or the file would be unreadable after a restore. */
+bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial);
+
+#endif

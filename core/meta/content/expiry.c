@@ -1,0 +1,196 @@
+#include "core/meta/content/expiry.h"
+
+#include "core/base/mem.h"
+#include "core/meta/copies/copymap.h"
+#include "core/meta/copies/removals.h"
+#include "core/meta/copies/unfinished.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/sharing.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/server/reply.h"
+
+/* Uploads ------------------------------------------------------------------------------------------------ */
+
+static void order_placed(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index)
+{
+    const struct meta_placed_copy *copies = meta_upload_copies(upload, index);
+    const struct dfs_block_id id = {
+        .file = upload->file, .index = index, .generation = upload->placed[index].generation};
+
+    for (uint32_t i = 0; i < upload->placed[index].copies_count; i++)
+        meta_removal_add(meta, meta_node_at(meta, copies[i].node), &id, DFS_REMOVE_ORPHAN);
+}
+
+void meta_upload_end(struct dfs_meta *meta, struct meta_upload *upload, bool committed)
+{
+    for (uint32_t i = 0; !committed && i < upload->placed_count; i++) {
+        if (upload->placed[i].generation != 0)
+            order_placed(meta, upload, i);
+    }
+    for (uint32_t i = 0; i < upload->vain_count; i++) {
+        const struct meta_vain_copy *vain = &upload->vain[i];
+        const struct dfs_block_id id = {.file = upload->file, .index = vain->index, .generation = vain->generation};
+
+        meta_removal_add(meta, meta_node_at(meta, vain->node), &id, DFS_REMOVE_ORPHAN);
+    }
+    /* The request to go on with it, sent before over a connection that stalled, may still come, and must not open it again. */
+    if (!committed && upload->resumed) {
+        meta_outcome_refused(meta, &upload->file, DFS_LEASE_EXPIRED, 0);
+        meta_unfinished_abandoned(meta, upload);
+    }
+    meta_uploads_end(meta->uploads, upload);
+}
+
+void meta_upload_heard(const struct dfs_meta *meta, struct meta_upload *upload, const struct meta_peer *peer)
+{
+    upload->heard_at = meta->fair;
+    upload->peer = meta_peer_name_of(peer);
+    upload->peer_paused_ns = meta_peer_paused_ns(meta, peer);
+}
+
+/*
+ * Time in which the server did not read from the client is not the client's silence: the commit may be waiting behind
+ * other requests. Otherwise a client with a long queue would restart its uploads until they fail.
+ */
+static bool lease_extend(struct dfs_meta *meta, struct meta_upload *upload)
+{
+    const struct meta_peer *peer = meta_peer_find(meta, upload->peer);
+    const dfs_duration_ns lease_ns = meta->config.upload_lease_ns;
+    const dfs_duration_ns paused_ns = peer == NULL ? 0 : meta_peer_paused_ns(meta, peer) - upload->peer_paused_ns;
+
+    if (paused_ns < lease_ns / 4) /* clients renew after half a lease */
+        return false;
+    upload->peer_paused_ns += paused_ns;
+    upload->heard_at = dfs_time_min(upload->heard_at + paused_ns, meta->fair);
+    dfs_heap_set(&meta->uploads->leases, &upload->lease, dfs_time_add(upload->heard_at, lease_ns));
+    return true;
+}
+
+/* The lease that ran out is final: the upload is gone before anything of it is removed, and later commits
+ * find nothing. */
+static void expire_uploads(struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
+        struct meta_upload *upload = meta_uploads_expired(meta->uploads, meta->fair, meta->config.upload_lease_ns);
+
+        if (upload == NULL)
+            return;
+        if (lease_extend(meta, upload))
+            continue;
+        meta->counters.uploads_expired++;
+        meta_upload_end(meta, upload, false);
+    }
+}
+
+/* Trash -------------------------------------------------------------------------------------------------- */
+
+/* A pinned version is examined again after this time. */
+#define PINNED_AGAIN_NS (2 * DFS_SECONDS)
+
+/* A copy to be removed, noted before its block leaves the map. */
+struct leftover {
+    struct dfs_block_id block;
+    uint16_t node;
+};
+
+static size_t copies_of(const struct dfs_meta *meta, const meta_block_no *blocks, uint32_t blocks_count)
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < blocks_count; i++)
+        count += meta_blockmap_block(meta->map, blocks[i])->copies_count;
+    return count;
+}
+
+/* The EXPIRE record is on the disk: now the version goes, and copies of blocks that no other version has may be removed. */
+static void expire_synced(struct dfs_meta *meta, const struct meta_after *after)
+{
+    struct meta_version *version = meta_namespace_file(meta->ns, &after->id);
+    struct leftover *leftovers;
+    meta_block_no *blocks;
+    uint32_t blocks_count;
+    size_t count = 0;
+
+    if (version == NULL)
+        return;
+    blocks_count = meta_version_release(meta, version, &blocks);
+    leftovers = dfs_alloc_zero_array(copies_of(meta, blocks, blocks_count), sizeof *leftovers);
+    for (uint32_t i = 0; i < blocks_count; i++) {
+        meta_copy_no at = meta_blockmap_first(meta->map, blocks[i]);
+
+        for (; at != 0; at = meta_blockmap_next(meta->map, at)) {
+            meta_block_id(meta, blocks[i], &leftovers[count].block);
+            leftovers[count++].node = meta_blockmap_copy(meta->map, at)->node;
+        }
+    }
+    for (uint32_t i = 0; i < blocks_count; i++)
+        meta_block_forget(meta, blocks[i]);
+    meta_blocks_drop(meta, version, blocks, blocks_count);
+    dfs_free(blocks);
+    meta->counters.expired++;
+    for (size_t i = 0; i < count; i++)
+        meta_removal_add(meta, meta_node_at(meta, leftovers[i].node), &leftovers[i].block, DFS_REMOVE_DELETED);
+    dfs_free(leftovers);
+}
+
+/* The name goes at once. The blocks stay until the record is synced, since a crash before that brings it back. */
+void meta_version_expire(struct dfs_meta *meta, struct meta_version *version)
+{
+    const struct meta_r_expire record = {.file = version->file.id};
+    const struct meta_after after = {.id = version->file.id};
+
+    meta_namespace_expiring(meta->ns, version);
+    meta_append_group(meta);
+    meta_journal_append(meta->journal, META_RECORD_EXPIRE, &record);
+    meta_after_sync(meta, expire_synced, &after);
+}
+
+static bool is_pinned(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    return meta_pins_have(meta->sessions, (struct meta_pin_key){.file = version->file.id}) ||
+           ((version->marks & META_VERSION_NEWEST) != 0 &&
+            meta_pins_have(meta->sessions, (struct meta_pin_key){.entry = version->entry}));
+}
+
+void meta_version_purge(struct dfs_meta *meta, struct meta_version *version)
+{
+    if (meta->sessions->all.count == 0) {
+        meta_version_expire(meta, version);
+        return;
+    }
+    meta_append_group(meta);
+    meta_version_hide(meta, version);
+}
+
+static dfs_time_ns expire_trash(struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
+        const dfs_time_ns due = dfs_heap_next(&meta->ns->due);
+
+        if (due > meta->now)
+            return due; /* without examining the version */
+        if (due >= meta->clients->reported_at)
+            return DFS_NEVER; /* a session may have opened it unreported; meta_sessions_step wakes the server */
+        struct meta_version *version = meta_version_at(meta->ns, meta_namespace_due(meta->ns)->version);
+
+        if (!is_pinned(meta, version))
+            meta_version_expire(meta, version);
+        else if (!meta_version_is_hidden(version))
+            meta_version_purge(meta, version);
+        else
+            meta_namespace_due_set(meta->ns, version, meta->now + PINNED_AGAIN_NS);
+    }
+    return meta->now;
+}
+
+dfs_time_ns meta_expiry_step(struct dfs_meta *meta)
+{
+    dfs_time_ns next;
+
+    expire_uploads(meta);
+    next = meta_no_changes_now(meta) != NULL || meta_journal_is_full(meta->journal) ? DFS_NEVER : expire_trash(meta);
+    return dfs_time_min(next, meta_mono(meta, meta_uploads_next(meta->uploads)));
+}

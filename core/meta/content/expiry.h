@@ -1,0 +1,28 @@
+/*
+ * expiry.h - what ends by itself: uploads whose lease ran out, versions that have been in the trash long
+ * enough.
+ */
+#ifndef DFS_CORE_META_CONTENT_EXPIRY_H
+#define DFS_CORE_META_CONTENT_EXPIRY_H
+
+#include "core/meta/server/conn.h"
+#include "core/meta/state/namespace.h"
+#include "core/meta/state/uploads.h"
+
+/* Returns the next deadline (mono). */
+dfs_time_ns meta_expiry_step(struct dfs_meta *meta);
+
+/* Deletes a version in the trash for good: no request finds it any more, and its copies are removed when that is synced. Begins a
+ * group of records; what the caller appends then belongs to it. */
+void meta_version_expire(struct dfs_meta *meta, struct meta_version *version);
+
+/* The same for people: while there are sessions, it is only hidden until none of them needs it. */
+void meta_version_purge(struct dfs_meta *meta, struct meta_version *version);
+
+/* Renews the lease of an upload, for a request on this connection. */
+void meta_upload_heard(const struct dfs_meta *meta, struct meta_upload *upload, const struct meta_peer *peer);
+
+/* Ends an upload. All copies that it placed are removed, or, when it was committed, those of blocks that were placed again. */
+void meta_upload_end(struct dfs_meta *meta, struct meta_upload *upload, bool committed);
+
+#endif

@@ -1,0 +1,161 @@
+#include "core/meta/content/fragments.h"
+
+#include "core/base/mem.h"
+#include "core/base/minmax.h"
+
+#include <stdlib.h>
+
+/* In units of meta_fragment_bytes(). Runs end at multiples of a window, so that each rewrite frees the blocks of the
+ * one before it. They also end at a large slice. */
+#define WINDOW 64
+#define LARGE 16
+#define RUN_SLICES_MIN 8
+/* Holes in a run are filled, but the run may grow only by this factor. */
+#define GROWTH_MAX 4
+
+struct use {
+    meta_block_no block;
+    uint32_t bytes;
+};
+
+struct search {
+    const struct dfs_meta *meta;
+    const struct meta_version *version;
+    struct dfs_m_extents_page *page;
+    struct use *dead; /* blocks of which the version uses less than half, in ascending order */
+    uint32_t dead_count;
+};
+
+/* Neighbouring slices. */
+struct run {
+    uint64_t from;
+    uint64_t to;
+    uint64_t slices;
+    uint64_t data_bytes;
+};
+
+uint64_t meta_fragment_bytes(const struct dfs_meta *meta)
+{
+    return dfs_min(DFS_CHUNK_BYTES, meta->config.block_max_bytes / 4 + 1);
+}
+
+bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    struct meta_tree *tree = meta_trees_find(meta->trees, version->number);
+    const uint32_t few = meta->config.bounds.fragments;
+
+    if (tree == NULL || tree->root == NULL)
+        return false;
+    const struct meta_sums *sums = &tree->root->sums;
+
+    if ((sums->slices <= few || tree->debt.slices < dfs_max((few + 3) / 4, sums->slices / 128)) &&
+        tree->debt.dead_bytes < dfs_max(WINDOW * meta_fragment_bytes(meta), sums->data_bytes / 8))
+        return false;
+    tree->debt = (struct meta_debt){0};
+    return true;
+}
+
+bool meta_spans_add(struct dfs_m_extents_page *page, uint64_t from, uint64_t to, uint64_t gap_bytes)
+{
+    if (page->spans_count > 0 && from - page->spans[page->spans_count - 1].to <= gap_bytes)
+        page->spans[page->spans_count - 1].to = to;
+    else if (page->spans_count < DFS_SPANS_PAGE_MAX)
+        page->spans[page->spans_count++] = (struct dfs_w_span){from, to};
+    else
+        page->next = from;
+    return page->next == UINT64_MAX;
+}
+
+static int compare_uses(const void *a, const void *b)
+{
+    const struct use *left = a;
+    const struct use *right = b;
+
+    return (left->block > right->block) - (left->block < right->block);
+}
+
+static void find_dead_blocks(struct search *search, struct meta_sums sums)
+{
+    struct meta_slices slices = meta_slices_of(search->meta, search->version, 0, UINT64_MAX);
+    struct use *uses = dfs_alloc_zero_array(sums.slices + 1, sizeof *uses);
+    struct meta_slice slice;
+    uint64_t wasted = 0;
+
+    for (size_t i = 0; meta_slices_next(&slices, &slice); i++)
+        uses[i] = (struct use){slice.block, slice.length};
+    qsort(uses, sums.slices, sizeof *uses, compare_uses);
+    for (uint64_t i = 0, used = 0; i < sums.slices; i++) {
+        used += uses[i].bytes;
+        if (uses[i + 1].block == uses[i].block)
+            continue;
+        const uint32_t bytes = meta_block_bytes(meta_blockmap_block(search->meta->map, uses[i].block));
+
+        wasted += bytes - dfs_min(used, bytes);
+        if (2 * used < bytes)
+            uses[search->dead_count++] = uses[i];
+        used = 0;
+    }
+    search->dead = uses;
+    if (wasted <= dfs_max(WINDOW * meta_fragment_bytes(search->meta), sums.data_bytes / 4 * 3))
+        search->dead_count = 0;
+}
+
+/* Adds the whole run if it is fragmented, otherwise its slices of dead blocks. false: the page is full. */
+static bool judge(const struct search *search, const struct run *run)
+{
+    const struct dfs_meta *meta = search->meta;
+    const uint64_t bytes = run->to - run->from;
+    const uint32_t few = meta->config.bounds.fragments;
+    struct meta_slices slices = meta_slices_of(meta, search->version, run->from, run->to);
+    struct meta_slice slice;
+
+    if (meta_version_blocks(meta, search->version) > few && run->slices >= dfs_min(RUN_SLICES_MIN, few) &&
+        bytes < run->slices * meta_fragment_bytes(meta) && bytes <= GROWTH_MAX * run->data_bytes)
+        return meta_spans_add(search->page, run->from, run->to, 0);
+    while (search->dead_count > 0 && meta_slices_next(&slices, &slice)) {
+        if (bsearch(&(struct use){.block = slice.block}, search->dead, search->dead_count, sizeof *search->dead,
+                    compare_uses) != NULL &&
+            !meta_spans_add(search->page, slice.offset, meta_slice_end(&slice),
+                            dfs_min(slice.length / 4, meta_fragment_bytes(meta))))
+            return false;
+    }
+    return true;
+}
+
+/* The first run at or after `from`; it has no slices if only a hole is left. */
+static struct run run_from(const struct search *search, uint64_t from)
+{
+    const uint64_t unit = meta_fragment_bytes(search->meta);
+    struct meta_slices slices = meta_slices_of(search->meta, search->version, from, UINT64_MAX);
+    struct run run = {.slices = 0};
+    struct meta_slice slice;
+
+    while (meta_slices_next(&slices, &slice)) {
+        if (run.slices == 0) {
+            run.from = slice.offset;
+            slices.to = (slice.offset / (WINDOW * unit) + 1) * WINDOW * unit;
+            slice = meta_slice_clip(slice, 0, slices.to);
+        } else if (slice.offset - run.to > unit || slice.length >= LARGE * unit) {
+            break;
+        }
+        run.to = meta_slice_end(&slice);
+        run.slices++;
+        run.data_bytes += slice.length;
+        if (slice.length >= LARGE * unit)
+            break;
+    }
+    return run;
+}
+
+void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset,
+                         struct dfs_m_extents_page *page)
+{
+    struct search search = {.meta = meta, .version = version, .page = page};
+
+    if (!meta_version_is_sliced(version))
+        return;
+    find_dead_blocks(&search, meta_version_sums(meta, version));
+    for (struct run run = run_from(&search, offset); run.slices > 0 && judge(&search, &run);)
+        run = run_from(&search, run.to);
+    dfs_free(search.dead);
+}

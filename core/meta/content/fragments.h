@@ -1,0 +1,26 @@
+/*
+ * fragments.h - which ranges of a sliced version are worth rewriting, and when to look for them.
+ *
+ * A run of slices is rewritten when their mean length falls below meta_fragment_bytes(). A write adds at most two
+ * slices, so compaction costs it at most twice that length. Blocks that are mostly dead are rewritten once the version
+ * wastes three quarters of its size.
+ */
+#ifndef DFS_CORE_META_CONTENT_FRAGMENTS_H
+#define DFS_CORE_META_CONTENT_FRAGMENTS_H
+
+#include "core/meta/persist/slices.h"
+
+/* 64 KiB, unless the cluster's blocks are very small. */
+uint64_t meta_fragment_bytes(const struct dfs_meta *meta);
+
+/* Whether so much has changed since the last time that a search pays off. The debt is then cleared. */
+bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_version *version);
+
+/* Fills the page, which has room for DFS_SPANS_PAGE_MAX spans. O(slices log slices). */
+void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset,
+                         struct dfs_m_extents_page *page);
+
+/* Adds a range, joining it to the last one across a gap of up to `gap_bytes`. false: the page is full. */
+bool meta_spans_add(struct dfs_m_extents_page *page, uint64_t from, uint64_t to, uint64_t gap_bytes);
+
+#endif

@@ -1,0 +1,270 @@
+#include "core/meta/content/publish.h"
+
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/folders.h"
+#include "core/meta/persist/sharing.h"
+#include "core/meta/persist/slices.h"
+#include "core/meta/content/backup.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/tree/item.h"
+#include "core/meta/tree/links.h"
+#include "core/meta/tree/note.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/server/reply.h"
+
+#include <string.h>
+
+/* A writer's ctime is used if its clock is no further off than this. */
+#define CLOCK_SLACK_NS (60 * DFS_SECONDS)
+
+static void blocks_append(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks)
+{
+    struct dfs_w_extent extents[DFS_META_MOST_extents];
+    struct meta_r_blocks record = {.file = upload->file, .blocks = extents};
+
+    for (uint32_t i = 0; i < blocks; i++) {
+        const struct meta_placed_block *block = &upload->placed[i];
+
+        extents[record.blocks_count++] = (struct dfs_w_extent){
+            .generation = block->generation, .length_bytes = block->length_bytes, .crc32c = block->crc32c};
+        if (record.blocks_count >= meta->config.bounds.extents || i + 1 == blocks) {
+            meta_append(meta, META_RECORD_BLOCKS, &record);
+            record.first = i + 1;
+            record.blocks_count = 0;
+        }
+    }
+}
+
+static void runs_append(struct dfs_meta *meta, const struct meta_upload *upload,
+                        const struct meta_composition *composition)
+{
+    struct dfs_w_origin runs[DFS_META_MOST_extents];
+    struct meta_r_runs record = {.file = upload->file, .runs = runs};
+
+    for (uint32_t i = 0; i < composition->runs_count; i++) {
+        const struct meta_run *run = &composition->runs[i];
+
+        runs[record.runs_count++] = (struct dfs_w_origin){.file = run->file, .first = run->first, .count = run->count};
+        if (record.runs_count >= meta->config.bounds.extents || record.runs_count == META_RUNS_PAGE_MAX ||
+            i + 1 == composition->runs_count) {
+            meta_append(meta, META_RECORD_RUNS, &record);
+            record.first = i + 1;
+            record.runs_count = 0;
+        }
+    }
+}
+
+static void pages_append(struct dfs_meta *meta, const struct meta_tree_builder *tree)
+{
+    for (uint32_t i = 0; tree != NULL && i < tree->pages_count; i++)
+        meta_append(meta, META_RECORD_PAGE, &tree->pages[i]);
+}
+
+/* Clients without entries send a condition with a directory only when they append, or store the same bytes again. */
+static bool replaces(const struct meta_upload *upload, const struct dfs_w_edit *edit)
+{
+    if (upload->entry != 0)
+        return edit->kind == DFS_EDIT_REPLACE;
+    return upload->folder == 0 || upload->precondition != DFS_IF_VERSION;
+}
+
+/* The rewritten blocks also hold bytes that the edit has not changed, and a power failure can now lose those. */
+static bool drops_synced_blocks(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                const struct meta_commit *commit)
+{
+    const uint32_t blocks = meta_version_blocks(meta, commit->previous);
+    uint32_t synced = 0;
+
+    if (upload->durability != DFS_DURABILITY_ASYNC || commit->body->edit.kind != DFS_EDIT_CHANGE)
+        return false;
+    if (commit->composition->tree != NULL) {
+        const struct meta_sums before = meta_version_sums(meta, commit->previous);
+        const struct meta_sums *after = &commit->composition->tree->sums;
+
+        return before.data_bytes - before.async_bytes > after->data_bytes - after->async_bytes;
+    }
+    for (uint32_t i = 0; i < blocks; i++) {
+        const struct meta_block *block = meta_blockmap_block(meta->map, meta_version_block(meta, commit->previous, i));
+
+        synced += block->file->durability != DFS_DURABILITY_ASYNC;
+    }
+    return synced > commit->composition->synced;
+}
+
+/* The version before an edit is of no use to people, unless it has the only synced copy of some bytes, a backup
+ * lists it, or a program that cannot pin it may be reading it. */
+static enum meta_ends how_it_ends(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                  const struct meta_commit *commit)
+{
+    const struct meta_version *previous = commit->previous;
+    const bool is_seen = (previous->marks & META_VERSION_SEEN) != 0 || meta_backup_may_have(meta, previous->serial);
+
+    if (upload->entry == 0 || commit->body->edit.kind == DFS_EDIT_REPLACE || drops_synced_blocks(meta, upload, commit))
+        return META_ENDS_REPLACED;
+    return previous->size_bytes > 0 && (is_seen || commit->body->edit.keeps_previous != 0) ? META_ENDS_REPLACED
+                                                                                           : META_ENDS_EDITED;
+}
+
+bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                const struct meta_commit *commit)
+{
+    if (commit->previous == NULL)
+        return false;
+    return !meta_version_is_public(commit->previous) ||
+           (commit->previous->trash == 0 && how_it_ends(meta, upload, commit) == META_ENDS_EDITED);
+}
+
+/* A writer has shown its own ctime to programs, and it must not change when the file is closed. */
+static uint64_t created_ms(const struct dfs_meta *meta, const struct meta_commit *commit)
+{
+    const uint64_t said_ns = commit->body->edit.changed_ns;
+    const bool is_near = said_ns < meta->wall + CLOCK_SLACK_NS && said_ns + CLOCK_SLACK_NS > meta->wall;
+    const uint64_t least_ns = commit->previous == NULL || meta_version_is_reserved(commit->previous)
+                                  ? 0
+                                  : meta_version_changed_ns(commit->previous);
+
+    if (commit->body->edit.kind == DFS_EDIT_NONE)
+        return meta->wall / DFS_MILLISECONDS;
+    return dfs_time_max(is_near ? said_ns : meta->wall, least_ns) / DFS_MILLISECONDS;
+}
+
+static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                      const struct meta_commit *commit)
+{
+    const struct meta_version *previous = commit->previous;
+    const struct dfs_m_put_commit *body = commit->body;
+    const bool is_same = previous != NULL && meta_version_is_regular(previous); /* the same file */
+    const uint64_t number = meta->ns->sequence + 1;
+    struct meta_attributes attributes =
+        is_same ? meta_version_attributes(meta->ns, previous)
+                : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
+
+    attributes.modified_ns = meta->wall;
+    attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
+    return (struct meta_r_file_2){
+        .file = upload->file,
+        .version = number,
+        .serial = number,
+        .created_ms = created_ms(meta, commit),
+        .size_bytes = commit->composition->size_bytes,
+        .digest = commit->composition->digest,
+        .block_size_bytes = upload->block_size_bytes,
+        .even = upload->size_bytes != DFS_SIZE_UNKNOWN && commit->composition->runs_count == 0,
+        .blocks = commit->composition->own,
+        .runs = commit->composition->runs_count,
+        .secret = upload->secret,
+        .copies_wanted = upload->copies_wanted,
+        .ack = upload->ack,
+        .durability = upload->durability,
+        .entry = is_same ? previous->entry : meta_entry_of(number),
+        .generation = !is_same                        ? 0
+                      : replaces(upload, &body->edit) ? meta_generation_after(previous)
+                                                      : previous->generation,
+        .is_spilled = meta_edit_is_hidden(&body->edit),
+        .is_sliced = commit->composition->tree != NULL,
+        .root = commit->composition->root,
+        .account = dfs_text_of(commit->peer->claims.subject),
+        .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
+        .mode = attributes.mode,
+        .uid = attributes.uid,
+        .gid = attributes.gid,
+        .modified_ns = attributes.modified_ns,
+    };
+}
+
+/* A spill, or an edit of a file that has lost its name, lies hidden in the trash beside the version before it. */
+static void append_hidden(struct dfs_meta *meta, const struct meta_commit *commit, struct meta_r_file_2 *file)
+{
+    const struct meta_spot spot = meta_spot_of(meta->ns, meta_version_path(meta->ns, commit->previous));
+
+    file->folder = spot.folder;
+    file->name = spot.name;
+    file->removed_ms = meta->wall / DFS_MILLISECONDS;
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_FILE_2, file);
+    meta_version_hide(meta, meta_namespace_file(meta->ns, &file->file));
+}
+
+/* The upload's own version takes the old tree, whose blocks are then freed in the usual way when it expires. */
+static void append_compaction(struct dfs_meta *meta, const struct meta_commit *commit, struct meta_r_file_2 *file)
+{
+    file->root = meta_trees_find(meta->trees, commit->previous->number)->root_id;
+    append_hidden(meta, commit, file);
+    pages_append(meta, commit->composition->tree);
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_ROOT, &(struct meta_r_root){commit->previous->file.id, commit->composition->root});
+}
+
+/* A symbolic link, FIFO or socket stays what it is under its other names, and that uses up numbers. */
+static void replace_special(struct dfs_meta *meta, struct meta_version *previous, struct dfs_text path,
+                            struct meta_r_file_2 *file)
+{
+    meta_name_remove(meta, previous, path, META_ENDS_REPLACED);
+    file->version = file->serial = meta->ns->sequence + 1;
+    file->entry = meta_entry_of(file->serial);
+}
+
+static void append_current(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit,
+                           struct meta_r_file_2 *file)
+{
+    const struct dfs_text path = {.at = upload->path, .count = upload->path_bytes};
+    const struct meta_spot spot = meta_spot_make(meta, path);
+    const bool was_reserved = commit->previous != NULL && meta_version_is_reserved(commit->previous);
+    const uint64_t other_batch = meta->answers->other_batch;
+
+    file->folder = spot.folder;
+    file->name = spot.name;
+    file->current = 1;
+    if (commit->previous == NULL)
+        file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
+    else if (commit->previous->entry == file->entry)
+        meta_version_discard(meta, commit->previous, how_it_ends(meta, upload, commit));
+    else
+        replace_special(meta, commit->previous, path, file);
+    if (was_reserved) /* for other clients this only adds a file, so it needs no sync of its own */
+        meta->answers->other_batch = other_batch;
+    meta_append(meta, META_RECORD_FILE_2, file);
+}
+
+uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
+{
+    const struct dfs_m_put_commit *body = commit->body;
+    struct meta_r_file_2 file = record_of(meta, upload, commit);
+    const bool is_hidden = file.is_spilled != 0 || (commit->previous != NULL && commit->previous->trash != 0);
+    const bool compacts = body->edit.kind == DFS_EDIT_COMPACT;
+    struct meta_r_outcome outcome = {.operation = upload->file,
+                                     .status = DFS_OK,
+                                     .blocks = commit->composition->blocks,
+                                     .replicas_durable = commit->durable};
+
+    if (!is_hidden && commit->previous != NULL)
+        meta_name_prefer(meta, commit->previous, (struct dfs_text){upload->path, upload->path_bytes});
+    meta_append_group(meta);
+    blocks_append(meta, upload, commit->composition->own);
+    runs_append(meta, upload, commit->composition);
+    pages_append(meta, compacts ? NULL : commit->composition->tree);
+    if (compacts)
+        append_compaction(meta, commit, &file);
+    else if (is_hidden)
+        append_hidden(meta, commit, &file);
+    else
+        append_current(meta, upload, commit, &file);
+    struct meta_version *version = meta_namespace_file(meta->ns, &upload->file);
+
+    outcome.version = file.version;
+    if (file.is_sliced != 0 && version != NULL)
+        meta_trees_find(meta->trees, (compacts ? commit->previous : version)->number)->debt = commit->composition->debt;
+    if (body->properties_count > 0)
+        (void)meta_note(meta, version, body->properties, body->properties_count);
+    meta_append(meta, META_RECORD_OUTCOME, &outcome);
+    if (upload->entry == 0 && version != NULL)
+        version->marks |= META_VERSION_SEEN; /* by its writer */
+    if (upload->folder != 0 && commit->peer->version < DFS_PROTOCOL_6) {
+        meta->clients->old_mount_at = meta->now;
+        memcpy(meta->clients->old_mount_user, commit->peer->claims.subject, sizeof meta->clients->old_mount_user);
+    }
+    if (!is_hidden)
+        meta_trace_committed(meta, &upload->file, (struct dfs_text){.at = upload->path, .count = upload->path_bytes},
+                             file.size_bytes, file.version);
+    return file.version;
+}

@@ -1,0 +1,422 @@
+/*
+ * PUT_OPEN: a client wants to store a file. Nothing is journaled: the answer is a promise to wait for the
+ * blocks, and where to bring them.
+ */
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/content/edit.h"
+#include "core/meta/content/expiry.h"
+#include "core/meta/content/put.h"
+#include "core/meta/content/quota.h"
+#include "core/meta/copies/unfinished.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/numbers.h"
+#include "core/meta/persist/seal.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+#include "core/meta/sessions/recall.h"
+#include "core/meta/state/namespace.h"
+#include "core/meta/tree/change.h"
+#include "core/meta/tree/file_id.h"
+#include "core/meta/tree/item.h"
+
+#include <string.h>
+
+/* The size of blocks when neither the size of the file is known nor the client wishes for one. */
+#define BLOCK_BYTES_UNKNOWN 4000000
+
+static uint32_t least(uint32_t a, uint32_t b)
+{
+    return a < b ? a : b;
+}
+
+/* How many of the first blocks are placed, a page at most. */
+static uint32_t first_placed(const struct dfs_meta *meta, const struct meta_upload *upload)
+{
+    const uint32_t page = least(meta_page_of(meta), least(upload->blocks, upload->placed_count));
+    uint32_t count = 0;
+
+    while (count < page && upload->placed[count].generation != 0)
+        count++;
+    return count;
+}
+
+/* Not held for the journal: an upload is in memory only, and a plan says nothing about journaled state. */
+static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct meta_upload *upload)
+{
+    const struct dfs_m_put_placed placed = meta_upload_grants(meta, peer, upload, 0, first_placed(meta, upload));
+    struct dfs_m_put_plan plan = {
+        .is_extended = upload->secret != 0,
+        .file = upload->file,
+        .epoch = meta->epoch,
+        .lease_ns = meta->config.upload_lease_ns,
+        .block_size_bytes = upload->block_size_bytes,
+        .blocks = upload->blocks,
+        .ack = upload->ack,
+        .durability = upload->durability,
+        .copies_wanted = upload->copies_wanted,
+        .grants = placed.grants,
+        .grants_count = placed.grants_count,
+        .secret = upload->secret,
+        .tag_keys = placed.tag_keys,
+        .tag_keys_count = placed.tag_keys_count,
+    };
+    struct dfs_key key;
+
+    if (upload->secret == 0) {
+        meta_send(meta, peer, request, DFS_MSG_PUT_PLAN, &plan);
+        return;
+    }
+    meta_seal_file_key(meta, upload->secret, &upload->file, &key);
+    memcpy(plan.key, key.bytes, sizeof plan.key);
+    meta_send(meta, peer, request, DFS_MSG_PUT_PLAN, &plan);
+    dfs_wipe(&key, sizeof key);
+    dfs_wipe(plan.key, sizeof plan.key);
+}
+
+/* Of a composed file it is known at the commit. */
+static uint64_t size_said(const struct dfs_m_put_open *body)
+{
+    return body->composed != 0 ? DFS_SIZE_UNKNOWN : body->size_bytes;
+}
+
+/* Only the account that began a sealed upload gets its key, and only with the same operation id. */
+static bool may_have_key(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body,
+                         uint32_t secret, const struct dfs_id *file)
+{
+    const struct meta_seal_uploader uploader = {secret, peer->claims.subject, body->operation};
+
+    return secret == 0 || meta_seal_id_is_bound(meta, &uploader, file);
+}
+
+static bool has_same_target(const struct meta_upload *upload, const struct dfs_m_put_open *body)
+{
+    if (upload->entry != 0 || body->at != 0)
+        return upload->entry == body->at;
+    return upload->path_bytes == body->path.count && memcmp(upload->path, body->path.at, body->path.count) == 0;
+}
+
+/* The same operation again: the plan was lost on the way. */
+static void open_again(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_upload *upload,
+                       const struct dfs_m_put_open *body)
+{
+    if (memcmp(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer) != 0 ||
+        !has_same_target(upload, body) || upload->size_bytes != size_said(body) ||
+        !may_have_key(meta, peer, body, upload->secret, &upload->file)) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "the client reused the operation ID of another upload");
+        return;
+    }
+    meta_upload_heard(meta, upload, peer);
+    plan_send(meta, peer, request, upload);
+}
+
+/* Tested here to fail early; what counts is the test at the commit. */
+static enum dfs_status precondition_now(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    const struct meta_version *current = meta_namespace_current(meta->ns, body->path.at, body->path.count);
+    struct meta_folder *around;
+    const enum dfs_status status = body->in_folder != 0 ? meta_folder_around(meta, body->path, &around) : DFS_OK;
+
+    if (status != DFS_OK)
+        return status;
+    if (body->in_folder != 0 && meta_find(meta, body->path, DFS_KIND_FOLDER).folder != NULL)
+        return DFS_IS_A_FOLDER;
+    /* The commit of an open file may wait for a reservation to end. */
+    if (body->precondition == DFS_IF_ABSENT && current != NULL &&
+        (body->in_folder == 0 || !meta_version_is_reserved(current)))
+        return DFS_EXISTS;
+    if (body->precondition == DFS_IF_VERSION && (current == NULL || current->version != body->if_version))
+        return DFS_PRECONDITION_FAILED;
+    return DFS_OK;
+}
+
+static bool goes_on(const struct dfs_m_put_open *body)
+{
+    return !dfs_id_is_zero(&body->file);
+}
+
+/* The data secret of the upload; 0: it is not sealed. */
+static uint32_t secret_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body)
+{
+    if (goes_on(body))
+        return body->secret;
+    return peer->version >= DFS_PROTOCOL_5 ? meta_seal_newest(meta) : 0;
+}
+
+/* OK or INTERNAL. */
+static enum dfs_status file_id_choose(struct dfs_meta *meta, const struct meta_peer *peer,
+                                      const struct dfs_m_put_open *body, struct dfs_id *ret_file,
+                                      const char **ret_words)
+{
+    const struct meta_seal_uploader uploader = {secret_for(meta, peer, body), peer->claims.subject, body->operation};
+
+    *ret_file = body->file;
+    *ret_words = "cannot generate a unique file ID: the metadata server's random number generator repeats values; "
+                 "check its host";
+    return goes_on(body) || meta_upload_id_draw(meta, &uploader, ret_file) ? DFS_OK : DFS_INTERNAL;
+}
+
+static uint32_t clamp(uint32_t value, uint32_t low, uint32_t high)
+{
+    if (value < low)
+        return low;
+    return value > high ? high : value;
+}
+
+/* blocks and block_size_bytes of the upload. What a client wishes for is kept within the cluster's bounds: blocks of a few bytes would cost
+ * metadata more than the file is worth. */
+static void cut(const struct dfs_meta_config *config, struct meta_upload *upload, uint32_t wanted_bytes)
+{
+    const uint32_t longest = meta_upload_plain_bytes(upload, config->block_max_bytes);
+    const uint32_t shortest = least(config->block_min_bytes, longest);
+    const uint64_t size = upload->is_spare ? dfs_min(upload->size_bytes, shortest) : upload->size_bytes;
+
+    upload->size_bytes = size;
+    if (wanted_bytes != 0)
+        wanted_bytes = clamp(wanted_bytes, shortest, longest);
+    if (size == DFS_SIZE_UNKNOWN) {
+        upload->block_size_bytes = clamp(wanted_bytes != 0 ? wanted_bytes : BLOCK_BYTES_UNKNOWN, shortest, longest);
+        return;
+    }
+    upload->blocks = dfs_blocks_count(size, shortest, longest, config->blocks_spread, wanted_bytes);
+    if (upload->blocks > 0)
+        upload->block_size_bytes = (uint32_t)((size + upload->blocks - 1) / upload->blocks);
+}
+
+static uint8_t ack_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    return body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
+}
+
+static uint8_t durability_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    return body->durability == DFS_DURABILITY_DEFAULT ? (uint8_t)meta->config.durability : body->durability;
+}
+
+/* What the upload will store, and where. */
+static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const struct dfs_m_put_open *body)
+{
+    upload->is_spare = body->spare == DFS_SPARE_ASK;
+    dfs_free(upload->path);
+    upload->path = dfs_alloc(body->path.count);
+    memcpy(upload->path, body->path.at, body->path.count);
+    upload->path_bytes = body->path.count;
+    upload->entry = upload->is_spare ? 0 : body->at;
+    upload->session = body->session;
+    if (body->in_folder != 0 && body->at == 0) {
+        struct meta_folder *around;
+
+        DFS_ASSERT(meta_folder_around(meta, body->path, &around) == DFS_OK);
+        upload->folder = around->number;
+    }
+    upload->size_bytes = size_said(body);
+    upload->composed = body->composed != 0;
+    upload->is_patch = body->is_patch != 0;
+    upload->precondition = body->precondition;
+    upload->if_version = body->if_version;
+    cut(&meta->config, upload, body->block_size_bytes);
+    if (upload->entry != 0)
+        meta_turn_note_upload(meta, upload);
+}
+
+static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_peer *peer,
+                                      const struct dfs_m_put_open *body, const struct dfs_id *file)
+{
+    struct meta_upload *upload = dfs_alloc_zero(sizeof *upload);
+
+    upload->file = *file;
+    upload->operation = body->operation;
+    memcpy(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer);
+    upload->ack = ack_for(meta, body);
+    upload->durability = durability_for(meta, body);
+    upload->copies_wanted = (uint8_t)meta->config.replication;
+    upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
+    upload->resumed = !dfs_id_is_zero(&body->file);
+    upload->placed_before = upload->resumed ? body->placed : 0;
+    /* Blocks of a resumed upload may be days old. What their receipts say is compared with what data servers have. */
+    upload->key_oldest = upload->resumed ? 1 : meta_nodes_key_oldest(meta);
+    upload->secret = secret_for(meta, peer, body);
+    set_target(meta, upload, body);
+    meta_uploads_add(meta->uploads, upload, meta->fair, meta->config.upload_lease_ns);
+    meta_upload_heard(meta, upload, peer);
+    return upload;
+}
+
+static enum dfs_status place_first(struct dfs_meta *meta, struct meta_upload *upload)
+{
+    const uint32_t page = meta_page_of(meta);
+
+    for (uint32_t i = upload->placed_before; i < upload->blocks && i < page; i++) {
+        const enum dfs_status status = meta_upload_place(meta, upload, i, 1, &meta_excluded_none);
+
+        if (status != DFS_OK)
+            return status;
+    }
+    return DFS_OK;
+}
+
+/* Why this cannot be begun, or OK. */
+static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_put_open *body, const char **ret_words)
+{
+    const uint8_t ack = ack_for(meta, body);
+    const uint32_t uploads_max = meta->config.bounds.uploads / (body->spare == DFS_SPARE_ASK ? 2 : 1);
+    const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
+
+    *ret_words = NULL;
+    if (!meta_path_is_valid(body->path.at, body->path.count)) {
+        *ret_words = "invalid path: it must be UTF-8 without control characters, with no empty, \".\" or "
+                     "\"..\" components";
+        return DFS_BAD_REQUEST;
+    }
+    if (body->is_patch != 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
+        *ret_words = "sparse files are not enabled in this cluster; see dfs features";
+        return DFS_REFUSED;
+    }
+    if (meta_paths_are_full(&meta->ns->paths) &&
+        meta_namespace_path(meta->ns, body->path.at, body->path.count) == NULL) {
+        *ret_words = META_PATHS_FULL;
+        return DFS_NO_SPACE;
+    }
+    if (body->size_bytes != DFS_SIZE_UNKNOWN && body->size_bytes > size_max) {
+        *ret_words = "the file is too large: the limit is 1,048,576 blocks";
+        return DFS_TOO_LARGE;
+    }
+    *ret_words = meta_no_changes_now(meta); /* its commit would have to wait */
+    if (*ret_words != NULL)
+        return DFS_UNAVAILABLE;
+    if (body->spare != DFS_SPARE_USE && meta_uploads_is_full(meta->uploads, uploads_max)) {
+        *ret_words = "too many uploads are in progress; try again";
+        return DFS_UNAVAILABLE;
+    }
+    if (body->size_bytes != 0 && meta_nodes_placeable(meta) < meta_copies_needed(ack, meta->config.replication))
+        return meta_nodes_have_reported(meta) ? DFS_NOT_ENOUGH_NODES : DFS_UNAVAILABLE;
+    return body->at != 0 ? DFS_OK : precondition_now(meta, body);
+}
+
+/* Only time can help, and the client may ask again. */
+static bool may_pass(enum dfs_status status)
+{
+    return status == DFS_UNAVAILABLE || status == DFS_NOT_ENOUGH_NODES || status == DFS_NO_SPACE;
+}
+
+/* The same for an upload that is to go on. Whether it can is tested first: it may be stored already, and the client has not heard of that. Then the file
+ * itself is at the path. A refusal is final: the same request, sent before over a connection that stalled, may still come, and a commit behind it. */
+static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct meta_peer *peer,
+                                        const struct dfs_m_put_open *body, const char **ret_words)
+{
+    enum dfs_status status;
+
+    if (body->secret != 0 && !meta_seal_has(meta, body->secret)) {
+        *ret_words = "the metadata server no longer has the secret that encrypts this upload; repeat the upload";
+        return DFS_UPLOAD_LOST;
+    }
+    if (!may_have_key(meta, peer, body, body->secret, &body->file)) {
+        *ret_words =
+            "cannot resume this encrypted upload: another account started it, or the metadata server has since been "
+            "upgraded; repeat the upload";
+        return DFS_UPLOAD_LOST;
+    }
+    if (!meta_unfinished_may_go_on(meta, &body->file)) {
+        *ret_words = "cannot resume this upload: it has ended, or its blocks were deleted; repeat the upload";
+        return DFS_UPLOAD_LOST;
+    }
+    status = refusal(meta, body, ret_words);
+    if (status != DFS_OK && !may_pass(status))
+        meta_outcome_refused(meta, &body->file, status, 0);
+    return status;
+}
+
+/* The settings may have changed since the spare was placed. */
+static bool spare_suits(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *spare,
+                        const struct dfs_m_put_open *body)
+{
+    return memcmp(spare->bearer, peer->link.peer.fingerprint, sizeof spare->bearer) == 0 &&
+           spare->session == body->session && size_said(body) <= spare->size_bytes &&
+           spare->ack == ack_for(meta, body) && spare->durability == durability_for(meta, body) &&
+           spare->copies_wanted == meta->config.replication && spare->secret == secret_for(meta, peer, body) &&
+           may_have_key(meta, peer, body, spare->secret, &spare->file);
+}
+
+/* Its block may be stored already. It passes the same checks as a new upload. */
+static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_upload *spare,
+                      const struct dfs_m_put_open *body)
+{
+    const char *words;
+
+    if (spare == NULL || !spare_suits(meta, peer, spare, body)) {
+        meta_reply_status(meta, peer, request, DFS_UPLOAD_LOST, NULL);
+        return;
+    }
+    enum dfs_status status = refusal(meta, body, &words);
+
+    if (status == DFS_OK) {
+        set_target(meta, spare, body);
+        DFS_ASSERT(spare->blocks == 1);
+        status = meta_quota_open(meta, peer, spare, &words);
+    }
+    if (status != DFS_OK) {
+        meta_upload_end(meta, spare, false);
+        meta_reply_status(meta, peer, request, status, words);
+        return;
+    }
+    dfs_list_remove(&spare->all); /* its commit must overtake all uploads that were opened until now */
+    dfs_list_push(&meta->uploads->all, &spare->all);
+    meta_upload_heard(meta, spare, peer);
+    plan_send(meta, peer, request, spare);
+}
+
+void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                      const struct dfs_m_put_open *body)
+{
+    struct meta_upload *upload = meta_uploads_find_operation(meta->uploads, &body->operation);
+    const char *words;
+    enum dfs_status status;
+    struct dfs_id file;
+
+    if (!meta_claims_allow(meta, peer, request, 'w', body->path.at, body->path.count))
+        return;
+    if (body->spare != DFS_SPARE_NONE && (body->at == 0 || body->size_bytes == 0 || goes_on(body))) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST,
+                          "a spare upload must be a new, nonempty edit of a file");
+        return;
+    }
+    if (body->spare == DFS_SPARE_USE && (upload == NULL || upload->is_spare)) {
+        use_spare(meta, peer, request, upload, body);
+        return;
+    }
+    if (upload != NULL) {
+        open_again(meta, peer, request, upload, body);
+        return;
+    }
+    if (body->precondition == DFS_IF_ABSENT && meta_no_changes_now(meta) == NULL)
+        (void)meta_reservations_reclaim(meta, body->path, body->session);
+    status = goes_on(body) ? refusal_to_go_on(meta, peer, body, &words) : refusal(meta, body, &words);
+    if (status == DFS_OK)
+        status = file_id_choose(meta, peer, body, &file, &words);
+    if (status != DFS_OK) {
+        meta_reply_status(meta, peer, request, status, words);
+        return;
+    }
+    upload = upload_new(meta, peer, body, &file);
+    words = NULL;
+    if (upload->blocks > DFS_BLOCKS_PER_FILE_MAX) {
+        status = DFS_TOO_LARGE;
+        words = "the file is too large for this block size: the limit is 1,048,576 blocks";
+    } else if (!upload->is_spare) {
+        status = meta_quota_open(meta, peer, upload, &words);
+    }
+    if (status == DFS_OK)
+        status = place_first(meta, upload);
+    if (status != DFS_OK) {
+        meta_uploads_end(meta->uploads, upload); /* no client has learned of any block */
+        meta_reply_status(meta, peer, request, status, words);
+        return;
+    }
+    plan_send(meta, peer, request, upload);
+    if (upload->durability == DFS_DURABILITY_ASYNC)
+        meta_numbers_reserve(meta); /* after the answer, which need not wait for that */
+}

@@ -1,0 +1,135 @@
+/*
+ * PUT_PLACE: the next blocks of an upload, or one block again because servers failed.
+ */
+#include "core/base/assert.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/content/put.h"
+#include "core/meta/content/quota.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/reply.h"
+
+static void placed_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                        const struct meta_upload *upload, uint32_t first, uint32_t count)
+{
+    const struct dfs_m_put_placed placed = meta_upload_grants(meta, peer, upload, first, count);
+
+    /* As the plan, it is not held for the journal. */
+    meta_send(meta, peer, request, DFS_MSG_PUT_PLACED, &placed);
+}
+
+/* An earlier epoch may have placed this block of a resumed upload, and this one has not yet. */
+static bool was_placed_before(const struct meta_upload *upload, uint32_t index)
+{
+    return index < upload->placed_before && (index >= upload->placed_count || upload->placed[index].generation == 0);
+}
+
+/* The next page: what is not placed yet is placed, the rest is granted again. *ret_count: how many of them
+ * it became. */
+static enum dfs_status place_page(struct dfs_meta *meta, struct meta_upload *upload, uint32_t first,
+                                  uint32_t *ret_count)
+{
+    uint32_t done = 0;
+
+    while (done < *ret_count) {
+        const uint32_t index = first + done;
+
+        if (index >= upload->placed_count || upload->placed[index].generation == 0) {
+            const enum dfs_status status = meta_upload_place(meta, upload, index, 1, &meta_excluded_none);
+
+            if (status != DFS_OK && done == 0)
+                return status;
+            if (status != DFS_OK)
+                break; /* so far it went; the client asks for the rest */
+        }
+        done++;
+    }
+    *ret_count = done;
+    return DFS_OK;
+}
+
+/* Quotas apply only to new blocks, not to a keepalive or a retry. */
+static enum dfs_status place_next(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
+                                  uint32_t first, uint32_t *count, const char **ret_words)
+{
+    const enum dfs_status status =
+        first + *count > upload->placed_count ? meta_quota_place(meta, peer, upload, count, ret_words) : DFS_OK;
+
+    return status != DFS_OK ? status : place_page(meta, upload, first, count);
+}
+
+static void exclude(const struct dfs_meta *meta, const struct dfs_w_failure *failure, struct meta_excluded *excluded)
+{
+    uint16_t node;
+
+    if (excluded->count == META_EXCLUDED_MAX || !meta_nodes_find(meta, &failure->node, &node))
+        return;
+    if (failure->status == DFS_NO_SPACE) {
+        excluded->nodes[excluded->count++] = excluded->nodes[excluded->full];
+        excluded->nodes[excluded->full++] = node;
+    } else {
+        excluded->nodes[excluded->count++] = node;
+    }
+}
+
+static enum dfs_status place_again(struct dfs_meta *meta, struct meta_upload *upload,
+                                   const struct dfs_m_put_place *body)
+{
+    struct meta_excluded excluded = {.count = 0};
+    uint32_t generation;
+
+    if (body->count == 1 && was_placed_before(upload, body->first)) {
+        meta_upload_grow(meta->uploads, upload, body->first);
+        upload->placed[body->first] = (struct meta_placed_block){.generation = body->generation - 1};
+    }
+    if (body->count != 1 || body->first >= upload->placed_count || upload->placed[body->first].generation == 0)
+        return DFS_BAD_REQUEST;
+    generation = upload->placed[body->first].generation;
+    if (body->generation == generation)
+        return DFS_OK; /* the answer was lost */
+    if (body->generation != generation + 1)
+        return DFS_BAD_REQUEST;
+    for (uint32_t i = 0; i < body->excluded_count; i++)
+        exclude(meta, &body->excluded[i], &excluded);
+    if (!meta_upload_supersede(upload, body->first, meta->config.bounds.upload_vain))
+        return DFS_TOO_LARGE;
+    const enum dfs_status status = meta_upload_place(meta, upload, body->first, body->generation, &excluded);
+
+    if (status != DFS_OK) /* asked again it is still this generation's turn */
+        upload->placed[body->first] = (struct meta_placed_block){.generation = generation};
+    return status;
+}
+
+void meta_on_put_place(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                       const struct dfs_m_put_place *body)
+{
+    struct meta_upload *upload = meta_upload_of(meta, peer, request, &body->file, body->epoch);
+    uint32_t count = body->count < meta_page_of(meta) ? body->count : meta_page_of(meta);
+    const char *words = NULL;
+    uint32_t end;
+    enum dfs_status status;
+
+    if (upload == NULL)
+        return;
+    /* An unknown size grows block by block, so that no request claims memory for what is not there. */
+    end = upload->size_bytes != DFS_SIZE_UNKNOWN ? upload->blocks : DFS_BLOCKS_PER_FILE_MAX;
+    if (body->first >= end || (upload->size_bytes == DFS_SIZE_UNKNOWN && body->first > upload->placed_count &&
+                               body->first > upload->placed_before)) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST,
+                          "the client asked for a block that is not part of this upload");
+        return;
+    }
+    if (count > end - body->first)
+        count = end - body->first;
+    if (meta->uploads->copies_count >= META_UPLOADS_COPIES_MAX && body->first + count > upload->placed_room)
+        status = DFS_UNAVAILABLE;
+    else if (body->generation == 1 && was_placed_before(upload, body->first))
+        status = DFS_BAD_REQUEST; /* data servers may have it under this very name */
+    else if (body->generation == 1)
+        status = place_next(meta, peer, upload, body->first, &count, &words);
+    else
+        status = place_again(meta, upload, body);
+    if (status == DFS_OK)
+        placed_send(meta, peer, request, upload, body->first, count);
+    else
+        meta_reply_status(meta, peer, request, status, words);
+}

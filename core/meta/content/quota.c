@@ -1,0 +1,331 @@
+#include "core/meta/content/quota.h"
+
+#include "core/base/mem.h"
+#include "core/meta/content/put.h"
+#include "core/meta/tree/usage.h"
+#include "core/meta/state/tally.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* How many blocks a stream may have placed beyond its quota while no data server has reported them. */
+#define UNREPORTED_MAX 64
+
+struct effect {
+    const struct meta_folder *folder;
+    struct meta_usage more;
+};
+
+/* The net effect of a request on each quota that it touches. */
+struct change {
+    struct dfs_meta *meta;
+    const struct meta_peer *peer;
+    struct effect *effects;
+    uint32_t count;
+    struct meta_usage charged; /* to the peer's account */
+    uint64_t pending_bytes;    /* of its other uploads */
+    meta_total left_bytes;     /* set by `decide`: what the tightest quota has left after the change */
+};
+
+/* Effects ------------------------------------------------------------------------------------------------ */
+
+static void add(struct change *change, meta_folder_no no, struct meta_usage usage, int sign)
+{
+    const struct meta_namespace *ns = change->meta->ns;
+
+    for (const struct meta_folder *at = meta_folder_at(&ns->folders, no); at != NULL; at = meta_folder_parent(ns, at)) {
+        uint32_t i = 0;
+
+        if (at->quota == NULL)
+            continue;
+        while (i < change->count && change->effects[i].folder != at)
+            i++;
+        if (i == change->count) {
+            change->effects = dfs_grow_array(change->effects, change->count, sizeof *change->effects);
+            change->effects[change->count++] = (struct effect){.folder = at};
+        }
+        meta_usage_add(&change->effects[i].more, usage, sign);
+    }
+}
+
+/* Directories that do not exist yet have no quota. */
+static meta_folder_no folder_above(const struct meta_namespace *ns, struct dfs_text path)
+{
+    struct meta_place place;
+
+    meta_namespace_follow(ns, path.at, path.count, &place);
+    return place.folder;
+}
+
+/* A regular file gets new content under all its names. An orphan has none. */
+static void add_content(struct change *change, const struct meta_version *previous, struct meta_usage usage)
+{
+    const struct meta_namespace *ns = change->meta->ns;
+
+    meta_usage_add(&usage, meta_usage_of_name(previous), -1);
+    for (const struct meta_version *at = previous->trash == 0 ? previous : NULL; at != NULL;
+         at = meta_namespace_alias(ns, previous->entry, at == previous ? NULL : at))
+        add(change, meta_path_at(&ns->paths, at->path)->folder, usage, 1);
+}
+
+/* A version replaces whatever file is at `path`. */
+static void add_at_path(struct change *change, struct dfs_text path, struct meta_usage usage, bool is_regular)
+{
+    const struct meta_namespace *ns = change->meta->ns;
+
+    if (ns->folders.quotas.count == 0)
+        return;
+    const struct meta_version *previous = meta_namespace_current(ns, path.at, path.count);
+
+    if (previous != NULL && is_regular && meta_version_is_regular(previous)) {
+        add_content(change, previous, usage);
+    } else {
+        meta_usage_add(&usage, meta_usage_of_name(previous), -1);
+        add(change, folder_above(ns, path), usage, 1);
+    }
+}
+
+static void add_upload(struct change *change, const struct meta_upload *upload, uint64_t size_bytes)
+{
+    const struct meta_version *edited = meta_namespace_entry(change->meta->ns, upload->entry);
+    const struct meta_usage usage = {.files = 1, .bytes = size_bytes};
+
+    if (upload->entry == 0)
+        add_at_path(change, (struct dfs_text){upload->path, upload->path_bytes}, usage, true);
+    else if (edited != NULL)
+        add_content(change, edited, usage);
+}
+
+/* The decision ------------------------------------------------------------------------------------------- */
+
+static const char *explain(const struct change *change, const struct dfs_w_quota *quota, bool of_files)
+{
+    char *words = dfs_arena_take(&change->meta->scratch, DFS_WORDS_BYTES_MAX, 1);
+    char state[META_QUOTA_WORDS_BYTES];
+    char size[META_SIZE_WORDS_BYTES];
+    char pending[32] = "";
+
+    DFS_ASSERT(words != NULL);
+    if (!meta_quota_is_visible(change->peer, quota))
+        return "quota exceeded in a directory that has another hard link to this file";
+    if (of_files) {
+        (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s", meta_quota_words(quota, true, state),
+                       quota->is_account != 0 ? " (including versions in the trash)" : "");
+        return words;
+    }
+    if (quota->is_account != 0 && change->pending_bytes > 0)
+        (void)snprintf(pending, sizeof pending, ", uploading %s", meta_size_words(change->pending_bytes, size));
+    (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s (%s %s in the trash)",
+                   meta_quota_words(quota, false, state), pending,
+                   quota->is_account != 0 ? "including up to" : "not counting",
+                   meta_size_words(quota->trash_bytes, size));
+    return words;
+}
+
+enum excess { EXCESS_NONE, EXCESS_BYTES, EXCESS_FILES };
+
+static enum excess excess_of(struct change *change, struct meta_usage used, struct meta_usage more,
+                             struct meta_limits limits)
+{
+    meta_usage_add(&used, more, 1);
+    if (more.files > 0 && (uint64_t)used.files > limits.files)
+        return EXCESS_FILES;
+    if (limits.bytes == META_UNLIMITED)
+        return EXCESS_NONE;
+    if (limits.bytes - used.bytes < change->left_bytes)
+        change->left_bytes = limits.bytes - used.bytes;
+    return more.bytes > 0 && used.bytes > limits.bytes ? EXCESS_BYTES : EXCESS_NONE;
+}
+
+static struct meta_account *account_of(const struct dfs_meta *meta, const struct meta_peer *peer)
+{
+    return meta_accounts_take(&meta->ns->accounts, peer->claims.subject, strlen(peer->claims.subject));
+}
+
+/* Frees the effects. */
+static enum dfs_status decide(struct change *change, const char **ret_words)
+{
+    const struct meta_account *account = account_of(change->meta, change->peer);
+    const struct meta_folder *folder = NULL;
+    struct meta_usage used = account->usage;
+    char path[DFS_PATH_BYTES_MAX];
+
+    used.bytes += change->pending_bytes;
+    change->left_bytes = META_UNLIMITED;
+    enum excess excess = excess_of(change, used, change->charged, account->limits);
+
+    for (uint32_t i = 0; i < change->count && excess == EXCESS_NONE; i++) {
+        folder = change->effects[i].folder;
+        excess = excess_of(change, folder->usage, change->effects[i].more, meta_folder_limits(folder));
+    }
+    dfs_free(change->effects);
+    if (excess == EXCESS_NONE)
+        return DFS_OK;
+    const struct dfs_w_quota quota =
+        folder != NULL ? meta_quota_of_folder(change->meta, folder, path) : meta_quota_of_account(account);
+
+    *ret_words = explain(change, &quota, excess == EXCESS_FILES);
+    return DFS_QUOTA_EXCEEDED;
+}
+
+/* Names -------------------------------------------------------------------------------------------------- */
+
+enum dfs_status meta_quota_new_file(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                    const char **ret_words)
+{
+    struct change change = {.meta = meta, .peer = peer, .charged = {.files = 1}};
+
+    add_at_path(&change, path, change.charged, false);
+    return decide(&change, ret_words);
+}
+
+enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                    const struct meta_version *version, const char **ret_words)
+{
+    struct change change = {.meta = meta, .peer = peer};
+
+    add_at_path(&change, path, meta_usage_of_name(version), meta_version_is_regular(version));
+    return decide(&change, ret_words);
+}
+
+enum dfs_status meta_quota_remove(const struct meta_peer *peer, struct dfs_text path, const struct meta_folder *folder,
+                                  const char **ret_words)
+{
+    if (folder == NULL || folder->quota == NULL || dfs_scope_allows(peer->claims.scope, 'a', path.at, path.count))
+        return DFS_OK;
+    *ret_words = "the directory has a quota; ask an administrator to remove it with dfs quota unset";
+    return DFS_DENIED;
+}
+
+/* Otherwise the owner of a directory could move it away and create it again without the quota. */
+static bool may_move(const struct meta_peer *peer, struct dfs_text path, const struct meta_folder *folder,
+                     const char **ret_words)
+{
+    uint32_t parent_bytes = path.count;
+
+    while (parent_bytes > 0 && path.at[--parent_bytes] != '/')
+        continue;
+    return dfs_scope_allows(peer->claims.scope, 'w', path.at, parent_bytes) ||
+           meta_quota_remove(peer, path, folder, ret_words) == DFS_OK;
+}
+
+static struct meta_usage usage_of(const struct meta_found *found)
+{
+    return found->folder != NULL ? found->folder->usage : meta_usage_of_name(found->version);
+}
+
+enum dfs_status meta_quota_move(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_renaming *move,
+                                const char **ret_words)
+{
+    if (meta->ns->folders.quotas.count == 0 ||
+        (move->source.folder == move->target.folder && move->source.version == move->target.version))
+        return DFS_OK;
+    if (!may_move(peer, move->path, move->source.folder, ret_words) ||
+        (move->is_exchange ? !may_move(peer, move->to_path, move->target.folder, ret_words)
+                           : meta_quota_remove(peer, move->to_path, move->target.folder, ret_words) != DFS_OK))
+        return DFS_DENIED;
+    struct change change = {.meta = meta, .peer = peer};
+    const meta_folder_no from = folder_above(meta->ns, move->path);
+    const meta_folder_no to = folder_above(meta->ns, move->to_path);
+
+    add(&change, to, usage_of(&move->source), 1);
+    add(&change, from, usage_of(&move->source), -1);
+    add(&change, to, usage_of(&move->target), -1);
+    if (move->is_exchange)
+        add(&change, from, usage_of(&move->target), 1);
+    return decide(&change, ret_words);
+}
+
+/* Uploads ------------------------------------------------------------------------------------------------ */
+
+/* The path of an upload is corrected only at its commit. */
+static bool has_moved(const struct meta_namespace *ns, const struct meta_upload *upload)
+{
+    struct meta_place place;
+
+    meta_namespace_follow(ns, upload->path, upload->path_bytes, &place);
+    return meta_folder_at(&ns->folders, place.folder)->number != upload->folder ||
+           memchr(place.name, '/', place.name_bytes) != NULL;
+}
+
+/* Whatever kind of commit follows, the file will be at least as long as the uploaded bytes. */
+static enum dfs_status decide_early(struct change *change, const struct meta_upload *upload, const char **ret_words)
+{
+    change->charged.bytes = upload->pending_bytes;
+    if (upload->account->limits.bytes != META_UNLIMITED)
+        change->pending_bytes = meta_account_pending(change->meta, upload->account) - upload->pending_bytes;
+    if (upload->folder == 0 || !has_moved(change->meta->ns, upload))
+        add_upload(change, upload, upload->pending_bytes);
+    return decide(change, ret_words);
+}
+
+enum dfs_status meta_quota_open(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
+                                const char **ret_words)
+{
+    struct change change = {.meta = meta, .peer = peer};
+
+    upload->account = account_of(meta, peer);
+    upload->pending_bytes = upload->size_bytes == DFS_SIZE_UNKNOWN ? 0 : upload->size_bytes;
+    if (upload->resumed) /* it was admitted before the failover, and cannot be repeated */
+        return DFS_OK;
+    if (upload->entry == 0 && upload->account->limits.files != META_UNLIMITED) {
+        const struct meta_version *previous = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
+
+        change.charged.files = previous == NULL || !meta_version_is_reserved(previous);
+    }
+    return decide_early(&change, upload, ret_words);
+}
+
+/* Clients place blocks that they may never fill, so a stream counts with those that data servers have reported. */
+static void count_reported(struct meta_upload *upload)
+{
+    for (uint32_t index = upload->pending_blocks; index < upload->placed_count; index++) {
+        const struct meta_placed_copy *copies = meta_upload_copies(upload, index);
+
+        for (uint32_t i = 0; i < upload->placed[index].copies_count && upload->pending_blocks <= index; i++) {
+            if ((copies[i].flags & META_PLACED_STORED) == 0)
+                continue;
+            if (!upload->composed) /* all earlier blocks are full, also those from before a failover */
+                upload->pending_bytes = (uint64_t)index * upload->block_size_bytes;
+            upload->pending_bytes += meta_upload_plain_bytes(upload, copies[i].length_bytes);
+            upload->pending_blocks = index + 1;
+        }
+    }
+}
+
+enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
+                                 uint32_t *count, const char **ret_words)
+{
+    struct change change = {.meta = meta, .peer = peer};
+
+    if (upload->size_bytes != DFS_SIZE_UNKNOWN)
+        return DFS_OK;
+    count_reported(upload);
+    const enum dfs_status status = decide_early(&change, upload, ret_words);
+    const uint32_t known =
+        upload->pending_blocks > upload->placed_before ? upload->pending_blocks : upload->placed_before;
+    const uint32_t unreported = upload->placed_count > known ? upload->placed_count - known : 0;
+    const meta_total fitting = (change.left_bytes > 0 ? change.left_bytes / upload->block_size_bytes : 0) - unreported;
+
+    if (fitting < *count) /* so that the client asks again soon */
+        *count = fitting > 0 ? (uint32_t)fitting : 1;
+    if (status != DFS_OK || fitting > -UNREPORTED_MAX)
+        return status;
+    *ret_words = "the upload is close to a quota; waiting for data servers to confirm its size";
+    return DFS_UNAVAILABLE;
+}
+
+enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
+                                  const struct meta_commit *commit, bool hides_previous, const char **ret_words)
+{
+    struct change change = {.meta = meta, .peer = commit->peer};
+    const struct meta_account *account = account_of(meta, commit->peer);
+
+    for (uint32_t i = 0; i < commit->composition->own; i++)
+        change.charged.bytes += meta_upload_plain_bytes(upload, upload->placed[i].length_bytes);
+    if (!meta_edit_is_hidden(&commit->body->edit))
+        change.charged.files = !hides_previous || meta_version_account(meta->ns, commit->previous) != account;
+    /* A spill does not count for directories. But if it could not be published, its writer should learn that now. */
+    add_upload(&change, upload, commit->composition->size_bytes);
+    return decide(&change, ret_words);
+}

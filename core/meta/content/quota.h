@@ -1,0 +1,47 @@
+/*
+ * quota.h - decides whether a change fits the quotas, in the step that appends it.
+ *
+ * A change is refused only if it raises a sum and leaves it above its limit. The functions return OK, or QUOTA_EXCEEDED
+ * with an explanation in the scratch arena.
+ */
+#ifndef DFS_CORE_META_CONTENT_QUOTA_H
+#define DFS_CORE_META_CONTENT_QUOTA_H
+
+#include "core/meta/tree/item.h"
+#include "core/meta/content/publish.h"
+
+/* CREATE and MAKE. A reservation does not count for its directory yet, but is refused if its commit would be. */
+enum dfs_status meta_quota_new_file(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                    const char **ret_words) DFS_MUST_CHECK;
+
+/* LINK and RESTORE: `path` will lead to this existing version. */
+enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                    const struct meta_version *version, const char **ret_words) DFS_MUST_CHECK;
+
+struct meta_renaming {
+    struct dfs_text path;
+    struct dfs_text to_path;
+    struct meta_found source;
+    struct meta_found target;
+    bool is_exchange; /* the target goes to `path`; otherwise it is replaced */
+};
+
+/* These two return DENIED if the peer would get rid of a directory's quota without the right to remove it. */
+enum dfs_status meta_quota_move(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_renaming *move,
+                                const char **ret_words) DFS_MUST_CHECK;
+enum dfs_status meta_quota_remove(const struct meta_peer *peer, struct dfs_text path, const struct meta_folder *folder,
+                                  const char **ret_words) DFS_MUST_CHECK;
+
+/* Early checks, by the bytes that the upload is certain to have and the account's other uploads. PUT_PLACE may get
+ * fewer than *count new blocks, or UNAVAILABLE until data servers have reported the earlier ones. */
+enum dfs_status meta_quota_open(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
+                                const char **ret_words) DFS_MUST_CHECK;
+enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
+                                 uint32_t *count, const char **ret_words) DFS_MUST_CHECK;
+
+/* `hides_previous`: the result of meta_commit_hides_previous. */
+enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
+                                  const struct meta_commit *commit, bool hides_previous,
+                                  const char **ret_words) DFS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,197 @@
+/*
+ * LOCK and ABANDON: arbitrates byte-range locks between sessions, and ends reservations. A mount arbitrates between
+ * its own processes.
+ */
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/holds.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/sessions/reservations.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/parked.h"
+#include "core/meta/server/reply.h"
+
+/* A recall is lost with its connection. */
+#define RECALL_AGAIN_NS (250 * DFS_MILLISECONDS)
+
+#define TOO_MANY_WORDS "too many locks: a mount can lock at most 16,384 byte ranges, and at most 1,024 per file"
+
+/* Returns the session; NULL: the request was answered. */
+static struct meta_session *admit(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint64_t id,
+                                  uint64_t sequence, uint64_t entry)
+{
+    struct meta_session *session = meta_session_of(meta, peer, request, id);
+
+    if (session == NULL || meta_change_must_wait(meta, peer, request))
+        return NULL;
+    if (!session->is_mount || entry == 0) {
+        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "only a mount can lock a file");
+        return NULL;
+    }
+    if (meta->parked->again == NULL && sequence <= session->sequence) {
+        meta_reply_status(meta, peer, request, DFS_SUPERSEDED,
+                          "this lock request is outdated: the same mount has already sent a newer one");
+        return NULL;
+    }
+    session->sequence = sequence > session->sequence ? sequence : session->sequence;
+    return session;
+}
+
+void meta_on_abandon(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_abandon *body)
+{
+    if (admit(meta, peer, request, body->session, body->sequence, body->entry) == NULL)
+        return;
+    const struct meta_hold *hold = meta_holds_find(meta->sessions, body->session, body->entry);
+
+    if (hold != NULL && hold->reserves)
+        meta_reservation_leave(meta, hold);
+    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+}
+
+/* A waiting LOCK has been overtaken by a newer one for the same file, and must not be granted any more. */
+static void cancel_waiting(struct dfs_meta *meta, const struct dfs_m_lock *body)
+{
+    dfs_list_each(at, &meta->parked->all)
+    {
+        struct meta_parked_request *waiting = dfs_container_of(at, struct meta_parked_request, link);
+        const struct dfs_m_lock *older = waiting->body;
+
+        if (waiting->number == DFS_MSG_LOCK && older->session == body->session && older->entry == body->entry)
+            waiting->peer = 0;
+    }
+}
+
+/* Whether the session may hold this many ranges in the file, instead of those that it has there. */
+static bool fits(const struct dfs_meta *meta, const struct dfs_m_lock *body, uint32_t count)
+{
+    const struct meta_hold *hold = meta_holds_find(meta->sessions, body->session, body->entry);
+    const uint32_t elsewhere =
+        meta_sessions_find(meta->sessions, body->session)->ranges - (hold != NULL ? hold->locks.count : 0);
+
+    return count <= DFS_LOCK_RANGES_FILE_MAX && elsewhere + count <= DFS_LOCK_RANGES_MAX;
+}
+
+/* Why the request is refused, or OK. */
+static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_lock *body,
+                               const char **ret_words)
+{
+    const struct dfs_ranges keep = {.at = body->keep, .count = body->keep_count};
+    const struct dfs_ranges wanted = {.at = body->wanted, .count = body->wanted_count};
+    const struct meta_hold *hold = meta_holds_find(meta->sessions, body->session, body->entry);
+    const struct meta_version *version = meta_namespace_entry(meta->ns, body->entry);
+
+    *ret_words = "invalid lock request: its byte ranges are reversed or overlap, or it refers to locks that this mount "
+                 "does not hold";
+    if (!dfs_ranges_are_valid(&keep) || !dfs_ranges_are_valid(&wanted) ||
+        (keep.count > 0 && (hold == NULL || !dfs_ranges_cover_all(&hold->locks, &keep))))
+        return DFS_BAD_REQUEST;
+    *ret_words = TOO_MANY_WORDS;
+    if (!fits(meta, body, keep.count)) /* unlocking can split ranges */
+        return DFS_QUOTA_EXCEEDED;
+    *ret_words = NULL;
+    if (wanted.count == 0)
+        return DFS_OK;
+    if (version == NULL)
+        return DFS_NOT_FOUND;
+    return meta_claims_cover(meta, peer, 'r', version) || meta_claims_cover(meta, peer, 'w', version) ? DFS_OK
+                                                                                                      : DFS_DENIED;
+}
+
+static void locks_assign(struct dfs_meta *meta, const struct dfs_m_lock *body, const struct dfs_ranges *locks)
+{
+    struct meta_hold *hold = meta_holds_find(meta->sessions, body->session, body->entry);
+    const struct dfs_ranges before = hold != NULL ? hold->locks : (struct dfs_ranges){.count = 0};
+    const struct meta_r_hold record = {.session = body->session,
+                                       .entry = body->entry,
+                                       .reserves = hold != NULL && hold->reserves,
+                                       .locks = locks->at,
+                                       .locks_count = locks->count};
+    const bool shrinks = !dfs_ranges_cover_all(locks, &before);
+    const bool grows = !dfs_ranges_cover_all(&before, locks);
+
+    if (shrinks || grows) {
+        meta_append_group(meta);
+        meta_append(meta, META_RECORD_HOLD, &record);
+        hold = meta_holds_find(meta->sessions, body->session, body->entry);
+    }
+    if (shrinks || (hold != NULL && hold->is_exact != (body->is_exact != 0)))
+        meta_parked_wake(meta);
+    if (hold != NULL)
+        hold->is_exact = body->is_exact != 0;
+}
+
+/* Finds a range of another session that excludes `wanted`, preferring one that is known to be in use. Recalls those
+ * that may only be cached, and ends lapsed sessions. */
+static void find_conflict(struct dfs_meta *meta, const struct dfs_m_lock *body, struct dfs_m_locked *locked)
+{
+    struct meta_hold *hold;
+
+    for (uint64_t holder = 0; (hold = meta_holds_of_entry(meta->sessions, body->entry, holder)) != NULL;) {
+        struct meta_session *session = meta_sessions_find(meta->sessions, hold->session);
+        const struct dfs_w_range *conflict = dfs_ranges_conflict(&hold->locks, body->wanted);
+
+        holder = hold->session;
+        if (holder == body->session || conflict == NULL)
+            continue;
+        if (session->has_lapsed) {
+            meta_session_end(meta, session);
+            continue;
+        }
+        if (locked->is_certain == 0)
+            locked->conflicts[0] = *conflict;
+        locked->conflicts_count = 1;
+        locked->is_certain = locked->is_certain != 0 || hold->is_exact;
+        if (!hold->is_exact && (hold->recalled_at == 0 || meta->now - hold->recalled_at >= RECALL_AGAIN_NS)) {
+            hold->recalled_at = meta->now;
+            meta_session_recall(meta, session, body->entry, 0);
+        }
+    }
+}
+
+/* false: the session would have too many ranges. */
+static bool grant(struct dfs_meta *meta, const struct dfs_m_lock *body)
+{
+    struct dfs_ranges locks = {.count = 0};
+
+    dfs_ranges_assign(&locks, &(struct dfs_ranges){.at = body->keep, .count = body->keep_count});
+    dfs_ranges_raise(&locks, body->wanted);
+    const bool is_granted = fits(meta, body, locks.count);
+
+    if (is_granted)
+        locks_assign(meta, body, &locks);
+    dfs_ranges_clear(&locks);
+    return is_granted;
+}
+
+void meta_on_lock(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_lock *body)
+{
+    const struct meta_session *session = admit(meta, peer, request, body->session, body->sequence, body->entry);
+    const struct meta_parked_request *again = meta->parked->again;
+    const dfs_time_ns first_at = body->ticket != 0 && body->ticket < meta->now ? body->ticket : meta->now;
+    struct dfs_w_range conflict;
+    struct dfs_m_locked locked = {.conflicts = &conflict, .ticket = again != NULL ? again->ticket : first_at};
+    const char *words;
+
+    if (session == NULL)
+        return;
+    meta->clients->locked_at = meta->now;
+    if (again == NULL)
+        cancel_waiting(meta, body);
+    const enum dfs_status status = refusal(meta, peer, body, &words);
+
+    if (status != DFS_OK) {
+        meta_reply_status(meta, peer, request, status, words);
+        return;
+    }
+    locks_assign(meta, body, &(struct dfs_ranges){.at = body->keep, .count = body->keep_count});
+    if (body->wanted_count > 0)
+        find_conflict(meta, body, &locked);
+    if (locked.conflicts_count > 0 && (body->waits != 0 || locked.is_certain == 0) &&
+        meta_park(meta, peer, request, meta->now + RECALL_AGAIN_NS, locked.ticket))
+        return;
+    if (locked.conflicts_count == 0 && body->wanted_count > 0 && body->is_test == 0 && !grant(meta, body))
+        meta_reply_status(meta, peer, request, DFS_QUOTA_EXCEEDED, TOO_MANY_WORDS);
+    else
+        meta_reply(meta, peer, request, DFS_MSG_LOCKED, &locked);
+}

@@ -1,0 +1,15 @@
+/*
+ * features.h - what older programs cannot read: features for clients, and the journal format for standbys.
+ */
+#ifndef DFS_CORE_META_SESSIONS_FEATURES_H
+#define DFS_CORE_META_SESSIONS_FEATURES_H
+
+#include "core/meta/server/conn.h"
+
+/* Whether all standbys can read format 5. false: the request was refused. */
+bool meta_format_admits(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request) DFS_MUST_CHECK;
+
+/* Remembers a client that has logged in, if it cannot read sliced files. */
+void meta_features_note_client(struct dfs_meta *meta, const struct meta_peer *peer);
+
+#endif

@@ -1,0 +1,319 @@
+#include "core/meta/sessions/recall.h"
+
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/sessions/reservations.h"
+#include "core/meta/server/handlers.h"
+#include "core/meta/server/parked.h"
+#include "core/meta/server/reply.h"
+#include "core/meta/state/order.h"
+
+/* A tenth more than the client counts, for clocks that run at different rates. */
+#define LEASE_NS (DFS_LEASE_NS + DFS_LEASE_NS / 10)
+
+/* The kernel rounds the timeout of a name up to its tick. */
+#define DENTRY_NS (DFS_DENTRY_NS + 20 * DFS_MILLISECONDS)
+
+/* No lease is granted for this long after a change had to wait, so that a busy directory needs no recalls. */
+#define CONTENDED_NS DFS_SECONDS
+
+/* A recall is lost with its connection. */
+#define RECALL_AGAIN_NS (250 * DFS_MILLISECONDS)
+
+/* Time for a busy journal to catch up. */
+#define RECLAIM_AGAIN_NS (20 * DFS_MILLISECONDS)
+
+#define REMEMBERED_NS (60 * DFS_SECONDS)
+
+static void lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
+{
+    struct meta_session *session = meta_sessions_find(meta->sessions, lease->session);
+
+    if (session != NULL)
+        session->leases--;
+    meta_leases_remove(&meta->clients->leases, lease);
+}
+
+void meta_leases_step(struct dfs_meta *meta)
+{
+    struct meta_lease *lease;
+
+    for (uint32_t i = 0;
+         i < meta->config.bounds.looks && (lease = meta_leases_oldest(&meta->clients->leases)) != NULL &&
+         meta->now - lease->used_at >= REMEMBERED_NS;
+         i++)
+        lease_drop(meta, lease);
+}
+
+struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *session,
+                                    const struct meta_folder *folder)
+{
+    struct meta_leases *leases = &meta->clients->leases;
+    struct dfs_w_lease granted = {.entry = folder->entry};
+
+    const struct meta_hold *writer = meta_holds_of_entry(meta->sessions, folder->entry, 0);
+
+    if (session == NULL || !session->is_mount || (writer != NULL && writer->session != session->id))
+        return granted;
+    const struct meta_lease *contention = meta_leases_find(leases, folder->entry, 0);
+    struct meta_lease *lease = meta_leases_find(leases, folder->entry, session->id);
+
+    if ((contention != NULL && meta->now < contention->contended_until) ||
+        (lease != NULL ? lease->recalled_at != 0 && meta->now - lease->used_at < LEASE_NS
+                       : session->leases >= META_SESSION_LEASES_MAX))
+        return granted;
+    session->leases += lease == NULL;
+    lease = meta_leases_use(leases, folder->entry, session->id, meta->now);
+    if (lease->id == 0 || lease->recalled_at != 0)
+        lease->id = meta->epoch << 40 | ++leases->granted;
+    lease->recalled_at = 0;
+    granted.id = lease->id;
+    return granted;
+}
+
+static struct meta_lease *mark_contended(struct dfs_meta *meta, uint64_t folder)
+{
+    struct meta_lease *contention = meta_leases_use(&meta->clients->leases, folder, 0, meta->now);
+
+    contention->contended_until = meta->now + CONTENDED_NS;
+    return contention;
+}
+
+void meta_lease_note_return(struct dfs_meta *meta, uint64_t folder)
+{
+    meta_leases_use(&meta->clients->leases, folder, 0, meta->now)->recalled_at = meta->now;
+    meta_parked_wake(meta);
+}
+
+bool meta_lease_is_shared(const struct dfs_meta *meta, uint64_t folder, uint64_t session)
+{
+    const struct meta_lease *lease;
+
+    for (uint64_t holder = 0; (lease = meta_leases_after(&meta->clients->leases, folder, holder)) != NULL;
+         holder = lease->session)
+        if (lease->session != session && meta->now - lease->used_at < LEASE_NS)
+            return true;
+    return meta->now < meta->clients->leases_end;
+}
+
+void meta_on_leases(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_leases *body)
+{
+    struct meta_session *session = meta_session_of(meta, peer, request, body->session);
+    struct dfs_w_lease extended[DFS_LEASES_PAGE_MAX];
+    struct dfs_m_leases_done done = {.leases = extended};
+
+    if (session == NULL)
+        return;
+    for (uint32_t i = 0; i < body->leases_count; i++) {
+        const struct dfs_w_lease *wanted = &body->leases[i];
+        const struct meta_lease *lease = meta_leases_find(&meta->clients->leases, wanted->entry, session->id);
+        const struct meta_folder *folder = meta_folders_find_entry(&meta->ns->folders, wanted->entry);
+
+        if (lease != NULL && lease->id == wanted->id && lease->recalled_at == 0 && folder != NULL &&
+            meta_lease_grant(meta, session, folder).id == wanted->id)
+            extended[done.leases_count++] = *wanted;
+    }
+    meta_reply(meta, peer, request, DFS_MSG_LEASES_DONE, &done);
+}
+
+void meta_on_lease_return(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                          const struct dfs_m_lease_return *body)
+{
+    struct meta_leases *leases = &meta->clients->leases;
+    struct meta_lease *lease = meta_leases_find(leases, body->entry, body->session);
+
+    if (meta_session_of(meta, peer, request, body->session) == NULL)
+        return;
+    if (lease != NULL && lease->id == body->lease) {
+        lease_drop(meta, lease);
+        (void)mark_contended(meta, body->entry);
+        meta_lease_note_return(meta, body->entry);
+    }
+    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+}
+
+/* Changes ------------------------------------------------------------------------------------------------ */
+
+void meta_lease_note_move(struct dfs_meta *meta, uint64_t session, const struct meta_folder *folder)
+{
+    const struct meta_session *mover = meta_sessions_find(meta->sessions, session);
+
+    if (mover == NULL || !mover->is_mount)
+        return;
+    struct meta_lease *move = meta_leases_use(&meta->clients->leases, folder->entry, 0, meta->now);
+
+    move->moved_at = meta->now;
+    move->moved_by = session;
+}
+
+/* When the kernel of another mount that has moved this directory forgets its name; 0: it has. */
+static dfs_time_ns moved_name_expiry(const struct dfs_meta *meta, const struct meta_folder *folder, uint64_t changer)
+{
+    const struct meta_lease *move = meta_leases_find(&meta->clients->leases, folder->entry, 0);
+
+    if (move == NULL || move->moved_at == 0 || move->moved_by == changer || meta->now - move->moved_at >= DENTRY_NS)
+        return 0;
+    return move->moved_at + DENTRY_NS;
+}
+
+dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint64_t session)
+{
+    struct meta_hold *hold = meta_holds_of_entry(meta->sessions, folder, 0);
+
+    if (hold == NULL || !hold->reserves || hold->session == session)
+        return 0;
+    struct meta_session *holder = meta_sessions_find(meta->sessions, hold->session);
+
+    if (holder->has_lapsed && meta_no_changes_now(meta) == NULL) {
+        meta_session_end(meta, holder);
+        return meta->now; /* that has changed the namespace */
+    }
+    if (hold->recalled_at == 0 || meta->now - hold->recalled_at >= RECALL_AGAIN_NS) {
+        hold->recalled_at = meta->now;
+        meta_session_recall(meta, holder, folder, DFS_WRITE_LEASE_ID);
+    }
+    (void)mark_contended(meta, folder);
+    return meta->now + RECALL_AGAIN_NS;
+}
+
+/* Recalls the leases of others. Returns when the change may be tried next; 0: now.
+ * `child`: the subdirectory whose name changes, or NULL. */
+static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_t changer,
+                                 const struct meta_folder *child)
+{
+    struct meta_leases *leases = &meta->clients->leases;
+    dfs_time_ns until = child != NULL ? moved_name_expiry(meta, child, changer) : 0;
+    struct meta_lease *lease;
+
+    until = dfs_time_max(until, meta_write_lease_recall(meta, folder, changer));
+    if (child != NULL)
+        until = dfs_time_max(until, meta_write_lease_recall(meta, child->entry, changer));
+    for (uint64_t holder = 0; (lease = meta_leases_after(leases, folder, holder)) != NULL;) {
+        holder = lease->session;
+        if (holder == changer)
+            continue;
+        if (meta->now - lease->used_at >= LEASE_NS) {
+            lease_drop(meta, lease);
+            continue;
+        }
+        const struct meta_session *session = meta_sessions_find(meta->sessions, holder);
+
+        if (session != NULL && (lease->recalled_at == 0 || meta->now - lease->recalled_at >= RECALL_AGAIN_NS)) {
+            lease->recalled_at = meta->now;
+            meta_session_recall(meta, session, folder, lease->id);
+        }
+        until = dfs_time_max(until, dfs_time_min(lease->used_at + LEASE_NS, meta->now + RECALL_AGAIN_NS));
+    }
+    const struct meta_lease *contention = meta_leases_find(leases, folder, 0);
+
+    /* A holder returns its lease at once, but its kernel may still have the names of subdirectories. */
+    if (child != NULL && contention != NULL && contention->recalled_at != 0 &&
+        meta->now - contention->recalled_at < DENTRY_NS)
+        until = dfs_time_max(until, contention->recalled_at + DENTRY_NS);
+    if (until != 0)
+        (void)mark_contended(meta, folder);
+    return until;
+}
+
+/* An implied directory appears with its first name and disappears with its last, which changes its parent too. */
+static bool may_appear_or_go(const struct meta_namespace *ns, const struct meta_folder *folder)
+{
+    const struct meta_path *first = folder->first == 0 ? NULL : meta_path_at(&ns->paths, folder->first);
+
+    return !folder->made && (first == NULL || (first->left == 0 && first->right == 0));
+}
+
+static uint64_t folder_of(const struct meta_namespace *ns, const struct meta_version *named)
+{
+    return meta_folder_at(&ns->folders, meta_version_path(ns, named)->folder)->entry;
+}
+
+/* A mount may have cached a file with hard links under any of its names. */
+static dfs_time_ns recall_links(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
+{
+    const struct meta_namespace *ns = meta->ns;
+    const struct meta_version *file = ns->aliases.count == 0 ? NULL : meta_namespace_current(ns, path.at, path.count);
+    const struct meta_version *alias = file == NULL ? NULL : meta_namespace_alias(ns, file->entry, NULL);
+    dfs_time_ns until = alias == NULL ? 0 : recall_folder(meta, folder_of(ns, file), changer, NULL);
+
+    for (; alias != NULL; alias = meta_namespace_alias(ns, file->entry, alias))
+        until = dfs_time_max(until, recall_folder(meta, folder_of(ns, alias), changer, NULL));
+    return until;
+}
+
+static dfs_time_ns recall_path(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
+{
+    const struct meta_namespace *ns = meta->ns;
+    struct meta_place place;
+
+    if (path.count == 0)
+        return 0;
+    meta_namespace_follow(ns, path.at, path.count, &place);
+    const struct meta_folder *folder = meta_folder_at(&ns->folders, place.folder);
+    dfs_time_ns until = recall_folder(meta, folder->entry, changer, meta_namespace_folder(ns, path.at, path.count));
+
+    while (folder->path != 0 && may_appear_or_go(ns, folder)) {
+        const struct meta_folder *child = folder;
+
+        folder = meta_folder_at(&ns->folders, meta_path_at(&ns->paths, folder->path)->folder);
+        until = dfs_time_max(until, recall_folder(meta, folder->entry, changer, child));
+    }
+    return dfs_time_max(until, recall_links(meta, path, changer));
+}
+
+/* Returns whether the version was reserved, and is gone now. */
+static bool reclaim(struct dfs_meta *meta, const struct meta_version *version, uint64_t changer)
+{
+    const uint64_t entry = version != NULL ? version->entry : 0;
+    const struct meta_hold *hold;
+
+    if (version == NULL || !meta_version_is_reserved(version))
+        return false;
+    for (uint64_t holder = 0; (hold = meta_holds_of_entry(meta->sessions, entry, holder)) != NULL;) {
+        struct meta_session *session = meta_sessions_find(meta->sessions, hold->session);
+
+        holder = hold->session;
+        if (hold->reserves && session->has_lapsed && holder != changer)
+            meta_session_end(meta, session);
+    }
+    meta_reservation_settle(meta, entry); /* a crash may have cut the end of its session short */
+    return !meta_version_is_reserved(version);
+}
+
+bool meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
+{
+    if (path.count == 0 || !meta->records->needs_format_5)
+        return true;
+    const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
+
+    (void)reclaim(meta, meta_namespace_current(meta->ns, path.at, path.count), changer);
+    while (folder != NULL && folder->made && folder->first != 0) {
+        const struct meta_path *child = meta_path_at(&meta->ns->paths, folder->first);
+
+        if (child->is_folder || !reclaim(meta, meta_path_current(meta->ns, child), changer))
+            break;
+        if (meta_journal_is_busy(meta->journal))
+            return false;
+    }
+    return true;
+}
+
+bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_touch touch)
+{
+    dfs_time_ns until = meta->now < meta->clients->leases_end ? meta->clients->leases_end : 0;
+
+    if (!meta_reservations_reclaim(meta, touch.path, touch.session) ||
+        !meta_reservations_reclaim(meta, touch.to_path, touch.session))
+        until = dfs_time_max(until, meta->now + RECLAIM_AGAIN_NS);
+    if (meta->clients->leases.all.count > 0 || meta->sessions->holds_by_entry.count > 0) {
+        until = dfs_time_max(until, recall_path(meta, touch.path, touch.session));
+        until = dfs_time_max(until, recall_path(meta, touch.to_path, touch.session));
+    }
+    if (until == 0)
+        return false;
+    if (!meta_park(meta, peer, request, until, meta->now))
+        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
+                          "cannot change this directory yet, because a mount still has it cached; try again in 2 s");
+    return true;
+}

@@ -1,0 +1,84 @@
+/*
+ * session.h - sessions begin, are renewed, time out and end. Their pins decide when old versions may be freed.
+ */
+#ifndef DFS_CORE_META_SESSIONS_SESSION_H
+#define DFS_CORE_META_SESSIONS_SESSION_H
+
+#include "core/meta/server/conn.h"
+#include "core/meta/state/leases.h"
+#include "core/meta/state/namespace.h"
+#include "core/meta/state/sessions.h"
+
+#define META_SESSIONS_MAX 4096
+#define META_SESSIONS_ACCOUNT_MAX 1024
+
+/* Of one session. A mount has at most 65,536 open files, and pins up to three versions of each. */
+#define META_SESSION_PINS_MAX (3 * 65536)
+#define META_SESSION_RESERVATIONS_MAX 65536
+#define META_SESSION_LEASES_MAX 65536
+
+/* After a conflict, a session's next commit to that file goes first (edit.h). */
+struct meta_turn {
+    uint64_t entry;
+    uint64_t session;
+    dfs_time_ns given_at; /* mono */
+    struct dfs_id upload; /* the one that it has begun since */
+};
+#define META_TURNS 256
+
+struct meta_old_client {
+    char user[DFS_USER_BYTES_MAX + 1];
+    struct dfs_addr addr;
+    uint16_t version;
+    dfs_wall_ns seen_at;
+};
+
+/* A circular pass over the versions numbered 1 to `end` (reservations.h). */
+struct meta_reservation_scan {
+    uint32_t at; /* the last one that was examined */
+    uint32_t end;
+    uint32_t left;
+};
+
+/* What only the leader knows about its clients. */
+struct meta_clients {
+    struct meta_leases leases;
+    dfs_time_ns leases_end;   /* mono: leases of an earlier leader may be in use until then */
+    dfs_time_ns begun_at;     /* fair: when this server became the leader */
+    uint64_t serial_before;   /* any client may have seen the versions up to this one under an earlier leader */
+    dfs_time_ns reported_at;  /* mono: the least `reported_at` of the sessions that have not lapsed */
+    dfs_time_ns due;          /* mono: sessions are examined again */
+    dfs_time_ns old_mount_at; /* mono: when a client older than version 6 last committed an open file; 0: never */
+    char old_mount_user[DFS_USER_BYTES_MAX + 1];
+    dfs_time_ns locked_at;              /* mono: of the last LOCK; 0: never */
+    struct meta_turn turns[META_TURNS]; /* by hash of the entry; a collision only costs a turn */
+    struct meta_reservation_scan scan;
+    dfs_wall_ns begun_wall;
+    struct meta_old_client *old; /* features.h */
+    uint32_t old_count;
+    bool has_more_old;
+};
+
+void meta_clients_init(struct dfs_meta *meta);
+void meta_clients_close(struct dfs_meta *meta);
+
+/* This server begins to serve. */
+void meta_clients_start(struct dfs_meta *meta);
+
+/* Times out sessions. Returns the next deadline (mono). */
+dfs_time_ns meta_sessions_step(struct dfs_meta *meta);
+
+/* Finds a session of this peer's account and certificate, and notes that recalls go to this peer.
+ * SESSION_ENDED; DENIED: it belongs to somebody else. Sends no answer. */
+enum dfs_status meta_session_find(struct dfs_meta *meta, const struct meta_peer *peer, uint64_t id,
+                                  struct meta_session **ret_session) DFS_MUST_CHECK;
+/* The same, but returns NULL after it has sent the refusal. */
+struct meta_session *meta_session_of(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint64_t id);
+
+/* Appends the end of the session, and of the reservations that nobody else holds (reservations.h). */
+void meta_session_end(struct dfs_meta *meta, struct meta_session *session);
+
+/* Sends a RECALL, if the session has a connection. */
+void meta_session_recall(struct dfs_meta *meta, const struct meta_session *session, uint64_t entry, uint64_t lease);
+
+#endif

@@ -1,0 +1,24 @@
+/*
+ * write_lease.h - write leases let a mount change a directory first and tell the server later (write-behind).
+ *
+ * A lease is a reservation on the directory's entry. Changes by others recall it in recall.c; this module does so for
+ * reads.
+ */
+#ifndef DFS_CORE_META_SESSIONS_WRITE_LEASE_H
+#define DFS_CORE_META_SESSIONS_WRITE_LEASE_H
+
+#include "core/meta/server/conn.h"
+#include "core/meta/state/sessions.h"
+
+/* For a request whose paths are resolved. true: it was parked or answered, and must not be handled now. */
+bool meta_write_lease_blocks(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
+                             const void *body);
+
+/* Whether the session may give this inode number to something new. 0 leaves the choice to the server. */
+bool meta_entry_is_free(const struct dfs_meta *meta, uint64_t session, uint64_t entry);
+#define META_ENTRY_NOT_FREE "invalid request: the inode number is in use, or does not belong to this session"
+
+/* Appends the lease, as part of the caller's group. */
+void meta_write_lease_append(struct dfs_meta *meta, uint64_t session, uint64_t folder);
+
+#endif

@@ -1,0 +1,168 @@
+#include "core/meta/tree/item.h"
+
+#include "core/base/hash.h"
+#include "core/meta/persist/sharing.h"
+#include "core/meta/persist/slices.h"
+#include "core/meta/persist/versions.h"
+#include "core/meta/state/sessions.h"
+
+#include <string.h>
+
+struct meta_found meta_find(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind)
+{
+    struct meta_found found = {.folder = NULL};
+
+    if (kind == DFS_KIND_ANY || kind == DFS_KIND_FOLDER)
+        found.folder = meta_namespace_folder(meta->ns, path.at, path.count);
+    if (found.folder != NULL && !meta_folder_is_shown(found.folder))
+        found.folder = NULL;
+    if (found.folder == NULL && kind != DFS_KIND_FOLDER && path.count > 0)
+        found.name = meta_namespace_path(meta->ns, path.at, path.count);
+    if (found.name != NULL)
+        found.version = meta_path_current(meta->ns, found.name);
+    return found;
+}
+
+bool meta_version_is_visible(const struct dfs_meta *meta, const struct meta_version *version, uint64_t session)
+{
+    if (!meta_version_is_reserved(version))
+        return true;
+    const struct meta_hold *hold = meta_holds_find(meta->sessions, session, version->entry);
+
+    return hold != NULL && hold->reserves;
+}
+
+struct meta_found meta_find_for(const struct dfs_meta *meta, uint64_t session, uint64_t at, struct dfs_text path,
+                                enum dfs_kind kind)
+{
+    struct meta_found found = at != 0 ? (struct meta_found){.version = meta_namespace_entry(meta->ns, at),
+                                                            .name = meta_namespace_path(meta->ns, path.at, path.count)}
+                                      : meta_find(meta, path, kind);
+
+    if (found.version != NULL && !meta_version_is_visible(meta, found.version, session))
+        found.version = NULL;
+    return found;
+}
+
+struct dfs_w_state meta_state_of(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const bool is_sliced = meta_version_is_sliced(version);
+
+    return (struct dfs_w_state){
+        .generation = version->generation,
+        .is_sliced = is_sliced,
+        .hole_bytes = is_sliced ? version->size_bytes - meta_version_sums(meta, version).data_bytes : 0,
+        .other_names = (uint16_t)meta_version_aliases(meta->ns, version),
+        .has_xattrs = meta_version_attributes(meta->ns, version).xattrs_bytes > 0,
+        .is_reserved = meta_version_is_reserved(version),
+        .is_removed = version->trash != 0,
+        .is_async = meta_version_blocks(meta, version) > 0 && version->file.durability == DFS_DURABILITY_ASYNC};
+}
+
+struct dfs_w_state meta_state_of_found(const struct dfs_meta *meta, const struct meta_found *found)
+{
+    return found->folder != NULL ? (struct dfs_w_state){.has_xattrs = found->folder->attributes.xattrs_bytes > 0}
+                                 : meta_state_of(meta, found->version);
+}
+
+struct meta_attributes meta_found_attributes(const struct dfs_meta *meta, const struct meta_found *found)
+{
+    return found->folder != NULL ? found->folder->attributes : meta_version_attributes(meta->ns, found->version);
+}
+
+static struct dfs_text name_of(const struct meta_namespace *ns, meta_path_no number)
+{
+    const struct meta_path *path = number == 0 ? NULL : meta_path_at(&ns->paths, number);
+
+    return path == NULL ? (struct dfs_text){.count = 0}
+                        : (struct dfs_text){.at = path->text, .count = path->text_bytes};
+}
+
+_Static_assert(META_NOBODY == DFS_NOBODY,
+               "META_NOBODY must equal DFS_NOBODY, because owner IDs are sent to clients unchanged");
+
+static struct dfs_w_attributes on_wire(const struct meta_peer *peer, struct meta_attributes attributes)
+{
+    if (peer->version < DFS_PROTOCOL_6 && (int64_t)attributes.modified_ns < 0)
+        attributes.modified_ns = 0;
+    return (struct dfs_w_attributes){
+        .mode = attributes.mode, .uid = attributes.uid, .gid = attributes.gid, .modified_ns = attributes.modified_ns};
+}
+
+static void item_of_folder(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_folder *folder,
+                           struct dfs_w_item *ret_item)
+{
+    *ret_item = (struct dfs_w_item){.name = name_of(meta->ns, folder->path),
+                                    .kind = DFS_KIND_FOLDER,
+                                    .entry = folder->entry,
+                                    .attributes = on_wire(peer, folder->attributes),
+                                    .changed_ns = folder->changed_ns};
+}
+
+/* Older mounts allow one name for each inode number. No real file has a number in the upper half of the range. */
+static uint64_t derived_entry(const struct meta_namespace *ns, uint64_t entry, const struct meta_path *name)
+{
+    const uint64_t seed = dfs_hash64(entry, &meta_folder_at(&ns->folders, name->folder)->number, sizeof entry);
+
+    return META_FOLDERS_FIRST / 2 + dfs_hash64(seed, name->text, name->text_bytes) % (META_FOLDERS_FIRST / 4);
+}
+
+void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
+                          const struct meta_path *name, struct dfs_w_item *ret_item)
+{
+    const bool is_link = (version->file.flags & META_FILE_LINK) != 0;
+
+    *ret_item = (struct dfs_w_item){
+        .name = name_of(meta->ns, version->path),
+        .kind = is_link || peer->version >= DFS_PROTOCOL_6 ? (uint8_t)meta_version_kind(version) : DFS_KIND_FILE,
+        .entry = version->entry,
+        .attributes = on_wire(peer, meta_version_attributes(meta->ns, version)),
+        .changed_ns = meta_version_changed_ns(version),
+        .size_bytes = version->size_bytes,
+        .version = version->version,
+        .file = version->file.id,
+        .blocks = meta_version_blocks(meta, version)};
+    if (is_link)
+        ret_item->target = (struct dfs_text){.at = version->file.blocks.target, .count = (uint32_t)version->size_bytes};
+    if (meta_namespace_alias(meta->ns, version->entry, NULL) == NULL)
+        return;
+    /* Its own name may be outside the client's scope. */
+    ret_item->name = name == NULL ? dfs_text_of("") : (struct dfs_text){name->text, name->text_bytes};
+    if (peer->version < DFS_PROTOCOL_6 && name != NULL)
+        ret_item->entry = derived_entry(meta->ns, version->entry, name);
+}
+
+void meta_item_of(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_found *found,
+                  struct dfs_w_item *ret_item)
+{
+    if (found->folder != NULL)
+        item_of_folder(meta, peer, found->folder, ret_item);
+    else
+        meta_item_of_version(meta, peer, found->version, found->name, ret_item);
+}
+
+struct meta_attributes meta_attributes_merge(struct meta_attributes before, const struct dfs_w_attributes *wanted,
+                                             uint32_t sets)
+{
+    return (struct meta_attributes){.modified_ns =
+                                        (sets & DFS_SETS_MODIFIED) != 0 ? wanted->modified_ns : before.modified_ns,
+                                    .mode = (sets & DFS_SETS_MODE) != 0 ? wanted->mode : before.mode,
+                                    .uid = (sets & DFS_SETS_UID) != 0 ? wanted->uid : before.uid,
+                                    .gid = (sets & DFS_SETS_GID) != 0 ? wanted->gid : before.gid,
+                                    .xattrs = before.xattrs,
+                                    .xattrs_bytes = before.xattrs_bytes};
+}
+
+enum dfs_status meta_folder_around(const struct dfs_meta *meta, struct dfs_text path, struct meta_folder **ret_folder)
+{
+    struct meta_found around;
+
+    while (path.count > 0 && path.at[path.count - 1] != '/')
+        path.count--;
+    path.count -= path.count > 0;
+    around = meta_find(meta, path, DFS_KIND_ANY);
+    *ret_folder = around.folder;
+    if (around.folder != NULL)
+        return DFS_OK;
+    return around.version != NULL ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND;
+}

@@ -1,0 +1,145 @@
+#include "core/meta/tree/read.h"
+
+#include "core/base/assert.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/server/reply.h"
+#include "core/wire/grant.h"
+
+#include <string.h>
+
+struct dfs_text meta_path_text_in(const struct dfs_meta *meta, const struct meta_path *path,
+                                  char buffer[DFS_PATH_BYTES_MAX])
+{
+    return (struct dfs_text){.at = buffer, .count = (uint32_t)meta_path_write(meta->ns, path, buffer)};
+}
+
+struct dfs_text meta_path_text(struct dfs_meta *meta, const struct meta_path *path)
+{
+    char text[DFS_PATH_BYTES_MAX];
+    const size_t bytes = meta_path_write(meta->ns, path, text);
+    char *copy = dfs_arena_take(&meta->scratch, bytes, 1);
+
+    DFS_ASSERT(copy != NULL);
+    memcpy(copy, text, bytes);
+    return (struct dfs_text){.at = copy, .count = (uint32_t)bytes};
+}
+
+struct dfs_text meta_path_text_for(struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
+                                   const struct meta_version *version)
+{
+    const bool has_choice = meta_namespace_alias(meta->ns, version->entry, NULL) != NULL;
+    const struct meta_path *name = has_choice ? meta_claims_name(meta, peer, modes, version) : NULL;
+
+    return meta_path_text(meta, name != NULL ? name : meta_version_path(meta->ns, version));
+}
+
+uint32_t meta_entries_max(const struct dfs_meta *meta, uint32_t limit)
+{
+    const uint32_t most = meta->config.list_page;
+
+    return most > 0 && most < limit ? most : limit;
+}
+
+struct dfs_text meta_folder_of(struct dfs_text prefix)
+{
+    if (prefix.count > 0 && prefix.at[prefix.count - 1] == '/')
+        prefix.count--;
+    return prefix;
+}
+
+struct meta_version *meta_version_asked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                                        struct dfs_text path, uint64_t number)
+{
+    struct meta_version *version;
+
+    if (!meta_claims_allow(meta, peer, request, 'r', path.at, path.count))
+        return NULL;
+    version = number == 0 ? meta_namespace_current(meta->ns, path.at, path.count)
+                          : meta_namespace_version(meta->ns, path.at, path.count, number);
+    if (!meta_version_is_public(version)) {
+        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
+        return NULL;
+    }
+    version->marks |= META_VERSION_SEEN;
+    return version;
+}
+
+const struct meta_version *meta_version_by_id(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
+                                              const struct dfs_id *file)
+{
+    const struct meta_version *version = meta_namespace_file(meta->ns, file);
+    struct dfs_text path;
+
+    if (version == NULL || version->path == 0) {
+        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
+        return NULL;
+    }
+    path = meta_path_text_for(meta, peer, "r", version);
+    return meta_claims_allow(meta, peer, request, 'r', path.at, path.count) ? version : NULL;
+}
+
+/* 0: the best copies to ask, 2: the last resort, 3: never. */
+static uint32_t rank_of(const struct meta_copy *copy)
+{
+    if ((copy->flags & META_COPY_UNREAD) != 0)
+        return 2;
+    if ((copy->flags & META_COPY_BAD) != 0)
+        return 3;
+    if ((copy->flags & META_COPY_EXCESS) != 0)
+        return 2;
+    return (copy->flags & META_COPY_DOUBTED) != 0 || copy->stays_closed ? 1 : 0;
+}
+
+uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, uint16_t ret_nodes[DFS_REPLICAS_MAX])
+{
+    uint32_t count = 0;
+
+    for (uint32_t rank = 0; rank < 3; rank++) {
+        meta_copy_no at = meta_blockmap_first(meta->map, block);
+
+        for (; at != 0 && count < DFS_REPLICAS_MAX; at = meta_blockmap_next(meta->map, at)) {
+            const struct meta_copy *copy = meta_blockmap_copy(meta->map, at);
+
+            if (rank_of(copy) == rank && (meta_nodes_serves(meta, copy->node) || meta_nodes_is_early(meta, copy->node)))
+                ret_nodes[count++] = copy->node;
+        }
+    }
+    return count;
+}
+
+static bool is_slow(const struct dfs_meta *meta, uint16_t node)
+{
+    return meta_lateness_is_slow(&meta_node_at(meta, node)->lateness);
+}
+
+uint32_t meta_block_without_slow(const struct dfs_meta *meta, meta_block_no block, uint16_t nodes[DFS_REPLICAS_MAX],
+                                 uint32_t count)
+{
+    uint32_t good = 0;
+    uint32_t left = 0;
+
+    for (uint32_t i = 0; i < count; i++)
+        good += !is_slow(meta, nodes[i]) &&
+                rank_of(meta_blockmap_copy(meta->map, meta_blockmap_find(meta->map, block, nodes[i]))) == 0;
+    if (good < 2)
+        return count;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!is_slow(meta, nodes[i]))
+            nodes[left++] = nodes[i];
+    }
+    return left;
+}
+
+uint32_t meta_block_live(const struct dfs_meta *meta, meta_block_no block)
+{
+    meta_copy_no at = meta_blockmap_first(meta->map, block);
+    uint32_t count = 0;
+
+    for (; at != 0; at = meta_blockmap_next(meta->map, at)) {
+        const struct meta_copy *copy = meta_blockmap_copy(meta->map, at);
+
+        count += rank_of(copy) == 0 && meta_nodes_serves(meta, copy->node) && !meta_nodes_is_drained(meta, copy->node);
+    }
+    return count;
+}
