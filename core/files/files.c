@@ -43,7 +43,7 @@ static void on_recall(struct files_adapter *adapter, const struct dfs_m_recall *
 {
     struct dfs_files *files = dfs_container_of(adapter, struct dfs_files, adapter);
 
-    if (recall->session != files->session.id || !files->config.is_mount)
+    if (recall->session != files->session.id || !files->config.runs_always)
         return;
     if (recall->lease == DFS_WRITE_LEASE_ID)
         dfs_files_write_lease_recall(files, recall->entry);
@@ -60,6 +60,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     struct dfs_files *files = dfs_alloc_zero(sizeof *files);
     struct dfs_client_config client = config->client;
 
+    DFS_ASSERT(config->runs_always || !config->has_kernel);
     files->env = *env;
     files->config = *config;
     files->root = dfs_client_copy_text(config->root != NULL ? config->root : "");
@@ -67,9 +68,9 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
         files->config.bounds = DFS_FILES_BOUNDS;
     env->rng->random(env->ctx, DFS_RNG_ID, &files->seed, sizeof files->seed);
     client.kept_bytes = config->memory_bytes + KEPT_SLACK_BYTES;
-    client.least_version = config->is_mount ? DFS_PROTOCOL_6 : 0;
+    client.least_version = config->runs_always ? DFS_PROTOCOL_6 : 0;
     client.plan_blocks = files->config.bounds.plans;
-    client.is_long_lived = config->is_mount;
+    client.is_long_lived = config->runs_always;
     dfs_client_clock_init(&files->clock);
     dfs_client_timer_init(&files->closing_timer, &files->clock, on_closing_timer);
     dfs_files_adapter_init(&files->adapter, &client, env);
@@ -94,7 +95,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_files_queue_init(files);
     dfs_files_write_leases_init(files);
     dfs_list_init(&files->prefetch.waiting);
-    if (config->is_mount)
+    if (config->has_kernel)
         files->nodes.wanted = (uint32_t)dfs_min(
             config->cached_names != 0 ? config->cached_names : DFS_FILES_CACHED_NAMES, files->nodes.most / 2);
     return files;

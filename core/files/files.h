@@ -27,7 +27,7 @@
 
 #define DFS_NODE_ROOT 1
 
-/* The id of answers that no command asked for; only with `is_mount`. */
+/* The id of answers that no command asked for; only with `has_kernel`. */
 #define DFS_FILES_INVALIDATE (UINT64_C(0xF11E) << 48)
 
 /* The same for a hint: the caller should drop the name `text` in the directory `attributes.node`, and FORGET its node. */
@@ -49,9 +49,11 @@ struct dfs_files_config {
     uint32_t uid;          /* shown as the owner of files and folders that have none */
     uint32_t gid;
     dfs_duration_ns keep_ns; /* how long attributes are cached without a lease */
-    /* A mount addresses files by entry, and has leases, reservations and locks. It needs protocol version 6. Otherwise
-     * (libdfs) a node is one version, commits go by path, and only LOOKUP, attributes and open files are supported. */
-    bool is_mount;
+    /* The process stays responsive, so its session can hold leases, locks, reservations and spills. Nodes follow other
+     * hosts' edits, appends are committed by a timer, and all requests name entries, which needs protocol version 6.
+     * Otherwise (libdfs) a node is one version, and only LOOKUP, attributes and open files are supported. */
+    bool runs_always;
+    bool has_kernel; /* the caller caches pages and inodes, and its names are arbitrary bytes; needs `runs_always` */
     bool has_writeback_cache; /* the kernel ignores remote changes of size, so each foreign version gets a new node */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
@@ -143,7 +145,7 @@ struct dfs_files_make {
     uint32_t gid;
     const char *target; /* of a link */
     enum dfs_kind kind; /* MAKE_SPECIAL: FIFO or SOCKET */
-    /* CREATE fails with EXISTS if the name is taken. Without is_mount, so does the first commit. */
+    /* CREATE fails with EXISTS if the name is taken. Without runs_always, so does the first commit. */
     bool exclusive;
     struct dfs_files_access access; /* CREATE */
 };

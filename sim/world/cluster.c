@@ -358,7 +358,8 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
                                      .cached_names = cluster->options.mount.cached_names,
                                      .writes_behind = cluster->options.mount.writes_behind,
                                      .commits_all_by_time = cluster->options.mount.commits_all_by_time,
-                                     .is_mount = true};
+                                     .runs_always = true,
+                                     .has_kernel = true};
 }
 
 /* The auth servers other than the first. */

@@ -21,7 +21,7 @@
 
 static bool is_enabled(const struct dfs_files *files)
 {
-    return files->config.writes_behind && files->config.is_mount && !files->is_stopping &&
+    return files->config.writes_behind && files->config.runs_always && !files->is_stopping &&
            files->clock.now >= files->queue.paused_until && dfs_files_session_is_usable(files);
 }
 

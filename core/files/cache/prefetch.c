@@ -127,7 +127,7 @@ void dfs_files_prefetch_listing(struct dfs_files *files, struct files_node *fold
     struct files_lease *lease = &folder->lease;
     struct files_address address;
 
-    if (!files->config.is_mount || files->session.id == 0 || files->prefetch.running == FETCHES_MAX ||
+    if (!files->config.runs_always || files->session.id == 0 || files->prefetch.running == FETCHES_MAX ||
         lease->is_fetching || files->clock.now < lease->fetch_after || lease->changing > 0 || folder->queued > 0 ||
         dfs_files_dircache_is_complete(files, folder) || dfs_files_address(files, folder, "", &address) != DFS_OK)
         return;

@@ -74,7 +74,7 @@ static bool must_freeze(const struct dfs_files *files, const struct files_node *
 {
     const bool is_restored = seen->item->version < node->version; /* from an older backup */
 
-    if (!files->config.is_mount || is_restored)
+    if (!files->config.runs_always || is_restored)
         return true;
     if (files->config.has_writeback_cache)
         return node->size_bytes > 0 || seen->item->size_bytes > 0;
@@ -120,7 +120,7 @@ static struct files_node *freeze(struct dfs_files *files, struct files_node *nod
     }
     dfs_files_node_unname(&files->nodes, node);
     node->newest_seen = 0;
-    node->is_frozen = files->config.is_mount;
+    node->is_frozen = files->config.has_kernel;
     if (!node->is_frozen || !dfs_files_has_changes(node))
         return next;
     if (node->dirty->edits.has_offsets)
@@ -209,8 +209,9 @@ static void tag_if_current(struct dfs_files *files, struct files_node *node, con
 struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct files_name *name,
                                         const struct files_sighting *seen, uint64_t tag)
 {
-    struct files_node *node = !files->config.is_mount && seen->state->other_names > 0 ? observe_link(files, name, seen)
-                                                                                      : dfs_files_observe(files, seen);
+    struct files_node *node = !files->config.runs_always && seen->state->other_names > 0
+                                  ? observe_link(files, name, seen)
+                                  : dfs_files_observe(files, seen);
 
     if (node == NULL)
         return NULL;
@@ -248,7 +249,7 @@ static void siblings_follow(struct dfs_files *files, const struct files_node *no
     for (struct files_node *other = dfs_files_node_sibling(node); other != node;
          other = dfs_files_node_sibling(other)) {
         other->newest_seen = other->is_frozen ? 0 : seen->item->version;
-        if (!files->config.is_mount || files->config.has_writeback_cache || !dfs_files_node_is_behind(other) ||
+        if (!files->config.has_kernel || files->config.has_writeback_cache || !dfs_files_node_is_behind(other) ||
             (other->dirty != NULL && (other->dirty->upload != NULL || dfs_files_dirty_overrides(other->dirty))))
             continue;
         /* A replacement freezes a node only if another host has made it. */
@@ -263,7 +264,7 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
 {
     struct files_dirty *dirty = node->dirty;
 
-    if (!files->config.is_mount)
+    if (!files->config.runs_always)
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
     siblings_follow(files, node, seen, has_foreign_part);
     if (has_foreign_part) {
@@ -342,7 +343,8 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         (result->status == DFS_OK ? looked->state.is_removed != 0 : result->status == DFS_NOT_FOUND))
         node->dirty->unreserved_at = request->asked_at;
     if (result->status != DFS_OK) {
-        node->state.is_removed = node->state.is_removed || (result->status == DFS_NOT_FOUND && files->config.is_mount);
+        node->state.is_removed =
+            node->state.is_removed || (result->status == DFS_NOT_FOUND && files->config.runs_always);
         request->go(request, result->status, result->words);
         return;
     }
@@ -356,7 +358,7 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     }
     if (node == files->nodes.root)
         root_seen(files, &seen);
-    else if (files->config.is_mount)
+    else if (files->config.runs_always)
         entry_seen(request, looked, &seen);
     else if (request->refresh == FILES_REFRESH_CONFLICT)
         catch_up(files, node, &seen);

@@ -33,7 +33,8 @@ static bool has_open_files(const struct dfs_files *files)
 static void schedule(struct dfs_files *files)
 {
     struct files_session *session = &files->session;
-    const dfs_duration_ns interval = has_open_files(files) || !files->config.is_mount ? RENEW_OPEN_NS : RENEW_IDLE_NS;
+    const dfs_duration_ns interval =
+        has_open_files(files) || !files->config.runs_always ? RENEW_OPEN_NS : RENEW_IDLE_NS;
 
     if (session->id != 0 && !dfs_files_call_runs(&session->call))
         dfs_client_timer_set(&session->timer, dfs_time_max(session->newest.at + interval, session->retry_at));
@@ -80,7 +81,7 @@ static void pin_node(struct dfs_files *files, struct files_node *node)
     if (node->pin_round == session->round)
         return;
     node->pin_round = session->round;
-    pin(session, &node->file, files->config.is_mount && !node->is_frozen ? node->number : 0);
+    pin(session, &node->file, files->config.runs_always && !node->is_frozen ? node->number : 0);
     if (dirty != NULL && dirty->is_spilled)
         pin(session, &dirty->base, 0);
     /* If the reply to a commit is lost, its version proves to a late retry that it was applied. */
@@ -204,7 +205,7 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
 static void open_session(struct dfs_files *files)
 {
     const struct dfs_m_session_open wanted = {.host = dfs_text_of(files->config.host),
-                                              .is_mount = files->config.is_mount};
+                                              .is_mount = files->config.runs_always};
 
     dfs_client_timer_stop(&files->session.timer);
     files->session.sent_at = files->clock.now;
@@ -255,7 +256,7 @@ void dfs_files_on_leave(struct dfs_files *files, uint64_t id)
 static bool is_idle(const struct dfs_files *files)
 {
     return !has_open_files(files) && dfs_list_empty(&files->requests) && dfs_list_empty(&files->locks_all) &&
-           files->clock.now - files->session.used_at >= (files->config.is_mount ? IDLE_MOUNT_NS : IDLE_LIBRARY_NS);
+           files->clock.now - files->session.used_at >= (files->config.runs_always ? IDLE_MOUNT_NS : IDLE_LIBRARY_NS);
 }
 
 static void on_timer(struct client_timer *timer)
@@ -323,7 +324,7 @@ bool dfs_files_session_admits(struct files_request *request)
         request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
         return false;
     }
-    if (!files->config.is_mount || dfs_files_session_is_usable(files))
+    if (!files->config.runs_always || dfs_files_session_is_usable(files))
         return true;
     if (files->is_stopping && dfs_list_empty(&files->dirty_files)) {
         request->go(request, DFS_ABORTED, NULL);

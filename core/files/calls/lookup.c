@@ -35,7 +35,7 @@ static dfs_duration_ns attributes_left(const struct dfs_files *files, const stru
 
     if (node->is_frozen || (node->dirty != NULL && dfs_files_dirty_overrides(node->dirty)) || is_leased(files, node))
         return keep_ns;
-    if (files->config.is_mount && !node->is_primary && node->kind == DFS_KIND_FILE)
+    if (files->config.runs_always && !node->is_primary && node->kind == DFS_KIND_FILE)
         return 0; /* changes by name reach only the primary node */
     return node->seen_at != 0 && age_ns < keep_ns && !dfs_files_node_is_behind(node) ? keep_ns - age_ns : 0;
 }
@@ -96,7 +96,7 @@ void dfs_files_end_node(struct files_request *request, struct files_node *node, 
     struct dfs_files *files = request->files;
     struct dfs_files_result result = {.status = DFS_OK};
 
-    if (looks && request->id != 0 && files->config.is_mount)
+    if (looks && request->id != 0 && files->config.has_kernel)
         dfs_files_node_offer(node, request->node, dfs_files_node_has_moved(node, request->node) && is_renaming(files));
     dfs_files_attributes(files, node, &result.attributes);
     (void)dfs_files_node_use(node);
@@ -142,7 +142,7 @@ void dfs_files_on_get_attributes(struct dfs_files *files, uint64_t id, const str
     request->go = attributes_known;
     /* A program that is writing a new file does not depend on the metadata server until it closes it. */
     if (attributes_left(files, node) > 0 ||
-        (dfs_files_has_changes(node) && (!files->config.is_mount || node->state.is_reserved != 0)))
+        (dfs_files_has_changes(node) && (!files->config.runs_always || node->state.is_reserved != 0)))
         attributes_known(request, DFS_OK, NULL);
     else
         dfs_files_refresh(request, FILES_REFRESH_ATTRIBUTES);
@@ -198,7 +198,7 @@ static void ask(struct lookup *lookup, enum dfs_kind kind,
 static struct files_node *written_here(const struct lookup *lookup)
 {
     const struct dfs_files *files = lookup->base.files;
-    struct files_node *known = files->config.is_mount ? NULL : dfs_files_node_at(&files->nodes, &lookup->name);
+    struct files_node *known = files->config.runs_always ? NULL : dfs_files_node_at(&files->nodes, &lookup->name);
 
     return known != NULL && dfs_files_has_changes(known) ? known : NULL;
 }

@@ -121,7 +121,7 @@ static void open_when_valid(struct open *open)
 static void open_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct open *open = dfs_container_of(request, struct open, base);
-    const bool changes = request->files->config.is_mount && (open->access.writes || open->access.truncates);
+    const bool changes = request->files->config.runs_always && (open->access.writes || open->access.truncates);
 
     if (status == DFS_NOT_FOUND) {
         dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was deleted after its name was looked up");
@@ -161,7 +161,7 @@ void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_fi
     open->access = wanted->access;
     if ((node->state.is_reserved != 0 || node->entry == 0) && node->dirty == NULL)
         open_go(&open->base, DFS_NOT_FOUND, NULL); /* it was abandoned since the lookup */
-    else if (is_current || !files->config.is_mount)
+    else if (is_current || !files->config.runs_always)
         open_go(&open->base, DFS_OK, NULL);
     else
         dfs_files_refresh(&open->base, FILES_REFRESH_CONTENT);
@@ -331,7 +331,7 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
     open->name = name;
     open->make = *wanted;
     open->make.name = open->make.target = NULL; /* they belong to the caller */
-    if (files->config.is_mount)
+    if (files->config.runs_always)
         reserve(&open->base, DFS_OK, NULL);
     else
         look_for(open);

@@ -135,7 +135,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         return;
     if (!dfs_id_equal(&segment->reader->file, dfs_files_base_of(segment->reader->node)))
         file_changed(segment->reader); /* the old version may have been freed */
-    else if (result->status == DFS_NOT_FOUND && segment->reader->files->config.is_mount)
+    else if (result->status == DFS_NOT_FOUND && segment->reader->files->config.runs_always)
         segment_failed(
             segment, DFS_IO,
             "the open file was permanently deleted while this mount was disconnected from the metadata server");
@@ -498,7 +498,7 @@ static void dirty_read(struct read *read, struct files_dirty *dirty)
     uint64_t from;
     uint64_t to;
 
-    if (read->offset < dirty->sent_to && dirty->files->config.is_mount) { /* readable once the stream is committed */
+    if (read->offset < dirty->sent_to && dirty->files->config.runs_always) { /* readable once the stream is committed */
         dirty->wants_sent = true;
         dfs_list_push(&dirty->idle, &read->base.waits);
         dfs_files_dirty_due(dirty);

@@ -144,7 +144,7 @@ static void appends_committed(struct files_request *request, enum dfs_status sta
     const bool needs_size = set->wanted.only_extends ? !extends(set) : extends(set);
 
     request->go = refreshed;
-    if (status == DFS_OK && request->files->config.is_mount && !is_private && needs_size)
+    if (status == DFS_OK && request->files->config.runs_always && !is_private && needs_size)
         dfs_files_refresh(request, FILES_REFRESH_CONTENT);
     else
         refreshed(request, status, words);

@@ -123,7 +123,8 @@ static void on_written(struct files_join *join)
     dirty->pins--;
     dfs_files_dirty_due(dirty);
     write->base.go = written;
-    if (join->status != DFS_OK || !write->wanted.appends || !dirty->files->config.is_mount || append_is_visible(write))
+    if (join->status != DFS_OK || !write->wanted.appends || !dirty->files->config.has_kernel ||
+        append_is_visible(write))
         written(&write->base, join->status, NULL);
 }
 
@@ -172,7 +173,7 @@ static void note_written(struct write *write, bool overwrites)
         dirty->edits.keeps_previous = true;
     }
     dfs_files_write_is_complete(handle);
-    if (wanted->appends && dirty->files->config.is_mount && !dfs_files_is_direct(dirty->files, handle) &&
+    if (wanted->appends && dirty->files->config.has_kernel && !dfs_files_is_direct(dirty->files, handle) &&
         wanted->bytes < PAGE_MAX_BYTES && wanted->offset % PAGE_MAX_BYTES != 0 &&
         (wanted->offset + wanted->bytes) % PAGE_BYTES == 0) {
         dirty->split_handle = handle->number;
@@ -189,7 +190,7 @@ static bool is_refused_by_quota(const struct write *write, struct files_dirty *d
     if (files->clock.now >= dirty->refuses_until || dfs_files_is_writeback(files, &write->wanted) ||
         dirty->split_handle != 0)
         return false;
-    if (dirty->edits.has_offsets || dirty->node->is_scratch || !files->config.is_mount)
+    if (dirty->edits.has_offsets || dirty->node->is_scratch || !files->config.runs_always)
         dirty->refuses_until = dfs_time_min(dirty->refuses_until, files->clock.now + REFUSE_NS);
     return true;
 }
@@ -218,7 +219,8 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     placed.offset = write->offset = write->wanted.appends ? dirty->size_bytes : write->wanted.offset;
     if (status == DFS_OK && is_refused_by_quota(write, dirty))
         status = DFS_QUOTA_EXCEEDED;
-    if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && files->config.is_mount && dirty->edits.has_offsets)
+    if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && files->config.runs_always &&
+        dirty->edits.has_offsets)
         dirty->has_refused_write = true;
     if (status == DFS_OK &&
         (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))

@@ -13,7 +13,7 @@ bool dfs_files_patch_is_wanted(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
     const bool is_tiny = dirty->size_bytes <= files->config.bounds.whole / TINY_SHARE &&
-                         (!files->config.is_mount || dfs_files_stage_can_spare(files, dirty->base_bytes));
+                         (!files->config.runs_always || dfs_files_stage_can_spare(files, dirty->base_bytes));
 
     if (files->lacks_extents || dirty->is_plain)
         return false;
@@ -138,7 +138,7 @@ static void plan_exact(const struct files_dirty *dirty, struct files_plan *ret_p
 void dfs_files_patch_plan(const struct files_dirty *dirty, enum dfs_edit kind, struct files_plan *ret_plan)
 {
     const struct dfs_files_config *config = &dirty->files->config;
-    const bool may_merge = kind == DFS_EDIT_CHANGE && config->is_mount && !config->has_writeback_cache &&
+    const bool may_merge = kind == DFS_EDIT_CHANGE && config->runs_always && !config->has_writeback_cache &&
                            !dirty->resyncs && !(dirty->is_spilled && dirty->is_spill_fixed);
 
     if (!may_merge || !plan_merge(dirty, ret_plan))

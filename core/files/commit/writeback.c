@@ -44,7 +44,7 @@ bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node
     if (node->state.is_async != 0 && node->writers > 0)
         return node->is_synced;
     /* The server tells a mount how a version with blocks was stored. */
-    if (files->config.is_mount && node->blocks > 0 && node->state.is_async == 0 && !node->is_unsynced)
+    if (files->config.runs_always && node->blocks > 0 && node->state.is_async == 0 && !node->is_unsynced)
         return true;
     return node->is_synced || node->size_bytes == 0 ||
            (!files->stores_async && files->config.durability != DFS_DURABILITY_ASYNC);
@@ -70,7 +70,7 @@ static bool is_heavy(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const uint64_t bytes = dirty->edits.written.bytes;
 
-    if (!files->config.is_mount || dirty->failed == dirty->change)
+    if (!files->config.runs_always || dirty->failed == dirty->change)
         return false;
     if (!files->lacks_extents && dirty->edits.written.all.count >= files->config.bounds.patches / 2)
         return true;
@@ -95,7 +95,7 @@ static bool wants_commit(const struct files_dirty *dirty)
         return false;
     if (node->writers == 0) /* nobody will come back to close it */
         return dirty->failed != dirty->change;
-    if (only_appends(dirty) && config->is_mount)
+    if (only_appends(dirty) && config->runs_always)
         return dirty->is_commit_due || is_heavy(dirty) ||
                (dirty->edits.written.bytes >= config->bounds.stream && dirty->failed == 0);
     return dirty->is_commit_due && config->commits_all_by_time;
@@ -107,8 +107,8 @@ static bool wants_stream(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const struct files_extent *first = dfs_files_extents_find(&dirty->extents, 0);
 
-    if (files->config.is_mount && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0 ||
-                                   !dfs_files_session_is_usable(files)))
+    if (files->config.runs_always && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0 ||
+                                      !dfs_files_session_is_usable(files)))
         return false;
     if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
         return false;
@@ -245,7 +245,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     /* The server accepts an edit of an empty file on top of any other empty version. */
     const bool is_all_own =
         dirty->is_spilled && !may_be_merged && node->size_bytes == 0 && done->item.size_bytes == upload->size_bytes;
-    const bool has_foreign_part = !is_all_own && files->config.is_mount && upload->kind != DFS_EDIT_REPLACE &&
+    const bool has_foreign_part = !is_all_own && upload->by_entry && upload->kind != DFS_EDIT_REPLACE &&
                                   upload->reuses_blocks && !dfs_id_equal(&done->previous, &node->file);
     /* The server omits the item if another version has replaced this one already. */
     const struct dfs_w_item implied = {.entry = node->entry,
@@ -293,7 +293,7 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
     if (is_conflict) {
         dirty->skips_compaction = true;
         /* Edits that have left the stage, in a spill or a stream, cannot be applied to another version. */
-        dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.is_mount);
+        dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.runs_always);
         return dirty->is_behind;
     }
     if (status == DFS_QUOTA_EXCEEDED && dirty->is_compacting && !dirty->skips_compaction) {
@@ -312,7 +312,7 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         dirty->resyncs = dirty->resyncs || may_be_unsynced;
         return may_be_unsynced;
     }
-    if (upload->reuses_blocks && status == DFS_TOO_LARGE && !files->config.is_mount && !files->has_short_blocks) {
+    if (upload->reuses_blocks && status == DFS_TOO_LARGE && !upload->by_entry && !files->has_short_blocks) {
         files->has_short_blocks = true;
         return true;
     }
@@ -336,10 +336,10 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
 {
     struct files_dirty *dirty = upload->dirty;
     struct dfs_files *files = dirty->files;
-    const bool is_unknown = files->config.is_mount && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
+    const bool is_unknown = upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
     const bool appends = upload->size_bytes > upload->edits.append_from;
     const bool is_again = !is_unknown && may_retry(dirty, upload, result->status);
-    const bool is_final = !is_again && files->config.is_mount &&
+    const bool is_final = !is_again && files->config.runs_always &&
                           (result->status == DFS_PRECONDITION_FAILED || result->status == DFS_NOT_FOUND);
 
     upload_abort(dirty);
@@ -400,7 +400,7 @@ static void prepared(struct files_request *request, enum dfs_status status, cons
     struct files_dirty *dirty = dfs_container_of(request, struct files_preparation, base)->dirty;
 
     dirty->preparing = NULL;
-    if (status == DFS_NOT_FOUND && !dirty->files->config.is_mount) {
+    if (status == DFS_NOT_FOUND && !dirty->by_entry) {
         dirty->edits.has_offsets = true; /* nothing is at the path any more, so the last close wins */
     } else if (status != DFS_OK) {
         dirty->fill_status = status;
@@ -432,7 +432,7 @@ static void on_layout(struct files_layout *layout, enum dfs_status status, const
         dirty->fill_status = status;
         (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s", words);
     } else if (!dfs_id_equal(&layout->file, &dirty->base)) {
-        dirty->is_plain = !only_appends(dirty) || !dirty->files->config.is_mount;
+        dirty->is_plain = !only_appends(dirty) || !dirty->by_entry;
         dirty->skips_compaction = true;
     }
 }
@@ -446,7 +446,7 @@ static bool has_layout(struct files_dirty *dirty)
     if (dfs_id_equal(&dirty->layout.file, &dirty->base))
         return true;
     dfs_files_layout_ask(&dirty->layout, &files->adapter,
-                         files->config.is_mount ? NULL : dfs_files_path_said(&files->nodes, dirty->node, path),
+                         dirty->by_entry ? NULL : dfs_files_path_said(&files->nodes, dirty->node, path),
                          dirty->node->version, &dirty->base, on_layout);
     return false;
 }
@@ -461,7 +461,7 @@ static struct files_plan_input plan_input(const struct files_dirty *dirty)
                                      .size_bytes = dirty->size_bytes,
                                      .most_bytes = files->session.block_bytes};
 
-    if (!files->config.is_mount) {
+    if (!dirty->by_entry) {
         input.append_from = dirty->size_bytes;
         input.most_bytes = files->has_short_blocks ? 0 : dfs_seal_plain_bytes(DFS_BLOCK_BYTES_MAX);
     }
@@ -477,7 +477,7 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
     const bool may_reuse = !dirty->is_plain && !dirty->resyncs &&
                            (dirty->is_spilled || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
 
-    if (files->config.is_mount && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
+    if (dirty->by_entry && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
         const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 && !dirty->skips_compaction &&
                               dirty->node->state.is_sliced == 0 && !dfs_files_stage_is_short(files);
 
@@ -496,7 +496,7 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
         return kind_of(dirty);
     }
     const bool is_small = dirty->base_bytes <= files->config.bounds.whole && !dirty->is_spilled &&
-                          (!files->config.is_mount || dfs_files_stage_can_spare(files, dirty->base_bytes));
+                          (!files->config.runs_always || dfs_files_stage_can_spare(files, dirty->base_bytes));
 
     if (!may_reuse || is_small || dirty->base_bytes == 0 || dirty->node->state.is_sliced != 0)
         dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
@@ -577,7 +577,7 @@ static void advance_preparing(struct files_dirty *dirty)
     answer_flushes(dirty);
     if (!wants_commit(dirty) && !is_heavy(dirty)) {
         enter(dirty, FILES_DIRTY_IDLE, "aborted");
-    } else if (files->config.is_mount && !dfs_files_session_is_usable(files)) {
+    } else if (dirty->by_entry && !dfs_files_session_is_usable(files)) {
         const bool is_admitted = dfs_files_session_admits(preparation_new(dirty));
 
         DFS_ASSERT(!is_admitted);
@@ -632,7 +632,7 @@ void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from)
 {
     if (dirty->phase != FILES_DIRTY_STREAMING || from >= dirty->upload->pulled_to)
         return;
-    if (dirty->sent_to > 0 && dirty->files->config.is_mount)
+    if (dirty->sent_to > 0 && dirty->files->config.runs_always)
         stream_close(dirty);
     else
         stream_abort(dirty);
@@ -648,7 +648,7 @@ void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to)
         return;
     if (dirty->sent_to == 0)
         stream_abort(dirty);
-    else if (files->config.is_mount)
+    else if (files->config.runs_always)
         stream_close(dirty);
 }
 
@@ -763,7 +763,7 @@ bool dfs_files_writeback_admits(struct files_dirty *dirty, struct files_request 
 {
     const struct dfs_files *files = dirty->files;
 
-    if (!files->config.is_mount || files->lacks_extents || dirty->phase != FILES_DIRTY_UPLOADING ||
+    if (!files->config.runs_always || files->lacks_extents || dirty->phase != FILES_DIRTY_UPLOADING ||
         dirty->edits.written.all.count <= files->config.bounds.patches / 2)
         return true;
     request->progress = progress_of;

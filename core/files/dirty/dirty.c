@@ -114,6 +114,7 @@ struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_nod
         return dirty;
     dirty = dfs_alloc_zero(sizeof *dirty);
     dirty->files = files;
+    dirty->by_entry = files->config.runs_always;
     dirty->node = dfs_files_node_use(node);
     dirty->stage = dfs_files_stage_new(&files->stages);
     dfs_files_extents_init(&dirty->extents);
@@ -167,7 +168,7 @@ void dfs_files_dirty_schedule_commit(struct files_dirty *dirty)
 {
     const struct dfs_files_config *config = &dirty->files->config;
 
-    if (config->is_mount && !dfs_heap_has(&dirty->commit_timer.item))
+    if (config->runs_always && !dfs_heap_has(&dirty->commit_timer.item))
         dfs_client_timer_set_after(&dirty->commit_timer, COMMIT_AFTER_NS);
 }
 
@@ -276,7 +277,7 @@ static bool leaves_room_for_fills(const struct dfs_files *files, uint64_t bytes)
 {
     const struct files_stages *stages = &files->stages;
 
-    return !files->config.is_mount || stages->bytes == 0 ||
+    return !files->config.runs_always || stages->bytes == 0 ||
            stages->bytes + bytes <= stages->bytes_max - stages->bytes_max / FILL_SHARE;
 }
 

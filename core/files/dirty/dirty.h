@@ -49,6 +49,7 @@ struct files_dirty {
     struct dfs_list due;  /* files->due */
     struct files_node *node;
     enum files_dirty_phase phase;
+    bool by_entry; /* the next upload names the file by its entry, in the session; otherwise by its path */
 
     struct files_stage *stage;
     struct files_extents extents; /* what the stage has: written bytes, and fetched ones */

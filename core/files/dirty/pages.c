@@ -4,7 +4,7 @@
 
 static bool has_kernel(const struct dfs_files *files)
 {
-    return files->config.is_mount && !files->is_stopping;
+    return files->config.has_kernel && !files->is_stopping;
 }
 
 /* One at a time for each node, because the kernel may wait for the node's I/O meanwhile. */

@@ -95,7 +95,7 @@ static struct dfs_w_edit edit_of(const struct files_upload *upload, const struct
     struct dfs_w_edit edit = plan != NULL ? plan->edit : (struct dfs_w_edit){.kind = DFS_EDIT_NONE};
 
     edit.base = dirty->base;
-    if (!dirty->files->config.is_mount)
+    if (!upload->by_entry)
         return edit;
     edit.kind = (uint8_t)upload->kind;
     edit.expected = dirty->node->file;
@@ -211,7 +211,7 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
         .patches = plan != NULL ? plan->patches : NULL,
         .patches_count = plan != NULL ? plan->patches_count : 0};
 
-    if (files->config.is_mount) {
+    if (upload->by_entry) {
         put.entry = dirty->node->entry;
         put.is_awaited = !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
         put.session = upload->session = files->session.id;
@@ -230,11 +230,12 @@ enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct f
     const enum dfs_status status = dfs_files_path_of(&files->nodes, dirty->node, "", path);
 
     DFS_ASSERT(dirty->upload == NULL && (plan == NULL) == (kind == DFS_EDIT_NONE));
-    if (status != DFS_OK && !files->config.is_mount)
+    if (status != DFS_OK && !dirty->by_entry)
         return status;
     struct files_upload *upload = dfs_alloc_zero(sizeof *upload);
 
     upload->dirty = dirty;
+    upload->by_entry = dirty->by_entry;
     upload->is_sync = is_sync || files->config.durability == DFS_DURABILITY_SYNC;
     upload->is_patch = plan != NULL && plan->is_patch;
     upload->merges = upload->is_patch && plan->edit.merges != 0;

@@ -15,6 +15,7 @@ struct files_upload {
     struct files_call call;
     struct files_pipe pipe;
     void (*done)(struct files_upload *upload, const struct dfs_client_result *result); /* frees it */
+    bool by_entry;
     uint64_t session;
     bool is_sync; /* as requested; the cluster's setting may make it so too */
     bool reuses_blocks;

@@ -212,7 +212,7 @@ struct files_node *dfs_files_node_of(struct dfs_files *files, uint64_t id, uint6
 
 bool dfs_files_name_literal(const struct dfs_files *files, struct files_name *name)
 {
-    if (!files->config.is_mount || name->is_long)
+    if (!files->config.has_kernel || name->is_long)
         return false;
     const size_t bytes = strlen(dfs_path_unescape(name->text));
 
@@ -234,7 +234,7 @@ bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, co
         dfs_files_answer_status(files, id, DFS_TOO_LARGE, "a path must not exceed 1024 bytes");
     else if (!dfs_files_name_set(ret_name, folder, text))
         dfs_files_answer_status(files, id, DFS_BAD_REQUEST, "invalid file name");
-    else if (files->config.is_mount && !dfs_path_escape(ret_name->text, ret_name->text))
+    else if (files->config.has_kernel && !dfs_path_escape(ret_name->text, ret_name->text))
         dfs_files_answer_status(files, id, DFS_TOO_LARGE, "a path must not exceed 1024 bytes");
     else
         return true;
@@ -255,7 +255,7 @@ enum dfs_status dfs_files_address(const struct dfs_files *files, const struct fi
                                   struct files_address *ret_address)
 {
     /* The root is whatever lies at the mounted path, even if that was removed and made again. */
-    ret_address->at = files->config.is_mount && node != files->nodes.root ? node->entry : 0;
+    ret_address->at = files->config.runs_always && node != files->nodes.root ? node->entry : 0;
     if (ret_address->at == 0)
         return dfs_files_path_of(&files->nodes, node, name, ret_address->path);
     (void)snprintf(ret_address->path, sizeof ret_address->path, "%s", name);
@@ -268,6 +268,6 @@ uint64_t dfs_files_request_stamp(struct files_request *request)
 
     request->turn = ++files->nodes.turn;
     request->asked_at = files->clock.now;
-    request->session = files->config.is_mount ? files->session.id : 0;
+    request->session = files->config.runs_always ? files->session.id : 0;
     return request->session;
 }

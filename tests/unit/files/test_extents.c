@@ -85,7 +85,7 @@ static void start(void)
     const struct dfs_m_features enable = {DFS_FEATURES_ALL};
 
     files_rig_init(&r, seed);
-    r.config.is_mount = seed % 4 != 0;
+    r.config.runs_always = r.config.has_kernel = seed % 4 != 0;
     r.config.durability = draw(3) == 0 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
     r.config.bounds.patches = draw(2) == 0 ? 4 : DFS_PATCHES_MAX;
     r.config.bounds.compact = draw(2) == 0 ? 10000 : FILE_BYTES;
@@ -183,7 +183,7 @@ static void start_mounts(void)
     const struct dfs_m_features enable = {DFS_FEATURES_ALL};
 
     files_rig_init(&r, 1);
-    r.config.is_mount = true;
+    r.config.runs_always = r.config.has_kernel = true;
     r.config.bounds.patches = DFS_PATCHES_MAX;
     r.config.bounds.compact = 10000;
     r.options.settings.trash_keep_ns = DFS_SECONDS;
