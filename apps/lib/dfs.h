@@ -368,6 +368,10 @@ enum dfs_status dfs_get_stream(struct dfs *dfs, const char *path, dfs_writer *wr
  *
  * An open file keeps the version that was current when it was opened, even if others replace, rename or delete it. It
  * also survives the emptying of the trash, provided that the program calls the library at least once a minute.
+ *
+ * A commit follows the file through renames. Appends go after those of other programs, which the open file then shows.
+ * If the file was deleted, the commit goes to the path by which it was opened, with the same mode and owner: appends
+ * continue the file at that path, or begin a new one.
  */
 struct dfs_file;
 

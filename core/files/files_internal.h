@@ -53,7 +53,8 @@ struct files_session {
     dfs_time_ns unlocked_at; /* of the last unlock; 0 once a later RENEW has proved that the lock was held */
     uint64_t sequence;       /* of the last LOCK, CREATE or ABANDON */
     uint32_t block_bytes;
-    bool is_lost; /* it has ended, or must end; fence.c has yet to draw the consequences */
+    bool is_refused; /* the last SESSION_OPEN was: some metadata server is too old */
+    bool is_lost;    /* it has ended, or must end; fence.c has yet to draw the consequences */
 
     /* The RENEW in progress. */
     struct dfs_w_pin *pins;

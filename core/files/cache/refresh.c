@@ -1,5 +1,6 @@
 #include "core/files/cache/refresh.h"
 
+#include "core/files/dirty/by_path.h"
 #include "core/files/state/barrier.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/fill.h"
@@ -187,7 +188,7 @@ struct files_node *dfs_files_observe(struct dfs_files *files, const struct files
     return node != NULL ? update(files, node, seen) : observe_new(files, seen);
 }
 
-/* libdfs commits by path, so each hard link has a node of its own. */
+/* libdfs may have to commit by path, so each hard link has a node of its own. */
 static struct files_node *observe_link(struct dfs_files *files, const struct files_name *name,
                                        const struct files_sighting *seen)
 {
@@ -267,6 +268,10 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
     if (!files->config.runs_always)
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
     siblings_follow(files, node, seen, has_foreign_part);
+    if (has_foreign_part && !files->config.runs_always) { /* a writer must see what it has appended to */
+        follow(files, node, seen);
+        return;
+    }
     if (has_foreign_part) {
         node->cache = 0;
         dfs_files_node_leave(&files->nodes, update(files, node, seen));
@@ -291,11 +296,19 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
 
 /* Asking ----------------------------------------------------------------------------------------------------------- */
 
-/* Without a session, appends go to whatever file is at the path now. */
-static void catch_up(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
+/* A commit of libdfs has looked at its file, or at its path. Appends go to what it has found. */
+static void catch_up(struct files_request *request, const struct files_sighting *seen)
 {
-    dfs_files_node_promote(&files->nodes, node, seen->item->entry);
-    follow(files, node, seen);
+    struct dfs_files *files = request->files;
+    struct files_node *node = request->node;
+    struct files_dirty *dirty = node->dirty;
+
+    if (!dirty->edits.has_offsets && !dfs_id_equal(&seen->item->file, &node->file)) {
+        dfs_files_node_promote(&files->nodes, node, seen->item->entry);
+        follow(files, node, seen);
+    }
+    if (request->session == 0)
+        dfs_files_by_path_found(dirty, seen->item->entry);
 }
 
 static void root_seen(struct dfs_files *files, const struct files_sighting *seen)
@@ -342,6 +355,12 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     if (node->dirty != NULL && node->state.is_reserved != 0 && node->state.is_removed == 0 &&
         (result->status == DFS_OK ? looked->state.is_removed != 0 : result->status == DFS_NOT_FOUND))
         node->dirty->unreserved_at = request->asked_at;
+    if (result->status == DFS_NOT_FOUND && request->refresh == FILES_REFRESH_CONFLICT && request->session == 0 &&
+        !files->config.runs_always) {
+        dfs_files_by_path_found(node->dirty, 0);
+        request->go(request, DFS_OK, NULL);
+        return;
+    }
     if (result->status != DFS_OK) {
         node->state.is_removed =
             node->state.is_removed || (result->status == DFS_NOT_FOUND && files->config.runs_always);
@@ -361,7 +380,7 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
     else if (files->config.runs_always)
         entry_seen(request, looked, &seen);
     else if (request->refresh == FILES_REFRESH_CONFLICT)
-        catch_up(files, node, &seen);
+        catch_up(request, &seen);
     else if (looked->item.entry == node->entry && dfs_id_equal(&looked->item.file, &node->file))
         take(node, &seen);
     if (request->refresh == FILES_REFRESH_CONTENT && dfs_files_node_is_behind(node) && node->dirty != NULL &&
@@ -395,7 +414,7 @@ void dfs_files_refresh(struct files_request *request, enum files_refresh how)
 {
     struct dfs_files *files = request->files;
     const struct files_node *node = request->node;
-    struct files_address address;
+    struct files_address address = {.at = node->entry};
 
     if (how == FILES_REFRESH_CONTENT && dfs_files_dircache_left(files, node) > 0) {
         request->go(request, DFS_OK, NULL);
@@ -408,15 +427,20 @@ void dfs_files_refresh(struct files_request *request, enum files_refresh how)
         request->go = on_drained;
         return;
     }
-    const enum dfs_status status = dfs_files_address(files, node, "", &address);
+    /* libdfs names a file by its entry only for a commit. */
+    const bool is_commit = how == FILES_REFRESH_CONFLICT && dfs_files_by_entry(node->dirty);
+    const enum dfs_status status = is_commit ? DFS_OK : dfs_files_address(files, node, "", &address);
 
     if (status != DFS_OK) {
         request->go(request, status, NULL);
         return;
     }
+    (void)dfs_files_request_stamp(request);
+    if (is_commit)
+        request->session = files->session.id;
     const struct dfs_m_look look = {.path = dfs_text_of(address.path),
                                     .kind = node->kind == DFS_KIND_FOLDER ? DFS_KIND_ANY : DFS_KIND_FILE,
-                                    .session = dfs_files_request_stamp(request),
+                                    .session = request->session,
                                     .at = address.at};
 
     request->refresh = how;

@@ -186,6 +186,7 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
     struct dfs_files *files = files_of(session);
     const struct dfs_m_session_opened *opened = result->message;
 
+    session->is_refused = result->status == DFS_REFUSED;
     if (result->status == DFS_OK && opened->block_bytes > 0) {
         session->id = opened->session;
         session->unlocked_at = 0;
@@ -314,29 +315,38 @@ bool dfs_files_session_is_usable(const struct dfs_files *files)
     return files->fenced == 0 && dfs_files_session_is_fresh(files, DFS_SESSION_TIMEOUT_NS / 2);
 }
 
-bool dfs_files_session_admits(struct files_request *request)
+void dfs_files_session_await(struct files_request *request)
 {
     struct dfs_files *files = request->files;
     struct files_session *session = &files->session;
 
+    DFS_ASSERT(!dfs_files_session_is_usable(files));
     session->used_at = files->clock.now;
     if (files->fenced > 0) {
         request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
-        return false;
+        return;
     }
-    if (!files->config.runs_always || dfs_files_session_is_usable(files))
-        return true;
     if (files->is_stopping && dfs_list_empty(&files->dirty_files)) {
         request->go(request, DFS_ABORTED, NULL);
-        return false;
+        return;
     }
     dfs_list_push(&session->waiting, &request->waits);
     if (dfs_files_call_runs(&session->call) || session->is_lost)
-        return false;
+        return;
     if (session->id == 0)
         open_session(files);
     else
         renew(files);
+}
+
+bool dfs_files_session_admits(struct files_request *request)
+{
+    struct dfs_files *files = request->files;
+
+    files->session.used_at = files->clock.now;
+    if (!files->config.runs_always || dfs_files_session_is_usable(files))
+        return true;
+    dfs_files_session_await(request);
     return false;
 }
 

@@ -19,6 +19,9 @@ bool dfs_files_session_is_fresh(const struct dfs_files *files, dfs_duration_ns a
 /* Whether changes can be sent now. */
 bool dfs_files_session_is_usable(const struct dfs_files *files);
 
+/* The session is not usable. Calls request->go: with OK to look again, or with an error. */
+void dfs_files_session_await(struct files_request *request);
+
 /* true: the request may send its change. Otherwise request->go is called: with OK to try again, or with an error. */
 bool dfs_files_session_admits(struct files_request *request);
 

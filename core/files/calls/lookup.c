@@ -1,6 +1,7 @@
 #include "core/files/calls/lookup.h"
 
 #include "core/base/minmax.h"
+#include "core/files/dirty/by_path.h"
 #include "core/files/state/barrier.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/dirty.h"
@@ -194,13 +195,12 @@ static void ask(struct lookup *lookup, enum dfs_kind kind,
     dfs_files_call_start(&files->adapter, &lookup->base.call, DFS_CLIENT_LOOK, &look, done);
 }
 
-/* Without a mount's reservations, only this machine knows a file that it is writing. */
-static struct files_node *written_here(const struct lookup *lookup)
+/* Whether the name leads to a file that libdfs is writing. `entry`: what the server has there; 0: nothing is known. */
+static bool is_written_here(const struct dfs_files *files, const struct files_node *known, uint64_t entry)
 {
-    const struct dfs_files *files = lookup->base.files;
-    struct files_node *known = files->config.runs_always ? NULL : dfs_files_node_at(&files->nodes, &lookup->name);
-
-    return known != NULL && dfs_files_has_changes(known) ? known : NULL;
+    if (files->config.runs_always || known == NULL)
+        return false;
+    return dfs_files_by_path_claims_name(known) || (dfs_files_has_changes(known) && known->entry == entry);
 }
 
 static void found(struct lookup *lookup, const struct dfs_m_looked *looked)
@@ -227,7 +227,7 @@ static void looked_up(struct files_call *call, const struct dfs_client_result *r
     const struct dfs_m_looked *looked = result->message;
     struct files_node *known = dfs_files_node_at(&files->nodes, &lookup->name);
 
-    if (written_here(lookup) != NULL) {
+    if (is_written_here(files, known, result->status == DFS_OK ? looked->item.entry : 0)) {
         dfs_files_end_node(&lookup->base, known, true);
     } else if (result->status == DFS_OK &&
                !dfs_files_is_abandoned(files, looked->item.entry, looked->state.is_reserved != 0)) {
@@ -264,7 +264,7 @@ static void lookup_go(struct files_request *request, enum dfs_status status, con
     struct files_node *node = dfs_files_node_at(&files->nodes, name);
 
     (void)status, (void)words;
-    if (node != NULL && (dfs_files_dircache_left(files, node) > 0 || written_here(lookup) != NULL)) {
+    if (node != NULL && (dfs_files_dircache_left(files, node) > 0 || is_written_here(files, node, 0))) {
         node->looked_at = files->clock.now;
         dfs_files_end_node(request, node, true);
     } else if (!name->is_beside && dfs_files_dircache_lacks(files, name)) {

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/files/dirty/by_path.h"
 #include "core/files/state/barrier.h"
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
@@ -297,7 +298,7 @@ static void on_looked_for(struct files_call *call, const struct dfs_client_resul
     struct open *open = dfs_container_of(call, struct open, base.call);
     const struct files_node *known = dfs_files_node_at(&open->base.files->nodes, &open->name);
 
-    if (result->status == DFS_OK || (known != NULL && dfs_files_has_changes(known)))
+    if (result->status == DFS_OK || dfs_files_by_path_claims_name(known))
         dfs_files_end_status(&open->base, DFS_EXISTS, NULL);
     else if (result->status != DFS_NOT_FOUND)
         dfs_files_end_status(&open->base, result->status, result->words);

@@ -1,8 +1,8 @@
 #include "core/files/commit/writeback.h"
 
 #include "core/base/assert.h"
-#include "core/base/seal.h"
 #include "core/env/trace.h"
+#include "core/files/dirty/by_path.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/commit/compact.h"
 #include "core/files/dirty/fill.h"
@@ -33,6 +33,9 @@ struct files_preparation {
 static void enter(struct files_dirty *dirty, enum files_dirty_phase next, const char *why)
 {
     DFS_GATE(&dirty->files->env, &dfs_files_dirty_gate, dirty->phase, next, why);
+    if (next == FILES_DIRTY_IDLE)
+        dirty->is_compacting = dirty->has_seen_path = false;
+    DFS_ASSERT(dfs_files_dirty_is_legal(dirty));
     dfs_files_dirty_due(dirty);
 }
 
@@ -107,8 +110,9 @@ static bool wants_stream(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const struct files_extent *first = dfs_files_extents_find(&dirty->extents, 0);
 
-    if (files->config.runs_always && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0 ||
-                                      !dfs_files_session_is_usable(files)))
+    if (files->config.runs_always && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0))
+        return false;
+    if (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files))
         return false;
     if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
         return false;
@@ -123,6 +127,9 @@ static enum dfs_edit kind_of(const struct files_dirty *dirty)
 {
     if (!wants_commit(dirty))
         return DFS_EDIT_SPILL;
+    /* A node that does not follow other hosts' edits cannot merge with them. */
+    if (!dirty->files->config.runs_always && dirty->edits.has_offsets)
+        return DFS_EDIT_REPLACE;
     return dirty->edits.replaces ? DFS_EDIT_REPLACE : DFS_EDIT_CHANGE;
 }
 
@@ -151,6 +158,8 @@ static void fail(struct files_dirty *dirty, enum dfs_status status, const char *
 {
     dirty->failed = dirty->change;
     dirty->is_commit_due = false;
+    dirty->falls_back = false;
+    dirty->sessions_lost = 0;
     if (dfs_list_empty(&dirty->flushes) && status == DFS_QUOTA_EXCEEDED)
         dirty->refuses_until = DFS_NEVER; /* the next write reports it */
     if (dfs_list_empty(&dirty->flushes) && words != NULL)
@@ -218,6 +227,16 @@ static void answer_flushes(struct files_dirty *dirty)
     answer_flushes_if(dirty, dfs_files_is_durable(dirty->files, dirty->node) || dirty->node->is_frozen);
 }
 
+static void upload_end(struct files_upload *upload)
+{
+    struct files_dirty *dirty = upload->dirty;
+
+    dfs_files_upload_free(upload);
+    dirty->sent_to = 0;
+    dirty->wants_sent = false;
+    enter(dirty, FILES_DIRTY_IDLE, "put_done");
+}
+
 static void spilled(struct files_upload *upload, const struct dfs_m_put_done *done)
 {
     struct files_dirty *dirty = upload->dirty;
@@ -229,7 +248,7 @@ static void spilled(struct files_upload *upload, const struct dfs_m_put_done *do
     edits->keeps_previous = edits->keeps_previous || upload->edits.keeps_previous;
     upload->has_edits = false;
     dfs_files_dirty_note_spill(dirty, &upload->edits, size_bytes);
-    dfs_files_upload_free(upload);
+    upload_end(upload);
     dirty->spill_blocks = done->blocks;
     dfs_files_dirty_rebase(dirty, &done->file, size_bytes, false);
     dirty->is_commit_due |= dirty->files->config.commits_all_by_time; /* the upload has stopped the commit timer */
@@ -265,7 +284,9 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     dirty->skips_compaction = false;
     upload->has_edits = false;
     upload->sets = 0;
-    dfs_files_upload_free(upload);
+    dirty->falls_back = false;
+    dirty->sessions_lost = 0;
+    upload_end(upload);
     files->stores_async = files->stores_async || !is_durable;
     node->is_exclusive = false;
     (void)dfs_files_node_use(node);
@@ -312,14 +333,14 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         dirty->resyncs = dirty->resyncs || may_be_unsynced;
         return may_be_unsynced;
     }
-    if (upload->reuses_blocks && status == DFS_TOO_LARGE && !upload->by_entry && !files->has_short_blocks) {
-        files->has_short_blocks = true;
+    if (upload->reuses_blocks && !upload->by_entry && dfs_files_by_path_may_retry(files, status))
         return true;
-    }
     if (upload->reuses_blocks && (status == DFS_NOT_FOUND || status == DFS_TOO_LARGE)) {
         dirty->is_plain = true; /* the base is gone or was not synced, or the file has too many blocks */
         return true;
     }
+    if (status == DFS_SESSION_ENDED)
+        (void)dfs_files_by_path_takes_over(dirty, status);
     return status == DFS_SESSION_ENDED; /* in the next session, unless the mount is fenced first */
 }
 
@@ -338,7 +359,9 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
     struct dfs_files *files = dirty->files;
     const bool is_unknown = upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
     const bool appends = upload->size_bytes > upload->edits.append_from;
-    const bool is_again = !is_unknown && may_retry(dirty, upload, result->status);
+    const bool upload_lacked_file = !files->config.runs_always && upload->by_entry && result->status == DFS_NOT_FOUND;
+    const bool is_again = !is_unknown && (may_retry(dirty, upload, result->status) ||
+                                          (upload->by_entry && dfs_files_by_path_takes_over(dirty, result->status)));
     const bool is_final = !is_again && files->config.runs_always &&
                           (result->status == DFS_PRECONDITION_FAILED || result->status == DFS_NOT_FOUND);
 
@@ -349,7 +372,10 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
         /* Only the end of the session keeps the commit from landing after the lock has passed to another host. */
         files->session.is_lost = files->session.is_lost || (is_locked(dirty->node) && files->session.id != 0);
     }
-    if (is_unknown && appends) /* a retry might append them twice */
+    /* The file itself may be what is gone. Then there is no point in fetching its old bytes for the retry. */
+    dirty->is_behind |= is_again && upload_lacked_file;
+    /* A retry might append them twice. libdfs leaves that decision to the program. */
+    if (is_unknown && appends && files->config.runs_always)
         dfs_files_writeback_discard(dirty, result->status, result->words);
     else if (is_final)
         dfs_files_writeback_discard(
@@ -361,6 +387,51 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
                   "small to merge the two versions; lock the file before writing, or raise --cache-size");
     else if (!is_again)
         fail(dirty, result->status, result->words);
+}
+
+/* The commit has gone to a file without a name, where no program would find it. It is repeated by path. */
+static void missed_name(struct files_upload *upload, const struct dfs_m_put_done *done)
+{
+    struct files_dirty *dirty = upload->dirty;
+
+    dirty->falls_back = true;
+    if (dirty->sent_to > 0) { /* only that version has the bytes of the stream */
+        spilled(upload, done);
+        dirty->is_plain = dirty->files->lacks_extents;
+        return;
+    }
+    upload_abort(dirty);
+    enter(dirty, FILES_DIRTY_IDLE, "retry");
+}
+
+static void on_name(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_upload *upload = dfs_container_of(call, struct files_upload, call);
+    const struct dfs_m_looked *looked = result->message;
+    struct dfs_m_put_done done = upload->reply;
+
+    done.state.is_removed = 0;
+    if (result->status == DFS_OK && looked->state.is_removed != 0)
+        missed_name(upload, &done);
+    else
+        committed(upload, &done);
+}
+
+/* The reply to a repeated commit says only that its version is no longer current. The file may well have a name. */
+static void ask_for_name(struct files_upload *upload, const struct dfs_m_put_done *done)
+{
+    const struct files_dirty *dirty = upload->dirty;
+    const struct dfs_m_look look = {
+        .path = dfs_text_of(""), .kind = DFS_KIND_FILE, .session = upload->session, .at = dirty->node->entry};
+
+    upload->reply = (struct dfs_m_put_done){.file = done->file,
+                                            .version = done->version,
+                                            .blocks = done->blocks,
+                                            .replicas_durable = done->replicas_durable,
+                                            .item = done->item,
+                                            .state = done->state};
+    upload->reply.item.name = upload->reply.item.target = look.path;
+    dfs_files_call_start(&dirty->files->adapter, &upload->call, DFS_CLIENT_LOOK, &look, on_name);
 }
 
 static void on_uploaded(struct files_upload *upload, const struct dfs_client_result *result)
@@ -384,13 +455,17 @@ static void on_uploaded(struct files_upload *upload, const struct dfs_client_res
         return;
     }
     DFS_ASSERT(result->number == DFS_MSG_PUT_DONE);
-    enter(dirty, FILES_DIRTY_IDLE, "put_done");
-    dirty->sent_to = 0;
-    dirty->wants_sent = false;
+    const struct dfs_m_put_done *done = result->message;
+    const bool needs_name = !dirty->files->config.runs_always && upload->by_entry && upload->change > dirty->committed;
+
     if (upload->kind == DFS_EDIT_SPILL)
-        spilled(upload, result->message);
+        spilled(upload, done);
+    else if (!needs_name || done->state.is_removed == 0)
+        committed(upload, done);
+    else if (!dfs_id_is_zero(&done->previous))
+        missed_name(upload, done);
     else
-        committed(upload, result->message);
+        ask_for_name(upload, done);
 }
 
 /* PREPARING -------------------------------------------------------------------------------------------------------- */
@@ -400,9 +475,12 @@ static void prepared(struct files_request *request, enum dfs_status status, cons
     struct files_dirty *dirty = dfs_container_of(request, struct files_preparation, base)->dirty;
 
     dirty->preparing = NULL;
-    if (status == DFS_NOT_FOUND && !dirty->by_entry) {
-        dirty->edits.has_offsets = true; /* nothing is at the path any more, so the last close wins */
-    } else if (status != DFS_OK) {
+    /* Without a session, libdfs commits by path. */
+    const bool is_handled =
+        !dirty->files->config.runs_always &&
+        (status == DFS_REFUSED ? dirty->files->session.is_refused : dfs_files_by_path_takes_over(dirty, status));
+
+    if (status != DFS_OK && !is_handled) {
         dirty->fill_status = status;
         (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s",
                        words != NULL ? words : dfs_status_words(status));
@@ -432,7 +510,7 @@ static void on_layout(struct files_layout *layout, enum dfs_status status, const
         dirty->fill_status = status;
         (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s", words);
     } else if (!dfs_id_equal(&layout->file, &dirty->base)) {
-        dirty->is_plain = !only_appends(dirty) || !dirty->by_entry;
+        dirty->is_plain = !only_appends(dirty) || !dfs_files_by_entry(dirty);
         dirty->skips_compaction = true;
     }
 }
@@ -446,7 +524,7 @@ static bool has_layout(struct files_dirty *dirty)
     if (dfs_id_equal(&dirty->layout.file, &dirty->base))
         return true;
     dfs_files_layout_ask(&dirty->layout, &files->adapter,
-                         dirty->by_entry ? NULL : dfs_files_path_said(&files->nodes, dirty->node, path),
+                         dfs_files_by_entry(dirty) ? NULL : dfs_files_path_said(&files->nodes, dirty->node, path),
                          dirty->node->version, &dirty->base, on_layout);
     return false;
 }
@@ -461,10 +539,8 @@ static struct files_plan_input plan_input(const struct files_dirty *dirty)
                                      .size_bytes = dirty->size_bytes,
                                      .most_bytes = files->session.block_bytes};
 
-    if (!dirty->by_entry) {
-        input.append_from = dirty->size_bytes;
-        input.most_bytes = files->has_short_blocks ? 0 : dfs_seal_plain_bytes(DFS_BLOCK_BYTES_MAX);
-    }
+    if (!dfs_files_by_entry(dirty))
+        dfs_files_by_path_plan(dirty, &input);
     return input;
 }
 
@@ -477,7 +553,7 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
     const bool may_reuse = !dirty->is_plain && !dirty->resyncs &&
                            (dirty->is_spilled || !wants_sync(dirty) || dfs_files_is_durable(files, dirty->node));
 
-    if (dirty->by_entry && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
+    if (dfs_files_by_entry(dirty) && may_reuse && only_appends(dirty) && wants_commit(dirty)) {
         const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 && !dirty->skips_compaction &&
                               dirty->node->state.is_sliced == 0 && !dfs_files_stage_is_short(files);
 
@@ -577,13 +653,11 @@ static void advance_preparing(struct files_dirty *dirty)
     answer_flushes(dirty);
     if (!wants_commit(dirty) && !is_heavy(dirty)) {
         enter(dirty, FILES_DIRTY_IDLE, "aborted");
-    } else if (dirty->by_entry && !dfs_files_session_is_usable(files)) {
-        const bool is_admitted = dfs_files_session_admits(preparation_new(dirty));
-
-        DFS_ASSERT(!is_admitted);
+    } else if (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)) {
+        dfs_files_session_await(preparation_new(dirty));
     } else if (dirty->node->unready > 0) {
         files->queue.is_urgent = files->queue.is_due = true; /* the queue makes it due again */
-    } else if (dirty->is_behind) {
+    } else if (dirty->is_behind || dfs_files_by_path_must_look(dirty)) {
         dirty->is_behind = false;
         dfs_files_refresh(preparation_new(dirty), FILES_REFRESH_CONFLICT);
     } else if (dirty->split_handle == 0) {
@@ -595,7 +669,9 @@ static void advance_preparing(struct files_dirty *dirty)
 
 static void stream_close(struct files_dirty *dirty)
 {
-    dfs_files_upload_close(dirty->upload, kind_of(dirty));
+    const bool appends = !dirty->files->config.runs_always && only_appends(dirty); /* a mount streams none */
+
+    dfs_files_upload_close(dirty->upload, appends ? DFS_EDIT_APPEND : kind_of(dirty));
     enter(dirty, FILES_DIRTY_UPLOADING, "command");
 }
 

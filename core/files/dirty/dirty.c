@@ -114,7 +114,6 @@ struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_nod
         return dirty;
     dirty = dfs_alloc_zero(sizeof *dirty);
     dirty->files = files;
-    dirty->by_entry = files->config.runs_always;
     dirty->node = dfs_files_node_use(node);
     dirty->stage = dfs_files_stage_new(&files->stages);
     dfs_files_extents_init(&dirty->extents);
@@ -160,6 +159,47 @@ void dfs_files_dirty_due(struct files_dirty *dirty)
 {
     if (!dfs_list_linked(&dirty->due))
         dfs_list_push(&dirty->files->due, &dirty->due);
+}
+
+static bool is_legal_in_any_phase(const struct files_dirty *dirty)
+{
+    const struct dfs_files_config *config = &dirty->files->config;
+    const struct files_edits *edits = &dirty->edits;
+
+    if (config->runs_always
+            ? dirty->falls_back || dirty->has_seen_path
+            : dirty->wants_sent || dirty->must_yield || dirty->has_refused_write || dirty->is_commit_due)
+        return false;
+    return dirty->committed <= dirty->change && dirty->base_bytes <= dirty->base_size_bytes &&
+           edits->append_from <= dirty->size_bytes && (edits->has_offsets || !edits->replaces) &&
+           (dirty->lost == DFS_OK || dirty->lost_from < dirty->lost_to) &&
+           (config->has_kernel || dirty->split_handle == 0);
+}
+
+bool dfs_files_dirty_is_legal(const struct files_dirty *dirty)
+{
+    const bool has_stream = dirty->sent_to > 0 || dirty->wants_sent;
+    const bool has_plan = dirty->is_compacting || dirty->has_seen_path;
+    const bool has_edits = dirty->edits.has_offsets || dirty->edits.written.all.count > 0 || dirty->sets != 0;
+    /* A spill has fixed the offsets, and only an upload takes that fact along. */
+    const bool is_unsent = !has_stream && !has_plan && (dirty->edits.has_offsets || !dirty->is_spilled);
+
+    if (!is_legal_in_any_phase(dirty))
+        return false;
+    switch (dirty->phase) {
+    case FILES_DIRTY_IDLE:
+        return dirty->upload == NULL && is_unsent;
+    case FILES_DIRTY_PREPARING:
+        return dirty->upload == NULL && is_unsent && dirty->fill_status == DFS_OK;
+    case FILES_DIRTY_STREAMING:
+        return dirty->upload != NULL && is_unsent && dirty->base_bytes == 0 && dirty->lost == DFS_OK &&
+               dirty->change != dirty->committed;
+    case FILES_DIRTY_UPLOADING: /* the snapshot has taken all edits */
+        return dirty->upload != NULL && !has_edits && !dirty->is_commit_due && !dirty->was_created_empty;
+    case FILES_DIRTY_PHASE_COUNT:
+        break;
+    }
+    return false;
 }
 
 /* Changes ---------------------------------------------------------------------------------------------------------- */

@@ -49,7 +49,6 @@ struct files_dirty {
     struct dfs_list due;  /* files->due */
     struct files_node *node;
     enum files_dirty_phase phase;
-    bool by_entry; /* the next upload names the file by its entry, in the session; otherwise by its path */
 
     struct files_stage *stage;
     struct files_extents extents; /* what the stage has: written bytes, and fetched ones */
@@ -112,6 +111,11 @@ struct files_dirty {
     uint64_t unsynced_to;
     struct files_call unsynced_call;
 
+    /* libdfs only (by_path.h), until the commit has succeeded or failed. */
+    bool falls_back;    /* to the path, although the file has an entry */
+    bool has_seen_path; /* since the file was last IDLE */
+    uint32_t sessions_lost;
+
     struct files_upload *upload;
     bool is_long;         /* there is no room for the whole file */
     uint64_t stream_from; /* a size below which streaming is not worthwhile */
@@ -120,6 +124,8 @@ struct files_dirty {
 /* The dirty file of the node; made now if it has none. */
 struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_node *node);
 void dfs_files_dirty_free(struct files_dirty *dirty);
+/* Whether the flags are a legal combination for the phase that the file has just entered. */
+bool dfs_files_dirty_is_legal(const struct files_dirty *dirty);
 void dfs_files_dirty_due(struct files_dirty *dirty); /* it may have something to do */
 void dfs_files_dirty_schedule_commit(struct files_dirty *dirty);
 

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/files/dirty/by_path.h"
 
 /* Bytes on their way to the client. */
 struct pulling {
@@ -83,6 +84,7 @@ static void snapshot(struct files_upload *upload, const struct files_plan *plan,
     dfs_files_dirty_snapshot(dirty, &upload->edits);
     upload->has_edits = true;
     upload->kind = kind;
+    upload->reuses_blocks |= kind == DFS_EDIT_APPEND;
     upload->size_bytes = dirty->size_bytes;
     upload->change = dirty->change;
     upload->sets = dirty->sets;
@@ -174,21 +176,6 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
     upload->done(upload, result);
 }
 
-/* Without entries, the last commit to a path wins. Only appends depend on the version, and exclusive creation. */
-static void set_precondition(const struct files_upload *upload, struct dfs_client_put *put)
-{
-    const struct files_node *node = upload->dirty->node;
-    const bool only_appends = !(is_kept(upload) ? &upload->edits : &upload->dirty->edits)->has_offsets;
-
-    put->in_folder = true;
-    if (node->entry == 0 && (node->is_exclusive || only_appends)) {
-        put->precondition = DFS_IF_ABSENT;
-    } else if (only_appends) {
-        put->precondition = DFS_IF_VERSION;
-        put->if_version = node->version;
-    }
-}
-
 static void start(struct files_upload *upload, const struct files_plan *plan, const char *path)
 {
     const struct files_dirty *dirty = upload->dirty;
@@ -213,10 +200,11 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
 
     if (upload->by_entry) {
         put.entry = dirty->node->entry;
-        put.is_awaited = !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
+        /* A program that may exit at any moment would leave its spare uploads behind. */
+        put.is_awaited = files->config.runs_always && !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
         put.session = upload->session = files->session.id;
     } else {
-        set_precondition(upload, &put);
+        dfs_files_by_path_address(dirty->node, is_kept(upload) ? &upload->edits : &dirty->edits, &put);
     }
     dfs_files_call_start(&files->adapter, &upload->call, DFS_CLIENT_PUT, &put, on_done);
 }
@@ -230,16 +218,16 @@ enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct f
     const enum dfs_status status = dfs_files_path_of(&files->nodes, dirty->node, "", path);
 
     DFS_ASSERT(dirty->upload == NULL && (plan == NULL) == (kind == DFS_EDIT_NONE));
-    if (status != DFS_OK && !dirty->by_entry)
+    if (status != DFS_OK && !dfs_files_by_entry(dirty))
         return status;
     struct files_upload *upload = dfs_alloc_zero(sizeof *upload);
 
     upload->dirty = dirty;
-    upload->by_entry = dirty->by_entry;
+    upload->by_entry = dfs_files_by_entry(dirty);
     upload->is_sync = is_sync || files->config.durability == DFS_DURABILITY_SYNC;
     upload->is_patch = plan != NULL && plan->is_patch;
     upload->merges = upload->is_patch && plan->edit.merges != 0;
-    upload->reuses_blocks = upload->is_patch || kind == DFS_EDIT_APPEND || (plan != NULL && plan->parts_count > 0);
+    upload->reuses_blocks = upload->is_patch || (plan != NULL && plan->parts_count > 0);
     upload->done = done;
     dfs_files_extents_init(&upload->extents);
     dfs_files_extents_init(&upload->edits.written);

@@ -32,6 +32,8 @@ struct files_upload {
     uint64_t size_bytes;          /* of the file */
     uint64_t change;
     uint32_t sets;
+
+    struct dfs_m_put_done reply; /* without its texts, while `call` asks whether the file still has a name */
 };
 
 /* Makes dirty->upload. `plan` NULL and `kind` NONE: a stream. A failure: the file has no path, and there is no upload. */
