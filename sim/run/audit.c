@@ -7,6 +7,7 @@
 #include "sim/run/audit_files.h"
 #include "sim/run/audit_folders.h"
 #include "sim/run/audit_fsck.h"
+#include "sim/run/audit_trash.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
@@ -188,7 +189,7 @@ static void say_cut_off(struct sim_run *run)
 
 static void read_begin(struct sim_run *run, const struct readers *readers, struct sim_audit_file *file)
 {
-    file->get = sim_workload_get(run->workload, readers->clients[file->turn % readers->count], file->path->name);
+    file->get = sim_workload_get(run->workload, readers->clients[file->turn % readers->count], file->path->name, 0);
     if (file->get != NULL)
         file->get->listed = file->listed;
 }
@@ -316,6 +317,19 @@ void sim_audit(struct sim_run *run)
     sim_audit_files_missing(run);
     judge_mount_reads(run, &readers);
     say_cut_off(run);
+}
+
+void sim_audit_trash(struct sim_run *run)
+{
+    struct readers readers;
+
+    if (sim_nemesis_touches_metadata(run->nemesis, 0))
+        return;
+    readers_choose(run, &readers);
+    if (readers.untouched)
+        log_in(run, &readers);
+    if (readers.untouched && readers.count > 0)
+        sim_audit_trash_read(run, readers.clients[0]);
 }
 
 /* Why it does not come to rest ----------------------------------------------------------------------------------------------- */

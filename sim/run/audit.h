@@ -11,6 +11,9 @@
  * called whole, nor a whole one lost. */
 void sim_audit(struct sim_run *run);
 
+/* Reads the versions in the trash. That may find bad replicas and start repairs, so decide the expectations first. */
+void sim_audit_trash(struct sim_run *run);
+
 /* Called when the time to come to rest is over. Takes the first block that lacks copies, and adds to the run's reason:
  * which servers have it, what metadata says of it, and which hosts have a fault. */
 void sim_audit_stuck(struct sim_run *run);

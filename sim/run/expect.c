@@ -418,7 +418,7 @@ static void read_more(struct state *state)
         const uint32_t client = state->clients[state->readings_next % state->clients_count];
 
         state->readings_next++;
-        reading->operation = sim_workload_get(state->expects->run->workload, client, reading->path->name);
+        reading->operation = sim_workload_get(state->expects->run->workload, client, reading->path->name, 0);
         if (reading->operation == NULL)
             state->readings_done++;
     }

@@ -560,6 +560,8 @@ void sim_run_end(struct sim_run *run)
     sim_workload_vacuity(run->workload);
     upgrades_vacuity(run);
     if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
+        sim_audit_trash(run);
+    if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
         sim_exercise_finish(run, sim_workload_kernels(run->workload));
     if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
         sim_operator_finish(run->admin);

@@ -806,9 +806,11 @@ void sim_workload_stop(struct sim_workload *workload)
     workload->stopped = true;
 }
 
-struct sim_operation *sim_workload_get(struct sim_workload *workload, uint32_t client, const char *path)
+struct sim_operation *sim_workload_get(struct sim_workload *workload, uint32_t client, const char *path,
+                                       uint64_t version)
 {
-    const struct sim_wish wish = {.kind = SIM_OP_GET, .path = path, .step = UINT32_MAX, .audit = true};
+    const struct sim_wish wish = {
+        .kind = SIM_OP_GET, .path = path, .version = version, .step = UINT32_MAX, .audit = true};
 
     return ask(workload, client, &wish, SIM_TOKEN_GOOD);
 }

@@ -24,8 +24,10 @@ void sim_workload_begin(struct sim_workload *workload);
 /* Begins no more operations. */
 void sim_workload_stop(struct sim_workload *workload);
 
-/* Begins a GET for an expectation or the audit, outside of the scenario's steps. NULL: the client is down. */
-struct sim_operation *sim_workload_get(struct sim_workload *workload, uint32_t client, const char *path);
+/* Begins a GET for an expectation or the audit, outside of the scenario's steps. Version 0 is the current one.
+ * NULL: the client is down. */
+struct sim_operation *sim_workload_get(struct sim_workload *workload, uint32_t client, const char *path,
+                                       uint64_t version);
 
 /* Begins to read each file that programs have closed, through a mount. Failures are noted in struct sim_path. */
 void sim_workload_read_closed(struct sim_workload *workload, uint32_t client);
