@@ -445,6 +445,7 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
     bool is_composed;
 
     (void)when;
+    state->is_on &= !run->ledger.has_scopes; /* the checker `lifecycle` takes over */
     if (!state->is_on || seen->message->to != sim_cluster_meta_host(run->cluster))
         return;
     const void *body = sim_seen_body(run, seen);

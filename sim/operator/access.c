@@ -39,6 +39,16 @@ static void set_user(struct sim_console *console, enum dfs_status expected, cons
            (struct dfs_auth_user){.user = user, .password = password, .scope = scope});
 }
 
+void sim_access_set_user(struct sim_console *console, const char *user, const char *password, const char *scope)
+{
+    set_user(console, DFS_OK, user, password, scope);
+}
+
+bool sim_access_has_one_primary(const struct sim_run *run)
+{
+    return run->cluster->auth_primary == &run->cluster->auth || !sim_host_is_up(run->cluster->auth.host);
+}
+
 /* Nothing exists at the path, so a permitted request finds nothing. */
 static void check_path(struct sim_console *console, const char *name, bool may_read, bool may_write)
 {
@@ -340,10 +350,9 @@ static void check_join(struct sim_console *console, struct sim_node *joiner)
 void sim_access_check(struct sim_console *console, struct sim_node *joiner)
 {
     static const char *const bad_scopes[] = {"", "rw", "x:/", ":/", "r:home"};
-    const struct sim_cluster *cluster = console->run->cluster;
 
-    if (cluster->auth_primary != &cluster->auth && sim_host_is_up(cluster->auth.host))
-        return; /* clients ask the old primary first, and it has not yet learned that it was replaced */
+    if (!sim_access_has_one_primary(console->run))
+        return;
     sim_console_subject(console, "an invalid account");
     set_user(console, DFS_BAD_REQUEST, "", PASSWORD, "r:/");
     set_user(console, DFS_BAD_REQUEST, "a b", PASSWORD, "r:/");

@@ -17,6 +17,9 @@ void sim_sparse_check(struct sim_console *console, bool has_trash);
 
 /* access.c: scopes, rate limits and join tokens. `joiner` must outlive the world. */
 void sim_access_check(struct sim_console *console, struct sim_node *joiner);
+void sim_access_set_user(struct sim_console *console, const char *user, const char *password, const char *scope);
+/* false: clients ask a former primary auth server first, which does not know new accounts. */
+bool sim_access_has_one_primary(const struct sim_run *run);
 
 /* shutdown.c: takes a backup, retires a data server and stops the cluster. */
 void sim_shutdown_check(struct sim_console *console);

@@ -33,6 +33,10 @@ static enum dfs_status on_accept(void *arg, uint64_t sink, uint64_t offset, cons
 
     if (sink != console->commands)
         return DFS_OK;
+    if (file->expected != NULL) {
+        file->is_wrong |= offset + count > file->size_bytes || memcmp(file->expected + offset, bytes, count) != 0;
+        return DFS_OK;
+    }
     uint8_t *expected = dfs_alloc(count + 1);
 
     sim_content_fill(file->key, file->first + offset, expected, count);
@@ -173,24 +177,35 @@ void sim_console_subject(struct sim_console *console, const char *format, ...)
     va_end(arguments);
 }
 
+void sim_console_mismatch(struct sim_console *console, const char *format, ...)
+{
+    va_list arguments;
+
+    if (console->mismatch[0] != '\0')
+        return;
+    const size_t used = (size_t)snprintf(console->mismatch, sizeof console->mismatch, "%s: ", console->subject);
+
+    va_start(arguments, format);
+    (void)vsnprintf(console->mismatch + used, sizeof console->mismatch - used, format, arguments);
+    va_end(arguments);
+}
+
 bool sim_console_status(struct sim_console *console, const char *name, enum dfs_status status, enum dfs_status expected)
 {
-    if (status != expected && console->mismatch[0] == '\0')
-        (void)snprintf(console->mismatch, sizeof console->mismatch, "%s: %s returned %s; expected %s", console->subject,
-                       name, dfs_status_name(status), dfs_status_name(expected));
+    if (status != expected)
+        sim_console_mismatch(console, "%s returned %s; expected %s", name, dfs_status_name(status),
+                             dfs_status_name(expected));
     return status == expected;
 }
 
 void sim_console_within(struct sim_console *console, const char *name, uint64_t value, uint64_t low, uint64_t high)
 {
-    if ((value >= low && value <= high) || console->mismatch[0] != '\0')
-        return;
-    (void)snprintf(console->mismatch, sizeof console->mismatch, "%s: %s is %llu; expected %s%llu", console->subject,
-                   name, (unsigned long long)value,
-                   low == high   ? ""
-                   : value < low ? "at least "
-                                 : "at most ",
-                   (unsigned long long)(value < low ? low : high));
+    if (value < low || value > high)
+        sim_console_mismatch(console, "%s is %llu; expected %s%llu", name, (unsigned long long)value,
+                             low == high   ? ""
+                             : value < low ? "at least "
+                                           : "at most ",
+                             (unsigned long long)(value < low ? low : high));
 }
 
 void sim_console_equal(struct sim_console *console, const char *name, uint64_t value, uint64_t expected)

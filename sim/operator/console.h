@@ -7,6 +7,7 @@
 /* The local file of a PUT or GET. Its content follows from `key`. */
 struct sim_console_file {
     uint64_t key;
+    const uint8_t *expected; /* of a GET: all `size_bytes`, in place of those of `key`; may be NULL */
     uint64_t size_bytes;
     uint64_t first; /* of a GET's range */
     bool is_broken; /* reads and writes fail */
@@ -28,7 +29,7 @@ struct sim_console {
     enum dfs_status status;
     void *reply; /* a copy of the last result's message; NULL: it had none */
     struct sim_console_file file;
-    char subject[96];   /* what the assertions are about */
+    char subject[128];  /* what the assertions are about */
     char mismatch[384]; /* the first one that failed; "": none */
 };
 
@@ -56,6 +57,8 @@ const void *sim_console_expect(struct sim_console *console, enum dfs_status expe
                        sizeof(struct dfs_m_##name))
 
 void sim_console_subject(struct sim_console *console, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Records a failed assertion about the subject, unless there is an earlier one. */
+void sim_console_mismatch(struct sim_console *console, const char *format, ...) __attribute__((format(printf, 2, 3)));
 bool sim_console_status(struct sim_console *console, const char *name, enum dfs_status status,
                         enum dfs_status expected);
 void sim_console_within(struct sim_console *console, const char *name, uint64_t value, uint64_t low, uint64_t high);

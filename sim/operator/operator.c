@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
+#include "sim/operator/lifecycle.h"
 #include "sim/operator/quotas.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/settings.h"
@@ -11,6 +12,7 @@ struct sim_operator {
     struct sim_console console;
     struct sim_accounts *accounts;
     struct sim_quota_race *race;
+    struct sim_lifecycle *lifecycle;
     struct sim_node joiner;
 };
 
@@ -64,10 +66,12 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
 
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
-        words->quotas > 0 || words->shutdown)
+        words->quotas > 0 || words->lifecycle > 0 || words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->accounts_ns > 0)
         admin->accounts = sim_accounts_new(run);
+    if (words->lifecycle > 0)
+        admin->lifecycle = sim_lifecycle_new(run);
     return admin;
 }
 
@@ -76,6 +80,7 @@ void sim_operator_free(struct sim_operator *admin)
     if (admin->accounts != NULL)
         sim_accounts_free(admin->accounts);
     sim_quota_race_free(admin->race);
+    sim_lifecycle_free(admin->lifecycle);
     sim_console_close(&admin->console);
     dfs_free(admin);
 }
@@ -126,8 +131,11 @@ void sim_operator_finish(struct sim_operator *admin)
     }
     if (words->commands > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
         sim_commands_check(console, (uint32_t)words->commands);
-    if (admin->accounts != NULL) {
+    if (admin->accounts != NULL)
         sim_accounts_finish(admin->accounts);
+    if (words->lifecycle > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
+        sim_lifecycle_run(admin->lifecycle, console, (uint32_t)words->lifecycle);
+    if (admin->accounts != NULL) {
         sim_access_check(console, &admin->joiner);
         (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
     }

@@ -126,6 +126,10 @@ const struct sim_version *sim_copies_version_of(const struct sim_copies *copies,
 /* How many replicas the block needs: the setting `replication` at the time of its upload. */
 uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id *block);
 
+/* The leader is about to fail during a change of a file below `prefix`, which the ledger does not know. That change may
+ * leave no trace, so these files are uncertain from now on. */
+void sim_copies_doubt(struct sim_run *run, const char *prefix);
+
 /* Whether the version certainly exists: committed, not removed and not uncertain. */
 bool sim_version_is_live(const struct sim_version *version);
 

@@ -422,6 +422,16 @@ void sim_versions_mark_uncertain(struct sim_copies *copies, const struct sim_led
     }
 }
 
+void sim_copies_doubt(struct sim_run *run, const char *prefix)
+{
+    dfs_list_each(at, &run->copies->versions)
+    {
+        struct sim_version *version = dfs_container_of(at, struct sim_version, of_all);
+
+        version->uncertain |= strncmp(version->path, prefix, strlen(prefix)) == 0;
+    }
+}
+
 bool sim_version_is_live(const struct sim_version *version)
 {
     return version->committed && !version->removed && !version->uncertain;

@@ -125,6 +125,14 @@ static const struct dfs_conf_key operator_rows[] = {
      SIM_DRAWN(15, 20, 100),
      .help = "Number of random commands that the simulated operator issues under changing quotas at the end of the "
              "run. Three mounts then fill one quota concurrently."},
+    {.name = "lifecycle",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_operator_words, lifecycle),
+     .max = 300,
+     SIM_NOT_DRAWN("restores and hard links do not yet obey its model"),
+     .help = "Number of random steps in which two accounts link, rename, delete, restore, open and edit a few files at "
+             "the end of the run, with commands, mounts and libdfs. Meanwhile quotas and settings change, and servers "
+             "crash."},
     {.name = "shutdown",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_operator_words, shutdown),

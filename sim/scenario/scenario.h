@@ -256,7 +256,8 @@ struct sim_cluster_words {
     X(replies) \
     X(retries) \
     X(resources) \
-    X(quotas)
+    X(quotas) \
+    X(lifecycle)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256
@@ -273,6 +274,7 @@ struct sim_operator_words {
     int64_t features_ns;
     int64_t commands;
     int64_t quotas;
+    int64_t lifecycle;
     bool shutdown;
 };
 

@@ -143,7 +143,7 @@ static void cluster(struct swarm *swarm)
         words->bounds.meta_answers_per_peer < ANSWERS_FEW || words->bounds.client_nodes < STREAMS_FEW)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
     if (words->bounds.data_writes < WRITES_FEW)
-        swarm->scenario->admin.commands = swarm->scenario->admin.quotas = 0;
+        swarm->scenario->admin.commands = swarm->scenario->admin.quotas = swarm->scenario->admin.lifecycle = 0;
     words->replication = between(swarm, DRAW_CLUSTER, 3, 2, 3);
     words->replication_seen = true;
     settings->replication = words->replication;

@@ -362,6 +362,18 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
                                      .has_kernel = true};
 }
 
+struct dfs_files_config sim_cluster_library_config(const struct sim_cluster *cluster,
+                                                   const struct dfs_client_config *client)
+{
+    return (struct dfs_files_config){.client = *client,
+                                     .root = "",
+                                     .bounds = mount_bounds(&cluster->options.mount),
+                                     .stage_bytes = cluster->options.mount.stage_bytes,
+                                     .memory_bytes = cluster->options.mount.memory_bytes,
+                                     .uid = DFS_NOBODY,
+                                     .gid = DFS_NOBODY};
+}
+
 /* The auth servers other than the first. */
 static struct dfs_others auth_others_of(const struct sim_cluster *cluster)
 {

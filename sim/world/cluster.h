@@ -237,5 +237,8 @@ const struct sim_machine_ops *sim_cluster_machine_ops(enum dfs_role role);
 const struct sim_machine_ops *sim_cluster_client_ops(const struct sim_node *node);
 struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *cluster,
                                                  const struct dfs_client_config *client);
+/* The same machine as libdfs configures it. */
+struct dfs_files_config sim_cluster_library_config(const struct sim_cluster *cluster,
+                                                   const struct dfs_client_config *client);
 
 #endif

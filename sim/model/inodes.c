@@ -1,0 +1,364 @@
+/* What each change does to the model. inodes_judges.c compares replies with it. */
+#include "sim/model/inodes.h"
+
+#include "core/base/assert.h"
+
+#include <string.h>
+
+#define OK SIM_STATUS_BIT(DFS_OK)
+#define DENIED SIM_STATUS_BIT(DFS_DENIED)
+#define NO_DESCRIPTOR UINT32_MAX
+
+static void set_add(struct sim_bytes_set *set, const struct sim_bytes *content)
+{
+    DFS_ASSERT(content->number < SIM_INODES_MAX);
+    set->words[content->number / 64] |= UINT64_C(1) << content->number % 64;
+}
+
+static bool allows(const struct sim_inodes *model, uint32_t name, enum sim_access access)
+{
+    return (model->access[name] & access) == access;
+}
+
+void sim_inodes_init(struct sim_inodes *model, const enum sim_access access[SIM_INODES_NAMES])
+{
+    *model = (struct sim_inodes){.files_max = DFS_UNLIMITED, .bytes_max = DFS_UNLIMITED};
+    memcpy(model->access, access, sizeof model->access);
+}
+
+uint32_t sim_inodes_names(const struct sim_inodes *model, uint32_t inode, enum sim_access access)
+{
+    uint32_t names = 0;
+
+    for (uint32_t name = 0; name < SIM_INODES_NAMES; name++)
+        names |= (uint32_t)(inode != 0 && model->names[name].inode == inode && allows(model, name, access)) << name;
+    return names;
+}
+
+struct dfs_w_quota sim_inodes_usage(const struct sim_inodes *model)
+{
+    struct dfs_w_quota usage = {.files_max = model->files_max, .bytes_max = model->bytes_max};
+
+    for (uint32_t name = 0; name < SIM_INODES_NAMES; name++) {
+        if (model->names[name].inode != 0 && allows(model, name, SIM_ACCESS_BOTH)) {
+            usage.files++;
+            usage.bytes += model->names[name].content->size;
+        }
+    }
+    return usage;
+}
+
+void sim_inodes_open(struct sim_inodes *model, uint32_t descriptor, uint32_t name, struct sim_descriptor how)
+{
+    const struct sim_inode_version *version = &model->names[name];
+    struct sim_descriptor *open = &model->descriptors[descriptor];
+
+    DFS_ASSERT(version->inode != 0 && open->inode == 0);
+    *open = (struct sim_descriptor){
+        .inode = version->inode, .is_guest = how.is_guest, .is_fixed = how.is_fixed, .newest = *version};
+    set_add(&open->visible, version->content);
+}
+
+/* Inodes ----------------------------------------------------------------------------------------------------------- */
+
+static uint32_t inode_new(struct sim_inodes *model)
+{
+    DFS_ASSERT(model->inodes + 1 < SIM_INODES_MAX);
+    return ++model->inodes;
+}
+
+static void displace(struct sim_inodes *model, struct sim_inode_version version, uint32_t names, bool must_be_kept)
+{
+    DFS_ASSERT(model->displaced.inode == 0);
+    model->displaced = version;
+    model->displaced_names = names;
+    model->must_be_kept = must_be_kept;
+}
+
+/* All names and descriptors of the inode get this state of it. */
+static void share(struct sim_inodes *model, struct sim_inode_version version)
+{
+    for (uint32_t name = 0; name < SIM_INODES_NAMES; name++) {
+        if (model->names[name].inode == version.inode)
+            model->names[name] = version;
+    }
+    for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++) {
+        if (model->descriptors[i].inode == version.inode)
+            model->descriptors[i].newest = version;
+    }
+}
+
+static void descriptors_follow(struct sim_inodes *model, const struct sim_inode_version *version, bool replaces,
+                               uint32_t writer)
+{
+    for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++) {
+        struct sim_descriptor *open = &model->descriptors[i];
+
+        if (open->inode != version->inode)
+            continue;
+        if (i == writer) {
+            open->visible = (struct sim_bytes_set){{0}};
+        } else if (replaces) {
+            open->was_replaced = true;
+            /* If its own version comes back, the manual does not say whether it sees later edits. */
+            open->is_frozen = !sim_bytes_set_has(&open->visible, version->content);
+        }
+        if (i == writer || (!open->is_frozen && !open->is_fixed))
+            set_add(&open->visible, version->content);
+    }
+}
+
+/* The inode gets a new version. The trash need not keep the one before an edit. */
+static void set_content(struct sim_inodes *model, struct sim_inode_version version, bool replaces, uint32_t writer)
+{
+    const uint32_t names = sim_inodes_names(model, version.inode, SIM_ACCESS_NONE);
+
+    if (names != 0)
+        displace(model, model->names[__builtin_ctz(names)], names, replaces);
+    version.file = (struct dfs_id){{0}};
+    share(model, version);
+    descriptors_follow(model, &version, replaces, writer);
+}
+
+/* The trash gets the file, or a separate copy of it if it has other names. */
+static void name_drop(struct sim_inodes *model, uint32_t name)
+{
+    struct sim_inode_version version = model->names[name];
+
+    if (version.inode == 0)
+        return;
+    model->names[name].inode = 0;
+    if (sim_inodes_names(model, version.inode, SIM_ACCESS_NONE) != 0) {
+        version.inode = inode_new(model);
+        version.file = (struct dfs_id){{0}};
+    }
+    displace(model, version, 1u << name, true);
+}
+
+/* Changes ---------------------------------------------------------------------------------------------------------- */
+
+/* Whether a request by path may change the inode under all its names. */
+static bool may_write_all(const struct sim_inodes *model, uint32_t inode, bool is_guest)
+{
+    return !is_guest ||
+           sim_inodes_names(model, inode, SIM_ACCESS_WRITE) == sim_inodes_names(model, inode, SIM_ACCESS_NONE);
+}
+
+static struct sim_inode_version next_version(struct sim_inode_version previous, const struct sim_inodes_change *change)
+{
+    previous.content = change->content;
+    previous.property = 0;
+    previous.attributes.modified_ns = 0;
+    if (change->attributes.mode != 0)
+        previous.attributes = change->attributes;
+    return previous;
+}
+
+static sim_statuses put(struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    const struct sim_inode_version previous = model->names[change->name];
+
+    if (previous.inode != 0 && may_write_all(model, previous.inode, change->is_guest)) {
+        set_content(model, next_version(previous, change), true, NO_DESCRIPTOR);
+        return OK;
+    }
+    name_drop(model, change->name);
+    model->names[change->name] = next_version((struct sim_inode_version){.inode = inode_new(model)}, change);
+    return OK;
+}
+
+static void trash_remove(struct sim_inodes *model, uint32_t index)
+{
+    DFS_ASSERT(index < model->trash_count);
+    memmove(&model->trash[index], &model->trash[index + 1], (--model->trash_count - index) * sizeof *model->trash);
+}
+
+static sim_statuses restore(struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    struct sim_inode_version version = model->trash[change->trashed].version;
+    const bool is_same = model->names[change->name].inode == version.inode;
+    /* The guest may be unable to read this version, so it must not appear under a name that the guest can read. */
+    const bool may_disclose = is_same && change->is_guest && !allows(model, change->name, SIM_ACCESS_READ) &&
+                              sim_inodes_names(model, version.inode, SIM_ACCESS_READ) != 0;
+
+    trash_remove(model, change->trashed);
+    if (is_same && !may_disclose && may_write_all(model, version.inode, change->is_guest)) {
+        set_content(model, version, true, NO_DESCRIPTOR);
+        return OK;
+    }
+    name_drop(model, change->name);
+    if (sim_inodes_names(model, version.inode, SIM_ACCESS_NONE) != 0)
+        version.inode = inode_new(model);
+    set_content(model, version, true, NO_DESCRIPTOR);
+    model->names[change->name] = version;
+    model->names[change->name].file = (struct dfs_id){{0}};
+    return may_disclose ? OK | DENIED : OK;
+}
+
+/* The guest has given an inode the name `name`, by way of a name with the access `from`. If the inode now has names
+ * that the guest can and cannot read, it would see what others write to the latter. */
+static sim_statuses guest_has_named(const struct sim_inodes *model, enum sim_access from, uint32_t name)
+{
+    const uint32_t inode = model->names[name].inode;
+    const uint32_t readable = sim_inodes_names(model, inode, SIM_ACCESS_READ);
+    const bool could_read = (from & SIM_ACCESS_READ) != 0;
+    const bool can_read = allows(model, name, SIM_ACCESS_READ);
+
+    if (can_read && !could_read)
+        return DENIED;
+    if (readable == 0 || readable == sim_inodes_names(model, inode, SIM_ACCESS_NONE))
+        return OK;
+    return can_read == could_read ? OK | DENIED /* the owner has linked them */ : DENIED;
+}
+
+/* Both parts of a change must succeed, and either may refuse it. */
+static sim_statuses both(sim_statuses a, sim_statuses b)
+{
+    return (a & b & OK) | ((a | b) & ~OK);
+}
+
+static sim_statuses two_names(struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    const struct sim_inode_version source = model->names[change->name];
+    const struct sim_inode_version target = model->names[change->to_name];
+    sim_statuses statuses = OK;
+
+    if (change->verb == SIM_INODES_LINK && target.inode != 0)
+        statuses = SIM_STATUS_BIT(DFS_EXISTS);
+    if (source.inode == 0 || (change->verb == SIM_INODES_EXCHANGE && target.inode == 0))
+        statuses = both(statuses, SIM_STATUS_BIT(DFS_NOT_FOUND));
+    if (statuses != OK || source.inode == target.inode)
+        return statuses | (change->is_guest ? DENIED : 0);
+    if (change->verb == SIM_INODES_RENAME)
+        name_drop(model, change->to_name);
+    if (change->verb != SIM_INODES_LINK)
+        model->names[change->name] = model->names[change->to_name];
+    model->names[change->to_name] = source;
+    if (change->is_guest)
+        statuses = guest_has_named(model, model->access[change->name], change->to_name);
+    if (change->is_guest && change->verb == SIM_INODES_EXCHANGE)
+        statuses = both(statuses, guest_has_named(model, model->access[change->to_name], change->name));
+    return statuses;
+}
+
+static sim_statuses move_directory(struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    const enum sim_access from = model->access[change->name];
+
+    model->access[change->name] = change->access;
+    return change->is_guest ? guest_has_named(model, from, change->name) : OK;
+}
+
+static sim_statuses change_existing(struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    struct sim_inode_version version = model->names[change->name];
+
+    if (version.inode == 0)
+        return SIM_STATUS_BIT(DFS_NOT_FOUND);
+    if (change->verb == SIM_INODES_REMOVE) {
+        name_drop(model, change->name);
+        return OK;
+    }
+    if (change->verb == SIM_INODES_SET_PROPERTY)
+        version.property = change->property;
+    else
+        version.attributes = change->attributes;
+    share(model, version);
+    return OK;
+}
+
+static sim_statuses apply(struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    switch (change->verb) {
+    case SIM_INODES_PUT:
+        return put(model, change);
+    case SIM_INODES_EDIT:
+    case SIM_INODES_REPLACE:
+        DFS_ASSERT(model->descriptors[change->descriptor].inode != 0);
+        set_content(model, next_version(model->descriptors[change->descriptor].newest, change),
+                    change->verb == SIM_INODES_REPLACE, change->descriptor);
+        return OK;
+    case SIM_INODES_LINK:
+    case SIM_INODES_RENAME:
+    case SIM_INODES_EXCHANGE:
+        return two_names(model, change);
+    case SIM_INODES_MOVE_DIRECTORY:
+        return move_directory(model, change);
+    case SIM_INODES_RESTORE:
+        return restore(model, change);
+    case SIM_INODES_PURGE:
+        trash_remove(model, change->trashed);
+        return OK;
+    case SIM_INODES_REMOVE:
+    case SIM_INODES_SET_ATTRIBUTES:
+    case SIM_INODES_SET_PROPERTY:
+        return change_existing(model, change);
+    }
+    dfs_unreachable("unexpected change of the inode model");
+}
+
+static bool is_in_scope(const struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    switch ((int)change->verb) {
+    case SIM_INODES_EDIT:
+    case SIM_INODES_REPLACE:
+        return true;
+    case SIM_INODES_LINK:
+        return allows(model, change->name, SIM_ACCESS_BOTH) && allows(model, change->to_name, SIM_ACCESS_WRITE);
+    case SIM_INODES_RENAME:
+    case SIM_INODES_EXCHANGE:
+        return allows(model, change->name, SIM_ACCESS_WRITE) && allows(model, change->to_name, SIM_ACCESS_WRITE);
+    case SIM_INODES_MOVE_DIRECTORY:
+        return allows(model, change->name, SIM_ACCESS_WRITE) && (change->access & SIM_ACCESS_WRITE) != 0;
+    default:
+        return allows(model, change->name, SIM_ACCESS_WRITE);
+    }
+}
+
+static bool exceeds_quota(const struct sim_inodes *model, const struct sim_inodes *after)
+{
+    const struct dfs_w_quota from = sim_inodes_usage(model);
+    const struct dfs_w_quota to = sim_inodes_usage(after);
+
+    return (to.files > from.files && to.files > to.files_max) || (to.bytes > from.bytes && to.bytes > to.bytes_max);
+}
+
+static void disclose(struct sim_inodes *model)
+{
+    for (uint32_t name = 0; name < SIM_INODES_NAMES; name++) {
+        if (model->names[name].inode != 0 && allows(model, name, SIM_ACCESS_READ))
+            set_add(&model->disclosed, model->names[name].content);
+    }
+    for (uint32_t i = 0; i < model->trash_count; i++) {
+        if (allows(model, model->trash[i].name, SIM_ACCESS_READ))
+            set_add(&model->disclosed, model->trash[i].version.content);
+    }
+}
+
+/* A pinned inode without a name keeps the scope of its last one, so the guest may see its later edits. */
+static void disclose_nameless(struct sim_inodes *model, const struct sim_inodes_change *change)
+{
+    if (change->verb == SIM_INODES_EDIT &&
+        sim_inodes_names(model, model->descriptors[change->descriptor].inode, SIM_ACCESS_NONE) == 0)
+        set_add(&model->disclosed, change->content);
+}
+
+sim_statuses sim_inodes_change(const struct sim_inodes *model, const struct sim_inodes_change *change,
+                               struct sim_inodes *ret_after)
+{
+    DFS_ASSERT(model->trash_count < SIM_INODES_TRASH || change->verb == SIM_INODES_PURGE);
+    *ret_after = *model;
+    sim_statuses statuses = apply(ret_after, change);
+
+    if (change->is_guest && !is_in_scope(model, change))
+        return DENIED;
+    if (exceeds_quota(model, ret_after))
+        statuses = both(statuses, SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED));
+    if (!change->is_guest) {
+        disclose(ret_after);
+        disclose_nameless(ret_after, change);
+    } else if (change->content != NULL) {
+        set_add(&ret_after->disclosed, change->content);
+    }
+    return statuses;
+}

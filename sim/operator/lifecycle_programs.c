@@ -1,0 +1,445 @@
+/* The steps of the lifecycle that programs make through mounts and libdfs. Each program has at most one open file. */
+#include "sim/operator/lifecycle_internal.h"
+
+#include "core/base/assert.h"
+#include "core/base/minmax.h"
+#include "sim/model/content.h"
+
+#include <string.h>
+
+#define WRITE_BYTES_MIN 8 /* so that no two versions have the same bytes */
+#define WRITE_BYTES_MAX 300
+#define STAGE_BYTES 10000000
+
+static uint32_t place_of(const struct sim_lifecycle *life, const struct life_program *program)
+{
+    return (uint32_t)(program - life->programs);
+}
+
+static struct sim_descriptor *descriptor_of(struct sim_lifecycle *life, const struct life_program *program)
+{
+    return &life->model.descriptors[place_of(life, program)];
+}
+
+static const char *name_of(const struct life_program *program)
+{
+    return program->calls.node.config.files.host;
+}
+
+/* With small bounds, these small files are patched, streamed and compacted as large ones are. */
+static struct dfs_files_config config_of(struct sim_lifecycle *life, const struct life_program *program)
+{
+    struct dfs_files_config config =
+        program->is_mount ? sim_cluster_mount_config(life->run->cluster, &life->owner->node.config.client)
+                          : sim_cluster_library_config(life->run->cluster, &life->owner->node.config.client);
+
+    config.root = program->root;
+    config.ack = DFS_ACK_ALL;
+    config.durability = DFS_DURABILITY_SYNC;
+    config.commits_all_by_time = false;
+    config.writes_behind = program->writes_behind;
+    config.stage_bytes = STAGE_BYTES;
+    config.bounds = DFS_FILES_BOUNDS;
+    if (life_draw(life, 4) != 0) {
+        config.bounds.whole = 0;
+        config.bounds.fill = config.bounds.read_whole = 1 + life_draw(life, LIFE_NEW_BYTES_MAX);
+        config.bounds.compact = 1000 + life_draw(life, LIFE_FILE_BYTES_MAX);
+    }
+    if (life_draw(life, 2) == 0)
+        config.bounds.plans = 0;
+    (void)snprintf(config.host, sizeof config.host, "%s-%s", program->is_guest ? "guest" : "owner",
+                   program->is_mount ? "mount" : "libdfs");
+    return config;
+}
+
+void life_programs_start(struct sim_lifecycle *life, const struct dfs_client_token tokens[2])
+{
+    for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++) {
+        struct life_program *program = &life->programs[i];
+
+        program->is_guest = i == LIFE_GUEST_MOUNT || i == LIFE_GUEST_LIBRARY;
+        program->is_mount = i == LIFE_OWNER_MOUNT || i == LIFE_GUEST_MOUNT;
+        program->writes_behind = i == LIFE_OWNER_MOUNT && life_draw(life, 4) != 0;
+        (void)snprintf(program->root, sizeof program->root, "%s",
+                       i == LIFE_GUEST_MOUNT ? life_zone(SIM_ACCESS_BOTH) : "");
+        const struct dfs_files_config config = config_of(life, program);
+
+        sim_program_start(&program->calls, life->owner, i, &config, &tokens[program->is_guest]);
+        if (program->is_mount)
+            (void)sim_program_expect(&program->calls, "mounting",
+                                     SIM_CALL(&program->calls, GET_ATTRIBUTES, node, DFS_NODE_ROOT));
+    }
+}
+
+/* Names ------------------------------------------------------------------------------------------------------------ */
+
+static struct dfs_files_name walk(struct sim_lifecycle *life, struct life_program *program, uint32_t name)
+{
+    const size_t root_bytes = strlen(program->root);
+
+    DFS_ASSERT(strncmp(life->paths[name], program->root, root_bytes) == 0);
+    return sim_program_walk(&program->calls, life->paths[name] + root_bytes + (root_bytes > 0));
+}
+
+/* Returns the node of the name; 0: it does not exist. */
+static uint64_t look_up(struct sim_lifecycle *life, struct life_program *program, struct dfs_files_name at,
+                        uint32_t name)
+{
+    const uint32_t inode = life->model.names[name].inode;
+    const enum dfs_status status = SIM_CALL(&program->calls, LOOKUP, name, at.parent, at.name);
+    struct dfs_why why;
+
+    if (!sim_console_status(life->owner, "LOOKUP", status, inode != 0 ? DFS_OK : DFS_NOT_FOUND) || inode == 0)
+        return 0;
+    if (!sim_inodes_judge_entry(&life->model, inode, program->calls.result.attributes.entry, &why))
+        sim_console_mismatch(life->owner, "%s: %s", life->paths[name], why.text);
+    return program->calls.result.attributes.node;
+}
+
+/* Write-behind would report a refusal only later, by losing changes. */
+static bool may_lose_changes(const struct sim_lifecycle *life, const struct life_program *program)
+{
+    return program->writes_behind && (life->permitted & SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED)) != 0;
+}
+
+/* The first request after a change must already see it, even if the mount has only queued it. */
+static void end_step(struct sim_lifecycle *life, struct life_program *program, uint32_t name)
+{
+    sim_program_forget(&program->calls);
+    if (program->writes_behind)
+        life_ask(life, name);
+    life_survey(life);
+}
+
+static enum dfs_status change_name(struct sim_lifecycle *life, struct life_program *program,
+                                   const struct sim_inodes_change *change)
+{
+    struct sim_program *calls = &program->calls;
+    const struct dfs_files_name from = walk(life, program, change->name);
+    const uint64_t node = look_up(life, program, from, change->name);
+
+    if (change->verb == SIM_INODES_REMOVE)
+        return SIM_CALL(calls, REMOVE, name, from.parent, from.name);
+    if (change->verb == SIM_INODES_SET_ATTRIBUTES)
+        return SIM_CALL(calls, SET_ATTRIBUTES, set, .node = node, .sets = DFS_SETS_ALL,
+                        .attributes = change->attributes);
+    const struct dfs_files_name to = walk(life, program, change->to_name);
+
+    (void)look_up(life, program, to, change->to_name);
+    if (change->verb == SIM_INODES_LINK)
+        return SIM_CALL(calls, LINK, link, node, to.parent, to.name);
+    return SIM_CALL(calls, RENAME, rename, from.parent, from.name, to.parent, to.name,
+                    .exchanges = change->verb == SIM_INODES_EXCHANGE);
+}
+
+bool life_try_mount(struct sim_lifecycle *life, const struct sim_inodes_change *change)
+{
+    static const char *const calls[] = {[SIM_INODES_LINK] = "link",
+                                        [SIM_INODES_RENAME] = "rename",
+                                        [SIM_INODES_EXCHANGE] = "exchange",
+                                        [SIM_INODES_REMOVE] = "unlink",
+                                        [SIM_INODES_SET_ATTRIBUTES] = "setattr"};
+    struct life_program *program = &life->programs[change->is_guest ? LIFE_GUEST_MOUNT : LIFE_OWNER_MOUNT];
+    const struct sim_inodes *model = &life->model;
+    const bool has_two = change->verb < SIM_INODES_REMOVE;
+    const uint32_t last = has_two ? change->to_name : change->name;
+
+    life_predict(life, change);
+    /* A kernel handles missing names and two names of one file by itself. */
+    if (change->verb == SIM_INODES_SET_PROPERTY || may_lose_changes(life, program) ||
+        (life->permitted & (SIM_STATUS_BIT(DFS_NOT_FOUND) | SIM_STATUS_BIT(DFS_EXISTS))) != 0 ||
+        (has_two && model->names[change->name].inode == model->names[last].inode) ||
+        (change->is_guest && (model->access[change->name] & model->access[last]) != SIM_ACCESS_BOTH))
+        return false;
+    life_subject(life, "%s calls %s on %s%s%s", name_of(program), calls[change->verb], life->paths[change->name],
+                 has_two ? " and " : "", has_two ? life->paths[last] : "");
+    const enum dfs_status status = change_name(life, program, change);
+
+    life_predict(life, change); /* the lookups have taught the model entries */
+    (void)life_outcome(life, status);
+    end_step(life, program, last);
+    return true;
+}
+
+/* Whole files ------------------------------------------------------------------------------------------------------ */
+
+static void write_one(struct life_program *program, uint64_t handle, struct life_write write, bool appends)
+{
+    uint8_t bytes[SIM_PROGRAM_BYTES_MAX];
+    const struct dfs_files_write call = {
+        .handle = handle, .offset = write.offset, .bytes = write.bytes, .appends = appends};
+
+    sim_content_fill(write.key, 0, bytes, write.bytes);
+    (void)sim_program_expect(&program->calls, "write", sim_program_write(&program->calls, call, bytes));
+}
+
+static struct sim_inodes_change draw_file(struct sim_lifecycle *life, const struct life_program *program, uint32_t name,
+                                          struct life_write *ret_write)
+{
+    struct sim_inodes_change change = {.verb = SIM_INODES_PUT, .is_guest = program->is_guest, .name = name};
+
+    *ret_write =
+        (struct life_write){.bytes = 16 + life_draw(life, LIFE_NEW_BYTES_MAX), .key = life_draw(life, UINT32_MAX)};
+    change.content = life_content(life, NULL, ret_write, 1, true);
+    if (life->model.names[name].inode == 0) {
+        change.attributes = life_draw_attributes(life);
+        change.attributes.modified_ns = 0;
+    }
+    return change;
+}
+
+/* As cp does: creates or truncates the file, writes it and closes it. */
+static void store(struct sim_lifecycle *life, struct life_program *program, struct sim_inodes_change change,
+                  struct life_write write)
+{
+    struct sim_program *calls = &program->calls;
+    const struct dfs_files_name at = walk(life, program, change.name);
+    const uint64_t node = look_up(life, program, at, change.name);
+    const struct dfs_files_access access = {.writes = true, .truncates = node != 0};
+    const struct dfs_w_attributes *attributes = &change.attributes;
+    enum dfs_status status = node != 0 ? SIM_CALL(calls, OPEN, open, node, access)
+                                       : SIM_CALL(calls, CREATE, make, at.parent, at.name, attributes->mode,
+                                                  attributes->uid, attributes->gid, .access = access);
+    const uint64_t handle = calls->result.handle;
+
+    if (status == DFS_OK) {
+        write_one(program, handle, write, false);
+        status = sim_program_close_file(calls, handle);
+    }
+    if (node != 0) { /* unlike an upload, this changes the inode whatever other names it has */
+        change.verb = SIM_INODES_REPLACE;
+        change.descriptor = place_of(life, program);
+        sim_inodes_open(&life->model, change.descriptor, change.name,
+                        (struct sim_descriptor){.is_guest = change.is_guest});
+    }
+    life_predict(life, &change);
+    (void)life_outcome(life, status);
+    if (node != 0)
+        descriptor_of(life, program)->inode = 0;
+}
+
+void life_store_file(struct sim_lifecycle *life)
+{
+    struct life_program *program = &life->programs[life_draw(life, SIM_INODES_DESCRIPTORS)];
+    const uint32_t name =
+        life_draw_name(life, program->is_guest ? SIM_ACCESS_BOTH : SIM_ACCESS_NONE, life_draw(life, 2));
+    struct life_write write;
+    const struct sim_inodes_change change = draw_file(life, program, name, &write);
+
+    life_predict(life, &change);
+    if (descriptor_of(life, program)->inode != 0 || may_lose_changes(life, program))
+        return;
+    life_subject(life, "%s stores %s", name_of(program), life->paths[name]);
+    store(life, program, change, write);
+    end_step(life, program, name);
+}
+
+static void vacate(struct sim_lifecycle *life, uint32_t name)
+{
+    if (life->model.names[name].inode != 0)
+        life_command(life, (struct sim_inodes_change){.verb = SIM_INODES_REMOVE, .name = name});
+    for (uint32_t i = life->model.trash_count; i-- > 0 && !life_has_failed(life);) {
+        if (life->model.trash[i].name == name)
+            life_purge_at(life, i);
+    }
+}
+
+/* A new directory comes with its write lease, so write-behind queues the file in it. */
+void life_new_directory(struct sim_lifecycle *life)
+{
+    struct life_program *program = &life->programs[LIFE_OWNER_MOUNT];
+    const char *zone = life_zone(life->model.access[LIFE_NESTED]);
+    char directory[LIFE_PATH_BYTES - 2];
+    struct life_write write;
+
+    vacate(life, LIFE_NESTED);
+    const struct sim_inodes_change change = draw_file(life, program, LIFE_NESTED, &write);
+
+    life_predict(life, &change);
+    if (may_lose_changes(life, program) || life_has_failed(life))
+        return;
+    (void)snprintf(directory, sizeof directory, "%s/%u", zone, life->step);
+    (void)snprintf(life->paths[LIFE_NESTED], LIFE_PATH_BYTES, "%s/%c", directory, 'a' + LIFE_NESTED);
+    life_subject(life, "%s stores %s in a new directory", name_of(program), life->paths[LIFE_NESTED]);
+    const struct dfs_files_name at = sim_program_walk(&program->calls, directory);
+
+    (void)sim_program_expect(&program->calls, "mkdir",
+                             SIM_CALL(&program->calls, MAKE_FOLDER, make, at.parent, at.name, .mode = 0755));
+    store(life, program, change, write);
+    if (life_draw(life, 3) != 0) {
+        end_step(life, program, LIFE_NESTED);
+        return;
+    }
+    sim_program_forget(&program->calls);
+    life_command(
+        life, (struct sim_inodes_change){.verb = life_draw(life, 2) == 0 ? SIM_INODES_SET_PROPERTY : SIM_INODES_RENAME,
+                                         .name = LIFE_NESTED,
+                                         .to_name = life_draw(life, LIFE_NESTED),
+                                         .property = life->step});
+}
+
+/* Open files ------------------------------------------------------------------------------------------------------- */
+
+static void open_file(struct sim_lifecycle *life, struct life_program *program)
+{
+    static const char *const uses[] = {"reading", "appending", "overwriting"};
+    const uint32_t name = life_draw_name(life, program->is_guest ? SIM_ACCESS_BOTH : SIM_ACCESS_NONE, true);
+    struct sim_program *calls = &program->calls;
+
+    program->use = (enum life_use)life_draw(life, 3);
+    life_subject(life, "%s opens %s for %s", name_of(program), life->paths[name], uses[program->use]);
+    const uint64_t node = look_up(life, program, walk(life, program, name), name);
+    const struct dfs_files_access access = {.reads = program->use != LIFE_APPENDS || !program->is_mount,
+                                            .writes = program->use != LIFE_READS,
+                                            .appends = program->use == LIFE_APPENDS};
+
+    if (node != 0 && sim_program_expect(calls, "open", SIM_CALL(calls, OPEN, open, node, access))) {
+        program->handle = calls->result.handle;
+        program->name = name;
+        program->opened = life->model.names[name];
+        sim_inodes_open(&life->model, place_of(life, program), name,
+                        (struct sim_descriptor){.is_guest = program->is_guest, .is_fixed = !program->is_mount});
+    }
+    sim_program_forget(calls);
+}
+
+static const struct sim_bytes *content_with(const struct sim_lifecycle *life, const uint8_t *bytes, uint32_t count)
+{
+    for (uint32_t i = 0; i < life->contents_count; i++) {
+        if (life->contents[i]->size == count && memcmp(life->contents[i]->at, bytes, count) == 0)
+            return life->contents[i];
+    }
+    return NULL;
+}
+
+static void read_file(struct sim_lifecycle *life, struct life_program *program)
+{
+    struct sim_program *calls = &program->calls;
+    struct dfs_why why;
+
+    life_subject(life, "%s reads the file that it opened as %s", name_of(program), life->paths[program->name]);
+    if (sim_program_expect(calls, "read", SIM_CALL(calls, READ, read, program->handle, 0, LIFE_FILE_BYTES_MAX)) &&
+        !sim_inodes_judge_read(&life->model, place_of(life, program),
+                               content_with(life, calls->bytes, calls->bytes_count), &why))
+        sim_console_mismatch(life->owner, "%s", why.text);
+}
+
+/* The manual promises the guest no write to a file that has left its scope. Nor does it say which of the edits before
+ * a replacement an overwrite brings back. */
+static bool may_write(struct sim_lifecycle *life, struct life_program *program)
+{
+    const struct sim_descriptor *open = descriptor_of(life, program);
+    const bool has_name = sim_inodes_names(&life->model, open->inode, SIM_ACCESS_NONE) != 0;
+
+    if (program->use == LIFE_READS ||
+        (program->is_guest && sim_inodes_names(&life->model, open->inode, SIM_ACCESS_BOTH) == 0))
+        return false;
+    if (program->use == LIFE_APPENDS)
+        return open->newest.content->size <= LIFE_FILE_BYTES_MAX / 2;
+    return program->is_mount ? !open->was_replaced : has_name || program->name != LIFE_NESTED;
+}
+
+/* A mount commits appends by time, so only a single one has a predictable version. */
+static void write_file(struct sim_lifecycle *life, struct life_program *program)
+{
+    const uint32_t size = program->opened.content->size;
+    const bool appends = program->use == LIFE_APPENDS;
+
+    for (uint32_t left = appends ? 1 : 1 + life_draw(life, LIFE_WRITES_MAX); left > 0; left--) {
+        const uint32_t bytes = WRITE_BYTES_MIN + life_draw(life, dfs_min(size - WRITE_BYTES_MIN, WRITE_BYTES_MAX));
+        const struct life_write write = {appends ? size : life_draw(life, size - bytes), bytes,
+                                         life_draw(life, UINT32_MAX)};
+
+        program->writes[program->writes_count++] = write;
+        write_one(program, program->handle, write, appends);
+    }
+}
+
+/* libdfs replaces a file that it overwrites. If the file has no name left, it goes back to its path. */
+static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct life_program *program)
+{
+    const struct sim_descriptor *open = descriptor_of(life, program);
+    const bool replaces = !program->is_mount && program->use == LIFE_OVERWRITES;
+    struct sim_inodes_change change = {.verb = replaces ? SIM_INODES_REPLACE : SIM_INODES_EDIT,
+                                       .is_guest = program->is_guest,
+                                       .name = program->name,
+                                       .descriptor = place_of(life, program)};
+
+    change.content = life_content(life, replaces ? program->opened.content : open->newest.content, program->writes,
+                                  program->writes_count, program->use == LIFE_APPENDS);
+    if (replaces && sim_inodes_names(&life->model, open->inode, SIM_ACCESS_NONE) == 0) {
+        change.verb = SIM_INODES_PUT;
+        change.attributes = program->opened.attributes;
+        change.attributes.modified_ns = 0;
+    }
+    return change;
+}
+
+static void close_file(struct sim_lifecycle *life, struct life_program *program, enum dfs_status expected)
+{
+    (void)sim_console_status(life->owner, "close", sim_program_close_file(&program->calls, program->handle), expected);
+    descriptor_of(life, program)->inode = 0;
+}
+
+static void commit(struct sim_lifecycle *life, struct life_program *program)
+{
+    const struct sim_inodes_change change = commit_of(life, program);
+
+    program->writes_count = 0;
+    life_predict(life, &change);
+    const enum dfs_status status = SIM_CALL(&program->calls, SYNC, handle, .handle = program->handle);
+
+    if ((life->permitted & SIM_STATUS_BIT(status)) == 0)
+        (void)sim_program_expect(&program->calls, "fsync", status);
+    if (life_outcome(life, status))
+        program->opened.content = change.content;
+    if (status != DFS_OK || change.verb == SIM_INODES_PUT)
+        close_file(life, program, status);
+    life_survey(life);
+}
+
+static void finish_file(struct sim_lifecycle *life, struct life_program *program)
+{
+    if (program->use != LIFE_APPENDS)
+        read_file(life, program);
+    life_subject(life, "%s closes the file that it opened as %s", name_of(program), life->paths[program->name]);
+    close_file(life, program, DFS_OK);
+}
+
+void life_use_file(struct sim_lifecycle *life)
+{
+    struct life_program *program = &life->programs[life_draw(life, SIM_INODES_DESCRIPTORS)];
+    const uint32_t choice = life_draw(life, 5);
+
+    if (descriptor_of(life, program)->inode == 0) {
+        open_file(life, program);
+    } else if (program->writes_count > 0) {
+        life_subject(life, "%s syncs the file that it opened as %s", name_of(program), life->paths[program->name]);
+        commit(life, program);
+    } else if (choice > 0 && may_write(life, program)) {
+        life_subject(life, "%s writes to the file that it opened as %s", name_of(program), life->paths[program->name]);
+        write_file(life, program);
+        /* Only libdfs promises that nothing is committed before the sync. The guest might lose its access. */
+        if (program->is_mount || program->is_guest || choice > 2 || program->name == LIFE_NESTED)
+            commit(life, program);
+    } else if (choice > 2 && program->use != LIFE_APPENDS) {
+        read_file(life, program);
+    } else {
+        finish_file(life, program);
+    }
+}
+
+void life_programs_stop(struct sim_lifecycle *life)
+{
+    for (struct life_program *program = life->programs; program < life->programs + SIM_INODES_DESCRIPTORS; program++) {
+        if (life->model.trash_count + 1 >= SIM_INODES_TRASH)
+            life_purge_at(life, 0);
+        life_subject(life, "%s stops", name_of(program));
+        if (program->writes_count > 0 && !life_has_failed(life))
+            commit(life, program);
+        if (descriptor_of(life, program)->inode != 0)
+            finish_file(life, program);
+        (void)sim_program_call(&program->calls, DFS_FILES_STOP, NULL, 0);
+        sim_host_stop(program->calls.node.host);
+    }
+}
