@@ -786,7 +786,7 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * only the new blocks of a file, of any lengths up to block_size_bytes; size_bytes is unknown, and the commit says which blocks the file consists of. Answered
  * by PUT_PLAN. file: go on with this upload, which an earlier start of metadata began; `placed`: the first block that was not placed then. Zeros: a new
  * upload. secret: as PUT_PLAN_2 said it of that upload. at: the file that the upload edits or replaces, wherever it is at the
- * commit; `path` and the precondition are then not used. is_patch: see the part EDIT; REFUSED without DFS_FEATURE_EXTENTS. */
+ * commit; `path` is then not used, and DFS_IF_VERSION only says that unchanged bytes are sent. is_patch: see the part EDIT; REFUSED without DFS_FEATURE_EXTENTS. */
 #define DFS_FIELDS_M_PUT_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) \
     DFS_U64(NUM, S, size_bytes) NUM(S, ack, uint8_t, 1, 0, DFS_ACK_LAST) \

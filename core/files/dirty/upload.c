@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/files/dirty/by_path.h"
 
 /* Bytes on their way to the client. */
@@ -70,6 +71,22 @@ static const struct files_pipe_ops pipe_ops = {.pull = on_pull};
 
 /* The PUT -------------------------------------------------------------------------------------------------------------------- */
 
+/* Whether the plan sends bytes of the base that no program has changed. */
+static bool has_old_bytes(const struct files_dirty *dirty, const struct files_plan *plan)
+{
+    uint64_t from;
+    uint64_t to;
+
+    for (uint32_t i = 0; i < plan->ranges_count; i++) {
+        const struct files_range *range = &plan->ranges[i];
+
+        if (dfs_files_extents_gap(&dirty->edits.written, range->from, dfs_min(range->to, dirty->base_bytes), &from,
+                                  &to))
+            return true;
+    }
+    return false;
+}
+
 static void snapshot(struct files_upload *upload, const struct files_plan *plan, enum dfs_edit kind)
 {
     struct files_dirty *dirty = upload->dirty;
@@ -81,6 +98,7 @@ static void snapshot(struct files_upload *upload, const struct files_plan *plan,
         dfs_files_extents_copy(&upload->extents, &dirty->extents, range->from, range->to, upload->bytes);
         upload->bytes += range->to - range->from;
     }
+    upload->has_old_bytes = has_old_bytes(dirty, plan);
     dfs_files_dirty_snapshot(dirty, &upload->edits);
     upload->has_edits = true;
     upload->kind = kind;
@@ -200,6 +218,7 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
 
     if (upload->by_entry) {
         put.entry = dirty->node->entry;
+        put.precondition = upload->has_old_bytes ? DFS_IF_VERSION : DFS_IF_ANY; /* see PUT_OPEN_2 */
         /* A program that may exit at any moment would leave its spare uploads behind. */
         put.is_awaited = files->config.runs_always && !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
         put.session = upload->session = files->session.id;

@@ -30,6 +30,7 @@ struct files_upload {
     struct files_extents extents; /* of what is sent */
     uint64_t bytes;               /* that are sent */
     uint64_t size_bytes;          /* of the file */
+    bool has_old_bytes;           /* unchanged ones, which must keep their replication and encryption */
     uint64_t change;
     uint32_t sets;
 

@@ -153,7 +153,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
         .blocks = commit->composition->own,
         .runs = commit->composition->runs_count,
         .secret = upload->secret,
-        .copies_wanted = upload->copies_wanted,
+        .copies_wanted = upload->file_copies,
         .ack = upload->ack,
         .durability = upload->durability,
         .entry = is_same ? previous->entry : meta_entry_of(number),

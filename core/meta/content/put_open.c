@@ -10,6 +10,7 @@
 #include "core/meta/content/expiry.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
+#include "core/meta/content/rewrite.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
@@ -139,12 +140,19 @@ static bool goes_on(const struct dfs_m_put_open *body)
     return !dfs_id_is_zero(&body->file);
 }
 
+static uint8_t ack_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    return body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
+}
+
 /* The data secret of the upload; 0: it is not sealed. */
 static uint32_t secret_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body)
 {
     if (goes_on(body))
         return body->secret;
-    return peer->version >= DFS_PROTOCOL_5 ? meta_seal_newest(meta) : 0;
+    const bool is_sealed = meta_protection_for(meta, body, ack_for(meta, body)).is_sealed;
+
+    return is_sealed && peer->version >= DFS_PROTOCOL_5 ? meta_seal_shared(meta) : 0;
 }
 
 /* OK or INTERNAL. */
@@ -187,11 +195,6 @@ static void cut(const struct dfs_meta_config *config, struct meta_upload *upload
         upload->block_size_bytes = (uint32_t)((size + upload->blocks - 1) / upload->blocks);
 }
 
-static uint8_t ack_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
-{
-    return body->ack == DFS_ACK_DEFAULT ? (uint8_t)meta->config.ack : body->ack;
-}
-
 static uint8_t durability_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
 {
     return body->durability == DFS_DURABILITY_DEFAULT ? (uint8_t)meta->config.durability : body->durability;
@@ -227,13 +230,15 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
                                       const struct dfs_m_put_open *body, const struct dfs_id *file)
 {
     struct meta_upload *upload = dfs_alloc_zero(sizeof *upload);
+    const struct meta_protection protection = meta_protection_for(meta, body, ack_for(meta, body));
 
     upload->file = *file;
     upload->operation = body->operation;
     memcpy(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer);
     upload->ack = ack_for(meta, body);
     upload->durability = durability_for(meta, body);
-    upload->copies_wanted = (uint8_t)meta->config.replication;
+    upload->copies_wanted = protection.copies;
+    upload->file_copies = protection.copies_wanted;
     upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
     upload->resumed = !dfs_id_is_zero(&body->file);
     upload->placed_before = upload->resumed ? body->placed : 0;
@@ -337,8 +342,8 @@ static bool spare_suits(const struct dfs_meta *meta, const struct meta_peer *pee
     return memcmp(spare->bearer, peer->link.peer.fingerprint, sizeof spare->bearer) == 0 &&
            spare->session == body->session && size_said(body) <= spare->size_bytes &&
            spare->ack == ack_for(meta, body) && spare->durability == durability_for(meta, body) &&
-           spare->copies_wanted == meta->config.replication && spare->secret == secret_for(meta, peer, body) &&
-           may_have_key(meta, peer, body, spare->secret, &spare->file);
+           spare->copies_wanted == meta_protection_for(meta, body, spare->ack).copies_wanted &&
+           spare->secret == secret_for(meta, peer, body) && may_have_key(meta, peer, body, spare->secret, &spare->file);
 }
 
 /* Its block may be stored already. It passes the same checks as a new upload. */

@@ -135,8 +135,11 @@ static uint32_t number_shared(const struct dfs_meta *meta)
 
 uint32_t meta_seal_newest(const struct dfs_meta *meta)
 {
-    if (!meta->config.seals)
-        return 0;
+    return meta->config.seals ? meta_seal_shared(meta) : 0;
+}
+
+uint32_t meta_seal_shared(const struct dfs_meta *meta)
+{
     const uint32_t shared = number_shared(meta);
 
     /* Never go back: the previous secret may have been replaced because it leaked. */

@@ -25,6 +25,7 @@ uint32_t meta_seal_highest(const struct dfs_meta *meta);
 
 /* The name of the secret for new files: the newest that all metadata servers have. 0: they are not sealed. */
 uint32_t meta_seal_newest(const struct dfs_meta *meta);
+uint32_t meta_seal_shared(const struct dfs_meta *meta); /* the same, even if sealing is turned off */
 bool meta_seal_has(const struct dfs_meta *meta, uint32_t secret);
 
 /* A record says under which secret this file was stored; 0: it is not sealed. */

@@ -82,6 +82,7 @@ struct meta_upload {
     uint8_t ack;
     uint8_t durability;
     uint8_t copies_wanted;
+    uint8_t file_copies; /* more, if a rewrite has found too few servers (content/rewrite.h) */
     bool composed; /* it has new blocks of a file, of any lengths; the commit says which blocks the file consists of */
     bool is_patch; /* the commit says where in the file its bytes go (content/patch.h) */
     bool is_spare; /* it has no file yet (enum dfs_spare) */

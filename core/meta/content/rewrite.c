@@ -1,0 +1,48 @@
+#include "core/meta/content/rewrite.h"
+
+#include "core/base/minmax.h"
+#include "core/meta/content/put.h"
+#include "core/meta/nodes/table.h"
+#include "core/meta/persist/seal.h"
+#include "core/meta/persist/slices.h"
+
+/* Only the commit names the kind of an edit, but no other patch asks for a block size. */
+static bool is_compaction(const struct dfs_m_put_open *body)
+{
+    return body->at != 0 && body->is_patch != 0 && body->block_size_bytes != 0;
+}
+
+/* The version whose bytes the upload may store again, or NULL. */
+static const struct meta_version *rewritten(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+{
+    if (!is_compaction(body) && body->composed == 0 && body->precondition != DFS_IF_VERSION)
+        return NULL;
+    if (body->at != 0)
+        return meta_namespace_entry(meta->ns, body->at);
+    return body->in_folder != 0 ? meta_namespace_current(meta->ns, body->path.at, body->path.count) : NULL;
+}
+
+struct meta_protection meta_protection_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body, uint8_t ack)
+{
+    const struct meta_version *version = rewritten(meta, body);
+    const uint8_t setting = (uint8_t)meta->config.replication;
+    struct meta_protection protection = {.copies = setting, .copies_wanted = setting, .is_sealed = meta->config.seals};
+    struct meta_slice slice;
+
+    if (version == NULL)
+        return protection;
+    for (struct meta_slices all = meta_slices_of(meta, version, 0, UINT64_MAX); meta_slices_next(&all, &slice);) {
+        const struct meta_block *block = meta_blockmap_block(meta->map, slice.block);
+
+        protection.copies_wanted = (uint8_t)dfs_max(protection.copies_wanted, block->file->copies_wanted);
+        protection.is_sealed |= meta_seal_number(block) != 0;
+    }
+    const uint32_t placeable = meta_nodes_placeable(meta);
+
+    /* Operators lower the setting so that programs can write with fewer servers. A compaction can wait. */
+    if (is_compaction(body) || placeable >= meta_copies_needed(ack, protection.copies_wanted))
+        protection.copies = protection.copies_wanted;
+    else
+        protection.copies = (uint8_t)dfs_max(setting, placeable);
+    return protection;
+}
