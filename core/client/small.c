@@ -18,7 +18,7 @@ struct request_kind {
 #define LEAST_V6 DFS_PROTOCOL_6
 
 static const struct request_kind kinds[DFS_MSG_NUMBER_MAX + 1] = {
-#define X(number, NAME, name, versions, description, REPLY, scope, flags, verb) \
+#define X(number, NAME, name, versions, description, REPLY, admission, flags, verb) \
     [number] = {verb, DFS_MSG_##REPLY, LEAST_##versions, (DFS_ONCE & (flags)) != 0},
     DFS_REQUEST_MAP(X)
 #undef X

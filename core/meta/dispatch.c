@@ -1,30 +1,36 @@
 #include "core/meta/dispatch.h"
 
+#include "core/meta/access/hello.h"
+#include "core/meta/admin/handover.h"
+#include "core/meta/admit/admit.h"
+#include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/journal/journal.h"
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/fetch.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/recovery.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/standby.h"
-#include "core/meta/sessions/features.h"
-#include "core/meta/admin/handover.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/admit/resolve.h"
-#include "core/meta/sessions/write_lease.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/features.h"
 #include "core/wire/cause.h"
 #include "core/wire/version.h"
 
 #include <stdio.h>
+#include <string.h>
 
 struct handler {
-    void (*call)(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const void *body);
     uint32_t from;
+    /* Either a message between servers or HELLO, */
+    void (*call)(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const void *body);
+    /* or a request. */
+    struct meta_intent (*intent)(void *body);
+    struct meta_result (*decide)(struct dfs_meta *meta, struct meta_request *request, const void *body);
+    uint32_t reply;
+    size_t body_bytes;
 };
 
 #define X(NAME, name, from) \
@@ -35,30 +41,42 @@ struct handler {
 META_HANDLER_MAP(X)
 #undef X
 
-#define ALLOWS_ADMIN(body) (peer->kind == META_PEER_STANDBY || meta_claims_allow(meta, peer, request, 'a', "", 0))
-#define ALLOWS_READ(body) meta_claims_allow(meta, peer, request, 'r', (body)->path.at, (body)->path.count)
-#define ALLOWS_WRITE(body) meta_claims_allow(meta, peer, request, 'w', (body)->path.at, (body)->path.count)
-#define ALLOWS_ANY(body) meta_claims_hold(meta, peer, request)
-#define ALLOWS_HANDLER(body) true
-
-#define X(number, NAME, name, versions, description, REPLY, scope, ...) \
-    static void call_##name(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const void *body) \
+#define INTENT_ADMIN(name, body) ((void)(body), (struct meta_intent){.is_admin = true})
+#define INTENT_ANY(name, body) ((void)(body), (struct meta_intent){.is_admin = false})
+#define INTENT_INTENT(name, body) meta_intent_##name(body)
+#define X(name, admission) \
+    static struct meta_intent intent_##name(void *body) \
     { \
-        if (ALLOWS_##scope((const struct dfs_m_##name *)body)) \
-            meta_on_##name(meta, peer, request, body); \
+        return INTENT_##admission(name, body); \
+    } \
+    static struct meta_result decide_##name(struct dfs_meta *meta, struct meta_request *request, const void *body) \
+    { \
+        return meta_on_##name(meta, request, body); \
     }
-DFS_REQUEST_MAP(X)
+#define TRANSFER(NAME, name, ...) X(name, INTENT)
+#define REQUEST(number, NAME, name, versions, description, REPLY, admission, ...) X(name, admission)
+META_TRANSFER_MAP(TRANSFER)
+DFS_REQUEST_MAP(REQUEST)
+#undef REQUEST
+#undef TRANSFER
 #undef X
 
 #define FROM_OF(flags) \
     (META_FROM_CLIENT | (DFS_FROM_STANDBY & (flags) ? META_FROM_STANDBY : 0) | (DFS_QUIET & (flags) ? META_QUIET : 0))
 
 static const struct handler handlers[DFS_MSG_NUMBER_MAX + 1] = {
-#define X(NAME, name, from_) [DFS_MSG_##NAME] = {call_##name, (from_)},
-#define REQUEST(number, NAME, name, versions, description, REPLY, scope, flags, verb) X(NAME, name, FROM_OF(flags))
-    META_HANDLER_MAP(X) DFS_REQUEST_MAP(REQUEST)
+#define MESSAGE(NAME, name, from_) [DFS_MSG_##NAME] = {.from = (from_), .call = call_##name},
+#define X(NAME, name, REPLY, flags) \
+    [DFS_MSG_##NAME] = {.from = FROM_OF(flags), \
+                        .intent = intent_##name, \
+                        .decide = decide_##name, \
+                        .reply = DFS_MSG_##REPLY, \
+                        .body_bytes = sizeof(struct dfs_m_##name)},
+#define REQUEST(number, NAME, name, versions, description, REPLY, admission, flags, verb) X(NAME, name, REPLY, flags)
+    META_HANDLER_MAP(MESSAGE) META_TRANSFER_MAP(X) DFS_REQUEST_MAP(REQUEST)
 #undef REQUEST
 #undef X
+#undef MESSAGE
 };
 
 static uint32_t from_of(enum meta_peer_kind kind)
@@ -159,16 +177,36 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const
     meta_peer_close(meta, peer, DFS_OK, "standby");
 }
 
+static void handle_request(struct dfs_meta *meta, struct meta_request *request, const struct handler *handler,
+                           const void *original)
+{
+    union dfs_any_message body; /* admission rewrites its paths, but a parked request starts again from the original */
+
+    memcpy(&body, original, handler->body_bytes);
+    request->intent = handler->intent(&body);
+    if (!meta_admit(meta, request))
+        return;
+    const uint64_t records = meta->journal->records;
+    const struct meta_result result = handler->decide(meta, request, &body);
+
+    DFS_ASSERT(meta->journal->records == records ||
+               (request->intent.appends != META_APPENDS_NOTHING &&
+                (request->intent.operation == NULL || request->intent.answers_retry || result.is_applied)));
+    meta_finish(meta, request, &result);
+}
+
 static void handle(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number, const void *body)
 {
-    union meta_resolved room;
+    const struct handler *handler = &handlers[number];
 
     dfs_arena_reset(&meta->scratch);
     meta->parked->number = number;
     meta->parked->body = body;
-    body = meta_resolve(meta, peer, request, number, body, &room);
-    if (body != NULL && !meta_write_lease_blocks(meta, peer, request, number, body))
-        handlers[number].call(meta, peer, request, body);
+    if (handler->call != NULL)
+        handler->call(meta, peer, request, body);
+    else
+        handle_request(meta, &(struct meta_request){.peer = peer, .id = request, .reply = handler->reply}, handler,
+                       body);
 }
 
 static void handle_parked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
@@ -214,7 +252,7 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
     }
     if (peer->kind == META_PEER_CLIENT && refuse_join(meta, peer, in))
         return;
-    if (handler->call == NULL || (handler->from & from_of(peer->kind)) == 0) {
+    if ((handler->from & from_of(peer->kind)) == 0) {
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "unexpected");
         return;
     }

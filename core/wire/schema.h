@@ -45,11 +45,11 @@
  *       versions: V1, V5, V6, or BOTH for a message of version 1 that also has an EXTENDED row.
  *   REPLY(the same)
  *       A message that the metadata server sends to a client.
- *   REQUEST(the same, REPLY, scope, flags, verb)
+ *   REQUEST(the same, REPLY, admission, flags, verb)
  *       A request of a client that the metadata server answers with one REPLY, or with STATUS. Also declares the client
  *       command DFS_CLIENT_NAME, whose argument is the struct, and the handler meta_on_name.
- *       scope: what the token must allow; checked before the handler is called. ADMIN: mode 'a' on the whole cluster.
- *       READ, WRITE: mode 'r' or 'w' on the field `path`. ANY: any valid token. HANDLER: the handler checks it.
+ *       admission: INTENT: meta_intent_name declares what the request needs (core/meta/admit/admit.h). For a request
+ *       that has no path and changes nothing, ADMIN (mode 'a' on the whole cluster) or ANY (a valid token) is enough.
  *       verb: begins the client's error messages.
  *   EXTENDED(type, TYPE, NAME, name, old_fields, description)
  *       The second encoding of the message NAME: frame type DFS_TYPE_TYPE, with the fields DFS_FIELDS_M_TYPE.
@@ -77,31 +77,31 @@
     REPLY(28, GET_PLAN, get_plan, BOTH, "A paginated list of a file's blocks and replicas.") \
     MESSAGE(29, BLOCK_BAD, block_bad, BOTH, "A client reports a corrupt, missing or slow replica.") \
     REQUEST(30, STAT, stat, V1, "A client requests the size, version and blocks of a file.", \
-            STAT_DONE, HANDLER, DFS_QUIET, "stat") \
+            STAT_DONE, INTENT, DFS_QUIET, "stat") \
     REPLY(31, STAT_DONE, stat_done, V1, "The size, version and blocks of a file.") \
     REQUEST(32, LIST, list, V1, "A client lists the paths that begin with a prefix.", \
-            LIST_PAGE, HANDLER, DFS_QUIET, "list") \
+            LIST_PAGE, INTENT, DFS_QUIET, "list") \
     REPLY(33, LIST_PAGE, list_page, V1, "A paginated list of paths.") \
     REQUEST(34, MOVE, move, V1, "A client moves a file.", \
-            CHANGED, WRITE, DFS_ONCE, "move") \
+            CHANGED, INTENT, DFS_ONCE, "move") \
     REQUEST(35, REMOVE, remove, V1, "A client moves a file to the trash.", \
-            CHANGED, WRITE, DFS_ONCE, "remove") \
+            CHANGED, INTENT, DFS_ONCE, "remove") \
     REQUEST(36, RESTORE, restore, V1, "A client restores a version from the trash.", \
-            CHANGED, WRITE, DFS_ONCE, "restore") \
+            CHANGED, INTENT, DFS_ONCE, "restore") \
     REQUEST(37, VERSIONS, versions, V1, "A client lists the versions of a path.", \
-            VERSIONS_PAGE, READ, 0, "versions") \
+            VERSIONS_PAGE, INTENT, 0, "versions") \
     REPLY(38, VERSIONS_PAGE, versions_page, V1, "The versions of a path.") \
     REQUEST(39, NODES, nodes, V1, "An operator lists the data servers.", \
             NODES_PAGE, ADMIN, 0, "nodes") \
     REPLY(40, NODES_PAGE, nodes_page, V1, "A paginated list of data servers.") \
     REQUEST(41, FSCK, fsck, V1, "A client checks files for missing replicas.", \
-            FSCK_PAGE, HANDLER, 0, "fsck") \
+            FSCK_PAGE, INTENT, 0, "fsck") \
     REPLY(42, FSCK_PAGE, fsck_page, V1, "Paginated results of a replica check.") \
     REQUEST(43, EXPLAIN, explain, V1, "A client asks why blocks of a file lack replicas.", \
-            EXPLAIN_PAGE, HANDLER, 0, "explain") \
+            EXPLAIN_PAGE, INTENT, 0, "explain") \
     REPLY(44, EXPLAIN_PAGE, explain_page, V1, "The repair status of a file's blocks.") \
     REQUEST(45, DRAIN, drain, V1, "An operator starts or stops draining a data server.", \
-            STATUS, ADMIN, DFS_ONCE, "drain") \
+            STATUS, INTENT, DFS_ONCE, "drain") \
     REPLY(46, CHANGED, changed, V1, "The outcome of a move, removal, restore or other change.") \
     REQUEST(47, HEALTH, health, BOTH, "An operator requests the status of the cluster.", \
             HEALTH_DONE, ADMIN, DFS_QUIET, "status") \
@@ -149,7 +149,7 @@
             LOST_PAGE, ADMIN, 0, "lost") \
     REPLY(113, LOST_PAGE, lost_page, V5, "A paginated list of orphaned blocks.") \
     REQUEST(114, LOST_REMOVE, lost_remove, V5, "An operator deletes a group of orphaned blocks, which belong to no file.", \
-            CHANGED, ADMIN, DFS_ONCE, "lost") \
+            CHANGED, INTENT, DFS_ONCE, "lost") \
     REQUEST(115, BACKUP, backup, V5, "An operator begins a backup of the metadata.", \
             BACKUP_FILES, ADMIN, DFS_ONCE | DFS_QUIET | DFS_FROM_STANDBY, "backup") \
     REPLY(116, BACKUP_FILES, backup_files, V5, "Lists the files that make up a metadata backup.") \
@@ -157,7 +157,7 @@
             BACKUP_DATA, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "backup") \
     REPLY(118, BACKUP_DATA, backup_data, V5, "A chunk of a backup file.") \
     REQUEST(119, BACKUP_END, backup_end, V5, "Completes or cancels a backup.", \
-            STATUS, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "backup") \
+            STATUS, INTENT, DFS_QUIET | DFS_FROM_STANDBY, "backup") \
     REQUEST(120, NODES_2, nodes_2, V5, "A client lists the data servers with their names.", \
             NODES_2_PAGE, ANY, DFS_QUIET, "nodes") \
     REPLY(121, NODES_2_PAGE, nodes_2_page, V5, "A paginated list of data servers and their names.") \
@@ -165,15 +165,15 @@
             WITHOUT_PAGE, ADMIN, DFS_QUIET, "without") \
     REPLY(123, WITHOUT_PAGE, without_page, V5, "The number of blocks affected if the given data servers stop.") \
     REQUEST(124, FORGET, forget, V5, "An operator removes a server from the cluster.", \
-            CHANGED, ADMIN, DFS_ONCE, "forget") \
+            CHANGED, INTENT, DFS_ONCE, "forget") \
     REQUEST(125, REBALANCE, rebalance, V5, "An operator starts, stops or inspects rebalancing.", \
-            REBALANCE_DONE, ADMIN, 0, "rebalance") \
+            REBALANCE_DONE, INTENT, 0, "rebalance") \
     REPLY(126, REBALANCE_DONE, rebalance_done, V5, "The progress of rebalancing.") \
     REQUEST(130, TRASH, trash, V5, "A client lists removed and replaced versions.", \
-            TRASH_PAGE, HANDLER, DFS_QUIET, "trash") \
+            TRASH_PAGE, INTENT, DFS_QUIET, "trash") \
     REPLY(131, TRASH_PAGE, trash_page, V5, "A paginated list of versions in the trash.") \
     REQUEST(132, PURGE, purge, V5, "A client permanently deletes a version in the trash.", \
-            CHANGED, WRITE, DFS_ONCE, "purge") \
+            CHANGED, INTENT, DFS_ONCE, "purge") \
     /* Auth server */ \
     MESSAGE(140, ENROLL, enroll, V5, "A host asks the auth server to issue or renew a server certificate.") \
     MESSAGE(141, ENROLLED, enrolled, V5, "The auth server issues the certificate.") \
@@ -183,19 +183,19 @@
     EXTENDED(145, KEYS_2, KEYS, keys, SUBSET, "The public keys that verify tokens, and the auth server's release.") \
     /* Directories, links and attributes */ \
     REQUEST(150, LOOK, look, V5, "A client looks up a path.", \
-            LOOKED, HANDLER, DFS_QUIET, "look up") \
+            LOOKED, INTENT, DFS_QUIET, "look up") \
     REPLY(151, LOOKED, looked, V5, "The reply to LOOK: describes the file, directory or link at a path.") \
     REQUEST(152, READ_FOLDER, read_folder, V5, "A client lists a directory.", \
-            FOLDER_PAGE, HANDLER, DFS_QUIET, "list") \
+            FOLDER_PAGE, INTENT, DFS_QUIET, "list") \
     REPLY(153, FOLDER_PAGE, folder_page, V5, "A paginated list of directory entries.") \
     REQUEST(154, MAKE, make, V5, "A client creates a directory or a symbolic link.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "create") \
+            MADE, INTENT, DFS_ONCE | DFS_QUIET, "create") \
     REQUEST(155, SET_ATTRIBUTES, set_attributes, V5, "A client sets the mode, owner or modification time.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "set attributes of") \
+            MADE, INTENT, DFS_ONCE | DFS_QUIET, "set attributes of") \
     REQUEST(156, RENAME, rename, V5, "A client renames a file, link or directory.", \
-            MADE, WRITE, DFS_ONCE, "rename") \
+            MADE, INTENT, DFS_ONCE, "rename") \
     REQUEST(157, UNLINK, unlink, V5, "A client removes a file, link or empty directory.", \
-            MADE, WRITE, DFS_ONCE, "remove") \
+            MADE, INTENT, DFS_ONCE, "remove") \
     REPLY(158, MADE, made, V5, "The result of a request to create, rename or remove a path, or to set its attributes.") \
     EXTENDED(159, PUT_OPEN_2, PUT_OPEN, put_open, SUBSET, \
              "A client begins or resumes the upload of a file, or of its changed parts.") \
@@ -205,13 +205,13 @@
     EXTENDED(163, GET_PLAN_2, GET_PLAN, get_plan, SUBSET, \
              "Lists a file's blocks, attributes and encryption keys.") \
     REQUEST(164, SPACE, space, V5, "A client requests the capacity and the free space.", \
-            SPACE_DONE, ANY, DFS_QUIET, "space") \
+            SPACE_DONE, INTENT, DFS_QUIET, "space") \
     REPLY(165, SPACE_DONE, space_done, V5, "The capacity and the free space of the cluster.") \
     REQUEST(166, PROPERTIES, properties, V5, "A client requests the properties of a file.", \
-            PROPERTIES_DONE, HANDLER, DFS_QUIET, "properties of") \
+            PROPERTIES_DONE, INTENT, DFS_QUIET, "properties of") \
     REPLY(167, PROPERTIES_DONE, properties_done, V5, "The properties of a file.") \
     REQUEST(168, SET_PROPERTIES, set_properties, V5, "A client sets properties of a file.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "set properties of") \
+            MADE, INTENT, DFS_ONCE | DFS_QUIET, "set properties of") \
     /* Client-side encryption */ \
     EXTENDED(169, PUT_PLAN_2, PUT_PLAN, put_plan, SUBSET, "Tells a client where to store an upload, and which key to encrypt it with.") \
     EXTENDED(170, PUT_PLACED_2, PUT_PLACED, put_placed, SUBSET,  \
@@ -223,67 +223,67 @@
     EXTENDED(173, BLOCK_READ_2, BLOCK_READ, block_read, SUBSET, "A client requests an encrypted block over TLS.") \
     /* Version 6: sessions, leases and locks */ \
     REQUEST(174, SESSION_OPEN, session_open, V6, "A client with open files begins a session.", \
-            SESSION_OPENED, ANY, DFS_ONCE | DFS_QUIET, "open session of") \
+            SESSION_OPENED, INTENT, DFS_ONCE | DFS_QUIET, "open session of") \
     REPLY(175, SESSION_OPENED, session_opened, V6, "The ID of a new session.") \
     REQUEST(176, RENEW, renew, V6, "A client renews its session and lists the file versions that it has open.", \
-            RENEWED, ANY, DFS_QUIET, "renew session") \
+            RENEWED, INTENT, DFS_QUIET, "renew session") \
     REPLY(177, RENEWED, renewed, V6, "Confirms that a client's session was renewed, and lists which of the " \
                                      "client's open files have changed.") \
     REQUEST(178, SESSION_CLOSE, session_close, V6, "A client or an operator ends a session.", \
-            STATUS, ANY, DFS_QUIET, "end session") \
+            STATUS, INTENT, DFS_QUIET, "end session") \
     REQUEST(179, SESSIONS, sessions, V6, "An operator lists the client sessions, or one session's locks and reserved file names.", \
             SESSIONS_PAGE, ADMIN, DFS_QUIET, "sessions") \
     REPLY(180, SESSIONS_PAGE, sessions_page, V6, "A paginated list of client sessions, or of locks and reserved file names.") \
     REQUEST(181, CREATE, create, V6, "A mount reserves the name of a new file.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "create") \
+            MADE, INTENT, DFS_ONCE | DFS_QUIET, "create") \
     REQUEST(182, ABANDON, abandon, V6, "A mount releases a reserved file name, because the new file could not be " \
                                        "stored.", \
-            STATUS, ANY, DFS_QUIET, "abandon file") \
+            STATUS, INTENT, DFS_QUIET, "abandon file") \
     REQUEST(183, LOCK, lock, V6, "A mount acquires, tests or releases locks on a file.", \
-            LOCKED, ANY, DFS_QUIET, "lock") \
+            LOCKED, INTENT, DFS_QUIET, "lock") \
     REPLY(184, LOCKED, locked, V6, "The outcome of a lock request.") \
     REPLY(185, RECALL, recall, V6, "The metadata server asks a mount to stop caching a directory, or to release unused locks.") \
     REQUEST(186, LEASE_RETURN, lease_return, V6, "A mount confirms that it has stopped caching a directory, as RECALL requested.", \
-            STATUS, ANY, DFS_QUIET, "return lease") \
+            STATUS, INTENT, DFS_QUIET, "return lease") \
     REQUEST(187, LAYOUT, layout, V6, "A mount requests the list of blocks of a file version.", \
-            STAT_DONE, HANDLER, DFS_QUIET, "list blocks") \
+            STAT_DONE, INTENT, DFS_QUIET, "list blocks") \
     /* Version 6: extents, hard links and extended attributes */ \
     REQUEST(188, EXTENTS, extents, V6, "A client asks which ranges of a file hold data, are unsynced or are fragmented.", \
-            EXTENTS_PAGE, HANDLER, DFS_QUIET, "list extents") \
+            EXTENTS_PAGE, INTENT, DFS_QUIET, "list extents") \
     REPLY(189, EXTENTS_PAGE, extents_page, V6, "A paginated list of byte ranges.") \
     REQUEST(190, FEATURES, features, V6, "An operator lists or enables the cluster's features.", \
-            FEATURES_DONE, ADMIN, DFS_QUIET, "features") \
+            FEATURES_DONE, INTENT, DFS_QUIET, "features") \
     REPLY(191, FEATURES_DONE, features_done, V6, "The enabled features, and the clients that do not support them.") \
     REQUEST(192, LINK, link, V6, "A client creates a hard link.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "link") \
+            MADE, INTENT, DFS_ONCE | DFS_QUIET, "link") \
     REQUEST(193, EXCHANGE, exchange, V6, "A client atomically exchanges two paths.", \
-            MADE, WRITE, DFS_ONCE, "exchange") \
+            MADE, INTENT, DFS_ONCE, "exchange") \
     REQUEST(194, XATTRS, xattrs, V6, "A client requests the extended attributes of a file or directory.", \
-            XATTRS_DONE, READ, DFS_QUIET, "get extended attributes of") \
+            XATTRS_DONE, INTENT, DFS_QUIET, "get extended attributes of") \
     REPLY(195, XATTRS_DONE, xattrs_done, V6, "The extended attributes of a file or directory.") \
     REQUEST(196, SET_XATTR, set_xattr, V6, "A client sets or removes an extended attribute.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "set extended attribute of") \
+            MADE, INTENT, DFS_ONCE | DFS_QUIET, "set extended attribute of") \
     REQUEST(197, MAKE_SPECIAL, make_special, V6, "A client creates a FIFO or a socket.", \
-            MADE, WRITE, DFS_ONCE | DFS_QUIET, "create") \
+            MADE, INTENT, DFS_ONCE | DFS_QUIET, "create") \
     /* Version 6: control hosts, settings and quotas */ \
     REPLY(198, CLUSTER_MAP, cluster_map, V6, "A metadata server lists the metadata and auth servers, and names the leader.") \
     REQUEST(199, HOSTS, hosts, V6, "An operator or a control host lists the control hosts.", \
             HOSTS_DONE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "control hosts") \
     REPLY(200, HOSTS_DONE, hosts_done, V6, "The control hosts, and the identities that were revoked.") \
     REQUEST(201, SET_HOSTS, set_hosts, V6, "An operator or a control host changes the list of control hosts.", \
-            CHANGED, ADMIN, DFS_ONCE | DFS_FROM_STANDBY, "control hosts") \
+            CHANGED, INTENT, DFS_ONCE | DFS_FROM_STANDBY, "control hosts") \
     REQUEST(202, HAND_OVER, hand_over, V6, "An operator makes another metadata server the leader.", \
             STATUS, ADMIN, DFS_FROM_STANDBY, "move the leadership") \
     REQUEST(203, SETTINGS, settings, V6, "An operator lists the cluster-wide settings.", \
             SETTINGS_DONE, ADMIN, DFS_QUIET, "settings") \
     REPLY(204, SETTINGS_DONE, settings_done, V6, "The cluster-wide settings, and where their values come from.") \
     REQUEST(205, SET_SETTING, set_setting, V6, "An operator sets or unsets a cluster-wide setting.", \
-            CHANGED, ADMIN, DFS_ONCE, "change") \
+            CHANGED, INTENT, DFS_ONCE, "change") \
     REQUEST(206, USAGE, usage, V6, "A client requests the usage of a directory or an account.", \
-            USAGE_DONE, HANDLER, DFS_QUIET, "usage of") \
+            USAGE_DONE, INTENT, DFS_QUIET, "usage of") \
     REPLY(207, USAGE_DONE, usage_done, V6, "The usage and quota of a directory or an account.") \
     REQUEST(208, SET_QUOTA, set_quota, V6, "An operator sets or removes a quota.", \
-            CHANGED, HANDLER, DFS_ONCE | DFS_QUIET, "set quota of") \
+            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "set quota of") \
     REQUEST(209, QUOTAS, quotas, V6, "A client lists the quotas that it may see.", \
             QUOTAS_PAGE, ANY, DFS_QUIET, "quotas") \
     REPLY(210, QUOTAS_PAGE, quotas_page, V6, "A paginated list of quotas.") \
@@ -291,10 +291,10 @@
     MESSAGE(212, CONTROL_DONE, control_done, V6, "The reply to CONTROL.") \
     /* Version 6: caching and write-behind */ \
     REQUEST(213, LEASES, leases, V6, "A mount asks to keep caching directories that nobody else has changed.", \
-            LEASES_DONE, ANY, DFS_QUIET, "renew leases") \
+            LEASES_DONE, INTENT, DFS_QUIET, "renew leases") \
     REPLY(214, LEASES_DONE, leases_done, V6, "The directories that a mount may keep caching.") \
     REQUEST(215, WRITE_LEASE, write_lease, V6, "A mount acquires or releases the right to change a directory with a delay.", \
-            WRITE_LEASED, ANY, DFS_QUIET, "write lease") \
+            WRITE_LEASED, INTENT, DFS_QUIET, "write lease") \
     REPLY(216, WRITE_LEASED, write_leased, V6, "The outcome of a request for a write lease.") \
     /* Reads during inventories */ \
     MESSAGE(217, LOCATE, locate, V6, "A new leader asks a data server about blocks that readers are waiting for.") \

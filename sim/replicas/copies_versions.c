@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/meta/tree/change.h"
+#include "core/meta/tree/item.h"
 
 #include <stdio.h>
 #include <string.h>

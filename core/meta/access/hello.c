@@ -2,15 +2,14 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/meta/access/releases.h"
 #include "core/meta/nodes/node_keys.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
-#include "core/meta/access/releases.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/state/namespace.h"
 #include "core/wire/release.h"
 #include "core/wire/version.h"
 
@@ -459,8 +458,6 @@ void meta_on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         check(meta, peer, request, body->token, true, "hello");
 }
 
-/* Scope -------------------------------------------------------------------------------------------------- */
-
 bool meta_claims_hold(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request)
 {
     const uint64_t wall_s = meta->wall / DFS_SECONDS;
@@ -475,85 +472,4 @@ bool meta_claims_hold(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         return false;
     }
     return true;
-}
-
-bool meta_claims_allow(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, char mode, const char *path,
-                       size_t path_bytes)
-{
-    if (!meta_claims_hold(meta, peer, request))
-        return false;
-    if (!dfs_scope_allows(peer->claims.scope, mode, path, path_bytes)) {
-        meta->counters.denied++;
-        meta_reply_status(meta, peer, request, DFS_DENIED, NULL);
-        return false;
-    }
-    return true;
-}
-
-static bool covers(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
-                   const struct meta_version *named)
-{
-    char path[DFS_PATH_BYTES_MAX];
-    const size_t bytes = meta_path_write(meta->ns, meta_version_path(meta->ns, named), path);
-
-    while (*modes != '\0' && dfs_scope_allows(peer->claims.scope, *modes, path, bytes))
-        modes++;
-    return *modes == '\0';
-}
-
-const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
-                                         const struct meta_version *version)
-{
-    const struct meta_namespace *ns = meta->ns;
-    const struct meta_version *alias = NULL;
-    const struct meta_version *named = NULL;
-    bool was_linked = false;
-
-    if (covers(meta, peer, modes, version))
-        return meta_version_path(ns, version);
-    while ((alias = meta_namespace_alias(ns, version->entry, alias)) != NULL) {
-        was_linked = was_linked || version->trash == 0 || alias->serial <= version->version;
-        if (named == NULL && covers(meta, peer, modes, alias))
-            named = alias;
-    }
-    if (was_linked && named == NULL && covers(meta, peer, modes, meta_namespace_entry(ns, version->entry)))
-        named = meta_namespace_entry(ns, version->entry);
-    return was_linked && named != NULL ? meta_version_path(ns, named) : NULL;
-}
-
-bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
-                       const struct meta_version *version)
-{
-    return meta_claims_name(meta, peer, (const char[]){mode, '\0'}, version) != NULL;
-}
-
-const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    struct dfs_text to_path, bool is_directory)
-{
-    if (!dfs_scope_gains_by_move(peer->claims.scope, path.at, path.count, to_path.at, to_path.count, is_directory))
-        return NULL;
-    meta->counters.denied++;
-    return "denied: you may not read the source path, and the move would make its contents readable to you; ask for "
-           "read access to the source path";
-}
-
-/* Audit -------------------------------------------------------------------------------------------------- */
-
-void meta_audit(struct dfs_meta *meta, const struct meta_peer *peer, const char *what, const char *object,
-                size_t object_bytes)
-{
-    char from[DFS_HOST_TEXT_BYTES];
-    char text[DFS_PATH_BYTES_MAX + 1];
-
-    (void)snprintf(text, sizeof text, "%.*s", (int)object_bytes, object);
-    dfs_trace_audit(&meta->env, DFS_OK, what, peer->kind == META_PEER_CLIENT ? peer->claims.subject : "(control host)",
-                    dfs_addr_text(&peer->from, from), text);
-}
-
-void meta_audit_node(struct dfs_meta *meta, const struct meta_peer *peer, const char *what, const struct dfs_id *node)
-{
-    char text[DFS_ID_TEXT_BYTES];
-
-    dfs_id_print(node, text);
-    meta_audit(meta, peer, what, text, strlen(text));
 }

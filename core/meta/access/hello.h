@@ -1,5 +1,5 @@
 /*
- * hello.h - who a client is: its token, the public keys that tokens are checked with, and what the token allows.
+ * hello.h - who a client is: its token, and the public keys that tokens are checked with.
  */
 #ifndef DFS_CORE_META_ACCESS_HELLO_H
 #define DFS_CORE_META_ACCESS_HELLO_H
@@ -48,30 +48,5 @@ const char *meta_hello_first_auth_away(const struct dfs_meta *meta);
 
 /* true when the peer's token still holds; otherwise it was answered (TOKEN_...) and counted. */
 bool meta_claims_hold(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request);
-
-/* true when the peer's claims hold now and allow `mode` on the path; otherwise it was answered (TOKEN_...,
- * DENIED) and counted. path "" with mode 'a': cluster-wide. */
-bool meta_claims_allow(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, char mode, const char *path,
-                       size_t path_bytes);
-
-/* Whether the peer's scope allows `mode` at the path of a version, which must have one. Sends no answer. */
-struct meta_version;
-bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
-                       const struct meta_version *version);
-
-/* A name of the version on which the peer has all these modes, such as "rw"; NULL: there is none. Hard links also lead
- * to the versions that were replaced since they exist, which their users may still have open. */
-const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
-                                         const struct meta_version *version);
-
-/* Why the peer may not move a file or directory between two paths that it may write, or NULL. The refusal is counted,
- * and the caller answers it with DENIED. */
-const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    struct dfs_text to_path, bool is_directory);
-
-/* Logs what the client has done, with its user and address. `object` need not be terminated. */
-void meta_audit(struct dfs_meta *meta, const struct meta_peer *peer, const char *what, const char *object,
-                size_t object_bytes);
-void meta_audit_node(struct dfs_meta *meta, const struct meta_peer *peer, const char *what, const struct dfs_id *node);
 
 #endif

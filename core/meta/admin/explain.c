@@ -2,22 +2,27 @@
  * EXPLAIN: for each block of a file why it is not yet whole, and what happens next.
  */
 #include "core/base/assert.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
 #define BLOCKS_MAX 64 /* of a page: the message's own limit */
 
-void meta_on_explain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_explain *body)
+struct meta_intent meta_intent_explain(struct dfs_m_explain *body)
 {
-    const struct meta_version *version = meta_version_asked(meta, peer, request, body->path, 0);
+    return (struct meta_intent){.target = {.path = &body->path, .modes = "r"}};
+}
+
+struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *request,
+                                   const struct dfs_m_explain *body)
+{
+    const struct meta_version *version = meta_version_asked(meta, body->path, 0);
     struct dfs_m_explain_page page = {.more = 0};
     uint32_t i = body->first_block;
 
     if (version == NULL)
-        return;
+        return meta_status(DFS_NOT_FOUND, NULL);
     page.blocks = dfs_arena_take(&meta->scratch, BLOCKS_MAX, sizeof *page.blocks);
     DFS_ASSERT(page.blocks != NULL);
     for (; i < meta_version_blocks(meta, version) && page.blocks_count < BLOCKS_MAX; i++) {
@@ -29,5 +34,5 @@ void meta_on_explain(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
         meta_block_explain(meta, meta_version_block(meta, version, i), explain);
     }
     page.more = i < meta_version_blocks(meta, version);
-    meta_reply(meta, peer, request, DFS_MSG_EXPLAIN_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }

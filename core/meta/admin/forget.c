@@ -3,16 +3,14 @@
  * With `revoke` it is a member no more, and may never join again: somebody else may have its key. A metadata server that says nothing can be forgotten too: then
  * the shared journal is not kept for it any more.
  */
+#include "core/meta/access/audit.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/servers.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/state/outcomes.h"
 
 #include <stdio.h>
 
@@ -44,7 +42,7 @@ static const char *objection(const struct dfs_meta *meta, const struct meta_node
     return NULL;
 }
 
-static void forget(struct dfs_meta *meta, struct meta_node *node, const struct dfs_id *operation, bool revoke)
+static void forget(struct dfs_meta *meta, struct meta_node *node, bool revoke)
 {
     struct meta_r_server record;
 
@@ -61,57 +59,52 @@ static void forget(struct dfs_meta *meta, struct meta_node *node, const struct d
     record.revoked = revoke || node->revoked;
     meta_append_group(meta);
     meta_append(meta, META_RECORD_SERVER, &record);
-    meta_append(meta, META_RECORD_OUTCOME, &(struct meta_r_outcome){.operation = *operation, .status = DFS_OK});
 }
 
 /* Appends nothing, and must not wait for room in the journal: it may be full because this server is lost. */
-static void forget_standby(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                           const struct dfs_m_forget *body, const struct meta_server *server)
+static struct meta_result forget_standby(struct dfs_meta *meta, const struct meta_peer *peer,
+                                         const struct dfs_m_forget *body, const struct meta_server *server)
 {
-    if (body->revoke != 0) {
-        meta_changed_send(
-            meta, peer, request, DFS_REFUSED, 0,
+    if (body->revoke != 0)
+        return meta_status(
+            DFS_REFUSED,
             "a metadata server cannot be revoked; if it is compromised, replace the CA and the root secret");
-        return;
-    }
-    if (meta_server_is_heard(meta, server)) {
-        meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0,
-                          "this is a running metadata server; stop it, wait until dfs status reports it, and retry");
-        return;
-    }
+    if (meta_server_is_heard(meta, server))
+        return meta_status(DFS_NOT_FOUND,
+                           "this is a running metadata server; stop it, wait until dfs status reports it, and retry");
     meta_audit_node(meta, peer, "metadata server forgotten (removed from the cluster)", &body->node);
     meta_servers_forget(meta, &body->node);
-    meta_outcomes_add(meta->outcomes, &(struct meta_outcome){.operation = body->operation, .status = DFS_OK});
-    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+    return meta_status(DFS_OK, NULL);
 }
 
-void meta_on_forget(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_forget *body)
+struct meta_intent meta_intent_forget(struct dfs_m_forget *body)
+{
+    return (struct meta_intent){.operation = &body->operation, .is_admin = true, .appends = META_APPENDS_IF_ABLE};
+}
+
+struct meta_result meta_on_forget(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_forget *body)
 {
     struct meta_node *node = meta_node_by_id(meta, &body->node);
     const struct meta_server *server = meta_servers_find(meta->servers, &body->node);
-    char words[DFS_WORDS_BYTES_MAX];
+    char *words = dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1);
+    struct meta_intent intent = request->intent;
     const char *why;
 
     /* While etcd itself is full, no server can report, so all of them seem to be lost. */
-    if (node == NULL && server != NULL && !meta->servers->is_engine_full) {
-        forget_standby(meta, peer, request, body, server);
-        return;
-    }
-    if (meta_change_answered(meta, peer, request, &body->operation))
-        return;
-    if (node == NULL || (node->forgotten && (body->revoke == 0 || node->revoked))) {
-        meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0, "no such data server; see dfs node list");
-        return;
-    }
+    if (node == NULL && server != NULL && !meta->servers->is_engine_full)
+        return forget_standby(meta, request->peer, body, server);
+    intent.appends = META_APPENDS_ALWAYS;
+    if (!meta_admit_again(meta, request, &intent))
+        return META_ANSWERED;
+    if (node == NULL || (node->forgotten && (body->revoke == 0 || node->revoked)))
+        return meta_status(DFS_NOT_FOUND, "no such data server; see dfs node list");
     why = body->revoke != 0 ? NULL : objection(meta, node, body->force != 0, words);
-    if (why != NULL) {
-        meta_changed_send(meta, peer, request, DFS_REFUSED, 0, why);
-        return;
-    }
-    meta_audit_node(meta, peer,
+    if (why != NULL)
+        return meta_status(DFS_REFUSED, why);
+    meta_audit_node(meta, request->peer,
                     body->revoke != 0 ? "data server revoked (its certificate is no longer accepted)"
                                       : "data server forgotten (removed from the cluster)",
                     &body->node);
-    forget(meta, node, &body->operation, body->revoke != 0);
-    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+    forget(meta, node, body->revoke != 0);
+    return (struct meta_result){.is_applied = true};
 }

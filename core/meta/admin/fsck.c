@@ -3,15 +3,13 @@
  * page; the asker adds them up.
  */
 #include "core/base/assert.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 #include "core/meta/state/walk.h"
+#include "core/meta/tree/read.h"
 
 #include <string.h>
 
@@ -111,7 +109,13 @@ static bool is_inside(const struct dfs_meta *meta, struct meta_walk *walk, struc
     return walk->path != NULL && walk->text_bytes > folder.count && memcmp(walk->text, key, folder.count + 1) == 0;
 }
 
-void meta_on_fsck(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_fsck *body)
+struct meta_intent meta_intent_fsck(struct dfs_m_fsck *body)
+{
+    return (struct meta_intent){
+        .target = {.path = &body->prefix, .modes = "r", .is_prefix = true, .reach = META_REACH_INODE}};
+}
+
+struct meta_result meta_on_fsck(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_fsck *body)
 {
     const struct dfs_text folder = meta_folder_of(body->prefix);
     const struct dfs_text *from = body->after.count > 0 ? &body->after : &folder;
@@ -120,13 +124,11 @@ void meta_on_fsck(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     struct meta_walk walk;
     size_t bytes = 0;
 
-    if (!meta_claims_allow(meta, peer, request, 'r', folder.at, folder.count))
-        return;
     page.paths = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page.paths);
     DFS_ASSERT(page.paths != NULL);
     for (meta_walk_seek(&walk, meta->ns, from->at, from->count, body->after.count > 0); is_inside(meta, &walk, folder);
          meta_walk_next(&walk)) {
-        if (!dfs_scope_allows(peer->claims.scope, 'r', walk.text, walk.text_bytes))
+        if (!dfs_scope_allows(request->peer->claims.scope, 'r', walk.text, walk.text_bytes))
             continue;
         bytes += PATH_BYTES + walk.text_bytes;
         if (page.files == DFS_LIST_PAGE_MAX - 1 || page.blocks >= meta->config.bounds.fsck_blocks ||
@@ -146,5 +148,5 @@ void meta_on_fsck(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
             !dfs_text_equal(page.paths[page.paths_count - 1].path, last))
             page.paths[page.paths_count++] = (struct dfs_w_fsck_path){.path = last, .status = DFS_OK};
     }
-    meta_reply(meta, peer, request, DFS_MSG_FSCK_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }

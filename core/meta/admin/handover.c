@@ -1,12 +1,12 @@
 #include "core/meta/admin/handover.h"
 
+#include "core/meta/access/audit.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/servers.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 
 #include <stdio.h>
@@ -42,23 +42,21 @@ static void begin(struct dfs_meta *meta, const struct meta_server *successor, co
     meta_enter(meta, META_STOPPING, "command");
 }
 
-void meta_on_hand_over(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_hand_over *body)
+struct meta_result meta_on_hand_over(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_hand_over *body)
 {
     const struct meta_server *server = meta_servers_find(meta->servers, &body->node);
 
-    if (dfs_id_equal(&body->node, &meta->config.node)) {
-        meta_reply_status(meta, peer, request, DFS_OK, NULL);
-    } else if (server == NULL) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, "no such standby metadata server; see dfs status");
-    } else if (!can_lead(meta, server)) {
-        meta_reply_status(meta, peer, request, DFS_REFUSED,
-                          "that standby is not following the journal; see dfs status");
-    } else {
-        meta_audit_node(meta, peer, "leadership transferred", &body->node);
-        meta_reply_status(meta, peer, request, DFS_OK, NULL);
-        begin(meta, server, "an administrator requested it");
-    }
+    if (dfs_id_equal(&body->node, &meta->config.node))
+        return meta_status(DFS_OK, NULL);
+    if (server == NULL)
+        return meta_status(DFS_NOT_FOUND, "no such standby metadata server; see dfs status");
+    if (!can_lead(meta, server))
+        return meta_status(DFS_REFUSED, "that standby is not following the journal; see dfs status");
+    meta_audit_node(meta, request->peer, "leadership transferred", &body->node);
+    meta_reply_status(meta, request->peer, request->id, DFS_OK, NULL);
+    begin(meta, server, "an administrator requested it");
+    return META_ANSWERED;
 }
 
 static void look_for_calls(struct dfs_meta *meta)

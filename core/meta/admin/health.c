@@ -2,6 +2,10 @@
 
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/access/releases.h"
+#include "core/meta/admin/checks.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
@@ -11,12 +15,8 @@
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
-#include "core/meta/persist/space.h"
-#include "core/meta/admin/checks.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/access/releases.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/persist/servers.h"
+#include "core/meta/persist/space.h"
 #include "core/meta/server/reply.h"
 
 #include <stdio.h>
@@ -413,7 +413,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     *ret_done = done;
 }
 
-void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_health *ask)
+struct meta_result meta_on_health(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_health *ask)
 {
     struct dfs_m_health_done done;
 
@@ -422,7 +422,8 @@ void meta_on_health(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     /* It does not wait for the journal: a disk that takes nothing is what an operator has to hear of, and so is a shared journal that does not answer.
      * HEALTH_DONE has no checks that could say the latter, so it waits for that. */
     if (done.is_extended && (meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full))
-        dfs_link_send(&peer->link, request, DFS_MSG_HEALTH_DONE, &done);
+        dfs_link_send(&request->peer->link, request->id, DFS_MSG_HEALTH_DONE, &done);
     else
-        meta_send(meta, peer, request, DFS_MSG_HEALTH_DONE, &done);
+        meta_send(meta, request->peer, request->id, DFS_MSG_HEALTH_DONE, &done);
+    return META_ANSWERED;
 }

@@ -1,16 +1,13 @@
 /*
  * hosts.c - HOSTS and SET_HOSTS.
  */
+#include "core/meta/access/audit.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/servers.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/sessions/features.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +27,7 @@ static uint32_t ready_hosts(const struct dfs_meta *meta, const struct meta_r_hos
     return ready;
 }
 
-void meta_on_hosts(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_hosts *body)
+struct meta_result meta_on_hosts(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_hosts *body)
 {
     const struct meta_r_hosts *record = &meta->hosts->record;
     const struct dfs_m_hosts_done done = {.revision = record->revision,
@@ -44,7 +41,7 @@ void meta_on_hosts(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
                                           .ready = ready_hosts(meta, record)};
 
     (void)body;
-    meta_reply(meta, peer, request, DFS_MSG_HOSTS_DONE, &done);
+    return meta_answer(meta, request, &done);
 }
 
 /* NULL: the list is acceptable. */
@@ -95,8 +92,14 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const cha
     }
 }
 
-void meta_on_set_hosts(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_set_hosts *body)
+struct meta_intent meta_intent_set_hosts(struct dfs_m_set_hosts *body)
+{
+    return (struct meta_intent){
+        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true, .format = META_FORMAT};
+}
+
+struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_set_hosts *body)
 {
     const struct meta_r_hosts *now = &meta->hosts->record;
     struct dfs_w_member revoked[DFS_REVOKED_MAX];
@@ -109,24 +112,19 @@ void meta_on_set_hosts(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     const bool is_stale = body->revision != now->revision;
     const char *why = is_stale ? "the control hosts were changed meanwhile; retry" : objection(meta, &next);
 
-    if (meta_change_answered(meta, peer, request, &body->operation) || !meta_format_admits(meta, peer, request))
-        return;
-    if (why != NULL) {
-        meta_change_refused(meta, peer, request, &body->operation, is_stale ? DFS_PRECONDITION_FAILED : DFS_REFUSED,
-                            now->revision, why);
-        return;
-    }
+    if (why != NULL)
+        return (struct meta_result){
+            .status = is_stale ? DFS_PRECONDITION_FAILED : DFS_REFUSED, .version = now->revision, .words = why};
     memcpy(revoked, meta->hosts->revoked, sizeof revoked);
     for (uint32_t i = 0; i < now->hosts_count; i++) {
         revoke_if_gone(&next, revoked, &now->hosts[i].meta_node);
         revoke_if_gone(&next, revoked, &now->hosts[i].auth_node);
     }
-    audit(meta, peer, "control host removed", now, &next);
-    audit(meta, peer, "control host added", &next, now);
+    audit(meta, request->peer, "control host removed", now, &next);
+    audit(meta, request->peer, "control host added", &next, now);
     meta_append_group(meta);
     meta_append_format(meta);
     meta_append(meta, META_RECORD_HOSTS, &next);
-    meta_change_outcome(meta, &body->operation, next.revision);
     meta_discovery_on_append(meta);
-    meta_changed_send(meta, peer, request, DFS_OK, next.revision, NULL);
+    return (struct meta_result){.is_applied = true, .version = next.revision};
 }

@@ -2,13 +2,11 @@
  * lost.c - LOST and LOST_REMOVE: the blocks on data servers that no file has, for an operator (deletion.h says why they stay).
  */
 #include "core/base/mem.h"
+#include "core/meta/access/audit.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
 #define PAGE_GROUPS 256
 
@@ -49,7 +47,7 @@ static void say(const struct dfs_meta *meta, const struct meta_lost *group, stru
         ret_said->due_ms = meta->wall / DFS_MILLISECONDS + (due_ms > served_ms ? due_ms - served_ms : 0);
 }
 
-void meta_on_lost(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_lost *body)
+struct meta_result meta_on_lost(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_lost *body)
 {
     struct dfs_w_lost_group groups[PAGE_GROUPS];
     struct dfs_m_lost_page page = {.groups = groups};
@@ -61,22 +59,23 @@ void meta_on_lost(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         after = group.mark;
     }
     page.more = page.groups_count == PAGE_GROUPS && next_group(meta, after, &group);
-    meta_reply(meta, peer, request, DFS_MSG_LOST_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }
 
-void meta_on_lost_remove(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                         const struct dfs_m_lost_remove *body)
+struct meta_intent meta_intent_lost_remove(struct dfs_m_lost_remove *body)
+{
+    return (struct meta_intent){.operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true};
+}
+
+struct meta_result meta_on_lost_remove(struct dfs_meta *meta, struct meta_request *request,
+                                       const struct dfs_m_lost_remove *body)
 {
     const struct meta_epoch *known = meta_epochs_find(meta->epochs, body->mark);
     struct meta_r_epoch record = {.mark = body->mark, .ended_ms = meta_served_ms(meta), .released = 1};
     struct meta_lost group;
 
-    if (meta_change_answered(meta, peer, request, &body->operation))
-        return;
-    if (body->mark == 0 || !next_group(meta, body->mark - 1, &group) || group.mark != body->mark) {
-        meta_changed_send(meta, peer, request, DFS_NOT_FOUND, 0, "no data server has these blocks; see dfs lost ls");
-        return;
-    }
+    if (body->mark == 0 || !next_group(meta, body->mark - 1, &group) || group.mark != body->mark)
+        return meta_status(DFS_NOT_FOUND, "no data server has these blocks; see dfs lost ls");
     if (known != NULL) {
         record.epoch = known->number;
         record.batch_end = known->batch_end;
@@ -85,9 +84,8 @@ void meta_on_lost_remove(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
         record.beyond = known->beyond;
     }
     meta_append_group(meta);
-    meta_audit(meta, peer, "blocks without a file removed", "", 0);
+    meta_audit(meta, request->peer, "blocks without a file removed", "", 0);
     meta_append(meta, META_RECORD_EPOCH, &record);
-    meta_append(meta, META_RECORD_OUTCOME, &(struct meta_r_outcome){.operation = body->operation, .status = DFS_OK});
-    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
     meta_lost_recall(meta);
+    return (struct meta_result){.is_applied = true};
 }

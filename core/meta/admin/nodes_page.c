@@ -3,13 +3,12 @@
  */
 #include "core/meta/admin/nodes_page.h"
 
-#include "core/meta/nodes/table.h"
 #include "core/meta/admin/checks.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
+#include "core/meta/admit/admit.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/blockmap.h"
+#include "core/meta/tree/read.h"
 
 static uint64_t silent_ms(const struct dfs_meta *meta, const struct meta_node *node)
 {
@@ -33,7 +32,7 @@ static void fill(const struct dfs_meta *meta, const struct meta_node *node, stru
     };
 }
 
-void meta_on_nodes(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_nodes *ask)
+struct meta_result meta_on_nodes(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_nodes *ask)
 {
     const struct meta_nodes *nodes = meta->nodes;
     struct dfs_m_nodes_page page = {0};
@@ -50,7 +49,7 @@ void meta_on_nodes(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
             fill(meta, node, &page.nodes[page.nodes_count++]);
     }
     page.more = at < nodes->count;
-    meta_reply(meta, peer, request, DFS_MSG_NODES_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }
 
 /* What everybody may know. */
@@ -94,7 +93,7 @@ struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct
     return server;
 }
 
-void meta_on_nodes_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_nodes_2 *ask)
+struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_nodes_2 *ask)
 {
     const struct meta_nodes *nodes = meta->nodes;
     struct dfs_w_number releases[DFS_SERVERS_PAGE_MAX];
@@ -102,7 +101,7 @@ void meta_on_nodes_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
     size_t bytes = 0;
     uint32_t at = 0;
 
-    const bool all = dfs_scope_allows(peer->claims.scope, 'a', "", 0);
+    const bool all = dfs_scope_allows(request->peer->claims.scope, 'a', "", 0);
     const dfs_duration_ns usual = meta_answers_usual(meta);
 
     page.servers = dfs_arena_take(&meta->scratch, meta->config.bounds.nodes_page, sizeof page.servers[0]);
@@ -126,5 +125,5 @@ void meta_on_nodes_2(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
             releases[page.releases_count++].value = node->release;
     }
     page.more = at < nodes->count;
-    meta_reply(meta, peer, request, DFS_MSG_NODES_2_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }

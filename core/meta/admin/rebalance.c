@@ -1,27 +1,28 @@
 /*
  * rebalance.c - REBALANCE: an operator has blocks moved to emptier data servers, ends that, or asks how far it is.
  */
+#include "core/meta/admit/admit.h"
 #include "core/meta/copies/rebalance.h"
 
 #include "core/base/assert.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/persist/space.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
-void meta_on_rebalance(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_rebalance *body)
+struct meta_intent meta_intent_rebalance(struct dfs_m_rebalance *body)
+{
+    return (struct meta_intent){
+        .is_admin = true, .appends = body->action == DFS_REBALANCE_ASK ? META_APPENDS_NOTHING : META_APPENDS_ALWAYS};
+}
+
+struct meta_result meta_on_rebalance(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_rebalance *body)
 {
     const struct meta_rebalance *rebalance = meta->rebalance;
     const bool on = body->action == DFS_REBALANCE_BEGIN;
     struct dfs_m_rebalance_done done = {.bytes_per_s = meta->config.rebalance_bandwidth_bytes_per_s};
 
     if (body->action != DFS_REBALANCE_ASK && on != meta_rebalance_runs(meta)) {
-        if (meta_change_must_wait(meta, peer, request))
-            return;
         meta_append_group(meta);
         meta_append(meta, META_RECORD_REBALANCE, &(struct meta_r_rebalance){.on = on});
         meta_rebalance_begin(meta);
@@ -40,5 +41,5 @@ void meta_on_rebalance(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
             done.shares[done.shares_count++] = (struct dfs_w_share){
                 .node = meta_node_at(meta, i)->id, .has_bytes = share->has_bytes, .share_bytes = share->share_bytes};
     }
-    meta_reply(meta, peer, request, DFS_MSG_REBALANCE_DONE, &done);
+    return meta_answer(meta, request, &done);
 }

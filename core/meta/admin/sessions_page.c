@@ -3,10 +3,9 @@
  */
 #include "core/meta/admin/sessions_page.h"
 
-#include "core/meta/tree/read.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/sessions/session.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/tree/read.h"
 
 #include <string.h>
 
@@ -109,8 +108,8 @@ static void list_open_files(struct dfs_meta *meta, uint64_t id, uint64_t after, 
         page->holds[page->holds_count++] = (struct dfs_w_hold){.entry = lowest[i], .path = path_of(meta, lowest[i])};
 }
 
-void meta_on_sessions(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                      const struct dfs_m_sessions *body)
+struct meta_result meta_on_sessions(struct dfs_meta *meta, struct meta_request *request,
+                                    const struct dfs_m_sessions *body)
 {
     struct dfs_w_session sessions[SESSIONS_PAGE];
     struct dfs_w_hold holds[HOLDS_PAGE];
@@ -122,5 +121,5 @@ void meta_on_sessions(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         list_open_files(meta, body->session, body->after, &page);
     else
         list_holds(meta, body->session, body->after, &page);
-    meta_reply(meta, peer, request, DFS_MSG_SESSIONS_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }

@@ -1,23 +1,20 @@
 /*
  * settings.c - SETTINGS and SET_SETTING.
  */
+#include "core/meta/access/audit.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/settings.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/sessions/features.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
 #include <stdio.h>
 #include <string.h>
 
-void meta_on_settings(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                      const struct dfs_m_settings *body)
+struct meta_result meta_on_settings(struct dfs_meta *meta, struct meta_request *request,
+                                    const struct dfs_m_settings *body)
 {
     struct dfs_w_setting listed[DFS_META_SETTING_COUNT];
 
@@ -28,8 +25,8 @@ void meta_on_settings(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         listed[i] = (struct dfs_w_setting){dfs_text_of(meta_setting_name((enum dfs_meta_setting)i)), setting->value,
                                            setting->is_set, setting->file_value};
     }
-    meta_reply(meta, peer, request, DFS_MSG_SETTINGS_DONE,
-               &(struct dfs_m_settings_done){.settings = listed, .settings_count = DFS_META_SETTING_COUNT});
+    return meta_answer(meta, request,
+                       &(struct dfs_m_settings_done){.settings = listed, .settings_count = DFS_META_SETTING_COUNT});
 }
 
 /* NULL: all metadata servers could read sealed files. */
@@ -91,20 +88,22 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_
     meta_audit(meta, peer, now->is_set ? "setting changed" : "setting unset", text, strlen(text));
 }
 
-void meta_on_set_setting(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                         const struct dfs_m_set_setting *body)
+struct meta_intent meta_intent_set_setting(struct dfs_m_set_setting *body)
+{
+    return (struct meta_intent){
+        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true, .format = META_FORMAT};
+}
+
+struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_request *request,
+                                       const struct dfs_m_set_setting *body)
 {
     const enum dfs_meta_setting setting = meta_setting_find(body->name);
     const char *why = objection(meta, setting, body);
     struct meta_settings next = *meta->settings;
     struct dfs_w_value values[DFS_META_SETTING_COUNT];
 
-    if (meta_change_answered(meta, peer, request, &body->operation) || !meta_format_admits(meta, peer, request))
-        return;
-    if (why != NULL) {
-        meta_change_refused(meta, peer, request, &body->operation, DFS_REFUSED, 0, why);
-        return;
-    }
+    if (why != NULL)
+        return meta_status(DFS_REFUSED, why);
     const uint64_t before = next.at[setting].value;
 
     next.at[setting].is_set = body->is_set;
@@ -114,8 +113,7 @@ void meta_on_set_setting(struct dfs_meta *meta, struct meta_peer *peer, uint32_t
     meta_append_group(meta);
     meta_append_format(meta);
     meta_append(meta, META_RECORD_SETTINGS, &record);
-    meta_change_outcome(meta, &body->operation, 0);
     meta_discovery_on_append(meta);
-    audit(meta, peer, setting, before);
-    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+    audit(meta, request->peer, setting, before);
+    return (struct meta_result){.is_applied = true};
 }

@@ -2,13 +2,12 @@
  * without.c - WITHOUT: what would be missing if some data servers were switched off. An operator asks before a stop, and while a drain goes on.
  */
 #include "core/base/assert.h"
+#include "core/meta/admit/admit.h"
+#include "core/meta/content/put.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/content/put.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/tree/read.h"
 
 #include <stdio.h>
 
@@ -92,7 +91,8 @@ static void look_at_servers(const struct dfs_meta *meta, const struct absent *ab
     page->refusal = dfs_text_of(words);
 }
 
-void meta_on_without(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_without *body)
+struct meta_result meta_on_without(struct dfs_meta *meta, struct meta_request *request,
+                                   const struct dfs_m_without *body)
 {
     struct absent *absent = dfs_arena_take(&meta->scratch, 1, sizeof *absent);
     struct dfs_w_fsck_path paths[PATHS_MAX];
@@ -102,18 +102,16 @@ void meta_on_without(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
 
     DFS_ASSERT(absent != NULL);
     if (!meta_nodes_have_reported(meta)) {
-        meta_reply_retry(meta, peer, request, DFS_UNAVAILABLE,
+        meta_reply_retry(meta, request->peer, request->id, DFS_UNAVAILABLE,
                          "data servers are still joining, so their blocks are not known yet",
                          meta->config.heartbeat_interval_ns);
-        return;
+        return META_ANSWERED;
     }
     for (uint32_t i = 0; i < body->nodes_count; i++) {
         const struct meta_node *node = meta_node_by_id(meta, &body->nodes[i].node);
 
-        if (node == NULL) {
-            meta_reply_status(meta, peer, request, DFS_NOT_FOUND, "no such data server");
-            return;
-        }
+        if (node == NULL)
+            return meta_status(DFS_NOT_FOUND, "no such data server");
         absent->at[node->index] = true;
     }
     look_at_servers(meta, absent, &page, words);
@@ -122,5 +120,5 @@ void meta_on_without(struct dfs_meta *meta, struct meta_peer *peer, uint32_t req
             look_at(meta, number, absent, &page);
     }
     page.next = number <= meta->map->blocks.used ? number : 0;
-    meta_reply(meta, peer, request, DFS_MSG_WITHOUT_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }

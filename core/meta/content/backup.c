@@ -1,16 +1,15 @@
 #include "core/meta/content/backup.h"
 
 #include "core/base/mem.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/persist/export.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/sessions/session.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/state/namespace.h"
 #include "core/wire/bytes_8.h"
 
@@ -201,36 +200,31 @@ static bool is_taken(const struct dfs_meta *meta, const struct dfs_id *operation
            (!backup->pinned || meta->fair < dfs_time_add(backup->heard_at, meta->config.request_timeout_ns));
 }
 
-void meta_on_backup(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_backup *ask)
+struct meta_result meta_on_backup(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_backup *ask)
 {
     struct meta_backup *backup = meta->backup;
 
-    if (dfs_id_is_zero(&ask->operation)) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "invalid backup request: it has no operation ID");
-        return;
-    }
+    if (dfs_id_is_zero(&ask->operation))
+        return meta_status(DFS_BAD_REQUEST, "invalid backup request: it has no operation ID");
     if (ask->mark != 0 &&
-        meta_epochs_judge(meta->epochs, ask->mark, ask->batch, meta->journal->synced) != META_EPOCHS_FOLLOWS) {
-        meta_reply_status(
-            meta, peer, request, DFS_OLDER_JOURNAL,
+        meta_epochs_judge(meta->epochs, ask->mark, ask->batch, meta->journal->synced) != META_EPOCHS_FOLLOWS)
+        return meta_status(
+            DFS_OLDER_JOURNAL,
             "cannot send a metadata snapshot to this standby: the standby has changes that the leader's journal "
             "lacks");
-        return;
-    }
-    if (is_taken(meta, &ask->operation)) {
-        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE, "another backup is in progress; wait for it to finish");
-        return;
-    }
+    if (is_taken(meta, &ask->operation))
+        return meta_status(DFS_UNAVAILABLE, "another backup is in progress; wait for it to finish");
     if (!dfs_id_equal(&backup->operation, &ask->operation))
         backup_end(meta);
     backup->operation = ask->operation;
-    backup->is_kept = peer->kind == META_PEER_CLIENT || ask->batch == META_BACKUP_OF_OPERATOR;
+    backup->is_kept = request->peer->kind == META_PEER_CLIENT || ask->batch == META_BACKUP_OF_OPERATOR;
     backup->heard_at = meta->fair;
-    backup->begin = (struct question){.peer = meta_peer_name_of(peer), .request = request};
+    backup->begin = (struct question){.peer = meta_peer_name_of(request->peer), .request = request->id};
     if (backup->whole)
         answer_files(meta);
     else if (!backup->pinned && !meta_checkpoint_is_running(meta))
         meta_checkpoint_ask(meta);
+    return META_ANSWERED;
 }
 
 /* BACKUP_READ -------------------------------------------------------------------------------------------- */
@@ -267,35 +261,29 @@ static void page_read(struct dfs_meta *meta, const char *name, uint64_t offset, 
     meta->env.disk->submit(meta->env.ctx, &op);
 }
 
-void meta_on_backup_read(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                         const struct dfs_m_backup_read *ask)
+struct meta_result meta_on_backup_read(struct dfs_meta *meta, struct meta_request *request,
+                                       const struct dfs_m_backup_read *ask)
 {
     struct meta_backup *backup = meta->backup;
     char name[DFS_FILE_NAME_BYTES_MAX];
     uint64_t bytes;
 
-    if (!backup->whole || !dfs_id_equal(&backup->operation, &ask->operation)) {
-        meta_reply_status(
-            meta, peer, request, DFS_NOT_FOUND,
+    if (!backup->whole || !dfs_id_equal(&backup->operation, &ask->operation))
+        return meta_status(
+            DFS_NOT_FOUND,
             "the backup is no longer available: the metadata server restarted, or the client was idle for "
             "too long; start the backup again");
-        return;
-    }
     backup->heard_at = meta->fair;
     bytes = file_of(meta, ask->name, name);
-    if (ask->offset >= bytes) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST,
-                          "the client requested a file or offset that is not in the backup");
-        return;
-    }
+    if (ask->offset >= bytes)
+        return meta_status(DFS_BAD_REQUEST, "the client requested a file or offset that is not in the backup");
     /* One page at a time: a client asks for the next one when it has this one, or again over a new connection. */
-    if (backup->page != NULL || (backup->page = dfs_buf_new(&meta->journal->pool, DFS_BACKUP_PAGE_BYTES)) == NULL) {
-        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
-                          "the metadata server is busy sending another part of the backup; try again");
-        return;
-    }
-    backup->read = (struct question){.peer = meta_peer_name_of(peer), .request = request};
+    if (backup->page != NULL || (backup->page = dfs_buf_new(&meta->journal->pool, DFS_BACKUP_PAGE_BYTES)) == NULL)
+        return meta_status(DFS_UNAVAILABLE,
+                           "the metadata server is busy sending another part of the backup; try again");
+    backup->read = (struct question){.peer = meta_peer_name_of(request->peer), .request = request->id};
     page_read(meta, name, ask->offset, bytes - ask->offset);
+    return META_ANSWERED;
 }
 
 static void answer_page(struct dfs_meta *meta, struct meta_peer *peer)
@@ -331,11 +319,18 @@ void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done
 
 /* BACKUP_END --------------------------------------------------------------------------------------------- */
 
-void meta_on_backup_end(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                        const struct dfs_m_backup_end *end)
+struct meta_intent meta_intent_backup_end(struct dfs_m_backup_end *body)
+{
+    (void)body;
+    return (struct meta_intent){.is_admin = true, .appends = META_APPENDS_IF_ABLE};
+}
+
+struct meta_result meta_on_backup_end(struct dfs_meta *meta, struct meta_request *request,
+                                      const struct dfs_m_backup_end *end)
 {
     const struct meta_r_backup record = {.wall_ms = end->taken_ms, .position = end->position};
 
+    (void)request;
     if (dfs_id_equal(&meta->backup->operation, &end->operation))
         backup_end(meta);
     /* Its files may have gone while the client synced a large one: the backup is whole all the same. */
@@ -343,5 +338,5 @@ void meta_on_backup_end(struct dfs_meta *meta, struct meta_peer *peer, uint32_t 
         meta_append_group(meta);
         meta_append(meta, META_RECORD_BACKUP, &record);
     }
-    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+    return meta_status(DFS_OK, NULL);
 }

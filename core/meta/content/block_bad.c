@@ -4,13 +4,11 @@
  *
  * A data server cannot see that a sealed copy does not open. So that report stays, whatever the server finds (copies/rejected.h).
  */
+#include "core/meta/admit/admit.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/doubts.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 #include "core/meta/state/layouts.h"
+#include "core/meta/tree/scope.h"
 
 /* Errors that a bad copy can cause. A server that is slow or away is judged by its heartbeats instead. */
 static bool blames_copy(uint8_t status)
@@ -18,31 +16,29 @@ static bool blames_copy(uint8_t status)
     return status == DFS_BLOCK_MISSING || status == DFS_BLOCK_CORRUPT || status == DFS_IO;
 }
 
-void meta_on_block_bad(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_block_bad *body)
+struct meta_intent meta_intent_block_bad(struct dfs_m_block_bad *body)
+{
+    (void)body;
+    return (struct meta_intent){0}; /* the scope depends on the block */
+}
+
+struct meta_result meta_on_block_bad(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_block_bad *body)
 {
     const struct dfs_block_id id = {
         .file = body->block.file, .index = body->block.index, .generation = body->block.generation};
     const meta_block_no number = meta_block_find(meta, &id);
     const struct meta_version *version = meta_namespace_file(meta->ns, &id.file);
-    struct dfs_text path;
     meta_copy_no copy;
     uint16_t node;
 
-    if (number == 0 || !meta_nodes_find(meta, &body->node, &node)) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND,
-                          "the report of a corrupt replica was rejected: the block or its data server is unknown");
-        return;
-    }
+    if (number == 0 || !meta_nodes_find(meta, &body->node, &node))
+        return meta_status(DFS_NOT_FOUND,
+                           "the report of a corrupt replica was rejected: the block or its data server is unknown");
     /* Versions at other paths may have the block too. The complaint alone changes little: the data server reads the copy. */
-    if (version->path == 0 || meta_layouts_holders(meta->layouts, number) > 0) {
-        if (!meta_claims_hold(meta, peer, request))
-            return;
-    } else {
-        path = meta_path_text_for(meta, peer, "r", version);
-        if (!meta_claims_allow(meta, peer, request, 'r', path.at, path.count))
-            return;
-    }
+    if (version->path != 0 && meta_layouts_holders(meta->layouts, number) == 0 &&
+        !meta_claims_cover(meta, request->peer, 'r', version))
+        return meta_denied(meta);
     copy = meta_blockmap_find(meta->map, number, node);
     if (copy != 0 && blames_copy(body->status)) {
         if (body->stays_closed != 0 && (version->file.flags & META_FILE_SEALED) != 0)
@@ -51,5 +47,5 @@ void meta_on_block_bad(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         meta_copy_doubted(meta, number, node);
         meta_block_changed(meta, number);
     }
-    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+    return meta_status(DFS_OK, NULL);
 }

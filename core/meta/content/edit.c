@@ -1,14 +1,14 @@
 #include "core/meta/content/edit.h"
 
 #include "core/base/mem.h"
-#include "core/meta/persist/sharing.h"
 #include "core/meta/content/backup.h"
-#include "core/meta/access/hello.h"
 #include "core/meta/content/patch.h"
 #include "core/meta/content/put.h"
-#include "core/meta/tree/read.h"
+#include "core/meta/persist/sharing.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/tree/read.h"
+#include "core/meta/tree/scope.h"
 
 #include <string.h>
 

@@ -1,6 +1,7 @@
 #include "core/meta/content/expiry.h"
 
 #include "core/base/mem.h"
+#include "core/meta/admit/finish.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
@@ -8,9 +9,9 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/sessions/session.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/tree/inode.h"
 
 /* Uploads ------------------------------------------------------------------------------------------------ */
 

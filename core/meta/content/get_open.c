@@ -3,18 +3,17 @@
  */
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
+#include "core/meta/admit/admit.h"
+#include "core/meta/content/put.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/members/locate.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/slices.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/tree/item.h"
-#include "core/meta/content/put.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/tree/item.h"
+#include "core/meta/tree/read.h"
 
 #include <stdio.h>
 
@@ -190,23 +189,28 @@ static const char *refusal(const struct dfs_meta *meta, const struct meta_peer *
     return NULL;
 }
 
-void meta_on_get_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                      const struct dfs_m_get_open *body)
+struct meta_intent meta_intent_get_open(struct dfs_m_get_open *body)
 {
-    const bool has_id = !dfs_id_is_zero(&body->file);
-    const struct meta_version *version = has_id ? meta_version_by_id(meta, peer, request, &body->file)
-                                                : meta_version_asked(meta, peer, request, body->path, body->version);
-    const char *words = version == NULL ? NULL : refusal(meta, peer, version, body);
+    return (struct meta_intent){.target = {.path = &body->path, .file = &body->file, .modes = "r"}};
+}
+
+struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *request,
+                                    const struct dfs_m_get_open *body)
+{
+    const bool has_id = request->version != NULL;
+    const struct meta_version *version =
+        has_id ? request->version : meta_version_asked(meta, body->path, body->version);
+    const char *words = version == NULL ? NULL : refusal(meta, request->peer, version, body);
     struct dfs_w_slice slices[DFS_PLACEMENT_PAGE_MAX];
     meta_block_no blocks[DFS_PLACEMENT_PAGE_MAX] = {0};
 
     /* Released mounts log the reason for an IO error, but turn BAD_REQUEST into a silent EINVAL. */
     if (words != NULL)
-        meta_reply_status(meta, peer, request, meta_version_is_sliced(version) ? DFS_IO : DFS_BAD_REQUEST, words);
-    if (version == NULL || words != NULL)
-        return;
+        return meta_status(meta_version_is_sliced(version) ? DFS_IO : DFS_BAD_REQUEST, words);
+    if (version == NULL)
+        return meta_status(DFS_NOT_FOUND, NULL);
     /* A client sends the first encoding also before it knows the server's version. */
-    struct dfs_m_get_plan plan = {.is_extended = body->is_extended || peer->version >= DFS_PROTOCOL_5,
+    struct dfs_m_get_plan plan = {.is_extended = body->is_extended || request->peer->version >= DFS_PROTOCOL_5,
                                   .file = version->file.id,
                                   .version = version->version,
                                   .size_bytes = version->size_bytes,
@@ -219,14 +223,14 @@ void meta_on_get_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     else
         page_of_blocks(meta, version, body, &plan, blocks);
     plan.is_partial = !meta_nodes_have_reported(meta);
-    if (plan.is_partial != 0 && must_wait(meta, peer, request, blocks, plan.plan_count))
-        return;
-    if (!grants_make(meta, peer, request, blocks, body->version == 0 && !has_id, &plan))
-        return;
+    if (plan.is_partial != 0 && must_wait(meta, request->peer, request->id, blocks, plan.plan_count))
+        return META_ANSWERED;
+    if (!grants_make(meta, request->peer, request->id, blocks, body->version == 0 && !has_id, &plan))
+        return META_ANSWERED;
     meta->counters.reads += plan.first_offset == 0;
     for (uint32_t i = 0; i < plan.plan_count; i++)
         meta->counters.granted_bytes +=
             plan.is_sliced != 0 ? slices[i].length : meta_blockmap_block(meta->map, blocks[i])->length_bytes;
-    meta_item_of_version(meta, peer, version, NULL, &plan.item);
-    meta_reply(meta, peer, request, DFS_MSG_GET_PLAN, &plan);
+    meta_item_of_version(meta, request->peer, version, NULL, &plan.item);
+    return meta_answer(meta, request, &plan);
 }

@@ -1,16 +1,14 @@
 #include "core/meta/content/publish.h"
 
+#include "core/meta/content/backup.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/slices.h"
-#include "core/meta/content/backup.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/tree/item.h"
-#include "core/meta/tree/links.h"
-#include "core/meta/tree/note.h"
 #include "core/meta/sessions/session.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/tree/inode.h"
+#include "core/meta/tree/item.h"
+#include "core/meta/tree/note.h"
 
 #include <string.h>
 
@@ -128,13 +126,18 @@ static uint64_t created_ms(const struct dfs_meta *meta, const struct meta_commit
     return dfs_time_max(is_near ? said_ns : meta->wall, least_ns) / DFS_MILLISECONDS;
 }
 
+/* A symbolic link, FIFO or socket stays what it is under its other names. */
+static bool keeps_inode(const struct meta_commit *commit)
+{
+    return commit->previous != NULL && meta_version_is_regular(commit->previous);
+}
+
 static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct meta_upload *upload,
                                       const struct meta_commit *commit)
 {
     const struct meta_version *previous = commit->previous;
     const struct dfs_m_put_commit *body = commit->body;
-    const bool is_same = previous != NULL && meta_version_is_regular(previous); /* the same file */
-    const uint64_t number = meta->ns->sequence + 1;
+    const bool is_same = keeps_inode(commit);
     struct meta_attributes attributes =
         is_same ? meta_version_attributes(meta->ns, previous)
                 : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
@@ -143,8 +146,6 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
     attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
     return (struct meta_r_file_2){
         .file = upload->file,
-        .version = number,
-        .serial = number,
         .created_ms = created_ms(meta, commit),
         .size_bytes = commit->composition->size_bytes,
         .digest = commit->composition->digest,
@@ -156,7 +157,6 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
         .copies_wanted = upload->file_copies,
         .ack = upload->ack,
         .durability = upload->durability,
-        .entry = is_same ? previous->entry : meta_entry_of(number),
         .generation = !is_same                        ? 0
                       : replaces(upload, &body->edit) ? meta_generation_after(previous)
                                                       : previous->generation,
@@ -172,58 +172,28 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
     };
 }
 
-/* A spill, or an edit of a file that has lost its name, lies hidden in the trash beside the version before it. */
-static void append_hidden(struct dfs_meta *meta, const struct meta_commit *commit, struct meta_r_file_2 *file)
-{
-    const struct meta_spot spot = meta_spot_of(meta->ns, meta_version_path(meta->ns, commit->previous));
-
-    file->folder = spot.folder;
-    file->name = spot.name;
-    file->removed_ms = meta->wall / DFS_MILLISECONDS;
-    meta_append_group(meta);
-    meta_append(meta, META_RECORD_FILE_2, file);
-    meta_version_hide(meta, meta_namespace_file(meta->ns, &file->file));
-}
-
 /* The upload's own version takes the old tree, whose blocks are then freed in the usual way when it expires. */
 static void append_compaction(struct dfs_meta *meta, const struct meta_commit *commit, struct meta_r_file_2 *file)
 {
     file->root = meta_trees_find(meta->trees, commit->previous->number)->root_id;
-    append_hidden(meta, commit, file);
+    meta_inode_add_hidden(meta, commit->previous, file);
     pages_append(meta, commit->composition->tree);
     meta_append_group(meta);
     meta_append(meta, META_RECORD_ROOT, &(struct meta_r_root){commit->previous->file.id, commit->composition->root});
-}
-
-/* A symbolic link, FIFO or socket stays what it is under its other names, and that uses up numbers. */
-static void replace_special(struct dfs_meta *meta, struct meta_version *previous, struct dfs_text path,
-                            struct meta_r_file_2 *file)
-{
-    meta_name_remove(meta, previous, path, META_ENDS_REPLACED);
-    file->version = file->serial = meta->ns->sequence + 1;
-    file->entry = meta_entry_of(file->serial);
 }
 
 static void append_current(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit,
                            struct meta_r_file_2 *file)
 {
     const struct dfs_text path = {.at = upload->path, .count = upload->path_bytes};
-    const struct meta_spot spot = meta_spot_make(meta, path);
-    const bool was_reserved = commit->previous != NULL && meta_version_is_reserved(commit->previous);
-    const uint64_t other_batch = meta->answers->other_batch;
 
-    file->folder = spot.folder;
-    file->name = spot.name;
-    file->current = 1;
+    if (keeps_inode(commit)) {
+        meta_inode_set_content(meta, commit->request, path, file, how_it_ends(meta, upload, commit));
+        return;
+    }
     if (commit->previous == NULL)
         file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
-    else if (commit->previous->entry == file->entry)
-        meta_version_discard(meta, commit->previous, how_it_ends(meta, upload, commit));
-    else
-        replace_special(meta, commit->previous, path, file);
-    if (was_reserved) /* for other clients this only adds a file, so it needs no sync of its own */
-        meta->answers->other_batch = other_batch;
-    meta_append(meta, META_RECORD_FILE_2, file);
+    meta_inode_create(meta, commit->request, path, file);
 }
 
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
@@ -237,8 +207,6 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
                                      .blocks = commit->composition->blocks,
                                      .replicas_durable = commit->durable};
 
-    if (!is_hidden && commit->previous != NULL)
-        meta_name_prefer(meta, commit->previous, (struct dfs_text){upload->path, upload->path_bytes});
     meta_append_group(meta);
     blocks_append(meta, upload, commit->composition->own);
     runs_append(meta, upload, commit->composition);
@@ -246,7 +214,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     if (compacts)
         append_compaction(meta, commit, &file);
     else if (is_hidden)
-        append_hidden(meta, commit, &file);
+        meta_inode_add_hidden(meta, commit->previous, &file);
     else
         append_current(meta, upload, commit, &file);
     struct meta_version *version = meta_namespace_file(meta->ns, &upload->file);
@@ -263,8 +231,5 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
         meta->clients->old_mount_at = meta->now;
         memcpy(meta->clients->old_mount_user, commit->peer->claims.subject, sizeof meta->clients->old_mount_user);
     }
-    if (!is_hidden)
-        meta_trace_committed(meta, &upload->file, (struct dfs_text){.at = upload->path, .count = upload->path_bytes},
-                             file.size_bytes, file.version);
     return file.version;
 }

@@ -4,10 +4,11 @@
 #ifndef DFS_CORE_META_CONTENT_PUBLISH_H
 #define DFS_CORE_META_CONTENT_PUBLISH_H
 
+#include "core/meta/access/request.h"
 #include "core/meta/content/compose.h"
-#include "core/meta/server/conn.h"
 
 struct meta_commit {
+    const struct meta_request *request;
     const struct meta_peer *peer;
     const struct dfs_m_put_commit *body;
     const struct meta_composition *composition;

@@ -2,10 +2,11 @@
 
 #include "core/base/assert.h"
 #include "core/base/seal.h"
-#include "core/meta/nodes/table.h"
+#include "core/meta/admit/finish.h"
 #include "core/meta/content/expiry.h"
-#include "core/meta/access/hello.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/tree/scope.h"
 #include "core/wire/grant.h"
 
 #include <string.h>
@@ -73,8 +74,10 @@ struct meta_upload *meta_upload_of(struct dfs_meta *meta, struct meta_peer *peer
         meta_reply_status(meta, peer, request, DFS_DENIED, "the upload belongs to another client");
         return NULL;
     }
-    if (!meta_claims_allow(meta, peer, request, 'w', upload->path, upload->path_bytes))
+    if (!meta_scope_allows(peer, "w", (struct dfs_text){upload->path, upload->path_bytes})) {
+        meta_reply_status(meta, peer, request, meta_denied(meta).status, NULL);
         return NULL;
+    }
     meta_upload_heard(meta, upload, peer);
     return upload;
 }

@@ -1,15 +1,19 @@
 /*
  * PUT_ABORT: the client gives an upload up; what it has placed is removed.
  */
-#include "core/meta/copies/unfinished.h"
-#include "core/meta/tree/change.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/content/put.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/copies/unfinished.h"
 
-void meta_on_put_abort(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_put_abort *body)
+struct meta_intent meta_intent_put_abort(struct dfs_m_put_abort *body)
+{
+    (void)body;
+    return (struct meta_intent){0}; /* the upload has the target */
+}
+
+struct meta_result meta_on_put_abort(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_put_abort *body)
 {
     struct meta_upload *upload = meta_uploads_find(meta->uploads, &body->file);
 
@@ -17,12 +21,11 @@ void meta_on_put_abort(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     if (upload == NULL) {
         if (meta_unfinished_may_go_on(meta, &body->file))
             meta_outcome_refused(meta, &body->file, DFS_LEASE_EXPIRED, 0);
-        meta_reply_status(meta, peer, request, DFS_OK, NULL);
-        return;
+        return meta_status(DFS_OK, NULL);
     }
-    upload = meta_upload_of(meta, peer, request, &body->file, body->epoch);
+    upload = meta_upload_of(meta, request->peer, request->id, &body->file, body->epoch);
     if (upload == NULL)
-        return;
+        return META_ANSWERED;
     meta_upload_end(meta, upload, false);
-    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+    return meta_status(DFS_OK, NULL);
 }

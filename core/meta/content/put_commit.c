@@ -6,38 +6,35 @@
  */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/meta/copies/copymap.h"
-#include "core/meta/copies/doubts.h"
-#include "core/meta/copies/unfinished.h"
-#include "core/meta/nodes/placement.h"
-#include "core/meta/persist/append.h"
-#include "core/meta/persist/numbers.h"
-#include "core/meta/persist/sharing.h"
-#include "core/meta/persist/space.h"
-#include "core/meta/tree/change.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/compose.h"
 #include "core/meta/content/edit.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/content/fragments.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/tree/item.h"
-#include "core/meta/tree/note.h"
 #include "core/meta/content/patch.h"
 #include "core/meta/content/publish.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
-#include "core/meta/sessions/recall.h"
-#include "core/meta/server/handlers.h"
+#include "core/meta/copies/copymap.h"
+#include "core/meta/copies/doubts.h"
+#include "core/meta/copies/unfinished.h"
+#include "core/meta/nodes/placement.h"
+#include "core/meta/persist/numbers.h"
+#include "core/meta/persist/sharing.h"
+#include "core/meta/persist/space.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/outcomes.h"
+#include "core/meta/tree/item.h"
+#include "core/meta/tree/note.h"
+#include "core/meta/tree/scope.h"
 
 #include <string.h>
 
 /* The client that asked, and with which message. */
 struct asker {
     struct meta_peer *peer;
-    uint32_t request;
+    struct meta_request *request;
     bool is_extended;
     bool is_edit;
 };
@@ -65,7 +62,7 @@ static void done_send(struct dfs_meta *meta, const struct asker *asker, struct d
                              &done->item);
         done->state = meta_state_of(meta, version);
     }
-    reply(meta, asker->peer, asker->request, DFS_MSG_PUT_DONE, done);
+    reply(meta, asker->peer, asker->request->id, DFS_MSG_PUT_DONE, done);
 }
 
 /* Was it decided before? Then it is answered as it was then. */
@@ -75,7 +72,7 @@ static bool answer_decided(struct dfs_meta *meta, const struct asker *asker, con
     const struct meta_version *version;
 
     if (outcome != NULL && outcome->status != DFS_OK) {
-        meta_reply_status(meta, asker->peer, asker->request, (enum dfs_status)outcome->status, NULL);
+        meta_reply_status(meta, asker->peer, asker->request->id, (enum dfs_status)outcome->status, NULL);
         return true;
     }
     if (outcome != NULL) {
@@ -406,12 +403,12 @@ static void lost_send(struct dfs_meta *meta, const struct asker *asker, const st
     done_send(meta, asker, &done);
 }
 
-/* Records the refusal: a delayed copy of this commit must not succeed later (meta_change_refused). */
+/* Records the refusal: a delayed copy of this commit must not succeed later. */
 static void refuse(struct dfs_meta *meta, const struct asker *asker, struct meta_upload *upload, enum dfs_status status,
                    const char *words)
 {
     meta_outcome_refused(meta, &upload->file, status, 0);
-    meta_reply_status(meta, asker->peer, asker->request, status, words);
+    meta_reply_status(meta, asker->peer, asker->request->id, status, words);
     meta_upload_end(meta, upload, false);
 }
 
@@ -464,26 +461,31 @@ static bool awaits_first_commit(const struct dfs_meta *meta, const struct meta_u
            meta->wall / DFS_MILLISECONDS - current->created_ms < FIRST_COMMIT_MS;
 }
 
-/* Whether the commit has to wait for the journal or for other clients. Then it was answered or parked. */
-static bool must_wait(struct dfs_meta *meta, const struct asker *asker, const struct meta_upload *upload,
-                      const struct dfs_m_put_commit *body, const struct meta_version *edited)
+/* Admits the commit, now that its target is known. false: it was answered or parked. */
+static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struct meta_upload *upload,
+                         const struct meta_commit *wanted, struct dfs_text paths[2])
 {
-    const struct meta_touch touch = {.session = upload->session,
-                                     .path = {.at = upload->path, .count = upload->path_bytes}};
+    const struct meta_version *edited = wanted->previous;
+    const bool is_hidden = edited != NULL && meta_edit_is_hidden(&wanted->body->edit);
+    const bool changes = !is_hidden && (edited == NULL || edited->trash == 0);
+    const struct meta_intent intent = {.session = &upload->session,
+                                       .appends = META_APPENDS_ALWAYS,
+                                       .target = {.path = &paths[0],
+                                                  .at = &upload->entry,
+                                                  .modes = "w",
+                                                  .reach = META_REACH_INODE,
+                                                  .changes = changes},
+                                       .to = {.path = paths[1].count > 0 ? &paths[1] : NULL, .modes = "r"}};
 
-    if (meta_change_must_wait(meta, asker->peer, asker->request))
-        return true;
     if (awaits_first_commit(meta, upload)) {
-        if (!meta_park(meta, asker->peer, asker->request, meta->now + FIRST_COMMIT_POLL_NS, meta->now))
-            meta_reply_status(meta, asker->peer, asker->request, DFS_UNAVAILABLE,
+        if (!meta_park(meta, asker->peer, asker->request->id, meta->now + FIRST_COMMIT_POLL_NS, meta->now))
+            meta_reply_status(meta, asker->peer, asker->request->id, DFS_UNAVAILABLE,
                               "waiting for another host that is creating the same file");
-        return true;
-    }
-    if (edited != NULL && meta_edit_is_hidden(&body->edit))
         return false;
-    if (edited != NULL && meta_turn_must_wait(meta, asker->peer, asker->request, upload))
-        return true;
-    return (edited == NULL || edited->trash == 0) && meta_touch_must_wait(meta, asker->peer, asker->request, touch);
+    }
+    if (edited != NULL && !is_hidden && meta_turn_must_wait(meta, asker->peer, asker->request->id, upload))
+        return false;
+    return meta_admit_again(meta, asker->request, &intent);
 }
 
 static bool may_compact(const struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *done)
@@ -540,7 +542,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
     if (status != DFS_OK) {
         refuse(meta, asker, upload, status, words);
     } else if (fault != NULL) {
-        meta_reply_status(meta, asker->peer, asker->request, DFS_BAD_REQUEST, fault);
+        meta_reply_status(meta, asker->peer, asker->request->id, DFS_BAD_REQUEST, fault);
     } else {
         wanted->durable = composition.has_async ? 0 : wanted->durable;
         if (upload->entry != 0)
@@ -567,7 +569,7 @@ static bool fits_upload(const struct meta_upload *upload, const struct dfs_w_edi
 static void commit_whole(struct dfs_meta *meta, const struct asker *asker, struct meta_upload *upload,
                          const struct dfs_m_put_commit *body, uint8_t durable)
 {
-    struct meta_commit wanted = {.body = body, .durable = durable, .peer = asker->peer};
+    struct meta_commit wanted = {.body = body, .durable = durable, .peer = asker->peer, .request = asker->request};
     const bool is_edit = upload->entry != 0;
     enum dfs_status status =
         is_edit ? meta_edit_target(meta, asker->peer, upload, &wanted.previous) : path_follow(meta, upload);
@@ -579,10 +581,9 @@ static void commit_whole(struct dfs_meta *meta, const struct asker *asker, struc
         refuse(meta, asker, upload, status, NULL);
         return;
     }
-    if (!meta_claims_allow(meta, asker->peer, asker->request, 'w', upload->path, upload->path_bytes) ||
-        (body->from.count > 0 &&
-         !meta_claims_allow(meta, asker->peer, asker->request, 'r', body->from.at, body->from.count)) ||
-        must_wait(meta, asker, upload, body, wanted.previous))
+    struct dfs_text paths[2] = {{upload->path, upload->path_bytes}, body->from};
+
+    if (!admit_target(meta, asker, upload, &wanted, paths))
         return;
     if (!is_edit)
         wanted.previous = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
@@ -601,7 +602,7 @@ static void commit_last(struct dfs_meta *meta, const struct asker *asker, struct
     bool is_listing;
 
     if (own > upload->placed_count || (upload->size_bytes != DFS_SIZE_UNKNOWN && own != upload->blocks)) {
-        meta_reply_status(meta, asker->peer, asker->request, DFS_BAD_REQUEST,
+        meta_reply_status(meta, asker->peer, asker->request->id, DFS_BAD_REQUEST,
                           "cannot complete the upload: the client reported a wrong number of blocks");
         return;
     }
@@ -610,7 +611,7 @@ static void commit_last(struct dfs_meta *meta, const struct asker *asker, struct
         lost_send(meta, asker, upload, lost, lost_count, own);
     else if (is_listing)
         meta_reply_status(
-            meta, asker->peer, asker->request, DFS_UNAVAILABLE,
+            meta, asker->peer, asker->request->id, DFS_UNAVAILABLE,
             "cannot complete the upload yet: a data server has restarted and is still reporting its blocks");
     else
         commit_whole(meta, asker, upload, body, durable);
@@ -623,7 +624,7 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
 
     if (meta_uploads_find(meta->uploads, &body->file) == NULL && answer_decided(meta, asker, &body->file))
         return;
-    upload = meta_upload_of(meta, asker->peer, asker->request, &body->file, body->epoch);
+    upload = meta_upload_of(meta, asker->peer, asker->request->id, &body->file, body->epoch);
     if (upload == NULL)
         return;
     if (upload->resumed && !meta_nodes_have_reported(meta)) { /* who has its blocks is not known yet */
@@ -634,22 +635,29 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
     if (status == DFS_OK)
         status = meta_patches_take(upload, body);
     if (status != DFS_OK) {
-        meta_reply_status(meta, asker->peer, asker->request, status, NULL);
+        meta_reply_status(meta, asker->peer, asker->request->id, status, NULL);
         return;
     }
     if (body->last != 0)
         commit_last(meta, asker, upload, body);
     else
-        meta_send_status(meta, asker->peer, asker->request, DFS_OK, NULL); /* says nothing about journaled state */
+        meta_send_status(meta, asker->peer, asker->request->id, DFS_OK, NULL); /* says nothing about journaled state */
 }
 
-void meta_on_put_commit(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                        const struct dfs_m_put_commit *body)
+struct meta_intent meta_intent_put_commit(struct dfs_m_put_commit *body)
+{
+    (void)body;
+    return (struct meta_intent){0}; /* the upload has the target */
+}
+
+struct meta_result meta_on_put_commit(struct dfs_meta *meta, struct meta_request *request,
+                                      const struct dfs_m_put_commit *body)
 {
     take(meta,
-         &(struct asker){.peer = peer,
+         &(struct asker){.peer = request->peer,
                          .request = request,
                          .is_extended = body->is_extended,
                          .is_edit = body->edit.kind != DFS_EDIT_NONE},
          body);
+    return META_ANSWERED;
 }

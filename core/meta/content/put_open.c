@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
-#include "core/meta/access/hello.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/edit.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/content/put.h"
@@ -17,11 +17,9 @@
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/state/namespace.h"
-#include "core/meta/tree/change.h"
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/item.h"
 
@@ -272,19 +270,9 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
-    if (!meta_path_is_valid(body->path.at, body->path.count)) {
-        *ret_words = "invalid path: it must be UTF-8 without control characters, with no empty, \".\" or "
-                     "\"..\" components";
-        return DFS_BAD_REQUEST;
-    }
     if (body->is_patch != 0 && (meta->records->features & DFS_FEATURE_EXTENTS) == 0) {
         *ret_words = "sparse files are not enabled in this cluster; see dfs features";
         return DFS_REFUSED;
-    }
-    if (meta_paths_are_full(&meta->ns->paths) &&
-        meta_namespace_path(meta->ns, body->path.at, body->path.count) == NULL) {
-        *ret_words = META_PATHS_FULL;
-        return DFS_NO_SPACE;
     }
     if (body->size_bytes != DFS_SIZE_UNKNOWN && body->size_bytes > size_max) {
         *ret_words = "the file is too large: the limit is 1,048,576 blocks";
@@ -374,54 +362,60 @@ static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     plan_send(meta, peer, request, spare);
 }
 
-void meta_on_put_open(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                      const struct dfs_m_put_open *body)
+struct meta_intent meta_intent_put_open(struct dfs_m_put_open *body)
+{
+    return (struct meta_intent){.session = &body->session,
+                                .appends = META_APPENDS_IF_ABLE,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .reach = META_REACH_INODE,
+                                           .kind = DFS_KIND_FILE,
+                                           .adds_name = true,
+                                           .may_be_file = true}};
+}
+
+struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *request,
+                                    const struct dfs_m_put_open *body)
 {
     struct meta_upload *upload = meta_uploads_find_operation(meta->uploads, &body->operation);
     const char *words;
     enum dfs_status status;
     struct dfs_id file;
 
-    if (!meta_claims_allow(meta, peer, request, 'w', body->path.at, body->path.count))
-        return;
-    if (body->spare != DFS_SPARE_NONE && (body->at == 0 || body->size_bytes == 0 || goes_on(body))) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST,
-                          "a spare upload must be a new, nonempty edit of a file");
-        return;
-    }
+    if (body->spare != DFS_SPARE_NONE && (body->at == 0 || body->size_bytes == 0 || goes_on(body)))
+        return meta_status(DFS_BAD_REQUEST, "a spare upload must be a new, nonempty edit of a file");
     if (body->spare == DFS_SPARE_USE && (upload == NULL || upload->is_spare)) {
-        use_spare(meta, peer, request, upload, body);
-        return;
+        use_spare(meta, request->peer, request->id, upload, body);
+        return META_ANSWERED;
     }
     if (upload != NULL) {
-        open_again(meta, peer, request, upload, body);
-        return;
+        open_again(meta, request->peer, request->id, upload, body);
+        return META_ANSWERED;
     }
     if (body->precondition == DFS_IF_ABSENT && meta_no_changes_now(meta) == NULL)
         (void)meta_reservations_reclaim(meta, body->path, body->session);
-    status = goes_on(body) ? refusal_to_go_on(meta, peer, body, &words) : refusal(meta, body, &words);
+    status = goes_on(body) ? refusal_to_go_on(meta, request->peer, body, &words) : refusal(meta, body, &words);
     if (status == DFS_OK)
-        status = file_id_choose(meta, peer, body, &file, &words);
-    if (status != DFS_OK) {
-        meta_reply_status(meta, peer, request, status, words);
-        return;
-    }
-    upload = upload_new(meta, peer, body, &file);
+        status = file_id_choose(meta, request->peer, body, &file, &words);
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    upload = upload_new(meta, request->peer, body, &file);
     words = NULL;
     if (upload->blocks > DFS_BLOCKS_PER_FILE_MAX) {
         status = DFS_TOO_LARGE;
         words = "the file is too large for this block size: the limit is 1,048,576 blocks";
     } else if (!upload->is_spare) {
-        status = meta_quota_open(meta, peer, upload, &words);
+        status = meta_quota_open(meta, request->peer, upload, &words);
     }
     if (status == DFS_OK)
         status = place_first(meta, upload);
     if (status != DFS_OK) {
         meta_uploads_end(meta->uploads, upload); /* no client has learned of any block */
-        meta_reply_status(meta, peer, request, status, words);
-        return;
+        return meta_status(status, words);
     }
-    plan_send(meta, peer, request, upload);
+    plan_send(meta, request->peer, request->id, upload);
     if (upload->durability == DFS_DURABILITY_ASYNC)
         meta_numbers_reserve(meta); /* after the answer, which need not wait for that */
+    return META_ANSWERED;
 }

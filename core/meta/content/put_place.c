@@ -2,10 +2,10 @@
  * PUT_PLACE: the next blocks of an upload, or one block again because servers failed.
  */
 #include "core/base/assert.h"
-#include "core/meta/nodes/table.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
-#include "core/meta/server/handlers.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/server/reply.h"
 
 static void placed_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
@@ -99,25 +99,28 @@ static enum dfs_status place_again(struct dfs_meta *meta, struct meta_upload *up
     return status;
 }
 
-void meta_on_put_place(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_put_place *body)
+struct meta_intent meta_intent_put_place(struct dfs_m_put_place *body)
 {
-    struct meta_upload *upload = meta_upload_of(meta, peer, request, &body->file, body->epoch);
+    (void)body;
+    return (struct meta_intent){0}; /* the upload has the target */
+}
+
+struct meta_result meta_on_put_place(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_put_place *body)
+{
+    struct meta_upload *upload = meta_upload_of(meta, request->peer, request->id, &body->file, body->epoch);
     uint32_t count = body->count < meta_page_of(meta) ? body->count : meta_page_of(meta);
     const char *words = NULL;
     uint32_t end;
     enum dfs_status status;
 
     if (upload == NULL)
-        return;
+        return META_ANSWERED;
     /* An unknown size grows block by block, so that no request claims memory for what is not there. */
     end = upload->size_bytes != DFS_SIZE_UNKNOWN ? upload->blocks : DFS_BLOCKS_PER_FILE_MAX;
     if (body->first >= end || (upload->size_bytes == DFS_SIZE_UNKNOWN && body->first > upload->placed_count &&
-                               body->first > upload->placed_before)) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST,
-                          "the client asked for a block that is not part of this upload");
-        return;
-    }
+                               body->first > upload->placed_before))
+        return meta_status(DFS_BAD_REQUEST, "the client asked for a block that is not part of this upload");
     if (count > end - body->first)
         count = end - body->first;
     if (meta->uploads->copies_count >= META_UPLOADS_COPIES_MAX && body->first + count > upload->placed_room)
@@ -125,11 +128,11 @@ void meta_on_put_place(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     else if (body->generation == 1 && was_placed_before(upload, body->first))
         status = DFS_BAD_REQUEST; /* data servers may have it under this very name */
     else if (body->generation == 1)
-        status = place_next(meta, peer, upload, body->first, &count, &words);
+        status = place_next(meta, request->peer, upload, body->first, &count, &words);
     else
         status = place_again(meta, upload, body);
-    if (status == DFS_OK)
-        placed_send(meta, peer, request, upload, body->first, count);
-    else
-        meta_reply_status(meta, peer, request, status, words);
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    placed_send(meta, request->peer, request->id, upload, body->first, count);
+    return META_ANSWERED;
 }

@@ -2,21 +2,19 @@
  * CREATE: reserves a name for a mount. The reservation is an empty current version that is marked as reserved, so every
  * other change finds the name taken, and only lookups and listings have to hide it.
  */
-#include "core/meta/access/hello.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
-#include "core/meta/names/names.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/numbers.h"
-#include "core/meta/persist/space.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/write_lease.h"
 #include "core/meta/state/outcomes.h"
-#include "core/meta/tree/change.h"
 #include "core/meta/tree/file_id.h"
+#include "core/meta/tree/inode.h"
+#include "core/meta/tree/scope.h"
 
 /* Why the name can be neither reserved nor opened, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_session *session,
@@ -24,18 +22,12 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_se
 {
     struct meta_folder *around;
 
-    *ret_words = "invalid name: it must be UTF-8 without control characters";
-    if (!meta_path_is_valid(body->path.at, body->path.count))
-        return DFS_BAD_REQUEST;
     *ret_words = "only a mount can reserve the name of a new file; other clients must upload the file";
     if (!session->is_mount)
         return DFS_BAD_REQUEST;
     *ret_words = META_ENTRY_NOT_FREE;
     if (!meta_entry_is_free(meta, body->session, body->entry))
         return DFS_BAD_REQUEST;
-    *ret_words = META_PATHS_FULL;
-    if (meta_paths_are_full(&meta->ns->paths))
-        return DFS_NO_SPACE;
     *ret_words = "too many new files are open in this mount; close some";
     if (session->reservations >= META_SESSION_RESERVATIONS_MAX)
         return DFS_TOO_MANY_LINKS; /* the mount reports ENFILE */
@@ -46,18 +38,17 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_se
                                                                                                      : DFS_OK;
 }
 
-static void reserve(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_create *body,
+static void reserve(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_create *body,
                     const struct dfs_id *file)
 {
-    struct meta_r_file_2 record = meta_blockless_record(meta, file, body->path, &body->attributes);
+    struct meta_r_file_2 content = meta_content_without_blocks(meta, file, &body->attributes);
 
-    record.durability = DFS_DURABILITY_SYNC;
-    record.touched_ns = record.created_ms * DFS_MILLISECONDS;
-    record.is_reserved = 1;
-    record.account = dfs_text_of(peer->claims.subject);
-    record.entry = body->entry != 0 ? body->entry : record.entry;
-    meta_folder_keep(meta, meta_folders_find(&meta->ns->folders, record.folder));
-    meta_append(meta, META_RECORD_FILE_2, &record);
+    content.durability = DFS_DURABILITY_SYNC;
+    content.touched_ns = content.created_ms * DFS_MILLISECONDS;
+    content.is_reserved = 1;
+    content.account = dfs_text_of(request->peer->claims.subject);
+    content.entry = body->entry;
+    meta_inode_create(meta, request, body->path, &content);
 }
 
 static void hold_reservation(struct dfs_meta *meta, uint64_t session, uint64_t entry)
@@ -78,9 +69,11 @@ static bool is_async(const struct dfs_meta *meta, const struct dfs_m_create *bod
 
 /* The outcome's version is the entry, and `blocks` is 1 if the request made it. The answer to a retry has no lease,
  * because the file may have been renamed since. */
-static void answer(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_create *body,
-                   const struct meta_outcome *outcome, bool is_first)
+static struct meta_result answer(struct dfs_meta *meta, const struct meta_request *request,
+                                 const struct dfs_m_create *body, const struct meta_outcome *outcome)
 {
+    struct meta_peer *peer = request->peer;
+    const bool is_first = request->earlier == NULL;
     const uint64_t session = body->session;
     const struct meta_version *version =
         outcome->status == DFS_OK ? meta_namespace_entry(meta->ns, outcome->version) : NULL;
@@ -98,27 +91,31 @@ static void answer(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         made.lease = meta_lease_grant(
             meta, meta_sessions_find(meta->sessions, session),
             meta_folder_at(&meta->ns->folders, meta_namespace_path(meta->ns, body->path.at, body->path.count)->folder));
-    if (is_first && made.is_new != 0 && is_async(meta, body) && meta_numbers_may_tell(meta, meta->ns->sequence))
-        meta_reply_written(meta, peer, request, DFS_MSG_MADE, &made);
-    else
-        meta_reply(meta, peer, request, DFS_MSG_MADE, &made);
+    if (!is_first || made.is_new == 0 || !is_async(meta, body) || !meta_numbers_may_tell(meta, meta->ns->sequence))
+        return meta_answer(meta, request, &made);
+    meta_reply_written(meta, peer, request->id, DFS_MSG_MADE, &made);
+    return META_ANSWERED;
 }
 
-void meta_on_create(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_create *body)
+struct meta_intent meta_intent_create(struct dfs_m_create *body)
 {
-    const struct meta_outcome *before = meta_outcomes_find(meta->outcomes, &body->operation);
-    struct meta_session *session = meta_session_of(meta, peer, request, body->session);
+    return (struct meta_intent){
+        .operation = &body->operation,
+        .appends = META_APPENDS_ALWAYS,
+        .answers_retry = true,
+        .session = &body->session,
+        .session_rule = META_SESSION_REQUIRED,
+        .target = {.path = &body->path, .at = &body->at, .modes = "w", .kind = DFS_KIND_FILE, .adds_name = true}};
+}
+
+struct meta_result meta_on_create(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_create *body)
+{
+    struct meta_session *session = request->session;
     const char *words;
     struct dfs_id file;
 
-    if (session == NULL)
-        return;
-    if (before != NULL) {
-        answer(meta, peer, request, body, before, false);
-        return;
-    }
-    if (meta_change_must_wait(meta, peer, request))
-        return;
+    if (request->earlier != NULL)
+        return answer(meta, request, body, request->earlier);
     if (body->sequence > session->sequence) /* an older ABANDON must not end this reservation */
         session->sequence = body->sequence;
     (void)meta_reservations_reclaim(meta, body->path, body->session);
@@ -126,25 +123,23 @@ void meta_on_create(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     enum dfs_status status = refusal(meta, session, body, &found, &words);
 
     if (status == DFS_OK && found.version == NULL)
-        status = meta_quota_new_file(meta, peer, body->path, &words);
+        status = meta_quota_new_file(meta, request->peer, body->path, &words);
     if (status == DFS_OK && found.version == NULL && !meta_file_id_draw(meta, &file))
         status = DFS_INTERNAL;
-    if (status != DFS_OK) {
-        meta_made_refused(meta, peer, request, &body->operation, status, words);
-        return;
-    }
-    const struct meta_r_outcome outcome = {.operation = body->operation,
-                                           .version = found.version != NULL ? found.version->entry
-                                                      : body->entry != 0    ? body->entry
-                                                                            : meta_entry_of(meta->ns->sequence + 1),
-                                           .blocks = found.version == NULL};
-
+    if (status != DFS_OK)
+        return meta_status(status, words);
     meta_append_group(meta);
     if (found.version == NULL)
-        reserve(meta, peer, body, &file);
-    if (found.version == NULL || meta_version_is_reserved(found.version))
-        hold_reservation(meta, body->session, outcome.version);
+        reserve(meta, request, body, &file);
+    const struct meta_version *version = meta_namespace_current(meta->ns, body->path.at, body->path.count);
+
+    if (version == NULL) /* the journal has failed, and the server is about to close all connections */
+        return META_ANSWERED;
+    const struct meta_r_outcome outcome = {
+        .operation = body->operation, .version = version->entry, .blocks = found.version == NULL};
+
+    if (meta_version_is_reserved(version))
+        hold_reservation(meta, body->session, version->entry);
     meta_append(meta, META_RECORD_OUTCOME, &outcome);
-    answer(meta, peer, request, body, &(struct meta_outcome){.version = outcome.version, .blocks = outcome.blocks},
-           true);
+    return answer(meta, request, body, &(struct meta_outcome){.version = outcome.version, .blocks = outcome.blocks});
 }

@@ -1,10 +1,8 @@
 /*
  * EXTENTS: ranges of a version, for SEEK_HOLE, for an fsync of unsynced data, and for compaction.
  */
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/fragments.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
 static void list(const struct dfs_meta *meta, const struct meta_version *version, const struct dfs_m_extents *body,
                  struct dfs_m_extents_page *page)
@@ -24,17 +22,21 @@ static void list(const struct dfs_meta *meta, const struct meta_version *version
     }
 }
 
-void meta_on_extents(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_extents *body)
+struct meta_intent meta_intent_extents(struct dfs_m_extents *body)
 {
-    const struct meta_version *version = meta_version_by_id(meta, peer, request, &body->file);
+    return (struct meta_intent){.target = {.file = &body->file, .modes = "r"}};
+}
+
+struct meta_result meta_on_extents(struct dfs_meta *meta, struct meta_request *request,
+                                   const struct dfs_m_extents *body)
+{
+    const struct meta_version *version = request->version;
     struct dfs_w_span spans[DFS_SPANS_PAGE_MAX];
     struct dfs_m_extents_page page = {.next = UINT64_MAX, .spans = spans};
 
-    if (version == NULL)
-        return;
     if (body->which == DFS_SPANS_FRAGMENTED)
         meta_fragments_find(meta, version, body->offset, &page);
     else
         list(meta, version, body, &page);
-    meta_reply(meta, peer, request, DFS_MSG_EXTENTS_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }

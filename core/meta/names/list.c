@@ -2,13 +2,11 @@
  * LIST: paths by prefix in the order of their bytes, a page at a time; the whole tree below, or what lies in one folder.
  */
 #include "core/base/assert.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/persist/sharing.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 #include "core/meta/state/order.h"
 #include "core/meta/state/walk.h"
+#include "core/meta/tree/read.h"
 
 #include <string.h>
 
@@ -139,15 +137,20 @@ static void list_folder(struct listing *listing)
     }
 }
 
-void meta_on_list(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_list *body)
+struct meta_intent meta_intent_list(struct dfs_m_list *body)
 {
-    const struct dfs_text folder = meta_folder_of(body->prefix);
+    return (struct meta_intent){.target = {.path = &body->prefix,
+                                           .modes = "r",
+                                           .is_prefix = true,
+                                           .reach = body->recursive != 0 ? META_REACH_TREE : META_REACH_NAME}};
+}
+
+struct meta_result meta_on_list(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_list *body)
+{
     struct dfs_m_list_page page = {.entries = NULL};
     struct listing listing = {
-        .meta = meta, .peer = peer, .body = body, .page = &page, .most = meta_entries_max(meta, body->limit)};
+        .meta = meta, .peer = request->peer, .body = body, .page = &page, .most = meta_entries_max(meta, body->limit)};
 
-    if (!meta_claims_allow(meta, peer, request, 'r', folder.at, folder.count))
-        return;
     page.entries = dfs_arena_take(&meta->scratch, (size_t)listing.most + 1, sizeof *page.entries);
     DFS_ASSERT(page.entries != NULL);
     if (body->recursive != 0)
@@ -155,9 +158,8 @@ void meta_on_list(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     else
         list_folder(&listing);
     if (page.more == 0 || page.entries_count > 0)
-        meta_reply(meta, peer, request, DFS_MSG_LIST_PAGE, &page);
-    else
-        meta_reply_status(meta, peer, request, DFS_TOO_LARGE,
-                          "cannot list this prefix: it matches too many entries that you have no permission to see; "
-                          "add a trailing '/' to list one directory");
+        return meta_answer(meta, request, &page);
+    return meta_status(DFS_TOO_LARGE,
+                       "cannot list this prefix: it matches too many entries that you have no permission to see; "
+                       "add a trailing '/' to list one directory");
 }

@@ -2,37 +2,43 @@
  * LOOK, READ_FOLDER and SPACE: what is at a path, what lies in a folder, and how much room there is.
  */
 #include "core/base/assert.h"
-#include "core/meta/names/names.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/sessions/recall.h"
-#include "core/meta/tree/usage.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/recall.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/read.h"
+#include "core/meta/tree/scope.h"
+#include "core/meta/tree/usage.h"
 
 #include <string.h>
 
 /* An item on the wire without its texts. */
 #define ITEM_BYTES 109
 
-void meta_on_look(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_look *body)
+struct meta_intent meta_intent_look(struct dfs_m_look *body)
+{
+    return (struct meta_intent){
+        .session = &body->session,
+        .session_rule = META_SESSION_OPTIONAL,
+        .target = {.path = &body->path, .at = &body->at, .modes = "r", .may_be_file = true, .may_pass = true}};
+}
+
+struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_look *body)
 {
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
     struct dfs_m_looked looked = {.is_async = 0};
 
-    if (found.folder != NULL ? !meta_may_pass(meta, peer, request, body->path)
-                             : !meta_claims_allow(meta, peer, request, 'r', body->path.at, body->path.count))
-        return;
+    if (found.folder == NULL && !meta_scope_allows(request->peer, "r", body->path))
+        return meta_denied(meta); /* only a directory can be passed through */
     if (!meta_found_is_any(&found)) {
-        meta_reply_absent(meta, peer, request);
-        return;
+        meta_reply_absent(meta, request->peer, request->id);
+        return META_ANSWERED;
     }
-    meta_item_of(meta, peer, &found, &looked.item);
+    meta_item_of(meta, request->peer, &found, &looked.item);
     looked.state = meta_state_of_found(meta, &found);
     if (found.version != NULL) {
-        looked.state.is_read_only = !meta_claims_cover(meta, peer, 'w', found.version);
+        looked.state.is_read_only = !meta_claims_cover(meta, request->peer, 'w', found.version);
         looked.is_async = looked.state.is_async;
         found.version->marks |= body->session == 0 ? META_VERSION_SEEN : 0;
     }
@@ -43,7 +49,7 @@ void meta_on_look(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     if (name != NULL && looked.state.is_removed == 0)
         looked.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session),
                                         meta_folder_at(&meta->ns->folders, name->folder));
-    meta_reply(meta, peer, request, DFS_MSG_LOOKED, &looked);
+    return meta_answer(meta, request, &looked);
 }
 
 /* `text` is the path of the folder, with '/' behind it unless it is the root. */
@@ -101,39 +107,50 @@ static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer,
     }
 }
 
-void meta_on_read_folder(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                         const struct dfs_m_read_folder *body)
+struct meta_intent meta_intent_read_folder(struct dfs_m_read_folder *body)
+{
+    return (struct meta_intent){
+        .session = &body->session,
+        .session_rule = META_SESSION_OPTIONAL,
+        .target = {
+            .path = &body->path, .at = &body->at, .modes = "r", .reach = META_REACH_DIRECTORY, .may_pass = true}};
+}
+
+struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_request *request,
+                                       const struct dfs_m_read_folder *body)
 {
     const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
     const uint32_t most = meta_entries_max(meta, body->limit);
     struct dfs_m_folder_page page = {.more = 0};
 
-    if (!meta_may_pass(meta, peer, request, body->path))
-        return;
-    if (found.folder == NULL) {
-        meta_reply_status(meta, peer, request, found.version != NULL ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND, NULL);
-        return;
-    }
+    if (found.folder == NULL)
+        return meta_status(found.version != NULL ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND, NULL);
     page.items = dfs_arena_take(&meta->scratch, (size_t)most + 1, sizeof *page.items);
     page.states = dfs_arena_take(&meta->scratch, (size_t)most + 1, sizeof *page.states);
     DFS_ASSERT(page.items != NULL && page.states != NULL);
-    page_fill(meta, peer, meta_order_above(&meta->ns->paths, found.folder->first, body->after.at, body->after.count),
-              body, most, &page);
-    page.states_count = peer->version >= DFS_PROTOCOL_6 ? page.items_count : 0;
-    meta_item_of(meta, peer, &found, &page.folder);
+    page_fill(meta, request->peer,
+              meta_order_above(&meta->ns->paths, found.folder->first, body->after.at, body->after.count), body, most,
+              &page);
+    page.states_count = request->peer->version >= DFS_PROTOCOL_6 ? page.items_count : 0;
+    meta_item_of(meta, request->peer, &found, &page.folder);
     page.folder.name = dfs_text_of("");
     page.folder_state = meta_state_of_found(meta, &found);
-    page.is_filtered = !dfs_scope_allows(peer->claims.scope, 'r', body->path.at, body->path.count);
+    page.is_filtered = !dfs_scope_allows(request->peer->claims.scope, 'r', body->path.at, body->path.count);
     page.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session), found.folder);
     if (page.more == 0 || page.items_count > 0)
-        meta_reply(meta, peer, request, DFS_MSG_FOLDER_PAGE, &page);
-    else
-        meta_reply_status(meta, peer, request, DFS_TOO_LARGE,
-                          "cannot list this directory: it has too many entries that you have no permission to see; "
-                          "request the path that you need directly");
+        return meta_answer(meta, request, &page);
+    return meta_status(DFS_TOO_LARGE,
+                       "cannot list this directory: it has too many entries that you have no permission to see; "
+                       "request the path that you need directly");
 }
 
-void meta_on_space(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_space *body)
+struct meta_intent meta_intent_space(struct dfs_m_space *body)
+{
+    (void)body;
+    return (struct meta_intent){.is_admin = false};
+}
+
+struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_space *body)
 {
     struct dfs_m_space_done done = {
         .usable_bytes = meta_rooms_usable(&meta->nodes->rooms, meta->config.replication),
@@ -144,8 +161,8 @@ void meta_on_space(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
         .trash_bytes = meta->ns->trash_bytes,
     };
 
-    meta_quotas_for_space(meta, peer, body, &done);
+    meta_quotas_for_space(meta, request->peer, body, &done);
     /* What is stored has its copies already. */
     done.capacity_bytes = done.usable_bytes + meta_blockmap_stored(meta->map) / meta->config.replication;
-    meta_reply(meta, peer, request, DFS_MSG_SPACE_DONE, &done);
+    return meta_answer(meta, request, &done);
 }

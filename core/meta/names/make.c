@@ -1,18 +1,15 @@
 /*
  * MAKE, MAKE_SPECIAL and SET_ATTRIBUTES: folders, symbolic links, FIFOs, sockets, and what programs set of files and folders.
  */
-#include "core/meta/access/hello.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
-#include "core/meta/names/names.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
-#include "core/meta/sessions/features.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/write_lease.h"
-#include "core/meta/tree/change.h"
+#include "core/meta/tree/directory.h"
 #include "core/meta/tree/file_id.h"
+#include "core/meta/tree/inode.h"
 
 /* Why nothing can be made there, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_make *body, const char **ret_words)
@@ -21,10 +18,6 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
     struct meta_folder *around;
 
     *ret_words = NULL;
-    if (!meta_path_is_valid(body->path.at, body->path.count)) {
-        *ret_words = "invalid path";
-        return DFS_BAD_REQUEST;
-    }
     if (body->kind == DFS_KIND_FOLDER && body->path.count == DFS_PATH_BYTES_MAX) {
         *ret_words = "a directory path must not exceed 1023 bytes, because listings append a '/'";
         return DFS_TOO_LARGE;
@@ -32,10 +25,6 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
     if (!meta_entry_is_free(meta, body->session, body->entry) || (body->entry != 0 && body->in_folder == 0)) {
         *ret_words = META_ENTRY_NOT_FREE;
         return DFS_BAD_REQUEST;
-    }
-    if (meta_paths_are_full(&meta->ns->paths)) {
-        *ret_words = META_PATHS_FULL;
-        return DFS_NO_SPACE;
     }
     if (body->kind == DFS_KIND_LINK && body->target.count == 0) {
         *ret_words = "a symbolic link needs a target";
@@ -75,68 +64,84 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
         meta_write_lease_append(meta, body->session, body->entry);
 }
 
-static void make_blockless(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_make *body,
+static void make_blockless(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_make *body,
                            const struct dfs_id *file)
 {
-    struct meta_r_file_2 record = meta_blockless_record(meta, file, body->path, &body->attributes);
+    struct meta_r_file_2 content = meta_content_without_blocks(meta, file, &body->attributes);
 
-    record.size_bytes = body->target.count;
-    if (body->kind == DFS_KIND_LINK) {
-        record.mode = 0777;
-    } else {
-        meta_append_format(meta);
-        record.special = body->kind;
-    }
-    record.target = body->target;
-    record.account = dfs_text_of(peer->claims.subject);
-    record.entry = body->entry != 0 ? body->entry : record.entry;
-    meta_append(meta, META_RECORD_FILE_2, &record);
-    meta_trace_committed(meta, file, body->path, body->target.count, record.version);
+    if (body->kind == DFS_KIND_LINK)
+        content.mode = 0777;
+    else
+        content.special = body->kind;
+    content.size_bytes = body->target.count;
+    content.target = body->target;
+    content.account = dfs_text_of(request->peer->claims.subject);
+    content.entry = body->entry;
+    meta_inode_create(meta, request, body->path, &content);
 }
 
-void meta_on_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_make *body)
+struct meta_intent meta_intent_make(struct dfs_m_make *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .session = &body->session,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .changes = true,
+                                           .adds_name = true,
+                                           .is_in_reply = true}};
+}
+
+struct meta_result meta_on_make(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_make *body)
 {
     static const char *const audited[] = {[DFS_KIND_FOLDER] = "folder made",
                                           [DFS_KIND_LINK] = "link made",
                                           [DFS_KIND_FIFO] = "FIFO created",
                                           [DFS_KIND_SOCKET] = "socket created"};
     const char *words;
-    enum dfs_status status;
+    enum dfs_status status = refusal(meta, body, &words);
     struct dfs_id file;
 
-    if (meta_made_before(meta, peer, request, &body->operation, body->path, DFS_KIND_ANY) ||
-        meta_touch_must_wait(meta, peer, request, (struct meta_touch){.session = body->session, .path = body->path}))
-        return;
-    status = refusal(meta, body, &words);
     if (status == DFS_OK && body->kind != DFS_KIND_FOLDER)
-        status = meta_quota_new_file(meta, peer, body->path, &words);
+        status = meta_quota_new_file(meta, request->peer, body->path, &words);
     if (status == DFS_OK && body->kind != DFS_KIND_FOLDER && !meta_file_id_draw(meta, &file))
         status = DFS_INTERNAL;
-    if (status != DFS_OK) {
-        meta_made_refused(meta, peer, request, &body->operation, status, words);
-        return;
-    }
+    if (status != DFS_OK)
+        return meta_status(status, words);
     if (body->kind != DFS_KIND_FOLDER)
-        make_blockless(meta, peer, body, &file);
+        make_blockless(meta, request, body, &file);
     else
         make_folder(meta, body);
-    meta_audit(meta, peer, audited[body->kind], body->path.at, body->path.count);
-    meta_change_outcome(meta, &body->operation, meta->ns->sequence);
-    const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
-    struct dfs_m_made made = {.words = dfs_text_of(dfs_status_words(DFS_OK)), .touched_ns = meta->wall};
+    struct meta_result result = {.is_applied = true,
+                                 .audit = audited[body->kind],
+                                 .version = meta->ns->sequence,
+                                 .found = meta_find(meta, body->path, DFS_KIND_ANY)};
 
-    if (found.folder == NULL || found.folder->first != 0) {
-        meta_made_send(meta, peer, request, DFS_OK, &found, NULL);
-        return;
-    }
     /* With a lease on the empty directory, a mount that fills it need not look up each name first. */
-    meta_item_of(meta, peer, &found, &made.item);
-    made.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session), found.folder);
-    meta_reply(meta, peer, request, DFS_MSG_MADE, &made);
+    if (result.found.folder != NULL && result.found.folder->first == 0) {
+        result.lease = meta_lease_grant(meta, request->session, result.found.folder);
+        result.has_touched = true;
+    }
+    return result;
 }
 
-void meta_on_make_special(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                          const struct dfs_m_make_special *body)
+struct meta_intent meta_intent_make_special(struct dfs_m_make_special *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .session = &body->session,
+                                .format = META_FORMAT,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .changes = true,
+                                           .adds_name = true,
+                                           .is_in_reply = true}};
+}
+
+struct meta_result meta_on_make_special(struct dfs_meta *meta, struct meta_request *request,
+                                        const struct dfs_m_make_special *body)
 {
     const struct dfs_m_make make = {.operation = body->operation,
                                     .path = body->path,
@@ -145,31 +150,37 @@ void meta_on_make_special(struct dfs_meta *meta, struct meta_peer *peer, uint32_
                                     .in_folder = body->in_folder,
                                     .session = body->session};
 
-    if (meta_format_admits(meta, peer, request))
-        meta_on_make(meta, peer, request, &make);
+    return meta_on_make(meta, request, &make);
 }
 
-void meta_on_set_attributes(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                            const struct dfs_m_set_attributes *body)
+struct meta_intent meta_intent_set_attributes(struct dfs_m_set_attributes *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .session = &body->session,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .changes = true,
+                                           .kind = (enum dfs_kind)body->kind,
+                                           .may_be_file = true,
+                                           .is_in_reply = true}};
+}
+
+struct meta_result meta_on_set_attributes(struct dfs_meta *meta, struct meta_request *request,
+                                          const struct dfs_m_set_attributes *body)
 {
     struct dfs_w_item item = {.entry = 0};
-    struct meta_found found;
+    const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
 
-    if (meta_made_before(meta, peer, request, &body->operation, body->path, (enum dfs_kind)body->kind) ||
-        meta_touch_must_wait(meta, peer, request, (struct meta_touch){.session = body->session, .path = body->path}))
-        return;
-    found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
     if (meta_found_is_any(&found))
-        meta_item_of(meta, peer, &found, &item);
-    if (item.entry == 0 || (body->entry != 0 && body->entry != item.entry)) {
-        meta_made_refused(meta, peer, request, &body->operation, DFS_NOT_FOUND, NULL);
-        return;
-    }
+        meta_item_of(meta, request->peer, &found, &item);
+    if (item.entry == 0 || (body->entry != 0 && body->entry != item.entry))
+        return meta_status(DFS_NOT_FOUND, NULL);
     meta_append_group(meta);
     const struct meta_attributes merged =
         meta_attributes_merge(meta_found_attributes(meta, &found), &body->attributes, body->sets);
 
     meta_attributes_append(meta, &found, &merged);
-    meta_change_outcome(meta, &body->operation, meta->ns->sequence);
-    meta_made_send(meta, peer, request, DFS_OK, &found, NULL);
+    return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }

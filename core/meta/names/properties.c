@@ -1,17 +1,13 @@
 /*
  * PROPERTIES and SET_PROPERTIES: what people and programs have noted of a file.
  */
-#include "core/meta/names/names.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/access/hello.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
 /* A composed version can have blocks under several secrets, and unsealed ones. The lists have room for all numbers. */
 static void add_sealing(const struct dfs_meta *meta, const struct meta_version *version,
@@ -36,40 +32,48 @@ static void add_sealing(const struct dfs_meta *meta, const struct meta_version *
     }
 }
 
-void meta_on_properties(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                        const struct dfs_m_properties *body)
+struct meta_intent meta_intent_properties(struct dfs_m_properties *body)
 {
-    const struct meta_version *version = meta_version_asked(meta, peer, request, body->path, body->version);
+    return (struct meta_intent){.target = {.path = &body->path, .modes = "r"}};
+}
+
+struct meta_result meta_on_properties(struct dfs_meta *meta, struct meta_request *request,
+                                      const struct dfs_m_properties *body)
+{
+    const struct meta_version *version = meta_version_asked(meta, body->path, body->version);
     struct dfs_w_property all[DFS_PROPERTIES_MAX];
     struct dfs_w_number secrets[DFS_DATA_SECRET_MAX];
     struct dfs_w_number lost_secrets[DFS_DATA_SECRET_MAX];
     struct dfs_m_properties_done done = {.properties = all, .secrets = secrets, .lost_secrets = lost_secrets};
 
     if (version == NULL)
-        return;
+        return meta_status(DFS_NOT_FOUND, NULL);
     done.properties_count = meta_version_properties(meta, version, all);
     add_sealing(meta, version, &done);
-    meta_reply(meta, peer, request, DFS_MSG_PROPERTIES_DONE, &done);
+    return meta_answer(meta, request, &done);
 }
 
-void meta_on_set_properties(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                            const struct dfs_m_set_properties *body)
+struct meta_intent meta_intent_set_properties(struct dfs_m_set_properties *body)
 {
-    struct meta_found found;
-    enum dfs_status status;
+    return (struct meta_intent){
+        .operation = &body->operation,
+        .appends = META_APPENDS_ALWAYS,
+        .target = {.path = &body->path, .modes = "w", .kind = DFS_KIND_FILE, .is_in_reply = true}};
+}
 
-    if (meta_made_before(meta, peer, request, &body->operation, body->path, DFS_KIND_FILE))
-        return;
-    found = meta_find_for(meta, 0, 0, body->path, DFS_KIND_FILE);
+struct meta_result meta_on_set_properties(struct dfs_meta *meta, struct meta_request *request,
+                                          const struct dfs_m_set_properties *body)
+{
+    const struct meta_found found = meta_find_for(meta, 0, 0, body->path, DFS_KIND_FILE);
+
+    (void)request;
+    if (found.version == NULL)
+        return meta_status(DFS_NOT_FOUND, NULL);
     meta_append_group(meta);
-    status = found.version == NULL ? DFS_NOT_FOUND
-                                   : meta_note(meta, found.version, body->properties, body->properties_count);
-    if (status != DFS_OK) {
-        meta_made_refused(meta, peer, request, &body->operation, status,
-                          status == DFS_TOO_LARGE ? "a file can have at most 32 properties, totalling 4096 bytes"
-                                                  : NULL);
-        return;
-    }
-    meta_change_outcome(meta, &body->operation, meta->ns->sequence);
-    meta_made_send(meta, peer, request, DFS_OK, &found, NULL);
+    const enum dfs_status status = meta_note(meta, found.version, body->properties, body->properties_count);
+
+    if (status != DFS_OK)
+        return meta_status(
+            status, status == DFS_TOO_LARGE ? "a file can have at most 32 properties, totalling 4096 bytes" : NULL);
+    return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }

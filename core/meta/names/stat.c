@@ -2,12 +2,11 @@
  * STAT and LAYOUT: a file's facts, and where the copies of its blocks are, a page at a time.
  */
 #include "core/base/assert.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/sharing.h"
-#include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 #include "core/meta/state/trees.h"
+#include "core/meta/tree/read.h"
 
 #define BLOCKS_MAX 256 /* of a page: the message's own limit */
 #define BLOCK_BYTES 18 /* on the wire, without copies */
@@ -36,14 +35,14 @@ static void block_stat(struct dfs_meta *meta, meta_block_no number, uint32_t ind
     }
 }
 
-static void stat_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                      const struct meta_version *version, uint32_t first_block)
+static struct meta_result describe(struct dfs_meta *meta, const struct meta_request *request,
+                                   const struct meta_version *version, uint32_t first_block)
 {
     struct dfs_m_stat_done done;
     size_t bytes = 0;
 
     if (version == NULL)
-        return;
+        return meta_status(DFS_NOT_FOUND, NULL);
     done = (struct dfs_m_stat_done){
         .file = version->file.id,
         .version = version->version,
@@ -68,16 +67,25 @@ static void stat_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
             done.blocks[done.blocks_count - 1].length_bytes =
                 meta_page_slice(meta_version_root(meta, version), i)->length;
     }
-    meta_reply(meta, peer, request, DFS_MSG_STAT_DONE, &done);
+    return meta_answer(meta, request, &done);
 }
 
-void meta_on_stat(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_stat *body)
+struct meta_intent meta_intent_stat(struct dfs_m_stat *body)
 {
-    stat_send(meta, peer, request, meta_version_asked(meta, peer, request, body->path, body->version),
-              body->first_block);
+    return (struct meta_intent){.target = {.path = &body->path, .modes = "r"}};
 }
 
-void meta_on_layout(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_layout *body)
+struct meta_result meta_on_stat(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_stat *body)
 {
-    stat_send(meta, peer, request, meta_version_by_id(meta, peer, request, &body->file), body->first_block);
+    return describe(meta, request, meta_version_asked(meta, body->path, body->version), body->first_block);
+}
+
+struct meta_intent meta_intent_layout(struct dfs_m_layout *body)
+{
+    return (struct meta_intent){.target = {.file = &body->file, .modes = "r"}};
+}
+
+struct meta_result meta_on_layout(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_layout *body)
+{
+    return describe(meta, request, request->version, body->first_block);
 }

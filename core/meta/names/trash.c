@@ -2,13 +2,9 @@
  * TRASH and PURGE: removed and replaced versions, which wait for trash_keep, are listed, or deleted for good before their time.
  */
 #include "core/base/assert.h"
-#include "core/meta/persist/append.h"
-#include "core/meta/tree/change.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/content/expiry.h"
-#include "core/meta/access/hello.h"
 #include "core/meta/tree/read.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 
 #include <string.h>
 
@@ -48,16 +44,19 @@ static void entry_fill(struct dfs_meta *meta, const struct meta_version *version
 }
 
 /* Versions are found by their numbers in the pool: the tree of paths has only those with a current version. */
-void meta_on_trash(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_trash *body)
+struct meta_intent meta_intent_trash(struct dfs_m_trash *body)
 {
-    const struct dfs_text folder = meta_folder_of(body->prefix);
+    return (struct meta_intent){
+        .target = {.path = &body->prefix, .modes = "r", .is_prefix = true, .reach = META_REACH_TREE}};
+}
+
+struct meta_result meta_on_trash(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_trash *body)
+{
     const uint32_t used = meta->ns->trash.used;
     struct dfs_m_trash_page page = {.next = 0};
     uint64_t number = body->after;
     size_t bytes = 0;
 
-    if (!meta_claims_allow(meta, peer, request, 'r', folder.at, folder.count))
-        return;
     page.versions = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page.versions);
     DFS_ASSERT(page.versions != NULL);
     for (uint32_t looks = 0; number < used; looks++) {
@@ -66,32 +65,31 @@ void meta_on_trash(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
             page.next = number;
             break;
         }
-        const struct meta_version *version = version_shown(meta, peer, body->prefix, (meta_trash_no)++number);
+        const struct meta_version *version = version_shown(meta, request->peer, body->prefix, (meta_trash_no)++number);
 
         if (version == NULL)
             continue;
         entry_fill(meta, version, &page.versions[page.versions_count]);
         bytes += ENTRY_BYTES + page.versions[page.versions_count++].path.count;
     }
-    meta_reply(meta, peer, request, DFS_MSG_TRASH_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }
 
-void meta_on_purge(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_purge *body)
+struct meta_intent meta_intent_purge(struct dfs_m_purge *body)
 {
-    struct meta_version *version;
-    uint64_t number;
+    return (struct meta_intent){
+        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .target = {.path = &body->path, .modes = "w"}};
+}
 
-    if (meta_change_answered(meta, peer, request, &body->operation))
-        return;
-    version = meta_version_removed(meta, body->path, body->version);
-    if (version == NULL || version->trash == 0) {
-        meta_change_refused(meta, peer, request, &body->operation, DFS_NOT_FOUND, 0,
-                            "no such version of this path in the trash");
-        return;
-    }
-    number = version->version;
-    meta_audit(meta, peer, "version purged from the trash", body->path.at, body->path.count);
+struct meta_result meta_on_purge(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_purge *body)
+{
+    struct meta_version *version = meta_version_removed(meta, body->path, body->version);
+
+    (void)request;
+    if (version == NULL || version->trash == 0)
+        return meta_status(DFS_NOT_FOUND, "no such version of this path in the trash");
+    const uint64_t number = version->version;
+
     meta_version_purge(meta, version);
-    meta_change_outcome(meta, &body->operation, number);
-    meta_changed_send(meta, peer, request, DFS_OK, number, NULL);
+    return (struct meta_result){.is_applied = true, .audit = "version purged from the trash", .version = number};
 }

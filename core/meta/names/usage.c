@@ -1,15 +1,14 @@
 /*
  * usage.c - USAGE, SET_QUOTA and QUOTAS.
  */
+#include "core/meta/access/audit.h"
+#include "core/meta/admit/admit.h"
+#include "core/meta/persist/folders.h"
+#include "core/meta/tree/scope.h"
 #include "core/meta/tree/usage.h"
 
 #include "core/meta/persist/append.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/sessions/features.h"
-#include "core/meta/access/hello.h"
 #include "core/meta/tree/item.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
 #include "core/meta/state/tally.h"
 
 #include <inttypes.h>
@@ -35,23 +34,23 @@ static struct dfs_w_quota usage_of_account(const struct dfs_meta *meta, struct d
     return quota;
 }
 
-static void send_account(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct dfs_text wanted)
+static struct meta_result send_account(struct dfs_meta *meta, const struct meta_request *request,
+                                       struct dfs_text wanted)
 {
-    if (!meta_claims_hold(meta, peer, request))
-        return;
-    if (wanted.count > 0 && !is_account_name(wanted)) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, INVALID_ACCOUNT);
-        return;
-    }
+    const struct meta_peer *peer = request->peer;
+
+    if (wanted.count > 0 && !is_account_name(wanted))
+        return meta_status(DFS_BAD_REQUEST, INVALID_ACCOUNT);
     const struct dfs_m_usage_done done = {
         usage_of_account(meta, wanted.count > 0 ? wanted : dfs_text_of(peer->claims.subject))};
 
-    if (meta_quota_is_visible(peer, &done.usage) || meta_claims_allow(meta, peer, request, 'a', "", 0))
-        meta_reply(meta, peer, request, DFS_MSG_USAGE_DONE, &done);
+    if (!meta_quota_is_visible(peer, &done.usage) && !meta_scope_allows(peer, "a", dfs_text_of("")))
+        return meta_denied(meta);
+    return meta_answer(meta, request, &done);
 }
 
 /* A directory that holds only trash is not listed, but has a usage. */
-static void send_path(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct dfs_text path)
+static struct meta_result send_path(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path)
 {
     const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
     const struct meta_usage file = meta_usage_of_name(meta_find(meta, path, DFS_KIND_ANY).version);
@@ -62,21 +61,21 @@ static void send_path(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
                                      .bytes_max = DFS_UNLIMITED}};
     char text[DFS_PATH_BYTES_MAX];
 
-    if (file.files == 0 && folder == NULL) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
-        return;
-    }
+    if (file.files == 0 && folder == NULL)
+        return meta_status(DFS_NOT_FOUND, NULL);
     if (file.files == 0)
         done.usage = meta_quota_of_folder(meta, folder, text);
-    meta_reply(meta, peer, request, DFS_MSG_USAGE_DONE, &done);
+    return meta_answer(meta, request, &done);
 }
 
-void meta_on_usage(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_usage *body)
+struct meta_intent meta_intent_usage(struct dfs_m_usage *body)
 {
-    if (body->is_account != 0)
-        send_account(meta, peer, request, body->path);
-    else if (meta_claims_allow(meta, peer, request, 'r', body->path.at, body->path.count))
-        send_path(meta, peer, request, body->path);
+    return (struct meta_intent){.target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "r"}};
+}
+
+struct meta_result meta_on_usage(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_usage *body)
+{
+    return body->is_account != 0 ? send_account(meta, request, body->path) : send_path(meta, request, body->path);
 }
 
 static enum dfs_status refusal(const struct dfs_m_set_quota *body, const struct meta_found *found,
@@ -138,28 +137,31 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const str
     meta_audit(meta, peer, meta_is_limited(limits) ? "quota set" : "quota removed", text, strlen(text));
 }
 
-void meta_on_set_quota(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_set_quota *body)
+struct meta_intent meta_intent_set_quota(struct dfs_m_set_quota *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .format = META_FORMAT,
+                                .is_admin = body->is_account != 0,
+                                .target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "a"}};
+}
+
+struct meta_result meta_on_set_quota(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_set_quota *body)
 {
     const struct dfs_text path = body->is_account != 0 ? dfs_text_of("") : body->path;
     const struct meta_found found = meta_find(meta, path, DFS_KIND_ANY);
     const char *words;
 
-    if (!meta_claims_allow(meta, peer, request, 'a', path.at, path.count) ||
-        meta_change_answered(meta, peer, request, &body->operation) || !meta_format_admits(meta, peer, request))
-        return;
     const enum dfs_status status = refusal(body, &found, &words);
 
-    if (status != DFS_OK) {
-        meta_change_refused(meta, peer, request, &body->operation, status, 0, words);
-        return;
-    }
-    audit(meta, peer, body, append_limits(meta, body, body->is_account != 0 ? NULL : found.folder));
-    meta_change_outcome(meta, &body->operation, 0);
-    meta_changed_send(meta, peer, request, DFS_OK, 0, NULL);
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    audit(meta, request->peer, body, append_limits(meta, body, body->is_account != 0 ? NULL : found.folder));
+    return (struct meta_result){.is_applied = true};
 }
 
-void meta_on_quotas(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_quotas *body)
+struct meta_result meta_on_quotas(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_quotas *body)
 {
     struct dfs_w_quota quotas[DFS_QUOTAS_PAGE_MAX];
     struct dfs_m_quotas_page page = {.next = body->after, .quotas = quotas};
@@ -174,11 +176,11 @@ void meta_on_quotas(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
             page.next = 0;
             break;
         }
-        if (!meta_quota_is_visible(peer, quota))
+        if (!meta_quota_is_visible(request->peer, quota))
             continue;
         if (quota->is_account != 0)
             *quota = usage_of_account(meta, quota->name);
         page.quotas_count++;
     }
-    meta_reply(meta, peer, request, DFS_MSG_QUOTAS_PAGE, &page);
+    return meta_answer(meta, request, &page);
 }

@@ -2,9 +2,7 @@
  * VERSIONS: what a path has been, the newest first.
  */
 #include "core/base/assert.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/state/namespace.h"
 
 static void version_put(const struct dfs_meta *meta, struct dfs_m_versions_page *page,
@@ -21,17 +19,20 @@ static void version_put(const struct dfs_meta *meta, struct dfs_m_versions_page 
     };
 }
 
-void meta_on_versions(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                      const struct dfs_m_versions *body)
+struct meta_intent meta_intent_versions(struct dfs_m_versions *body)
+{
+    return (struct meta_intent){.target = {.path = &body->path, .modes = "r"}};
+}
+
+struct meta_result meta_on_versions(struct dfs_meta *meta, struct meta_request *request,
+                                    const struct dfs_m_versions *body)
 {
     struct dfs_m_versions_page page = {.versions = NULL};
     const struct meta_path *path;
 
     path = meta_namespace_path(meta->ns, body->path.at, body->path.count);
-    if (path == NULL) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
-        return;
-    }
+    if (path == NULL)
+        return meta_status(DFS_NOT_FOUND, NULL);
     page.versions = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page.versions);
     DFS_ASSERT(page.versions != NULL);
     if (path->current != 0)
@@ -44,7 +45,6 @@ void meta_on_versions(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         no = trash->older;
     }
     if (page.versions_count == 0)
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL); /* the last one is expiring */
-    else
-        meta_reply(meta, peer, request, DFS_MSG_VERSIONS_PAGE, &page);
+        return meta_status(DFS_NOT_FOUND, NULL); /* the last one is expiring */
+    return meta_answer(meta, request, &page);
 }

@@ -1,27 +1,27 @@
 /*
  * XATTRS and SET_XATTR. Like mode and owner, extended attributes carry over to the next version of a file.
  */
-#include "core/meta/names/names.h"
+#include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
-#include "core/meta/tree/change.h"
-#include "core/meta/sessions/features.h"
-#include "core/meta/sessions/recall.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/tree/directory.h"
 #include "core/wire/xattrs.h"
 
-void meta_on_xattrs(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_xattrs *body)
+struct meta_intent meta_intent_xattrs(struct dfs_m_xattrs *body)
+{
+    return (struct meta_intent){.session = &body->session,
+                                .session_rule = META_SESSION_OPTIONAL,
+                                .target = {.path = &body->path, .at = &body->at, .modes = "r", .may_be_file = true}};
+}
+
+struct meta_result meta_on_xattrs(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_xattrs *body)
 {
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
 
-    if (!meta_found_is_any(&found)) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
-        return;
-    }
+    if (!meta_found_is_any(&found))
+        return meta_status(DFS_NOT_FOUND, NULL);
     const struct meta_attributes attributes = meta_found_attributes(meta, &found);
 
-    meta_reply(meta, peer, request, DFS_MSG_XATTRS_DONE,
-               &(struct dfs_m_xattrs_done){{attributes.xattrs, attributes.xattrs_bytes}});
+    return meta_answer(meta, request, &(struct dfs_m_xattrs_done){{attributes.xattrs, attributes.xattrs_bytes}});
 }
 
 static enum dfs_status change(const struct dfs_meta *meta, const struct dfs_m_set_xattr *body,
@@ -44,23 +44,33 @@ static enum dfs_status change(const struct dfs_meta *meta, const struct dfs_m_se
     return status;
 }
 
-void meta_on_set_xattr(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                       const struct dfs_m_set_xattr *body)
+struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .session = &body->session,
+                                .format = META_FORMAT,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .changes = true,
+                                           .kind = (enum dfs_kind)body->kind,
+                                           .may_be_file = true,
+                                           .is_in_reply = true}};
+}
+
+struct meta_result meta_on_set_xattr(struct dfs_meta *meta, struct meta_request *request,
+                                     const struct dfs_m_set_xattr *body)
 {
     struct dfs_xattrs_text all;
     const char *words = NULL;
 
-    if (meta_made_before(meta, peer, request, &body->operation, body->path, (enum dfs_kind)body->kind) ||
-        !meta_format_admits(meta, peer, request) ||
-        meta_touch_must_wait(meta, peer, request, (struct meta_touch){.session = body->session, .path = body->path}))
-        return;
+    (void)request;
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
     const enum dfs_status status = change(meta, body, &found, &all, &words);
 
-    if (status != DFS_OK) {
-        meta_made_refused(meta, peer, request, &body->operation, status, words);
-        return;
-    }
+    if (status != DFS_OK)
+        return meta_status(status, words);
     struct meta_attributes attributes = meta_found_attributes(meta, &found);
 
     attributes.xattrs = all.at;
@@ -68,6 +78,5 @@ void meta_on_set_xattr(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     meta_append_group(meta);
     meta_append_format(meta);
     meta_attributes_append(meta, &found, &attributes);
-    meta_change_outcome(meta, &body->operation, meta->ns->sequence);
-    meta_made_send(meta, peer, request, DFS_OK, &found, NULL);
+    return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }

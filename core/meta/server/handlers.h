@@ -1,5 +1,5 @@
 /*
- * handlers.h - the messages that metadata takes: from whom, and the function for each. dispatch.c calls them.
+ * handlers.h - HELLO and the messages from other servers. Requests of clients are in admit/admit.h.
  */
 #ifndef DFS_CORE_META_SERVER_HANDLERS_H
 #define DFS_CORE_META_SERVER_HANDLERS_H
@@ -8,13 +8,12 @@
 #include "core/wire/message.h"
 
 /*
- * Each REQUEST of core/wire/schema.h, and each row below, has a handler
+ * Each row below has a handler
  * void meta_on_name(meta, peer, request, const struct dfs_m_name *body). It answers with meta_reply*, or closes with
  * meta_peer_close. The body lives until it returns. Until the server is SERVING the answer is UNAVAILABLE, and only HELLO
  * and KEYS are handled.
  *
- * X(NAME, name, from): the messages of uploads, downloads and membership. `from` says who may send the message; from
- * anybody else it closes the connection. These handlers check scopes themselves.
+ * X(NAME, name, from): `from` says who may send the message; from anybody else it closes the connection.
  */
 #define META_FROM_CLIENT 1u
 #define META_FROM_DATA 2u
@@ -24,9 +23,6 @@
 /* clang-format off */
 #define META_HANDLER_MAP(X) \
     X(HELLO, hello, META_FROM_CLIENT | META_FROM_DATA | META_FROM_STANDBY) X(KEYS, keys, META_FROM_AUTH) \
-    X(PUT_OPEN, put_open, META_FROM_CLIENT | META_QUIET) X(PUT_PLACE, put_place, META_FROM_CLIENT | META_QUIET) \
-    X(PUT_COMMIT, put_commit, META_FROM_CLIENT | META_QUIET) X(PUT_ABORT, put_abort, META_FROM_CLIENT) \
-    X(GET_OPEN, get_open, META_FROM_CLIENT | META_QUIET) X(BLOCK_BAD, block_bad, META_FROM_CLIENT) \
     X(JOIN, join, META_FROM_DATA) X(RESUME, resume, META_FROM_DATA) X(INVENTORY, inventory, META_FROM_DATA) \
     X(INVENTORY_END, inventory_end, META_FROM_DATA) X(BLOCK_EVENTS, block_events, META_FROM_DATA | META_QUIET) \
     X(COPY_DONE, copy_done, META_FROM_DATA) X(REMOVE_DONE, remove_done, META_FROM_DATA) \
@@ -37,10 +33,7 @@
 #define X(NAME, name, from) \
     void meta_on_##name(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, \
                         const struct dfs_m_##name *body);
-#define REQUEST(number, NAME, name, ...) X(NAME, name, 0)
 META_HANDLER_MAP(X)
-DFS_REQUEST_MAP(REQUEST)
-#undef REQUEST
 #undef X
 /* STATUS of a data server: the answer to KEYS_UPDATE, or a refusal. */
 void meta_on_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_status *body);

@@ -6,8 +6,8 @@
 
 #include "core/meta/server/conn.h"
 
-/* Whether all standbys can read format 5. false: the request was refused. */
-bool meta_format_admits(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request) DFS_MUST_CHECK;
+/* Whether all standbys can read this journal format. */
+bool meta_format_is_readable(const struct dfs_meta *meta, uint32_t format);
 
 /* Remembers a client that has logged in, if it cannot read sliced files. */
 void meta_features_note_client(struct dfs_meta *meta, const struct meta_peer *peer);

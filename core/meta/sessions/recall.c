@@ -3,11 +3,10 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/sessions/reservations.h"
-#include "core/meta/server/handlers.h"
 #include "core/meta/server/parked.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/sessions/reservations.h"
 #include "core/meta/state/order.h"
+#include "core/meta/tree/inode.h"
 
 /* A tenth more than the client counts, for clocks that run at different rates. */
 #define LEASE_NS (DFS_LEASE_NS + DFS_LEASE_NS / 10)
@@ -97,40 +96,15 @@ bool meta_lease_is_shared(const struct dfs_meta *meta, uint64_t folder, uint64_t
     return meta->now < meta->clients->leases_end;
 }
 
-void meta_on_leases(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_leases *body)
+void meta_lease_return(struct dfs_meta *meta, uint64_t folder, uint64_t session, uint64_t id)
 {
-    struct meta_session *session = meta_session_of(meta, peer, request, body->session);
-    struct dfs_w_lease extended[DFS_LEASES_PAGE_MAX];
-    struct dfs_m_leases_done done = {.leases = extended};
+    struct meta_lease *lease = meta_leases_find(&meta->clients->leases, folder, session);
 
-    if (session == NULL)
+    if (lease == NULL || lease->id != id)
         return;
-    for (uint32_t i = 0; i < body->leases_count; i++) {
-        const struct dfs_w_lease *wanted = &body->leases[i];
-        const struct meta_lease *lease = meta_leases_find(&meta->clients->leases, wanted->entry, session->id);
-        const struct meta_folder *folder = meta_folders_find_entry(&meta->ns->folders, wanted->entry);
-
-        if (lease != NULL && lease->id == wanted->id && lease->recalled_at == 0 && folder != NULL &&
-            meta_lease_grant(meta, session, folder).id == wanted->id)
-            extended[done.leases_count++] = *wanted;
-    }
-    meta_reply(meta, peer, request, DFS_MSG_LEASES_DONE, &done);
-}
-
-void meta_on_lease_return(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                          const struct dfs_m_lease_return *body)
-{
-    struct meta_leases *leases = &meta->clients->leases;
-    struct meta_lease *lease = meta_leases_find(leases, body->entry, body->session);
-
-    if (meta_session_of(meta, peer, request, body->session) == NULL)
-        return;
-    if (lease != NULL && lease->id == body->lease) {
-        lease_drop(meta, lease);
-        (void)mark_contended(meta, body->entry);
-        meta_lease_note_return(meta, body->entry);
-    }
-    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+    lease_drop(meta, lease);
+    (void)mark_contended(meta, folder);
+    meta_lease_note_return(meta, folder);
 }
 
 /* Changes ------------------------------------------------------------------------------------------------ */
@@ -224,21 +198,20 @@ static bool may_appear_or_go(const struct meta_namespace *ns, const struct meta_
     return !folder->made && (first == NULL || (first->left == 0 && first->right == 0));
 }
 
-static uint64_t folder_of(const struct meta_namespace *ns, const struct meta_version *named)
-{
-    return meta_folder_at(&ns->folders, meta_version_path(ns, named)->folder)->entry;
-}
-
 /* A mount may have cached a file with hard links under any of its names. */
 static dfs_time_ns recall_links(struct dfs_meta *meta, struct dfs_text path, uint64_t changer)
 {
     const struct meta_namespace *ns = meta->ns;
     const struct meta_version *file = ns->aliases.count == 0 ? NULL : meta_namespace_current(ns, path.at, path.count);
-    const struct meta_version *alias = file == NULL ? NULL : meta_namespace_alias(ns, file->entry, NULL);
-    dfs_time_ns until = alias == NULL ? 0 : recall_folder(meta, folder_of(ns, file), changer, NULL);
+    const struct meta_version *cursor = NULL;
+    const struct meta_path *name;
+    dfs_time_ns until = 0;
 
-    for (; alias != NULL; alias = meta_namespace_alias(ns, file->entry, alias))
-        until = dfs_time_max(until, recall_folder(meta, folder_of(ns, alias), changer, NULL));
+    if (file == NULL || meta_inode_names(ns, file) == 1)
+        return 0;
+    while ((name = meta_inode_next_name(ns, file, &cursor)) != NULL)
+        until =
+            dfs_time_max(until, recall_folder(meta, meta_folder_at(&ns->folders, name->folder)->entry, changer, NULL));
     return until;
 }
 
@@ -299,21 +272,16 @@ bool meta_reservations_reclaim(struct dfs_meta *meta, struct dfs_text path, uint
     return true;
 }
 
-bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_touch touch)
+dfs_time_ns meta_recall_for_change(struct dfs_meta *meta, uint64_t session, struct dfs_text path,
+                                   struct dfs_text to_path)
 {
     dfs_time_ns until = meta->now < meta->clients->leases_end ? meta->clients->leases_end : 0;
 
-    if (!meta_reservations_reclaim(meta, touch.path, touch.session) ||
-        !meta_reservations_reclaim(meta, touch.to_path, touch.session))
+    if (!meta_reservations_reclaim(meta, path, session) || !meta_reservations_reclaim(meta, to_path, session))
         until = dfs_time_max(until, meta->now + RECLAIM_AGAIN_NS);
     if (meta->clients->leases.all.count > 0 || meta->sessions->holds_by_entry.count > 0) {
-        until = dfs_time_max(until, recall_path(meta, touch.path, touch.session));
-        until = dfs_time_max(until, recall_path(meta, touch.to_path, touch.session));
+        until = dfs_time_max(until, recall_path(meta, path, session));
+        until = dfs_time_max(until, recall_path(meta, to_path, session));
     }
-    if (until == 0)
-        return false;
-    if (!meta_park(meta, peer, request, until, meta->now))
-        meta_reply_status(meta, peer, request, DFS_UNAVAILABLE,
-                          "cannot change this directory yet, because a mount still has it cached; try again in 2 s");
-    return true;
+    return until;
 }

@@ -10,16 +10,13 @@
 struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *session,
                                     const struct meta_folder *folder);
 
-/* A change of what is at one or two paths, which the peer may write. */
-struct meta_touch {
-    uint64_t session; /* that makes it; 0: none */
-    struct dfs_text path;
-    struct dfs_text to_path; /* empty: none */
-};
+/* The holder returns its lease with this ID. An outdated ID is ignored. */
+void meta_lease_return(struct dfs_meta *meta, uint64_t folder, uint64_t session, uint64_t id);
 
-/* Call this before the change is decided. Recalls the leases of other sessions, and ends lapsed sessions whose
- * reservations are in the way. true: the request was parked or answered, and the handler must return. */
-bool meta_touch_must_wait(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, struct meta_touch touch);
+/* Before `session` (0: none) changes what is at one or two paths (empty: none): recalls the leases of other sessions,
+ * and ends lapsed sessions whose reservations are in the way. Returns when to try again (mono); 0: it need not wait. */
+dfs_time_ns meta_recall_for_change(struct dfs_meta *meta, uint64_t session, struct dfs_text path,
+                                   struct dfs_text to_path);
 
 /* Call this when a session moves a directory to another parent. Its kernel keeps the cached name across the move,
  * although the session may have no lease on the new parent, so others must wait before they change that name. */

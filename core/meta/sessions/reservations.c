@@ -4,7 +4,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/space.h"
-#include "core/meta/tree/change.h"
+#include "core/meta/tree/inode.h"
 
 static bool is_held(const struct dfs_meta *meta, uint64_t entry)
 {
@@ -25,7 +25,7 @@ void meta_reservation_settle(struct dfs_meta *meta, uint64_t entry)
     if (version == NULL || !meta_version_is_reserved(version))
         return;
     meta_append_group(meta);
-    meta_version_discard(meta, version, META_ENDS_REMOVED);
+    meta_reservation_drop(meta, version);
 }
 
 void meta_reservation_leave(struct dfs_meta *meta, const struct meta_hold *hold)

@@ -17,6 +17,8 @@
 #define META_SESSION_RESERVATIONS_MAX 65536
 #define META_SESSION_LEASES_MAX 65536
 
+#define META_SESSIONS_EXAMINE_NS (500 * DFS_MILLISECONDS)
+
 /* After a conflict, a session's next commit to that file goes first (edit.h). */
 struct meta_turn {
     uint64_t entry;
@@ -72,8 +74,11 @@ dfs_time_ns meta_sessions_step(struct dfs_meta *meta);
  * SESSION_ENDED; DENIED: it belongs to somebody else. Sends no answer. */
 enum dfs_status meta_session_find(struct dfs_meta *meta, const struct meta_peer *peer, uint64_t id,
                                   struct meta_session **ret_session) DFS_MUST_CHECK;
-/* The same, but returns NULL after it has sent the refusal. */
-struct meta_session *meta_session_of(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint64_t id);
+
+bool meta_session_is_own(const struct meta_session *session, const struct meta_peer *peer);
+
+/* Whether the journal accepts changes now. For cleanups that can wait. */
+bool meta_may_append(struct dfs_meta *meta);
 
 /* Appends the end of the session, and of the reservations that nobody else holds (reservations.h). */
 void meta_session_end(struct dfs_meta *meta, struct meta_session *session);

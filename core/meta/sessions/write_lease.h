@@ -7,12 +7,12 @@
 #ifndef DFS_CORE_META_SESSIONS_WRITE_LEASE_H
 #define DFS_CORE_META_SESSIONS_WRITE_LEASE_H
 
-#include "core/meta/server/conn.h"
+#include "core/meta/access/request.h"
 #include "core/meta/state/sessions.h"
 
-/* For a request whose paths are resolved. true: it was parked or answered, and must not be handled now. */
-bool meta_write_lease_blocks(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
-                             const void *body);
+/* Recalls the write leases of other sessions that a resolved target depends on. Returns when to try again (mono); 0:
+ * the request need not wait. */
+dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const struct meta_target *target);
 
 /* Whether the session may give this inode number to something new. 0 leaves the choice to the server. */
 bool meta_entry_is_free(const struct dfs_meta *meta, uint64_t session, uint64_t entry);

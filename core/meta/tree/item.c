@@ -23,6 +23,18 @@ struct meta_found meta_find(const struct dfs_meta *meta, struct dfs_text path, e
     return found;
 }
 
+struct meta_version *meta_version_removed(const struct dfs_meta *meta, struct dfs_text path_text, uint64_t number)
+{
+    const struct meta_path *path = meta_namespace_path(meta->ns, path_text.at, path_text.count);
+    struct meta_version *version =
+        number == 0 ? NULL : meta_namespace_version(meta->ns, path_text.at, path_text.count, number);
+
+    for (meta_trash_no no = path == NULL || number != 0 ? 0 : path->trash; no != 0 && !meta_version_is_public(version);
+         no = meta_trash_at(meta->ns, no)->older)
+        version = meta_version_at(meta->ns, meta_trash_at(meta->ns, no)->version);
+    return meta_version_is_public(version) ? version : NULL;
+}
+
 bool meta_version_is_visible(const struct dfs_meta *meta, const struct meta_version *version, uint64_t session)
 {
     if (!meta_version_is_reserved(version))

@@ -22,9 +22,12 @@ static inline bool meta_found_is_any(const struct meta_found *found)
     return found->folder != NULL || found->version != NULL;
 }
 
-/* The same for one session (0: none), which does not see the reservations of others. `at`: as meta_resolve leaves it. */
+/* The same for one session (0: none), which does not see the reservations of others. `at`: as admission leaves it. */
 struct meta_found meta_find_for(const struct dfs_meta *meta, uint64_t session, uint64_t at, struct dfs_text path,
                                 enum dfs_kind kind);
+
+/* A version of a path, current or in its trash; number 0: the one that was removed last. NULL: there is none. */
+struct meta_version *meta_version_removed(const struct dfs_meta *meta, struct dfs_text path, uint64_t number);
 
 bool meta_version_is_visible(const struct dfs_meta *meta, const struct meta_version *version, uint64_t session);
 

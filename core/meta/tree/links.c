@@ -1,10 +1,12 @@
 #include "core/meta/tree/links.h"
 
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/holds.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/trace.h"
 
 #include <string.h>
 
@@ -31,6 +33,69 @@ static struct meta_r_place_2 place_at(const struct meta_version *version, struct
                                    .current = 1,
                                    .version = version->version,
                                    .changed_s = version->changed_s};
+}
+
+static void reservation_end(struct dfs_meta *meta, uint64_t entry)
+{
+    const struct meta_hold *hold;
+
+    for (uint64_t session = 0; (hold = meta_holds_of_entry(meta->sessions, entry, session)) != NULL;) {
+        struct meta_r_hold record = meta_hold_record(hold);
+
+        session = hold->session;
+        record.reserves = 0;
+        if (hold->reserves)
+            meta_append(meta, META_RECORD_HOLD, &record);
+    }
+}
+
+void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, enum meta_ends ends)
+{
+    const struct meta_path *path = meta_version_path(meta->ns, version);
+    char buffer[DFS_PATH_BYTES_MAX];
+    const struct dfs_text text = meta_path_text_in(meta, path, buffer);
+    const struct meta_spot spot = meta_spot_of(meta->ns, path);
+    const struct meta_r_place_2 record = {.file = version->file.id,
+                                          .folder = spot.folder,
+                                          .name = spot.name,
+                                          .version = version->version,
+                                          .removed_ms = meta->wall / DFS_MILLISECONDS,
+                                          .changed_s = version->changed_s,
+                                          .touched_ns = ends == META_ENDS_REMOVED ? meta->wall : 0,
+                                          .entry = version->entry};
+    const bool is_reserved = meta_version_is_reserved(version);
+    const struct meta_r_trashed trashed = {.file = version->file.id,
+                                           .served_ms = meta_served_ms(meta),
+                                           .is_hidden = is_reserved || ends == META_ENDS_EDITED};
+
+    DFS_ASSERT(version->trash == 0);
+    meta_append(meta, META_RECORD_PLACE_2, &record);
+    meta_append(meta, META_RECORD_TRASHED, &trashed);
+    if (is_reserved) {
+        reservation_end(meta, version->entry);
+        return;
+    }
+    meta_trace_change(meta, DFS_TRACE_REMOVED, &version->file.id, text, (struct dfs_text){.count = 0},
+                      version->size_bytes, version->version);
+}
+
+uint64_t meta_version_show(struct dfs_meta *meta, const struct meta_version *version, const struct meta_spot *spot,
+                           uint64_t entry, uint32_t generation)
+{
+    const uint64_t from = meta_spot_of(meta->ns, meta_version_path(meta->ns, version)).folder;
+    const struct meta_r_place_2 record = {.file = version->file.id,
+                                          .folder = spot->folder,
+                                          .name = spot->name,
+                                          .current = 1,
+                                          .version = meta->ns->sequence + 1,
+                                          .changed_s = (uint32_t)(meta->wall / DFS_SECONDS),
+                                          .touched_ns = meta->wall,
+                                          .entry = entry,
+                                          .from = from,
+                                          .generation = generation};
+
+    meta_append(meta, META_RECORD_PLACE_2, &record);
+    return record.version;
 }
 
 void meta_name_take(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *other,
@@ -136,19 +201,4 @@ void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struc
     meta_name_take(meta, version, alias, meta->ns->sequence + 1);
     meta_append(meta, META_RECORD_EXPIRE, &(struct meta_r_expire){alias->file.id});
     meta_trace_change(meta, DFS_TRACE_UNLINKED, &clone, path, kept, version->size_bytes, number);
-}
-
-uint64_t meta_version_move(struct dfs_meta *meta, const struct meta_version *version, struct meta_version *replaced,
-                           struct dfs_text path, struct dfs_text to_path)
-{
-    meta_name_prefer(meta, version, path);
-    const struct meta_spot spot = meta_spot_make(meta, to_path);
-
-    if (replaced != NULL)
-        meta_name_remove(meta, replaced, to_path, META_ENDS_REPLACED);
-    const uint64_t number = meta_version_show(meta, version, &spot, version->entry, version->generation);
-
-    if (!meta_version_is_reserved(version))
-        meta_trace_moved(meta, &version->file.id, path, to_path, version->size_bytes, number);
-    return number;
 }

@@ -1,14 +1,23 @@
 /*
- * links.h - changes of the names of a file that may have several.
+ * links.h - how inodes are stored. For this layer only; others use inode.h.
  *
- * The current version lies at one of them, and aliases (state/namespace.h) at the others. Before a change by path, the
- * version swaps places with that path's alias. The change can then treat it like any file, and what it replaces goes to
- * the trash of the path that was used. Adding, moving or removing any name gives the file a new version number.
+ * The current version lies at one of the inode's names, and aliases (state/namespace.h) at the others. Before a change
+ * by path, the version swaps places with that path's alias. The change can then treat it like any file, and what it
+ * replaces goes to the trash of the path that was used.
  */
 #ifndef DFS_CORE_META_TREE_LINKS_H
 #define DFS_CORE_META_TREE_LINKS_H
 
-#include "core/meta/tree/change.h"
+#include "core/meta/persist/folders.h"
+#include "core/meta/tree/inode.h"
+
+/* Whether the request has declared that it changes what is at this path. */
+static inline bool meta_request_changes(const struct meta_request *request, struct dfs_text path)
+{
+    const struct meta_target *target = meta_request_target(request, path);
+
+    return request->intent.appends == META_APPENDS_ALWAYS && target != NULL && target->changes;
+}
 
 /* Appends a group, if one is needed: the current version lies at `path`, which is one of its names. */
 void meta_name_prefer(struct dfs_meta *meta, const struct meta_version *version, struct dfs_text path);
@@ -17,13 +26,15 @@ void meta_name_prefer(struct dfs_meta *meta, const struct meta_version *version,
  * trash gets a clone that shares its blocks; that begins a new group. */
 void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struct dfs_text path, enum meta_ends ends);
 
-/* Begins a group of records, in which a file gets another path. `replaced`, the file that is there, loses it; NULL:
- * there is none. Returns the new number of the version. MOVED is traced when that is synced. */
-uint64_t meta_version_move(struct dfs_meta *meta, const struct meta_version *version, struct meta_version *replaced,
-                           struct dfs_text path, struct dfs_text to_path);
-
 /* Appends: the current version lies at the place of `other`, which may be itself, with this number and a new ctime. */
 void meta_name_take(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *other,
                     uint64_t number);
+
+/* Appends: the current version goes to the trash of its path. A reservation ends, and its version is hidden. */
+void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, enum meta_ends ends);
+
+/* Appends: the version is current at `spot` under a new number, which is returned. Generation 0 keeps its own. */
+uint64_t meta_version_show(struct dfs_meta *meta, const struct meta_version *version, const struct meta_spot *spot,
+                           uint64_t entry, uint32_t generation);
 
 #endif

@@ -2,8 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/tree/scope.h"
 #include "core/wire/grant.h"
 
 #include <string.h>
@@ -48,35 +47,15 @@ struct dfs_text meta_folder_of(struct dfs_text prefix)
     return prefix;
 }
 
-struct meta_version *meta_version_asked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                                        struct dfs_text path, uint64_t number)
+struct meta_version *meta_version_asked(const struct dfs_meta *meta, struct dfs_text path, uint64_t number)
 {
-    struct meta_version *version;
+    struct meta_version *version = number == 0 ? meta_namespace_current(meta->ns, path.at, path.count)
+                                               : meta_namespace_version(meta->ns, path.at, path.count, number);
 
-    if (!meta_claims_allow(meta, peer, request, 'r', path.at, path.count))
+    if (!meta_version_is_public(version))
         return NULL;
-    version = number == 0 ? meta_namespace_current(meta->ns, path.at, path.count)
-                          : meta_namespace_version(meta->ns, path.at, path.count, number);
-    if (!meta_version_is_public(version)) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
-        return NULL;
-    }
     version->marks |= META_VERSION_SEEN;
     return version;
-}
-
-const struct meta_version *meta_version_by_id(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                                              const struct dfs_id *file)
-{
-    const struct meta_version *version = meta_namespace_file(meta->ns, file);
-    struct dfs_text path;
-
-    if (version == NULL || version->path == 0) {
-        meta_reply_status(meta, peer, request, DFS_NOT_FOUND, NULL);
-        return NULL;
-    }
-    path = meta_path_text_for(meta, peer, "r", version);
-    return meta_claims_allow(meta, peer, request, 'r', path.at, path.count) ? version : NULL;
 }
 
 /* 0: the best copies to ask, 2: the last resort, 3: never. */

@@ -27,14 +27,8 @@ uint32_t meta_entries_max(const struct dfs_meta *meta, uint32_t limit);
 /* A prefix without the '/' at its end. Scopes name folders so. */
 struct dfs_text meta_folder_of(struct dfs_text prefix);
 
-/* The version of a path that a request names (0: the current one); NULL when there is none, which was
- * answered (NOT_FOUND), or the scope does not cover it. */
-struct meta_version *meta_version_asked(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                                        struct dfs_text path, uint64_t number);
-
-/* Finds a file by its id, so that a reader can continue after a rename. The scope must cover its current path. */
-const struct meta_version *meta_version_by_id(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
-                                              const struct dfs_id *file);
+/* The version of a path that a request names (0: the current one), or NULL. It is marked as seen. */
+struct meta_version *meta_version_asked(const struct dfs_meta *meta, struct dfs_text path, uint64_t number);
 
 /* Servers that can be asked for a block now, the best first: good copies, then doubted ones, then those to be removed. At most DFS_REPLICAS_MAX. */
 uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, uint16_t ret_nodes[DFS_REPLICAS_MAX]);

@@ -14,7 +14,7 @@
 #include "core/base/mem.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint_inside.h"
-#include "core/meta/tree/change.h"
+#include "core/meta/admit/finish.h"
 
 static struct clients_rig r;
 static dfs_conn ann;

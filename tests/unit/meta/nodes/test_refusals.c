@@ -1,4 +1,5 @@
 /* Requests that the metadata server refuses because of the sender or its own state. */
+#include "core/meta/admit/admit.h"
 #include "tests/support/nodes_test.h"
 
 #include "tests/support/sample.h"
@@ -20,7 +21,9 @@ static void every_client_request_is_refused_before_hello(void **state)
     } requests[] = {
 #define X(NAME, name, from) {DFS_MSG_##NAME, from},
 #define REQUEST(number, NAME, name, ...) X(NAME, name, META_FROM_CLIENT)
-        META_HANDLER_MAP(X) DFS_REQUEST_MAP(REQUEST)
+#define TRANSFER(NAME, name, ...) X(NAME, name, META_FROM_CLIENT)
+        META_HANDLER_MAP(X) META_TRANSFER_MAP(TRANSFER) DFS_REQUEST_MAP(REQUEST)
+#undef TRANSFER
 #undef REQUEST
 #undef X
     };

@@ -2,51 +2,50 @@
  * LOCK and ABANDON: arbitrates byte-range locks between sessions, and ends reservations. A mount arbitrates between
  * its own processes.
  */
+#include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"
-#include "core/meta/persist/space.h"
-#include "core/meta/access/hello.h"
+#include "core/meta/server/parked.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
-#include "core/meta/server/handlers.h"
-#include "core/meta/server/parked.h"
-#include "core/meta/server/reply.h"
+#include "core/meta/tree/scope.h"
 
 /* A recall is lost with its connection. */
 #define RECALL_AGAIN_NS (250 * DFS_MILLISECONDS)
 
 #define TOO_MANY_WORDS "too many locks: a mount can lock at most 16,384 byte ranges, and at most 1,024 per file"
 
-/* Returns the session; NULL: the request was answered. */
-static struct meta_session *admit(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint64_t id,
-                                  uint64_t sequence, uint64_t entry)
+/* Checks the request's place in the order of its mount's requests. Returns OK, or the refusal. */
+static struct meta_result take_sequence(const struct dfs_meta *meta, struct meta_session *session, uint64_t sequence,
+                                        uint64_t entry)
 {
-    struct meta_session *session = meta_session_of(meta, peer, request, id);
-
-    if (session == NULL || meta_change_must_wait(meta, peer, request))
-        return NULL;
-    if (!session->is_mount || entry == 0) {
-        meta_reply_status(meta, peer, request, DFS_BAD_REQUEST, "only a mount can lock a file");
-        return NULL;
-    }
-    if (meta->parked->again == NULL && sequence <= session->sequence) {
-        meta_reply_status(meta, peer, request, DFS_SUPERSEDED,
-                          "this lock request is outdated: the same mount has already sent a newer one");
-        return NULL;
-    }
+    if (!session->is_mount || entry == 0)
+        return meta_status(DFS_BAD_REQUEST, "only a mount can lock a file");
+    if (meta->parked->again == NULL && sequence <= session->sequence)
+        return meta_status(DFS_SUPERSEDED,
+                           "this lock request is outdated: the same mount has already sent a newer one");
     session->sequence = sequence > session->sequence ? sequence : session->sequence;
-    return session;
+    return meta_status(DFS_OK, NULL);
 }
 
-void meta_on_abandon(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_abandon *body)
+struct meta_intent meta_intent_abandon(struct dfs_m_abandon *body)
 {
-    if (admit(meta, peer, request, body->session, body->sequence, body->entry) == NULL)
-        return;
+    return (struct meta_intent){
+        .session = &body->session, .session_rule = META_SESSION_REQUIRED, .appends = META_APPENDS_ALWAYS};
+}
+
+struct meta_result meta_on_abandon(struct dfs_meta *meta, struct meta_request *request,
+                                   const struct dfs_m_abandon *body)
+{
+    const struct meta_result ordered = take_sequence(meta, request->session, body->sequence, body->entry);
+
+    if (ordered.status != DFS_OK)
+        return ordered;
     const struct meta_hold *hold = meta_holds_find(meta->sessions, body->session, body->entry);
 
     if (hold != NULL && hold->reserves)
         meta_reservation_leave(meta, hold);
-    meta_reply_status(meta, peer, request, DFS_OK, NULL);
+    return meta_status(DFS_OK, NULL);
 }
 
 /* A waiting LOCK has been overtaken by a newer one for the same file, and must not be granted any more. */
@@ -164,34 +163,37 @@ static bool grant(struct dfs_meta *meta, const struct dfs_m_lock *body)
     return is_granted;
 }
 
-void meta_on_lock(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_lock *body)
+struct meta_intent meta_intent_lock(struct dfs_m_lock *body)
 {
-    const struct meta_session *session = admit(meta, peer, request, body->session, body->sequence, body->entry);
+    return (struct meta_intent){
+        .session = &body->session, .session_rule = META_SESSION_REQUIRED, .appends = META_APPENDS_ALWAYS};
+}
+
+struct meta_result meta_on_lock(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_lock *body)
+{
+    const struct meta_result ordered = take_sequence(meta, request->session, body->sequence, body->entry);
     const struct meta_parked_request *again = meta->parked->again;
     const dfs_time_ns first_at = body->ticket != 0 && body->ticket < meta->now ? body->ticket : meta->now;
     struct dfs_w_range conflict;
     struct dfs_m_locked locked = {.conflicts = &conflict, .ticket = again != NULL ? again->ticket : first_at};
     const char *words;
 
-    if (session == NULL)
-        return;
+    if (ordered.status != DFS_OK)
+        return ordered;
     meta->clients->locked_at = meta->now;
     if (again == NULL)
         cancel_waiting(meta, body);
-    const enum dfs_status status = refusal(meta, peer, body, &words);
+    const enum dfs_status status = refusal(meta, request->peer, body, &words);
 
-    if (status != DFS_OK) {
-        meta_reply_status(meta, peer, request, status, words);
-        return;
-    }
+    if (status != DFS_OK)
+        return meta_status(status, words);
     locks_assign(meta, body, &(struct dfs_ranges){.at = body->keep, .count = body->keep_count});
     if (body->wanted_count > 0)
         find_conflict(meta, body, &locked);
     if (locked.conflicts_count > 0 && (body->waits != 0 || locked.is_certain == 0) &&
-        meta_park(meta, peer, request, meta->now + RECALL_AGAIN_NS, locked.ticket))
-        return;
+        meta_park(meta, request->peer, request->id, meta->now + RECALL_AGAIN_NS, locked.ticket))
+        return META_ANSWERED;
     if (locked.conflicts_count == 0 && body->wanted_count > 0 && body->is_test == 0 && !grant(meta, body))
-        meta_reply_status(meta, peer, request, DFS_QUOTA_EXCEEDED, TOO_MANY_WORDS);
-    else
-        meta_reply(meta, peer, request, DFS_MSG_LOCKED, &locked);
+        return meta_status(DFS_QUOTA_EXCEEDED, TOO_MANY_WORDS);
+    return meta_answer(meta, request, &locked);
 }

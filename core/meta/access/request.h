@@ -1,0 +1,86 @@
+/*
+ * request.h - a client's request, and its intent: what it declares to need before its handler runs (admit/admit.h).
+ *
+ * In each field of an intent, zero is either the safe choice or fails an assertion, so no rule can be forgotten.
+ */
+#ifndef DFS_CORE_META_ACCESS_REQUEST_H
+#define DFS_CORE_META_ACCESS_REQUEST_H
+
+#include "core/meta/server/conn.h"
+
+#include <string.h>
+
+/* What the result depends on. Write leases on all of it are recalled first. */
+enum meta_reach {
+    META_REACH_NAME,      /* the directory that contains the path */
+    META_REACH_DIRECTORY, /* the names in the directory at the path */
+    META_REACH_TREE,      /* everything at or below the path */
+    META_REACH_INODE      /* nothing, if the request gives an entry or a file ID; otherwise as NAME */
+};
+
+/* A path in a request. The pointers lead into the request's body, where admission replaces a relative path with the
+ * whole one, and clears `at` unless the request is about that file itself. */
+struct meta_target {
+    struct dfs_text *path;     /* NULL: none */
+    uint64_t *at;              /* NULL: the message has no such field */
+    const struct dfs_id *file; /* names a version instead of the path, unless it is NULL or zero */
+    const char *modes;         /* that the scope must allow, such as "rw"; "": none */
+    enum meta_reach reach;
+    enum dfs_kind kind; /* what the request expects or creates there */
+    bool changes;       /* a mount may have cached what changes, so all leases are recalled */
+    bool adds_name;     /* the path must be valid, and fit in the name table */
+    bool is_prefix;     /* the path is the beginning of paths, and may end in '/' */
+    bool may_be_file;   /* `at` may be a file, if the path is empty */
+    bool may_pass;      /* a scope on something below the path is enough */
+    bool is_in_reply;   /* MADE answers a retry with what is at this path */
+};
+
+enum meta_session_rule {
+    META_SESSION_CHECKED,  /* if the request names a session, it must be alive */
+    META_SESSION_OPTIONAL, /* a session that has ended counts as none */
+    META_SESSION_REQUIRED
+};
+
+enum meta_appends {
+    META_APPENDS_NOTHING, /* asserted */
+    META_APPENDS_ALWAYS,  /* the request is refused while the journal accepts no changes */
+    META_APPENDS_IF_ABLE  /* the request is served even then, and its handler skips what can wait */
+};
+
+struct meta_intent {
+    const struct dfs_id *operation; /* the request is applied once for each; NULL: it may be repeated */
+    bool answers_retry;             /* the handler is called for retries too, with `earlier` */
+    bool is_admin;                  /* it needs mode 'a' on the whole cluster */
+    uint64_t *session;              /* NULL: the message has no such field */
+    enum meta_session_rule session_rule;
+    struct meta_target target;
+    struct meta_target to;
+    enum meta_appends appends;
+    uint32_t format; /* of the journal, which all standbys must be able to read; 0: any */
+};
+
+/* Lives until its handler returns. */
+struct meta_request {
+    struct meta_peer *peer;
+    uint32_t id;
+    uint32_t reply; /* the number of the message that answers it */
+    struct meta_intent intent;
+
+    /* What admission has found, or NULL. */
+    struct meta_session *session;
+    struct meta_version *version;       /* that target.file names */
+    const struct meta_outcome *earlier; /* of the same operation */
+};
+
+/* The target that has this path, or NULL. The second one counts only if the request may write there. */
+static inline const struct meta_target *meta_request_target(const struct meta_request *request, struct dfs_text path)
+{
+    const struct meta_target *to = &request->intent.to;
+    const struct meta_target *target = &request->intent.target;
+
+    if (to->path != NULL && dfs_text_equal(*to->path, path) && strchr(to->modes, 'w') != NULL)
+        return to;
+    return target->path != NULL && dfs_text_equal(*target->path, path) ? target : NULL;
+}
+
+#endif

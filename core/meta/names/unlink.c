@@ -1,0 +1,84 @@
+/*
+ * UNLINK and REMOVE: a file loses a name, or an empty directory is removed.
+ */
+#include "core/meta/admit/admit.h"
+#include "core/meta/content/quota.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/server/parked.h"
+#include "core/meta/tree/directory.h"
+#include "core/meta/tree/inode.h"
+
+static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
+                               const struct dfs_m_unlink *body, const struct meta_found *found, const char **ret_words)
+{
+    if (!meta_found_is_any(found)) {
+        const struct meta_found other = meta_find_for(meta, body->session, 0, body->path, DFS_KIND_ANY);
+
+        if (other.folder != NULL)
+            return DFS_IS_A_FOLDER;
+        return other.version != NULL ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND;
+    }
+    if (found->folder != NULL && (found->folder->first != 0 || body->path.count == 0))
+        return DFS_NOT_EMPTY;
+    if (found->version != NULL && body->if_version != 0 && body->if_version != found->version->version)
+        return DFS_PRECONDITION_FAILED;
+    return meta_quota_remove(peer, body->path, found->folder, ret_words);
+}
+
+struct meta_intent meta_intent_unlink(struct dfs_m_unlink *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .session = &body->session,
+                                .target = {.path = &body->path, .at = &body->at, .modes = "w", .changes = true}};
+}
+
+struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_unlink *body)
+{
+    const struct meta_found found = meta_find_for(meta, body->session, 0, body->path, (enum dfs_kind)body->kind);
+    const char *words = NULL;
+    const enum dfs_status status = refusal(meta, request->peer, body, &found, &words);
+    struct meta_folder *around;
+
+    /* An older `dfs rm -r` sends a directory's removal right after those of its subdirectories. */
+    if (status == DFS_NOT_EMPTY && request->peer->version < DFS_PROTOCOL_6 &&
+        meta_parked_is_overtaken(meta, request->peer) &&
+        meta_park(meta, request->peer, request->id, DFS_NEVER, meta->now))
+        return META_ANSWERED;
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    meta_append_group(meta);
+    if (body->in_folder != 0 && meta_folder_around(meta, body->path, &around) == DFS_OK)
+        meta_folder_keep(meta, around);
+    if (found.folder != NULL)
+        meta_folder_unmake(meta, found.folder);
+    else
+        meta_name_drop(meta, request, body->path);
+    return (struct meta_result){.is_applied = true,
+                                .audit = found.folder != NULL ? "folder removed" : "file removed",
+                                .version = meta->ns->sequence,
+                                .has_touched = true,
+                                .unlinked = found.version != NULL ? found.version->entry : 0};
+}
+
+/* The UNLINK of protocol version 1, for files only. Its reply has the version that was at the path. */
+struct meta_intent meta_intent_remove(struct dfs_m_remove *body)
+{
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .target = {.path = &body->path, .modes = "w", .changes = true}};
+}
+
+struct meta_result meta_on_remove(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_remove *body)
+{
+    const struct dfs_m_unlink unlink = {.path = body->path, .kind = DFS_KIND_FILE, .if_version = body->if_version};
+    const struct meta_version *current = meta_namespace_current(meta->ns, body->path.at, body->path.count);
+
+    if (!meta_version_is_public(current))
+        return meta_status(DFS_NOT_FOUND, NULL);
+    const uint64_t number = current->version;
+    struct meta_result result = meta_on_unlink(meta, request, &unlink);
+
+    result.version = number;
+    return result;
+}

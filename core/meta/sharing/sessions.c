@@ -1,0 +1,228 @@
+/*
+ * sessions.c - SESSION_OPEN, RENEW and SESSION_CLOSE.
+ */
+#include "core/base/hash.h"
+#include "core/meta/access/audit.h"
+#include "core/meta/admit/admit.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/apply.h"
+#include "core/meta/sessions/reservations.h"
+#include "core/meta/sessions/session.h"
+#include "core/meta/tree/scope.h"
+
+#include <string.h>
+
+/* Time for a client that was cut off to echo a new stamp. */
+#define PROBATION_NS (5 * DFS_SECONDS)
+
+/* A reservation that is this old and that nobody has open was never delivered, or its ABANDON was lost. */
+#define UNUSED_RESERVATION_NS (10 * DFS_SECONDS)
+
+struct meta_intent meta_intent_session_close(struct dfs_m_session_close *body)
+{
+    (void)body;
+    return (struct meta_intent){.appends = META_APPENDS_ALWAYS}; /* it may name the session of another account */
+}
+
+struct meta_result meta_on_session_close(struct dfs_meta *meta, struct meta_request *request,
+                                         const struct dfs_m_session_close *body)
+{
+    struct meta_session *session = meta_sessions_find(meta->sessions, body->session);
+
+    if (session == NULL)
+        return meta_status(DFS_NOT_FOUND, "no such session; it may have ended already");
+    /* The command line of the mount's host may have the same account and certificate, but not the same connection. */
+    const bool is_holder =
+        meta_session_is_own(session, request->peer) && session->peer == meta_peer_name_of(request->peer);
+
+    if (!meta_session_is_own(session, request->peer) && !meta_scope_allows(request->peer, "a", dfs_text_of("")))
+        return meta_denied(meta);
+    if (!is_holder)
+        meta_audit(meta, request->peer, "session ended", session->host, strlen(session->host));
+    if (!is_holder && session->first_entry != 0) /* it trusts its write leases for that long after a RENEW */
+        meta->clients->leases_end = meta->now + DFS_LEASE_NS + DFS_LEASE_NS / 10;
+    /* A holder has dropped its cache. Otherwise the leases must run out. */
+    dfs_list_each(at, &meta->clients->leases.by_age)
+    {
+        struct meta_lease *lease = dfs_container_of(at, struct meta_lease, age);
+
+        if (!is_holder || session->leases == 0)
+            break;
+        if (lease->session == session->id) {
+            meta_leases_remove(&meta->clients->leases, lease);
+            session->leases--;
+        }
+    }
+    meta_session_end(meta, session);
+    return meta_status(DFS_OK, NULL);
+}
+
+/* The beginning ------------------------------------------------------------------------------------------ */
+
+/* Programs that use libdfs often exit without closing their sessions, so the stalest of these makes room. */
+static bool make_room(struct dfs_meta *meta, const struct meta_peer *peer)
+{
+    struct meta_session *stalest[2] = {NULL, NULL}; /* of all, and of this account */
+    uint32_t own = 0;
+
+    for (struct meta_session *session = meta_sessions_after(meta->sessions, 0); session != NULL;
+         session = meta_sessions_after(meta->sessions, session->id)) {
+        const bool is_same = strcmp(session->user, peer->claims.subject) == 0;
+
+        own += is_same;
+        for (unsigned i = 0; i <= is_same && !session->is_mount; i++) {
+            if (stalest[i] == NULL || session->renewed_at < stalest[i]->renewed_at)
+                stalest[i] = session;
+        }
+    }
+    const bool is_account_full = own >= META_SESSIONS_ACCOUNT_MAX;
+
+    if (!is_account_full && meta->sessions->all.count < META_SESSIONS_MAX)
+        return true;
+    if (stalest[is_account_full] != NULL)
+        meta_session_end(meta, stalest[is_account_full]);
+    return stalest[is_account_full] != NULL;
+}
+
+static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_session_open *body,
+                          uint64_t id)
+{
+    struct meta_r_session record = {
+        .id = id, .user = dfs_text_of(peer->claims.subject), .host = body->host, .is_mount = body->is_mount};
+
+    memcpy(record.bearer, peer->link.peer.fingerprint, sizeof record.bearer);
+    meta_append_group(meta);
+    meta_append_format(meta);
+    meta_append(meta, META_RECORD_SESSION, &record);
+    meta_change_outcome(meta, &body->operation, 0); /* a delayed copy of the request must not revive it */
+    struct meta_session *session = meta_sessions_find(meta->sessions, id);
+
+    if (session != NULL) { /* unless the journal has failed */
+        session->renewed_at = meta->fair;
+        session->reported_at = meta->now;
+    }
+    meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, meta->now);
+    meta->clients->due = dfs_time_min(meta->clients->due, meta->now + META_SESSIONS_EXAMINE_NS);
+}
+
+struct meta_intent meta_intent_session_open(struct dfs_m_session_open *body)
+{
+    return (struct meta_intent){
+        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .answers_retry = true, .format = META_FORMAT};
+}
+
+struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_request *request,
+                                        const struct dfs_m_session_open *body)
+{
+    /* 53 bits, so that JSON readers keep it exact. */
+    const struct dfs_m_session_opened opened = {
+        .session = dfs_hash64(0, &body->operation, sizeof body->operation) >> 11 | 1,
+        .features = meta->records->features,
+        .block_bytes =
+            dfs_seal_plain_bytes(meta->config.block_max_bytes)}; /* sealing may be enabled during the session */
+
+    if (request->earlier == NULL && meta_sessions_find(meta->sessions, opened.session) == NULL) {
+        if (!make_room(meta, request->peer))
+            return meta_status(DFS_UNAVAILABLE,
+                               "too many sessions (4,096 in total, 1,024 per account); see dfs sessions");
+        session_begin(meta, request->peer, body, opened.session);
+    }
+    const enum dfs_status status = meta_session_find(meta, request->peer, opened.session, &request->session);
+
+    return status == DFS_OK ? meta_answer(meta, request, &opened) : meta_status(status, NULL);
+}
+
+/* RENEW -------------------------------------------------------------------------------------------------- */
+
+/* Pins the version and its entry. Returns whether it is no longer the newest version. */
+static bool pin(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_session *session,
+                const struct dfs_id *file)
+{
+    const struct meta_version *version = meta_namespace_file(meta->ns, file);
+
+    if (version != NULL && version->path != 0 && !meta_claims_cover(meta, peer, 'r', version) &&
+        !meta_claims_cover(meta, peer, 'w', version))
+        return false;
+    /* An unknown ID may be that of a commit in flight. */
+    meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.file = *file});
+    if (version == NULL || version->path == 0)
+        return true;
+    meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = version->entry});
+    return (version->marks & META_VERSION_NEWEST) == 0;
+}
+
+/* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
+static void revive(const struct dfs_meta *meta, struct meta_session *session)
+{
+    session->has_lapsed = false;
+    meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, session->reported_at);
+}
+
+/* The first RENEW after a long silence can only echo an old stamp, but the client trusts its answer. */
+static void begin_probation(const struct dfs_meta *meta, struct meta_session *session)
+{
+    const dfs_duration_ns silent_ns = meta->fair - dfs_time_max(session->renewed_at, meta->clients->begun_at);
+
+    if (session->is_on_probation || silent_ns < DFS_SESSION_TIMEOUT_NS - PROBATION_NS)
+        return;
+    session->is_on_probation = true;
+    revive(meta, session);
+    session->renewed_at = meta->fair - (DFS_SESSION_TIMEOUT_NS - PROBATION_NS);
+}
+
+static void pins_replace(struct dfs_meta *meta, struct meta_session *session, const struct dfs_m_renew *body)
+{
+    const bool is_recent =
+        body->epoch == meta->epoch && body->stamp <= meta->now && meta->now - body->stamp < DFS_SESSION_TIMEOUT_NS;
+
+    meta_pins_clear(meta->sessions, &session->pins);
+    session->pins = session->next_pins;
+    session->next_pins = (struct meta_pin_list){.count = 0};
+    session->next_page = 0;
+    if (!is_recent) { /* so a client that repeats an old stamp cannot keep the trash from expiring */
+        begin_probation(meta, session);
+        return;
+    }
+    session->is_on_probation = false;
+    session->echoed = body->stamp;
+    session->renewed_at = meta->fair;
+    session->reported_at = dfs_time_max(session->reported_at, body->stamp);
+    revive(meta, session);
+    if (body->stamp > UNUSED_RESERVATION_NS && session->reservations > 0 && meta_may_append(meta))
+        meta_reservations_sweep(meta, session, body->stamp - UNUSED_RESERVATION_NS);
+}
+
+struct meta_intent meta_intent_renew(struct dfs_m_renew *body)
+{
+    return (struct meta_intent){
+        .session = &body->session, .session_rule = META_SESSION_REQUIRED, .appends = META_APPENDS_IF_ABLE};
+}
+
+struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_renew *body)
+{
+    struct meta_session *session = request->session;
+    struct dfs_m_renewed renewed = {.epoch = meta->epoch, .stamp = meta->now, .features = meta->records->features};
+
+    /* It was delayed on an earlier connection, and its list may lack files that have been opened since. */
+    if (session->echoed != 0 && (body->epoch != meta->epoch || body->stamp < session->echoed))
+        return meta_answer(meta, request, &renewed);
+    if (body->page == 0) {
+        meta_pins_clear(meta->sessions, &session->next_pins);
+        session->next_page = 0;
+    }
+    if (body->pins_count > META_SESSION_PINS_MAX - session->next_pins.files)
+        return meta_status(DFS_TOO_LARGE, "this client has too many open files; close some");
+    renewed.changed = dfs_arena_take(&meta->scratch, (size_t)body->pins_count + 1, sizeof *renewed.changed);
+    DFS_ASSERT(renewed.changed != NULL);
+    for (uint32_t i = 0; i < body->pins_count; i++) {
+        if (pin(meta, request->peer, session, &body->pins[i].file))
+            renewed.changed[renewed.changed_count++].value = i;
+    }
+    /* A list whose first pages went to an earlier leader is incomplete, and replaces nothing. */
+    if (body->page == session->next_page) {
+        session->next_page++;
+        if (body->last != 0)
+            pins_replace(meta, session, body);
+    }
+    return meta_answer(meta, request, &renewed);
+}

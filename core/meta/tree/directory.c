@@ -1,0 +1,107 @@
+#include "core/meta/tree/directory.h"
+
+#include "core/meta/persist/append.h"
+
+#include <stdio.h>
+
+/* Longer names lose their end when they are set aside. */
+#define ASIDE_NAME_BYTES 200
+
+/* Appends: the folder is there only for what lies in it. `name`: a new one, or NULL. */
+static void unmake(struct dfs_meta *meta, const struct meta_folder *folder, const struct dfs_text *name)
+{
+    struct meta_r_folder record;
+
+    meta_folder_record(meta->ns, folder, &record);
+    record.made = 0;
+    record.has_quota = 0;
+    /* Its trash may keep it, and a new directory of that name then takes it over, but not its inode number. */
+    if (folder->first == 0 && folder->names > 0)
+        record.entry = ++record.newest;
+    record.touched_ns = meta->wall;
+    if (name != NULL)
+        record.name = *name;
+    meta_append(meta, META_RECORD_FOLDER, &record);
+}
+
+void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    unmake(meta, folder, NULL);
+}
+
+/* Its removed versions keep their names, in a directory "NAME (removed NUMBER)". */
+static void set_aside(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    const struct meta_path *path = meta_path_at(&meta->ns->paths, folder->path);
+    uint64_t number = folder->number & (META_FOLDERS_FIRST - 1);
+    char text[ASIDE_NAME_BYTES + META_ASIDE_BYTES + 1];
+    struct dfs_text name = {.at = text};
+    int cut = path->text_bytes < ASIDE_NAME_BYTES ? path->text_bytes : ASIDE_NAME_BYTES;
+
+    while (cut < path->text_bytes && ((uint8_t)path->text[cut] & 0xc0) == 0x80)
+        cut--; /* not within a character */
+    do {
+        name.count =
+            (uint32_t)snprintf(text, sizeof text, "%.*s (removed %llu)", cut, path->text, (unsigned long long)number++);
+    } while (meta_paths_find(&meta->ns->paths, path->folder, true, text, name.count) != 0);
+    unmake(meta, folder, &name);
+}
+
+void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, struct meta_spot spot,
+                       struct dfs_text to_path)
+{
+    const struct meta_folder *there = meta_namespace_folder(meta->ns, to_path.at, to_path.count);
+    struct meta_r_folder record;
+
+    if (there != NULL && there->names > 0)
+        set_aside(meta, there);
+    meta_folder_record(meta->ns, folder, &record);
+    record.from = record.parent;
+    record.parent = spot.folder;
+    record.name = spot.name;
+    record.changed_ns = meta->wall;
+    record.touched_ns = meta->wall;
+    meta_append(meta, META_RECORD_FOLDER, &record);
+}
+
+void meta_folder_step_aside(struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    const meta_folder_no parent = meta_path_at(&meta->ns->paths, folder->path)->folder;
+    struct meta_r_folder record;
+    char name[sizeof "4294967295"];
+    unsigned number = 0;
+
+    meta_folder_record(meta->ns, folder, &record);
+    do {
+        record.name = (struct dfs_text){name, (uint32_t)snprintf(name, sizeof name, "%u", number++)};
+    } while (meta_paths_find(&meta->ns->paths, parent, true, name, record.name.count) != 0);
+    meta_append(meta, META_RECORD_FOLDER, &record);
+}
+
+void meta_attributes_append(struct dfs_meta *meta, const struct meta_found *found,
+                            const struct meta_attributes *attributes)
+{
+    const struct dfs_text xattrs = {attributes->xattrs, attributes->xattrs_bytes};
+    struct meta_r_folder record;
+
+    if (found->folder == NULL) {
+        meta_append(meta, META_RECORD_ATTRIBUTES,
+                    &(struct meta_r_attributes){.file = found->version->file.id,
+                                                .mode = attributes->mode,
+                                                .uid = attributes->uid,
+                                                .gid = attributes->gid,
+                                                .modified_ns = attributes->modified_ns,
+                                                .changed_s = (uint32_t)(meta->wall / DFS_SECONDS),
+                                                .xattrs = xattrs});
+        return;
+    }
+    meta_folder_record(meta->ns, found->folder, &record);
+    record.made = 1; /* a folder of which a client has set something stays */
+    record.mode = attributes->mode;
+    record.uid = attributes->uid;
+    record.gid = attributes->gid;
+    record.modified_ns = attributes->modified_ns;
+    record.changed_ns = meta->wall;
+    record.xattrs = xattrs;
+    meta_append(meta, META_RECORD_FOLDER, &record);
+}

@@ -1,0 +1,26 @@
+/*
+ * directory.h - removes and moves directories, and sets attributes. Each function appends to the caller's group.
+ */
+#ifndef DFS_CORE_META_TREE_DIRECTORY_H
+#define DFS_CORE_META_TREE_DIRECTORY_H
+
+#include "core/meta/persist/folders.h"
+#include "core/meta/tree/item.h"
+
+/* An empty directory is not shown any more. If removed versions lie in it, it keeps their paths. */
+void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder);
+
+/* Moves a directory to `spot`, whose path is `to_path`. If a directory there has only removed versions, it is renamed,
+ * and its name grows by at most META_ASIDE_BYTES. */
+void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, struct meta_spot spot,
+                       struct dfs_text to_path);
+#define META_ASIDE_BYTES 31
+
+/* Gives a directory a temporary name, so that another one can take its place without replacing it. */
+void meta_folder_step_aside(struct dfs_meta *meta, const struct meta_folder *folder);
+
+/* A directory or file gets these attributes, and a new ctime. */
+void meta_attributes_append(struct dfs_meta *meta, const struct meta_found *found,
+                            const struct meta_attributes *attributes);
+
+#endif

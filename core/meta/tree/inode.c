@@ -1,0 +1,147 @@
+#include "core/meta/tree/inode.h"
+
+#include "core/meta/persist/append.h"
+#include "core/meta/server/reply.h"
+#include "core/meta/tree/links.h"
+#include "core/meta/tree/trace.h"
+
+const struct meta_path *meta_inode_next_name(const struct meta_namespace *ns, const struct meta_version *inode,
+                                             const struct meta_version **cursor)
+{
+    if (inode->trash != 0)
+        return NULL;
+    *cursor = *cursor == NULL ? inode : meta_namespace_alias(ns, inode->entry, *cursor == inode ? NULL : *cursor);
+    return *cursor != NULL ? meta_version_path(ns, *cursor) : NULL;
+}
+
+uint32_t meta_inode_names(const struct meta_namespace *ns, const struct meta_version *inode)
+{
+    return inode->trash != 0 ? 0 : meta_version_aliases(ns, inode) + 1;
+}
+
+uint32_t meta_generation_after(const struct meta_version *version)
+{
+    return version->size_bytes == 0 ? version->generation : version->generation % META_GENERATION_MASK + 1;
+}
+
+void meta_version_hide(struct dfs_meta *meta, const struct meta_version *version)
+{
+    meta_append(meta, META_RECORD_TRASHED,
+                &(struct meta_r_trashed){.file = version->file.id, .served_ms = meta_served_ms(meta), .is_hidden = 1});
+}
+
+void meta_reservation_drop(struct dfs_meta *meta, struct meta_version *reserved)
+{
+    DFS_ASSERT(meta_version_is_reserved(reserved) && meta_inode_names(meta->ns, reserved) == 1);
+    meta_version_discard(meta, reserved, META_ENDS_REMOVED);
+}
+
+struct meta_r_file_2 meta_content_without_blocks(const struct dfs_meta *meta, const struct dfs_id *file,
+                                                 const struct dfs_w_attributes *attributes)
+{
+    return (struct meta_r_file_2){.file = *file,
+                                  .created_ms = meta->wall / DFS_MILLISECONDS,
+                                  .even = 1,
+                                  .copies_wanted = (uint8_t)meta->config.replication,
+                                  .ack = (uint8_t)meta->config.ack,
+                                  .durability = (uint8_t)meta->config.durability,
+                                  .mode = attributes->mode,
+                                  .uid = attributes->uid,
+                                  .gid = attributes->gid,
+                                  .modified_ns = meta->wall,
+                                  .touched_ns = meta->wall};
+}
+
+/* Entry 0 means a new inode. */
+static void append_version(struct dfs_meta *meta, struct meta_spot spot, struct meta_r_file_2 *content)
+{
+    content->folder = spot.folder;
+    content->name = spot.name;
+    content->version = content->serial = meta->ns->sequence + 1;
+    if (content->entry == 0)
+        content->entry = meta_entry_of(content->serial);
+    meta_append(meta, META_RECORD_FILE_2, content);
+}
+
+void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
+                       struct meta_r_file_2 *content)
+{
+    const struct meta_target *target = meta_request_target(request, path);
+    struct meta_version *replaced = meta_namespace_current(meta->ns, path.at, path.count);
+
+    /* No other mount can have cached a reservation. */
+    DFS_ASSERT(content->is_reserved != 0 ? target != NULL && target->adds_name && replaced == NULL
+                                         : meta_request_changes(request, path));
+    DFS_ASSERT(content->entry == 0 || meta_namespace_entry(meta->ns, content->entry) == NULL);
+    if (replaced != NULL)
+        meta_name_prefer(meta, replaced, path);
+    const struct meta_spot spot = meta_spot_make(meta, path);
+
+    if (replaced != NULL)
+        meta_name_remove(meta, replaced, path, META_ENDS_REPLACED);
+    if (content->special != 0)
+        meta_append_format(meta);
+    if (content->is_reserved != 0)
+        meta_folder_keep(meta, meta_folders_find(&meta->ns->folders, spot.folder));
+    content->current = 1;
+    append_version(meta, spot, content);
+    if (content->is_reserved == 0)
+        meta_trace_committed(meta, &content->file, path, content->size_bytes, content->version);
+}
+
+void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
+                            struct meta_r_file_2 *content, enum meta_ends ends)
+{
+    struct meta_version *previous = meta_namespace_current(meta->ns, path.at, path.count);
+
+    DFS_ASSERT(meta_request_changes(request, path) && ends != META_ENDS_REMOVED);
+    DFS_ASSERT(previous != NULL && meta_version_is_regular(previous));
+    meta_name_prefer(meta, previous, path);
+    const struct meta_spot spot = meta_spot_make(meta, path);
+    const bool was_reserved = meta_version_is_reserved(previous);
+    const uint64_t other_batch = meta->answers->other_batch;
+
+    meta_version_discard(meta, previous, ends);
+    if (was_reserved) /* for other clients this only adds a file, so it needs no sync of its own */
+        meta->answers->other_batch = other_batch;
+    content->current = 1;
+    content->entry = previous->entry;
+    append_version(meta, spot, content);
+    meta_trace_committed(meta, &content->file, path, content->size_bytes, content->version);
+}
+
+void meta_inode_add_hidden(struct dfs_meta *meta, const struct meta_version *inode, struct meta_r_file_2 *content)
+{
+    DFS_ASSERT(content->is_spilled != 0 || inode->trash != 0);
+    content->entry = inode->entry;
+    content->removed_ms = meta->wall / DFS_MILLISECONDS;
+    meta_append_group(meta);
+    append_version(meta, meta_spot_of(meta->ns, meta_version_path(meta->ns, inode)), content);
+    meta_append(meta, META_RECORD_TRASHED,
+                &(struct meta_r_trashed){.file = content->file, .served_ms = meta_served_ms(meta), .is_hidden = 1});
+}
+
+uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *request,
+                           const struct meta_version *version, struct dfs_text path)
+{
+    struct meta_version *current = meta_namespace_current(meta->ns, path.at, path.count);
+    /* The file that had this version first may be elsewhere now, with its number. No inode changes its kind. */
+    const bool is_same = current != NULL && meta_version_is_regular(current) && meta_version_is_regular(version);
+    /* Never 0, which would mean the one that it had. */
+    const uint32_t generation = (current != NULL ? current->generation : 0) % META_GENERATION_MASK + 1;
+
+    DFS_ASSERT(meta_request_changes(request, path) && version->trash != 0 && meta_version_is_public(version));
+    if (is_same)
+        meta_name_prefer(meta, current, path);
+    const struct meta_spot spot = meta_spot_make(meta, path);
+
+    if (is_same)
+        meta_version_discard(meta, current, META_ENDS_REPLACED);
+    else if (current != NULL)
+        meta_name_remove(meta, current, path, META_ENDS_REPLACED);
+    const uint64_t number = meta_version_show(
+        meta, version, &spot, is_same ? current->entry : meta_entry_of(meta->ns->sequence + 1), generation);
+
+    meta_trace_committed(meta, &version->file.id, path, version->size_bytes, number);
+    return number;
+}
