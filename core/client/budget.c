@@ -93,7 +93,7 @@ bool dfs_client_reserve(struct client_budget *budget, size_t bytes)
 {
     const size_t max = dfs_client_reserve_max(budget);
 
-    if (budget->reserved_bytes > 0 && (bytes > max || budget->reserved_bytes > max - bytes))
+    if (bytes > 0 && budget->reserved_bytes > 0 && (bytes > max || budget->reserved_bytes > max - bytes))
         return false;
     budget->reserved_bytes += bytes;
     return true;

@@ -140,6 +140,8 @@ enum dfs_get_use {
     DFS_GET_OPEN_FILE,
     DFS_GET_AHEAD, /* one block at a time is exempt from `parallel`, so the caller must limit these */
     DFS_GET_PLAN,  /* only caches the plan, and pushes nothing */
+    /* For a pull of a PUT, whose blocks may hold all slots and reservations. It needs neither, and uses `kept_bytes`. */
+    DFS_GET_FOR_PUT,
 };
 struct dfs_client_get {
     const char *path;

@@ -14,6 +14,7 @@ void dfs_client_commands_init(struct client_commands *commands, const struct dfs
     env->rng->random(env->ctx, DFS_RNG_KEY, &seed, sizeof seed);
     dfs_list_init(&commands->all);
     dfs_list_init(&commands->ready);
+    dfs_list_init(&commands->urgent);
     dfs_map_init(&commands->by_id, offsetof(struct client_command, id), sizeof(uint64_t), seed);
 }
 
@@ -134,7 +135,7 @@ void dfs_client_command_ready(struct client_command *command)
 {
     DFS_ASSERT(command->kind->start_block != NULL);
     if (!dfs_list_linked(&command->ready))
-        dfs_list_push(&command->commands->ready, &command->ready);
+        dfs_list_push(command->needs_no_slot ? &command->commands->urgent : &command->commands->ready, &command->ready);
 }
 
 void dfs_client_command_forget(struct client_command *command)
@@ -181,6 +182,12 @@ void dfs_client_commands_start_blocks(struct client_commands *commands, const st
     struct dfs_list no_room;
     struct dfs_list *at;
 
+    while ((at = dfs_list_first(&commands->urgent)) != NULL) {
+        struct client_command *command = dfs_container_of(at, struct client_command, ready);
+
+        if (command->kind->start_block(command) != CLIENT_STARTED)
+            dfs_list_remove(&command->ready);
+    }
     if (dfs_list_empty(&commands->ready))
         return;
     dfs_list_init(&no_room);

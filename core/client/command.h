@@ -25,9 +25,10 @@ struct client_commands {
     struct client_clock *clock;
     struct dfs_list all;
     size_t count;
-    bool has_succeeded;    /* some command has */
-    struct dfs_map by_id;  /* those whose id is not 0 */
-    struct dfs_list ready; /* those that may have a block to start, in turn */
+    bool has_succeeded;     /* some command has */
+    struct dfs_map by_id;   /* those whose id is not 0 */
+    struct dfs_list ready;  /* those that may have a block to start, in turn */
+    struct dfs_list urgent; /* the same for those that need no slot */
 };
 
 enum client_start { CLIENT_STARTED, CLIENT_NOTHING_TO_START, CLIENT_NO_ROOM };
@@ -56,6 +57,7 @@ struct client_command {
     uint64_t id; /* 0: nobody waits for an answer */
     struct client_timer give_up;
     dfs_time_ns progress_at;
+    bool needs_no_slot;
     bool has_progress; /* since it began */
     uint64_t done_bytes;
     uint64_t total_bytes;

@@ -632,7 +632,8 @@ static enum client_start start_block(struct client_command *command)
     if (!next_slice(get, planned == NULL ? NULL : page, &slice))
         return CLIENT_NOTHING_TO_START;
     const struct dfs_w_seal *seal = dfs_client_page_seal(page, get->next);
-    size_t cost = dfs_client_get_block_cost(get, slice, planned->length_bytes, seal != NULL);
+    size_t cost =
+        command->needs_no_slot ? 0 : dfs_client_get_block_cost(get, slice, planned->length_bytes, seal != NULL);
     const bool through = get->ordered && cost > dfs_client_reserve_max(&get->client->budget);
 
     if (through) {
@@ -699,6 +700,7 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
     get->path = dfs_client_copy_text(wanted->path);
     get->sink = wanted->sink;
     get->use = wanted->use;
+    get->base.needs_no_slot = wanted->use == DFS_GET_FOR_PUT;
     get->ordered = wanted->ordered;
     get->skips_holes = wanted->skips_holes && !wanted->ordered;
     get->version = wanted->version;

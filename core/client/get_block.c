@@ -863,7 +863,7 @@ void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_
     dfs_client_timer_init(&block->timer, &client->clock, on_timer);
     dfs_client_request_init(&block->plan, &client->session, &get->base, plan_send, plan_answered);
     block->plan.least = get->open.least;
-    block->is_extra = get->use == DFS_GET_AHEAD && dfs_list_empty(&get->running);
+    block->is_extra = get->base.needs_no_slot || (get->use == DFS_GET_AHEAD && dfs_list_empty(&get->running));
     dfs_list_push(&get->running, &block->link);
     if (!block->is_extra)
         dfs_client_slot_take(&client->budget);

@@ -19,7 +19,8 @@ from mount_rig import (Mount, Place, expect_content, expect_error, is_mounted, r
 from releases import SECOND, THIRD, old_programs, old_source
 from trace_host import Host
 
-COVERS = ["apps/mount/*", "apps/lib/*", "core/files/*", "core/wire/version.*", "core/meta/admit/*", "core/meta/content/*",
+COVERS = ["apps/mount/*", "apps/lib/*", "core/files/*", "core/wire/version.*", "core/meta/admit/*",
+          "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*"]
 
 

@@ -583,19 +583,22 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
     return kind_of(dirty);
 }
 
-/* false: the first missing part is being fetched. */
+/* false: the first missing part is being fetched. If the stage has no room for all of them, the upload relays them. */
 static bool has_bytes(struct files_dirty *dirty, const struct files_plan *plan)
 {
-    uint64_t from;
-    uint64_t to;
+    struct files_range first = {0};
+    uint64_t missing = 0;
 
-    for (uint32_t i = 0; i < plan->ranges_count; i++) {
-        if (dfs_files_dirty_misses(dirty, plan->ranges[i].from, plan->ranges[i].to, &from, &to)) {
-            dfs_files_fill(dirty, from, plan->ranges[i].to);
-            return false;
+    for (const struct files_range *range = plan->ranges; range < plan->ranges + plan->ranges_count; range++) {
+        for (uint64_t from = range->from, to; dfs_files_dirty_misses(dirty, from, range->to, &from, &to); from = to) {
+            first = missing == 0 ? (struct files_range){from, range->to} : first;
+            missing += to - from;
         }
     }
-    return true;
+    if (missing == 0 || !dfs_files_stage_can_spare(dirty->files, missing))
+        return true;
+    dfs_files_fill(dirty, first.from, first.to);
+    return false;
 }
 
 static void upload_begin(struct files_dirty *dirty)

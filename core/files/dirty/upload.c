@@ -64,6 +64,7 @@ static void on_pull(struct files_pipe *pipe, const struct files_pull *pull)
     }
     dfs_files_dirty_copy(dirty, is_kept(upload) ? &upload->extents : &dirty->extents, pull->offset, pull->buf,
                          pull->buf_offset, pulling->count, &pulling->join);
+    dfs_files_relay_pull(&upload->relay, pull, pulling->count, &pulling->join);
     dfs_files_joined(&pulling->join, DFS_OK);
 }
 
@@ -96,6 +97,7 @@ static void snapshot(struct files_upload *upload, const struct files_plan *plan,
         const struct files_range *range = &plan->ranges[i];
 
         dfs_files_extents_copy(&upload->extents, &dirty->extents, range->from, range->to, upload->bytes);
+        dfs_files_relay_add(&upload->relay, range->from, range->to, upload->bytes);
         upload->bytes += range->to - range->from;
     }
     upload->has_old_bytes = has_old_bytes(dirty, plan);
@@ -178,6 +180,7 @@ void dfs_files_upload_free(struct files_upload *upload)
 
     dfs_files_call_drop(adapter, &upload->call);
     dfs_files_pipe_close(adapter, &upload->pipe);
+    dfs_files_relay_close(&upload->relay);
     if (upload->has_edits)
         dfs_files_dirty_restore(dirty, &upload->edits);
     dirty->sets |= upload->sets;
@@ -249,6 +252,7 @@ enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct f
     upload->reuses_blocks = upload->is_patch || (plan != NULL && plan->parts_count > 0);
     upload->done = done;
     dfs_files_extents_init(&upload->extents);
+    dfs_files_relay_init(&upload->relay, dirty);
     dfs_files_extents_init(&upload->edits.written);
     dfs_files_pipe_open(&files->adapter, &upload->pipe, &pipe_ops);
     dirty->upload = upload;

@@ -9,6 +9,7 @@
 
 #include "core/files/dirty/dirty.h"
 #include "core/files/dirty/plan.h"
+#include "core/files/dirty/relay.h"
 
 struct files_upload {
     struct files_dirty *dirty;
@@ -28,6 +29,7 @@ struct files_upload {
     struct files_edits edits;
     bool has_edits;               /* they go back to the dirty file when the upload is freed */
     struct files_extents extents; /* of what is sent */
+    struct files_relay relay;     /* the rest of it */
     uint64_t bytes;               /* that are sent */
     uint64_t size_bytes;          /* of the file */
     bool has_old_bytes;           /* unchanged ones, which must keep their replication and encryption */
