@@ -17,6 +17,9 @@
 /* Every so many blocks, an append also merges the small ones at the end of the file. */
 #define COMPACT_EVERY 8
 
+/* After one conflict the server gives this host the next turn, so a second one is rare. */
+#define CONFLICTS_MAX 2
+
 /* While the stage is only short, files with less than this share of it are not worth a spill. */
 #define SPILL_SHARE 16
 
@@ -282,6 +285,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     dirty->is_long = false;
     dirty->failed = 0;
     dirty->skips_compaction = false;
+    dirty->conflicts = 0;
     upload->has_edits = false;
     upload->sets = 0;
     dirty->falls_back = false;
@@ -312,7 +316,7 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         return true;
     }
     if (is_conflict) {
-        dirty->skips_compaction = true;
+        dirty->skips_compaction |= upload->reuses_blocks || ++dirty->conflicts >= CONFLICTS_MAX;
         /* Edits that have left the stage, in a spill or a stream, cannot be applied to another version. */
         dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.runs_always);
         return dirty->is_behind;
@@ -544,6 +548,21 @@ static struct files_plan_input plan_input(const struct files_dirty *dirty)
     return input;
 }
 
+static bool is_small(const struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+
+    return dirty->base_bytes <= files->config.bounds.whole && !dirty->is_spilled &&
+           (!files->config.runs_always || dfs_files_stage_can_spare(files, dirty->base_bytes));
+}
+
+/* Clients of 0.1 cannot read appended blocks, and they are supported until the cluster's features are enabled. */
+static bool appends_by_rewriting(const struct files_dirty *dirty)
+{
+    return dirty->files->lacks_extents && dirty->base_bytes > 0 && is_small(dirty) && only_appends(dirty) &&
+           !dirty->skips_compaction;
+}
+
 /* Returns NONE while the layout is being fetched; otherwise there is a plan, which the caller closes. */
 static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret_plan)
 {
@@ -557,6 +576,10 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
         const bool compacts = dirty->node->blocks % COMPACT_EVERY == COMPACT_EVERY - 1 && !dirty->skips_compaction &&
                               dirty->node->state.is_sliced == 0 && !dfs_files_stage_is_short(files);
 
+        if (appends_by_rewriting(dirty)) {
+            dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
+            return DFS_EDIT_CHANGE;
+        }
         if (compacts && !has_layout(dirty))
             return DFS_EDIT_NONE;
         if (compacts && dfs_files_plan_compaction(ret_plan, &input))
@@ -571,10 +594,7 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
         dfs_files_patch_plan(dirty, kind_of(dirty), ret_plan);
         return kind_of(dirty);
     }
-    const bool is_small = dirty->base_bytes <= files->config.bounds.whole && !dirty->is_spilled &&
-                          (!files->config.runs_always || dfs_files_stage_can_spare(files, dirty->base_bytes));
-
-    if (!may_reuse || is_small || dirty->base_bytes == 0 || dirty->node->state.is_sliced != 0)
+    if (!may_reuse || is_small(dirty) || dirty->base_bytes == 0 || dirty->node->state.is_sliced != 0)
         dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
     else if (has_layout(dirty))
         dfs_files_plan_changes(ret_plan, &input);
@@ -608,7 +628,8 @@ static void upload_begin(struct files_dirty *dirty)
 
     if (kind == DFS_EDIT_NONE)
         return;
-    dirty->is_compacting = kind == DFS_EDIT_CHANGE && only_appends(dirty) && plan.appended > 0;
+    dirty->is_compacting =
+        kind == DFS_EDIT_CHANGE && only_appends(dirty) && (plan.appended > 0 || appends_by_rewriting(dirty));
     if (has_bytes(dirty, &plan)) {
         /* What a spill drops from the stage cannot be sent again for an fsync. */
         const enum dfs_status status =

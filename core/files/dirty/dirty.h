@@ -101,11 +101,12 @@ struct files_dirty {
     struct files_request *preparing; /* waits for the session or the newest version; or NULL */
     enum dfs_status fill_status;
     char fill_words[DFS_WORDS_BYTES_MAX];
-    struct files_layout layout; /* of the base version, or of none */
-    bool is_behind;             /* the last commit conflicted */
-    bool is_plain;              /* the next commit sends the whole file */
-    bool is_compacting;         /* what is being fetched is needed only for that */
-    bool skips_compaction;
+    struct files_layout layout;    /* of the base version, or of none */
+    bool is_behind;                /* the last commit conflicted */
+    bool is_plain;                 /* the next commit sends the whole file */
+    bool is_compacting;            /* what is being fetched is needed only for that */
+    bool skips_compaction;         /* the next append sends no old bytes */
+    uint32_t conflicts;            /* of uploads of the whole file, since the last commit */
     bool resyncs;                  /* the next patch also rewrites what the base has in unsynced blocks */
     struct files_extents unsynced; /* those ranges, as far as they are known: below `unsynced_to` */
     uint64_t unsynced_to;
