@@ -87,7 +87,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_list_init(&files->dirty_files);
     dfs_list_init(&files->due);
     dfs_list_init(&files->ahead);
-    dfs_list_init(&files->compaction.queue);
+    dfs_files_compaction_init(files);
     dfs_files_lost_names_init(&files->lost_names);
     dfs_files_space_init(&files->space);
     dfs_files_session_init(files);

@@ -69,6 +69,11 @@ struct files_compaction {
     struct dfs_list queue;         /* nodes, each in use while it is here */
     struct files_rewrite *rewrite; /* NULL: none runs */
     struct dfs_id file;            /* the version that it reads, which the session pins; or zeros */
+
+    /* Of libdfs, whose program may exit as soon as it has closed a file. */
+    uint64_t owed_bytes; /* closes wait until so many more are rewritten */
+    struct dfs_list closes;
+    struct client_timer stall; /* ends their wait */
 };
 
 /* Write-behind: the changes that programs believe to be done. Each has the next serial number. */

@@ -14,6 +14,7 @@
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/calls/write.h"
+#include "core/files/commit/compact.h"
 #include "core/files/commit/writeback.h"
 
 struct open {
@@ -361,6 +362,9 @@ static bool reports_queue(struct files_request *request)
 static void flushed(struct files_request *request, enum dfs_status status, const char *words)
 {
     if (status == DFS_OK && !dfs_files_sibling_pages_are_valid(request))
+        return;
+    if (status == DFS_OK && request->code == DFS_FILES_FLUSH && request->handle->access.writes &&
+        !dfs_files_compaction_admits_close(request, request->handle->node))
         return;
     const enum dfs_status error = dfs_files_handle_take_error(request->handle);
 

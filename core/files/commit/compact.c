@@ -6,6 +6,11 @@
 
 #include <string.h>
 
+/* A share must be larger than the garbage that its commit leaves, or short programs would never catch up. */
+#define SHARE_FACTOR 2
+
+#define STALL_NS (2 * DFS_SECONDS)
+
 struct files_rewrite {
     struct dfs_files *files;
     struct files_node *node;
@@ -29,6 +34,31 @@ struct files_rewrite {
 static void begin(struct dfs_files *files);
 static void advance(struct files_rewrite *rewrite);
 
+static void release_closes(struct files_compaction *compaction)
+{
+    compaction->owed_bytes = 0;
+    dfs_client_timer_stop(&compaction->stall);
+    dfs_files_wake(&compaction->closes, DFS_OK, NULL);
+}
+
+static void on_stall(struct client_timer *timer)
+{
+    release_closes(dfs_container_of(timer, struct files_compaction, stall));
+}
+
+static void note_progress(struct files_compaction *compaction)
+{
+    if (!dfs_list_empty(&compaction->closes))
+        dfs_client_timer_set_after(&compaction->stall, STALL_NS);
+}
+
+static void note_stored(struct files_compaction *compaction, uint64_t bytes)
+{
+    compaction->owed_bytes -= dfs_min(bytes, compaction->owed_bytes);
+    if (compaction->owed_bytes == 0)
+        release_closes(compaction);
+}
+
 static void end(struct files_rewrite *rewrite)
 {
     struct dfs_files *files = rewrite->files;
@@ -41,6 +71,8 @@ static void end(struct files_rewrite *rewrite)
     files->compaction.rewrite = NULL;
     files->compaction.file = (struct dfs_id){{0}};
     begin(files);
+    if (files->compaction.rewrite == NULL)
+        release_closes(&files->compaction);
 }
 
 static void on_push(struct files_pipe *pipe, const struct files_push *push)
@@ -74,6 +106,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         end(rewrite);
         return;
     }
+    note_progress(&rewrite->files->compaction);
     if (result->number == DFS_MSG_EXTENTS_PAGE) {
         for (rewrite->spans_count = 0; rewrite->spans_count < page->spans_count; rewrite->spans_count++)
             rewrite->spans[rewrite->spans_count] = page->spans[rewrite->spans_count];
@@ -88,6 +121,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         span->from += result->bytes;
     } else {
         dfs_client_forget_plans(rewrite->files->adapter.client, &rewrite->node->file);
+        note_stored(&rewrite->files->compaction, rewrite->count);
         rewrite->patches_count = 0;
         rewrite->count = 0;
         if (done->may_compact != 0)
@@ -188,12 +222,43 @@ static void begin(struct dfs_files *files)
                          &(struct dfs_m_extents){rewrite->node->file, DFS_SPANS_FRAGMENTED, 0}, on_done);
 }
 
+void dfs_files_compaction_init(struct dfs_files *files)
+{
+    dfs_list_init(&files->compaction.queue);
+    dfs_list_init(&files->compaction.closes);
+    dfs_client_timer_init(&files->compaction.stall, &files->clock, on_stall);
+}
+
 void dfs_files_compact(struct dfs_files *files, struct files_node *node)
 {
     if (files->is_stopping || dfs_list_linked(&node->compacts))
         return;
     dfs_list_push(&files->compaction.queue, &dfs_files_node_use(node)->compacts);
     begin(files);
+}
+
+static bool is_compacted(const struct dfs_files *files, const struct files_node *node)
+{
+    return dfs_list_linked(&node->compacts) ||
+           (files->compaction.rewrite != NULL && files->compaction.rewrite->node == node);
+}
+
+void dfs_files_compaction_charge(struct dfs_files *files, const struct files_node *node, uint64_t bytes)
+{
+    if (!files->config.runs_always && is_compacted(files, node))
+        files->compaction.owed_bytes += SHARE_FACTOR * bytes + 1; /* at least one batch */
+}
+
+bool dfs_files_compaction_admits_close(struct files_request *request, const struct files_node *node)
+{
+    struct files_compaction *compaction = &request->files->compaction;
+
+    if (compaction->owed_bytes == 0 || !is_compacted(request->files, node))
+        return true;
+    dfs_list_push(&compaction->closes, &request->waits);
+    if (!dfs_heap_has(&compaction->stall.item))
+        note_progress(compaction);
+    return false;
 }
 
 void dfs_files_compaction_stop(struct dfs_files *files)

@@ -3,14 +3,23 @@
  *
  * The metadata server chooses the ranges, and swaps the new blocks in wherever the file has not changed since they were
  * read. That creates no version, so it conflicts with no writer and invalidates no cache. A failure ends the work,
- * and later commits suggest it again.
+ * and the server suggests it again at a later commit.
  */
 #ifndef DFS_CORE_FILES_COMMIT_COMPACT_H
 #define DFS_CORE_FILES_COMMIT_COMPACT_H
 
-#include "core/files/files_internal.h"
+#include "core/files/state/request.h"
 
+void dfs_files_compaction_init(struct dfs_files *files);
 void dfs_files_compact(struct dfs_files *files, struct files_node *node);
+
+/* A commit of the node has uploaded so many bytes. Without `runs_always`, they set its share of the compaction. */
+void dfs_files_compaction_charge(struct dfs_files *files, const struct files_node *node, uint64_t bytes);
+
+/* Whether the close of this node may end. Otherwise request->go is called when it has done its share, or the servers
+ * stall: the commit has succeeded, and must not be held up for long. */
+bool dfs_files_compaction_admits_close(struct files_request *request, const struct files_node *node);
+
 void dfs_files_compaction_stop(struct dfs_files *files);
 
 #endif

@@ -263,6 +263,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     struct dfs_files *files = dirty->files;
     struct files_node *node = dirty->node;
     const bool is_durable = upload->is_sync || done->replicas_durable > 0;
+    const uint64_t sent_bytes = upload->bytes;
     const bool may_be_merged = upload->merges && done->state.generation == node->state.generation;
     /* The server accepts an edit of an empty file on top of any other empty version. */
     const bool is_all_own =
@@ -301,6 +302,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     }
     if (done->may_compact != 0)
         dfs_files_compact(files, dirty->node);
+    dfs_files_compaction_charge(files, dirty->node, sent_bytes);
     dfs_files_node_leave(&files->nodes, node);
     answer_flushes_if(dirty, is_durable);
 }

@@ -2,6 +2,8 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/meta/state/sessions.h"
+#include "core/meta/state/uploads.h"
 
 #include <stdlib.h>
 
@@ -12,6 +14,9 @@
 #define RUN_SLICES_MIN 8
 /* Holes in a run are filled, but the run may grow only by this factor. */
 #define GROWTH_MAX 4
+
+/* A client that has committed no batch for this long has given up the compaction. */
+#define AWAIT_NS (30 * DFS_SECONDS)
 
 struct use {
     meta_block_no block;
@@ -39,19 +44,44 @@ uint64_t meta_fragment_bytes(const struct dfs_meta *meta)
     return dfs_min(DFS_CHUNK_BYTES, meta->config.block_max_bytes / 4 + 1);
 }
 
-bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_version *version)
+/* Whether so much has changed that another search pays off. */
+static bool has_grown(const struct dfs_meta *meta, const struct meta_tree *tree)
+{
+    const struct meta_sums *sums = &tree->root->sums;
+    const uint32_t few = meta->config.bounds.fragments;
+
+    return (sums->slices > few && tree->debt.slices >= dfs_max((few + 3) / 4, sums->slices / 128)) ||
+           tree->debt.dead_bytes >= dfs_max(WINDOW * meta_fragment_bytes(meta), sums->data_bytes / 8);
+}
+
+/* A program that uses libdfs may have exited without closing its session, so nobody else waits for it. */
+static bool is_being_done(const struct dfs_meta *meta, const struct meta_debt *debt, uint64_t session)
+{
+    const struct meta_session *asked = meta_sessions_find(meta->sessions, debt->session);
+
+    return asked != NULL && meta->now < debt->awaited_ns && (asked->is_mount || debt->session == session);
+}
+
+bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_version *version,
+                            const struct meta_upload *upload, bool is_compaction)
 {
     struct meta_tree *tree = meta_trees_find(meta->trees, version->number);
-    const uint32_t few = meta->config.bounds.fragments;
 
     if (tree == NULL || tree->root == NULL)
         return false;
-    const struct meta_sums *sums = &tree->root->sums;
+    struct meta_debt *debt = &tree->debt;
 
-    if ((sums->slices <= few || tree->debt.slices < dfs_max((few + 3) / 4, sums->slices / 128)) &&
-        tree->debt.dead_bytes < dfs_max(WINDOW * meta_fragment_bytes(meta), sums->data_bytes / 8))
+    if (is_compaction) {
+        debt->awaited_ns = meta->now + AWAIT_NS;
+        if (debt->end != 0 && upload->patches_count > 0 && upload->patches[upload->patches_count - 1].to >= debt->end)
+            debt->is_due = false;
+    }
+    if (has_grown(meta, tree))
+        *debt = (struct meta_debt){.is_due = true};
+    else if (is_compaction || !debt->is_due || is_being_done(meta, debt, upload->session))
         return false;
-    tree->debt = (struct meta_debt){0};
+    debt->session = upload->session;
+    debt->awaited_ns = meta->now + AWAIT_NS;
     return true;
 }
 
@@ -147,6 +177,18 @@ static struct run run_from(const struct search *search, uint64_t from)
     return run;
 }
 
+/* The last page of a search tells which batch will complete the compaction. The file may have newer versions by now. */
+static void note_last_page(const struct dfs_meta *meta, uint64_t entry, const struct dfs_m_extents_page *page)
+{
+    const struct meta_version *newest = meta_namespace_entry(meta->ns, entry);
+    struct meta_tree *tree = newest == NULL ? NULL : meta_trees_find(meta->trees, newest->number);
+
+    if (tree != NULL && page->spans_count == 0)
+        tree->debt.is_due = false;
+    else if (tree != NULL)
+        tree->debt.end = page->spans[page->spans_count - 1].to;
+}
+
 void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset,
                          struct dfs_m_extents_page *page)
 {
@@ -158,4 +200,6 @@ void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version 
     for (struct run run = run_from(&search, offset); run.slices > 0 && judge(&search, &run);)
         run = run_from(&search, run.to);
     dfs_free(search.dead);
+    if (page->next == UINT64_MAX)
+        note_last_page(meta, version->entry, page);
 }

@@ -13,8 +13,12 @@
 /* 64 KiB, unless the cluster's blocks are very small. */
 uint64_t meta_fragment_bytes(const struct dfs_meta *meta);
 
-/* Whether so much has changed since the last time that a search pays off. The debt is then cleared. */
-bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_version *version);
+struct meta_upload;
+
+/* Call this after a commit, with the file's newest version. Returns whether the committer should compact the file.
+ * That stays due until its last batch is committed or a search finds nothing, so a later writer can take it over. */
+bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_version *version,
+                            const struct meta_upload *upload, bool is_compaction);
 
 /* Fills the page, which has room for DFS_SPANS_PAGE_MAX spans. O(slices log slices). */
 void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset,

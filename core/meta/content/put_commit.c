@@ -493,8 +493,9 @@ static bool may_compact(const struct dfs_meta *meta, const struct meta_upload *u
     const uint8_t kind = done->body->edit.kind;
 
     return kind != DFS_EDIT_SPILL &&
-           meta_fragments_are_due(meta, kind == DFS_EDIT_COMPACT ? done->previous
-                                                                 : meta_namespace_file(meta->ns, &upload->file));
+           meta_fragments_are_due(
+               meta, kind == DFS_EDIT_COMPACT ? done->previous : meta_namespace_file(meta->ns, &upload->file), upload,
+               kind == DFS_EDIT_COMPACT);
 }
 
 /* Names and blocks have 32-bit numbers, and other uploads may have used them up since this one was opened. */

@@ -41,10 +41,14 @@ struct meta_page {
     void *names; /* while pending: the record's pieces or children */
 };
 
-/* What has changed since compaction was last suggested. Only the leader knows it. */
+/* The compaction that a version needs. Only the leader knows it. */
 struct meta_debt {
-    uint64_t slices;
+    uint64_t slices; /* these two count the changes since it last became due */
     uint64_t dead_bytes;
+    bool is_due;         /* until it is done */
+    uint64_t end;        /* of the last range that its search has found; 0: not known yet */
+    uint64_t session;    /* that was last asked to do it */
+    uint64_t awaited_ns; /* until this time, that session is assumed to be at work */
 };
 
 struct meta_tree {
