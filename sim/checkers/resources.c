@@ -9,7 +9,7 @@
 #include "core/base/mem.h"
 #include "core/client/client_internal.h"
 #include "core/data/data_internal.h"
-#include "core/files/dirty/dirty.h"
+#include "core/files/dirty/upload.h"
 #include "core/files/files_internal.h"
 #include "core/files/locks/grants.h"
 #include "core/files/state/request.h"
@@ -505,7 +505,8 @@ static void check_mount(struct recount *recount, const struct dfs_files *files)
         const struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
 
         EQUAL(dirty->node->dirty == dirty, true);
-        if (dfs_list_empty(&files->stages.asked))
+        if (dfs_list_empty(&files->stages.asked) &&
+            (dirty->upload == NULL || dfs_list_empty(&dirty->upload->relay.fetches)))
             EQUAL(dirty->pins, 0);
         check_extents(recount, &dirty->extents);
         check_extents(recount, &dirty->edits.written);

@@ -139,9 +139,6 @@ static bool is_excused(const struct process *process, enum dfs_status status)
     /* A documented limit: changes that did not fit into the cache cannot be merged with those of another host. */
     if (status == DFS_IO && (client_of(process)->has_spilled || client_of(process)->has_lost_stream))
         return true;
-    if (status == DFS_NO_SPACE && process->chooser.has_mount &&
-        sim_kernel_stage_was_too_small(process->calls->kernels[process->operation->client]))
-        return true;
     if (first == DFS_NEVER)
         return false;
     /* An open file stays readable while its data servers work and its session lasts. */

@@ -24,8 +24,7 @@ struct file {
     bool has_written; /* as its last change */
     bool has_only_appended;
     bool is_linked;
-    uint8_t xattr;   /* the value of user.a; 0: there is none */
-    bool is_unknown; /* after ENOSPC */
+    uint8_t xattr; /* the value of user.a; 0: there is none */
     struct dfs_w_attributes attributes;
     uint64_t written_ns;
     uint32_t size;
@@ -39,8 +38,7 @@ static const struct dfs_files_config *config_of(const struct file *file)
 
 static bool succeeded(struct file *file, const char *what, enum dfs_status status)
 {
-    file->is_unknown |= exercise_is_excused(file->mount, status);
-    return !file->is_unknown && exercise_status(file->mount, what, status, DFS_OK);
+    return exercise_status(file->mount, what, status, DFS_OK);
 }
 
 static const char *draw_name(const struct file *file)
@@ -254,8 +252,7 @@ static void commit(struct file *file)
     else if (!succeeded(file, "SYNC", CALL(file->mount, SYNC, handle, .handle = file->handle)))
         return;
     EXPECT(file->mount, DFS_OK, GET_ATTRIBUTES, node, file->node);
-    if (!is_timed || !exercise_is_excused(file->mount, DFS_NO_SPACE)) /* a timed commit fails silently */
-        check_committed(file);
+    check_committed(file);
 }
 
 static void reopen(struct file *file)
@@ -290,12 +287,12 @@ void exercise_data(struct exercise_mount *mount)
     file->name = NAME;
     file->attributes.mode = 0644;
     file->handle = exercise_create(mount, NAME, exercise_draw(mount, 2) == 0);
-    for (unsigned turn = 0; turn < TURNS && !file->is_unknown; turn++) {
+    for (unsigned turn = 0; turn < TURNS; turn++) {
         if (turn > 0)
             reopen(file);
         file->node = file->mount->last.result.attributes.node;
         file->is_direct = file->mount->last.result.is_direct;
-        for (uint32_t count = exercise_draw(mount, 14); count > 0 && !file->is_unknown; count--)
+        for (uint32_t count = exercise_draw(mount, 14); count > 0; count--)
             steps[exercise_draw(mount, sizeof steps / sizeof steps[0])](file);
         if (succeeded(file, "closing a writer", exercise_close(file->mount, file->handle)))
             check_committed(file);

@@ -94,11 +94,6 @@ static inline struct sim_host *exercise_host(const struct exercise_mount *mount)
     return mount->exercise->run->cluster->clients[mount->client].host;
 }
 
-static inline bool exercise_is_excused(const struct exercise_mount *mount, enum dfs_status status)
-{
-    return status == DFS_NO_SPACE && sim_kernel_stage_was_too_small(mount->exercise->kernels[mount->client]);
-}
-
 static inline struct exercise_mount *exercise_either(struct exercise_mount *mount)
 {
     return exercise_draw(mount, 2) == 0 ? mount : mount->other;

@@ -209,8 +209,7 @@ void exercise_check_read(struct exercise_mount *mount, struct dfs_files_read rea
     const size_t left = read.offset < size ? size - (size_t)read.offset : 0;
     const size_t count = read.bytes < left ? read.bytes : left;
 
-    if (exercise_is_excused(mount, exercise_call(mount, DFS_FILES_READ, &read, sizeof read)))
-        return;
+    (void)exercise_call(mount, DFS_FILES_READ, &read, sizeof read);
     /* The cache of a real mount is larger than any read. */
     if (mount->last.result.status == DFS_NO_SPACE && count > mount->exercise->run->cluster->options.mount.stage_bytes)
         return;

@@ -2,7 +2,6 @@
 #include "sim/workload/kernel_internal.h"
 
 #include "core/base/mem.h"
-#include "core/files/dirty/dirty.h"
 
 #include <string.h>
 
@@ -14,9 +13,6 @@
 
 /* Memory pressure evicts the inode after one in so many releases. */
 #define EVICT_ONE_IN 4
-
-/* A larger stage holds all blocks that the workloads overwrite in part. */
-#define SMALL_STAGE_BLOCKS 16
 
 struct timer {
     struct dfs_list link;
@@ -230,28 +226,6 @@ void sim_kernel_call(struct sim_kernel *kernel, struct sim_call *call)
     run_calls(kernel);
 }
 
-static void check_stage(struct sim_kernel *kernel)
-{
-    const struct sim_cluster *cluster = kernel->run->cluster;
-    struct dfs_files *files = sim_host_machine(cluster->clients[kernel->client].host);
-
-    if (files == NULL ||
-        files->config.stage_bytes > SMALL_STAGE_BLOCKS * (uint64_t)cluster->options.settings.block_max_bytes)
-        return;
-    dfs_list_each(at, &files->dirty_files)
-    {
-        const struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
-
-        kernel->stage_was_too_small |=
-            dirty->failed != 0 && strstr(dirty->fill_words, dfs_status_words(DFS_NO_SPACE)) != NULL;
-    }
-}
-
-bool sim_kernel_stage_was_too_small(const struct sim_kernel *kernel)
-{
-    return kernel->stage_was_too_small;
-}
-
 void sim_kernel_intercept(struct sim_kernel *kernel,
                           bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg)
 {
@@ -261,7 +235,6 @@ void sim_kernel_intercept(struct sim_kernel *kernel,
 
 bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const struct dfs_files_result *result)
 {
-    check_stage(kernel);
     if (kernel->take != NULL && kernel->take(kernel->take_arg, command, result))
         return true;
     if (command == DFS_FILES_EVICT) {

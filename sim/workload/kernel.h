@@ -153,10 +153,6 @@ bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const stru
 void sim_kernel_intercept(struct sim_kernel *kernel,
                           bool (*take)(void *arg, uint64_t command, const struct dfs_files_result *result), void *arg);
 
-/* Whether the limit of docs/mount.md has applied to this mount: its stage had no room for partly overwritten blocks.
- * That excuses NO_SPACE. */
-bool sim_kernel_stage_was_too_small(const struct sim_kernel *kernel);
-
 /* Makes sim_kernel_lost_since work. `kernels`: one for each mount, borrowed. */
 void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels);
 /* The world's time from which write-behind may have lost changes of this mount; usually DFS_NEVER. */

@@ -51,7 +51,6 @@ struct sim_kernel {
     dfs_time_ns queued_since; /* DFS_NEVER: the write-behind queue is empty */
     dfs_time_ns lost_since;
     uint64_t queue_errors;
-    bool stage_was_too_small;
     uint64_t clock;   /* orders requests and changes of the caches */
     bool is_running;  /* calls are being advanced further up the stack */
     bool has_garbage; /* an inode may have lost its last user */

@@ -74,6 +74,7 @@ static void a_host_without_sync_does_not_repeat_synced_files(void **state)
     files_rig_start(&r);
     host_crash(ann);
     ann->config.durability = DFS_DURABILITY_ASYNC;
+    ann->config.bounds.whole = 0;
     host_restart(ann);
     put_bytes(bob, "log", content, FILE_BYTES);
     assert_ok(host_put(ann, "other", "not synced"));
