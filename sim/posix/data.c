@@ -113,10 +113,11 @@ static bool may_be_frozen(const struct check *check, const struct sim_posix_call
     return false;
 }
 
-/* A documented limit: a host does not see foreign edits while it is uploading large changes ahead of their commit. */
+/* A documented limit: a host does not see foreign edits while it is uploading large changes ahead of their commit.
+ * Nor does libdfs while it has any changes. */
 static bool may_be_spilled(const struct check *check, const struct sim_posix_call *read)
 {
-    for (size_t i = 0; i < check->count && read->has_uploaded_early; i++) {
+    for (size_t i = 0; i < check->count && (read->has_uploaded_early || read->uses_library); i++) {
         const struct change *change = check->file[i];
 
         if (is_same_node(change->call, read) && change->call->began < read->ended &&
@@ -191,6 +192,7 @@ static struct change change_of(const struct sim_posix_history *history, const st
         return change;
     const struct sim_posix_call *commit = sim_posix_next_commit(history, call);
 
+    change.may_revive = call->uses_library && change.kind != APPEND;
     if (change.kind != APPEND)
         change.may_at = sim_posix_may_commit_at(history, call->host, call->entry, call->began);
     else if (request->count > APPEND_BYTES_MAX || call->ended - call->began >= APPEND_STALL_NS)
@@ -219,8 +221,8 @@ static void apply_append_timer(struct check *check)
         struct change *change = check->file[i];
         const uint64_t due = change->call->ended + APPEND_LANDS_NS;
 
-        if (change->kind == APPEND && due < change->certain_at && due < check->history->delays_from &&
-            has_only_appends(check, change, due))
+        if (change->kind == APPEND && !change->call->uses_library && due < change->certain_at &&
+            due < check->history->delays_from && has_only_appends(check, change, due))
             change->certain_at = due;
     }
 }
@@ -271,6 +273,17 @@ static bool may_be_hole(const struct check *check, const struct sim_posix_call *
     return false;
 }
 
+/* Only a writer makes a node of libdfs move on to another version. */
+static bool is_newer_than_open(const struct check *check, const struct change *source,
+                               const struct sim_posix_call *read)
+{
+    for (size_t i = 0; i < check->count; i++) {
+        if (is_same_node(check->file[i]->call, read) && check->file[i]->call->began < read->ended)
+            return false;
+    }
+    return source->may_at > check->history->calls[read->open].ended;
+}
+
 static enum sim_posix_verdict check_source(const struct check *check, const struct sim_posix_call *read,
                                            const struct sim_posix_run *run)
 {
@@ -286,7 +299,9 @@ static enum sim_posix_verdict check_source(const struct check *check, const stru
         (uint64_t)run->source_offset + run->bytes > source->call->request.count)
         return sim_posix_violated(history, read, check->ret, "read %u %s at offset %u that no process had written",
                                   run->bytes, run->source == 0 ? "zeros" : "bytes", run->offset);
-    if (source->call->entry != read->entry && source->call->entry != 0)
+    if (read->uses_library && is_newer_than_open(check, source, read))
+        fault = "was written after the open, and libdfs must keep a reader's version";
+    else if (source->call->entry != read->entry && source->call->entry != 0)
         fault = "was written to another file";
     else if (source->kind != APPEND && run->offset != source->from + run->source_offset)
         fault = "was written to another offset";
@@ -480,7 +495,9 @@ static enum sim_posix_verdict check_append_order(const struct check *check, cons
              other++) {
             const struct change *first = source_of(check, other);
 
-            if (first == second && run->source_offset < other->source_offset + other->bytes)
+            /* A libdfs program repeats an append if it commits again after a timeout. */
+            if (first == second && !(first->is_doubtful && first->call->uses_library) &&
+                run->source_offset < other->source_offset + other->bytes)
                 return sim_posix_violated(check->history, read, check->ret, "saw the data appended by %s twice",
                                           sim_posix_describe(check->history, first->call).text);
             if (first != NULL && first->kind == APPEND && is_before(second, first) &&
@@ -598,7 +615,7 @@ static struct view view_of(const struct check *check, const struct sim_posix_cal
         view.to = view.from;
         view.ends_file = read->size == SIM_POSIX_NO_OFFSET && (read->request.flags & SIM_POSIX_HOLE) != 0;
     }
-    if (read->ended < check->history->delays_from && read->began > EDIT_APPEARS_NS &&
+    if (!read->uses_library && read->ended < check->history->delays_from && read->began > EDIT_APPEARS_NS &&
         !may_be_frozen(check, read, read->ended))
         view.revalidated_at = later(view.revalidated_at, read->began - EDIT_APPEARS_NS);
     if (may_be_spilled(check, read))

@@ -45,6 +45,7 @@ struct sim_posix_call {
     int64_t modified_ns;     /* STAT */
     bool is_torn;            /* READ: the file changed meanwhile */
     bool has_uploaded_early; /* its host has uploaded large changes before their commit */
+    bool uses_library;       /* libdfs: `node` is one version, and all changes but appends are replacements */
     struct sim_posix_run *runs;
     size_t runs_count;
 };

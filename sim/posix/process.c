@@ -194,6 +194,16 @@ static unsigned draw_open_flags(struct sim_posix_process *process)
     return flags | (chance(process, style->exclusive) ? SIM_POSIX_CREATES | SIM_POSIX_EXCLUSIVE : 0);
 }
 
+/* libdfs makes a name at a commit if its file is new or has lost its names, and the history has no step for that. */
+static unsigned library_flags(const struct sim_posix_process *process, unsigned flags)
+{
+    const uint8_t *weights = style_of(process)->weights;
+
+    if (weights[SIM_POSIX_UNLINK] + weights[SIM_POSIX_RENAME] + weights[SIM_POSIX_MOVE] + weights[SIM_POSIX_REMOVE] > 0)
+        return SIM_POSIX_READS;
+    return (flags | SIM_POSIX_READS) & ~(unsigned)(SIM_POSIX_CREATES | SIM_POSIX_EXCLUSIVE);
+}
+
 static void draw_lock(struct sim_posix_process *process, struct sim_posix_request *request)
 {
     const unsigned opened = process->opened[request->descriptor];
@@ -219,8 +229,10 @@ static void draw_arguments(struct sim_posix_process *process, struct sim_posix_r
 {
     switch ((int)request->kind) {
     case SIM_POSIX_OPEN:
-        request->path = draw_file(process, true);
+        request->path = draw_file(process, !process->has_library);
         request->flags = draw_open_flags(process);
+        if (process->has_library)
+            request->flags = library_flags(process, request->flags);
         return;
     case SIM_POSIX_READ:
         request->offset = chance(process, 70) ? 0 : draw_position(process);
@@ -300,17 +312,20 @@ static bool is_possible(const struct sim_posix_process *process, const struct si
     case SIM_POSIX_SLEEP:
         return true;
     case SIM_POSIX_OPEN:
-        return process->has_mount && opened == 0;
+        /* libdfs looks up whole paths, so it is not known in which subdirectory it has found a name. */
+        return opened == 0 && (process->has_mount || (process->has_library && request->path.directory == 0 &&
+                                                      (request->flags & SIM_POSIX_CREATES) == 0));
     case SIM_POSIX_READ:
     case SIM_POSIX_SEEK:
         return (opened & SIM_POSIX_READS) != 0;
     case SIM_POSIX_WRITE:
     case SIM_POSIX_TRUNCATE:
-    case SIM_POSIX_PUNCH:
     case SIM_POSIX_FSYNC:
         return (opened & SIM_POSIX_WRITES) != 0;
+    case SIM_POSIX_PUNCH:
+        return (opened & SIM_POSIX_WRITES) != 0 && (process->has_mount || (request->flags & SIM_POSIX_EXTENDS) == 0);
     case SIM_POSIX_LOCK:
-        return (opened & access) != 0 &&
+        return process->has_mount && (opened & access) != 0 &&
                (!process->is_locked ||
                 (holds_lock && request->offset == process->lock.offset && request->count == process->lock.count &&
                  ((request->flags ^ process->lock.flags) & SIM_POSIX_FLOCK) == 0));
@@ -374,7 +389,7 @@ static bool next_random(struct sim_posix_process *process, struct sim_posix_requ
         *request = (struct sim_posix_request){.kind = SIM_POSIX_FSYNC, .descriptor = process->last.descriptor};
         return true;
     }
-    if (process->calls >= (process->has_mount ? calls : calls / 4))
+    if (process->calls >= (process->has_mount || process->has_library ? calls : calls / 4))
         return false;
     process->has_slept = !process->has_slept && chance(process, 70);
     if (process->has_slept) {

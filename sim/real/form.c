@@ -101,6 +101,10 @@ static enum dfs_status check_mounts(const struct sim_scenario *scenario, struct 
         dfs_why_set(ret_why, "--real supports at most %d mounts", SIM_CLIENTS_MAX - 1);
         return DFS_BAD_CONFIG;
     }
+    if (scenario->cluster.libdfs) {
+        dfs_why_set(ret_why, "--real does not support \"libdfs\"; remove it from \"cluster\"");
+        return DFS_BAD_CONFIG;
+    }
     if (scenario->cluster.mount.write_behind || scenario->cluster.mount.bursts > 0) {
         dfs_why_set(ret_why, "--real does not support the keys \"write_behind\" and \"bursts\"");
         return DFS_BAD_CONFIG;

@@ -359,6 +359,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .features = scenario->cluster.features ? DFS_FEATURES_ALL : 0,
         .clients = (uint32_t)scenario->cluster.clients,
         .mounts = sim_scenario_mounts(scenario),
+        .has_libdfs = scenario->cluster.libdfs,
         .mount = {.large_bytes = (uint64_t)scenario->cluster.mount.large_bytes,
                   .patches = (uint32_t)scenario->cluster.mount.patches,
                   .compact_bytes = (uint32_t)scenario->cluster.mount.compact_bytes,

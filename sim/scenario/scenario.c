@@ -346,6 +346,11 @@ static const struct dfs_conf_key cluster_rows[] = {
      .help = "Number of clients that mount the file system, counted from c1. Workload steps that simulate programs, "
              "such as `edit` and `log`, run on these clients. With 0, every client gets a mount if the workload "
              "needs mounts."},
+    {.name = "libdfs",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(libdfs),
+     .default_text = "false",
+     .help = "On clients without a mount, the operation `calls` also opens existing files through libdfs."},
     {.name = "mount",
      .type = DFS_KEY_OBJECT,
      .offset = AT(mount),

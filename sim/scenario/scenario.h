@@ -193,6 +193,7 @@ struct sim_cluster_words {
     int64_t metadata;
     int64_t auth;
     int64_t clients;
+    bool libdfs;
     int64_t mounts; /* clients that have one: the first ones */
     struct sim_mount_words mount;
     struct sim_journal_words journal;

@@ -93,6 +93,7 @@ bool sim_swarm_mounts(struct swarm *swarm)
 
     cluster->mounts = between(swarm, DRAW_MOUNTS, 2, 2, 3);
     cluster->clients = cluster->mounts + 1;
+    cluster->libdfs = chance(swarm, DRAW_MOUNTS, 7, 50);
     cluster->mount.timed_commit = chance(swarm, DRAW_MOUNTS, 6, 20);
     cluster->mount.exercise = theme == LOST_SESSIONS ? 0 : 8;
     cluster->mount.bursts = theme == LOST_SESSIONS ? 0 : 3;

@@ -7,6 +7,7 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/posix/history.h"
 #include "sim/posix/process.h"
+#include "sim/workload/library.h"
 #include "sim/world/listen.h"
 
 #include <stdio.h>
@@ -58,6 +59,7 @@ struct process {
     uint32_t index; /* of the running call */
     struct sim_call call;
     uint64_t command; /* of `dfs`; 0: none is running */
+    struct sim_library library;
     uint8_t *bytes;
     struct sim_open files[SIM_POSIX_DESCRIPTORS];
     uint32_t opens[SIM_POSIX_DESCRIPTORS];
@@ -75,6 +77,7 @@ struct sim_calls {
     struct directory **directories;
     size_t directories_count;
     struct dfs_list processes;
+    struct dfs_buf_pool written; /* through libdfs */
     struct client {
         bool has_spilled;
         bool has_streamed;
@@ -289,6 +292,7 @@ static void begin_call(struct process *process)
     if (request->kind == SIM_POSIX_OPEN)
         process->opens[request->descriptor] = process->index;
     *call = (struct sim_posix_call){.request = *request, .host = process->host, .open = process->index, .began = began};
+    call->uses_library = process->chooser.has_library;
     if (sim_posix_uses_descriptor(request->kind)) {
         call->open = process->opens[request->descriptor];
         call->entry = process->files[request->descriptor].entry;
@@ -340,6 +344,7 @@ static void end_call(struct process *process, enum sim_posix_result result, enum
 static void process_free(struct process *process)
 {
     dfs_list_remove(&process->link);
+    sim_library_close(&process->library);
     dfs_free(process->bytes);
     dfs_free(process);
 }
@@ -529,7 +534,10 @@ static void system_call(struct process *process)
         call->bytes = process->bytes = dfs_realloc_array(process->bytes, call->count, 1);
         sim_posix_fill(process->index, 0, process->bytes, call->count);
     }
-    sim_kernel_call(process->calls->kernels[process->operation->client], call);
+    if (process->chooser.has_library)
+        sim_library_call(&process->library, call);
+    else
+        sim_kernel_call(process->calls->kernels[process->operation->client], call);
 }
 
 /* Commands of dfs -------------------------------------------------------------------------------------------------- */
@@ -586,6 +594,10 @@ bool sim_calls_answered(struct sim_calls *calls, uint64_t command, const struct 
     {
         struct process *process = dfs_container_of(at, struct process, link);
 
+        if (process->library.command == command && command != 0) {
+            sim_library_answered(&process->library, (const void *)result);
+            return true;
+        }
         if (process->command != command || command == 0)
             continue;
         process->command = 0;
@@ -679,6 +691,7 @@ static struct sim_posix_process chooser_of(const struct sim_run *run, const stru
         .seed = sim_world_draw(run->world, "calls", sim_run_time(run) * SIM_CLIENTS_MAX + operation->client),
         .block_bytes = (uint32_t)run->cluster->options.settings.block_max_bytes,
         .has_mount = operation->client < run->cluster->options.mounts,
+        .has_library = operation->client >= run->cluster->options.mounts && run->cluster->options.has_libdfs,
         .has_all_calls = has_all_calls,
         .script = script[0] != '\0' ? script : NULL};
 }
@@ -691,6 +704,8 @@ void sim_calls_begin(struct sim_calls *calls, struct sim_operation *operation)
 
     process->calls = calls;
     process->operation = operation;
+    process->library =
+        (struct sim_library){.cluster = calls->run->cluster, .client = operation->client, .pool = &calls->written};
     process->directory_index = directory_index(calls, operation->path->name);
     process->directory = calls->directories[process->directory_index];
     process->host = host_number(process->directory, (struct life){operation->client, sim_host_lives(host_of(process))});
@@ -883,6 +898,7 @@ struct sim_calls *sim_calls_new(struct sim_run *run, struct sim_kernel *const *k
 
     *calls = (struct sim_calls){.run = run, .kernels = kernels, .ended = ended, .arg = arg};
     dfs_list_init(&calls->processes);
+    dfs_buf_pool_init(&calls->written, SIM_POSIX_BYTES_MAX * (size_t)SIM_CLIENTS_MAX);
     if (sim_scenario_mounts(run->scenario) > 0)
         sim_run_listen(run, "calls", &hooks, calls);
     return calls;
@@ -899,5 +915,6 @@ void sim_calls_free(struct sim_calls *calls)
     }
     dfs_free(calls->directories);
     dfs_free(calls->operations);
+    dfs_buf_pool_close(&calls->written);
     dfs_free(calls);
 }

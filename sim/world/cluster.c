@@ -309,7 +309,7 @@ static void node_add(struct sim_cluster *cluster, struct sim_node *node, enum df
     if (role == DFS_ROLE_CLIENT) {
         options.peer.kind = DFS_PEER_CLIENT;
         sim_client_fingerprint(cluster, client_index(node), options.peer.fingerprint);
-        node->is_mount = client_index(node) < cluster->options.mounts;
+        node->is_mount = client_index(node) < cluster->options.mounts || cluster->options.has_libdfs;
     } else {
         cluster->later += role == DFS_ROLE_DATA && node->has.joins_ns > 0;
         options.peer.kind = DFS_PEER_NODE;
@@ -369,6 +369,17 @@ struct dfs_files_config sim_cluster_library_config(const struct sim_cluster *clu
                                      .root = "",
                                      .bounds = mount_bounds(&cluster->options.mount),
                                      .stage_bytes = cluster->options.mount.stage_bytes,
+                                     .memory_bytes = cluster->options.mount.memory_bytes,
+                                     .uid = DFS_NOBODY,
+                                     .gid = DFS_NOBODY};
+}
+
+/* libdfs cannot spill, so a small cache would only refuse writes. */
+static struct dfs_files_config library_config(const struct sim_cluster *cluster, const struct dfs_client_config *client)
+{
+    return (struct dfs_files_config){.client = *client,
+                                     .bounds = mount_bounds(&cluster->options.mount),
+                                     .stage_bytes = UINT64_C(1) << 30,
                                      .memory_bytes = cluster->options.mount.memory_bytes,
                                      .uid = DFS_NOBODY,
                                      .gid = DFS_NOBODY};
@@ -472,7 +483,8 @@ static void configure(struct sim_cluster *cluster)
         dfs_setup_client(settings, &config);
         sim_bounds_client(bounds, &config.bounds);
         if (node->is_mount)
-            node->config.files = sim_cluster_mount_config(cluster, &config);
+            node->config.files = i < cluster->options.mounts ? sim_cluster_mount_config(cluster, &config)
+                                                             : library_config(cluster, &config);
         else
             node->config.client = config;
     }

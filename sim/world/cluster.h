@@ -71,6 +71,7 @@ struct sim_cluster_options {
     bool one_address;  /* clients and data servers know only the first servers */
     uint32_t features; /* DFS_FEATURE_... at its creation */
     uint32_t clients;
+    bool has_libdfs; /* the other clients have that machine too, as libdfs sets it up */
     uint32_t mounts; /* the first clients have a machine of core/files, and a disk for it */
     uint32_t zones;
     uint32_t sites;               /* over which the members of the shared journal are spread; 0 counts as 1 */
