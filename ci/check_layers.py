@@ -27,6 +27,8 @@ FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of 
 SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",
        "run", "report", "swarm", "job",
        "search", "risk", "real", "bench", "commands")  # directories of sim: each uses those before it
+APPS = {"common": (), "lib": ("common",), "mount": ("common", "lib"), "cli": ("common", "lib"), "control": ("common",),
+        "reference": ("common", "lib")}  # directories of apps, and those that each uses
 
 # Layer -> what its files may include, beside their own layer. The longest matching path is the layer of a file.
 ARROWS = {
@@ -49,7 +51,9 @@ ARROWS = {
     "apps/options": ("core/base", "core/conf"),  # of the command line; dfs-sim reads its own in the same way
     "net_real": ("core/base", "core/env"),
     "net_sim": ("core/base", "core/env"),
-    "apps": ("core", "apps/options", "net_real"),
+    "apps": ("core", "apps/options", "net_real", "apps/common"),  # the daemons
+    **{f"apps/{folder}": ("core", "apps/options", "net_real", *(f"apps/{lower}" for lower in uses))
+       for folder, uses in APPS.items()},
     "sim": ("core", "apps/options", "net_sim", "sim"),  # main.c
     **{f"sim/{folder}": ("core", "apps/options", "net_sim", *(f"sim/{lower}" for lower in SIM[:level]))
        for level, folder in enumerate(SIM)},
@@ -68,6 +72,9 @@ EXCEPTIONS = {
     "core/files/files.h": ("core/files/state",),
     "core/files/files_internal.h": ("core/files/state", "core/files/cache", "core/files/commit"),
     "core/meta/meta.h": ("core/meta/server",),
+    # `dfs mount` lists the options of mount.dfs, and finds its mounts.
+    "apps/mount/options.h": ("apps/cli",),
+    "apps/mount/place.h": ("apps/cli",),
 }
 
 # Files of pure decisions: they may include only these headers and each other.
@@ -276,6 +283,9 @@ PLANTED = {  # file, text, and the words that have to be in the complaint (None:
     "pure file and its kind": ("core/meta/copies/repair.c", '#include "core/meta/nodes/keyring.h"\n', None),
     "conf in a role": ("core/client/a.c", '#include "core/conf/conf.h"\n', "no arrow"),
     "conf in apps": ("apps/a.c", '#include "core/conf/conf.h"\n', None),
+    "program in another program": ("apps/control/a.c", '#include "apps/cli/cli.h"\n', "no arrow"),
+    "program in common": ("apps/common/a.c", '#include "apps/cli/cli.h"\n', "no arrow"),
+    "common in a program": ("apps/control/a.c", '#include "apps/common/log.h"\n', None),
     "net_sim in net_real": ("net_real/a.c", '#include "net_sim/world.h"\n', "no arrow"),
     "role in net_real": ("net_real/a.c", '#include "core/meta/nodes/keyring.h"\n', "no arrow"),
     "net_sim in apps": ("apps/a.c", '#include "net_sim/world.h"\n', "no arrow"),
@@ -303,7 +313,7 @@ PLANTED = {  # file, text, and the words that have to be in the complaint (None:
 
 HEADERS = ("core/base/status.h", "core/env/env.h", "core/auth/token.h", "core/auth/auth_client.h",
            "core/data/net/peer.h", "core/meta/nodes/keyring.h", "core/conf/conf.h", "net_sim/world.h", "net_real/loop.h", "apps/app.h",
-           "sim/run/run.h", "sim/other/other.h")
+           "apps/cli/cli.h", "apps/common/log.h", "sim/run/run.h", "sim/other/other.h")
 
 
 def self_test():

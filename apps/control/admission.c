@@ -1,5 +1,5 @@
 /* Control tokens, and the joins that redeem them. Only the issuing host knows a token, so it cannot be used twice. */
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/common/os/file.h"
 #include "apps/control/certificates.h"
 #include "apps/control/request.h"

@@ -273,7 +273,7 @@ unsigned agent_round(struct agent *agent)
 {
     const char *directory = agent->directory;
 
-    if (control_has(directory, RESTORED_FILE) && !control_has_external_etcd(directory)) {
+    if (control_has(directory, CONTROL_RESTORED_FILE) && !control_has_external_etcd(directory)) {
         deactivate(agent);
         (void)report(agent, START, restored_complete(directory, &agent->why));
     } else if (!control_has(directory, CONTROL_HOST_FILE) || control_has(directory, CONTROL_REMOVED_FILE) ||

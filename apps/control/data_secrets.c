@@ -1,6 +1,6 @@
 #include "apps/control/data_secrets.h"
 
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"

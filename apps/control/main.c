@@ -1,5 +1,5 @@
 /* dfs-control: the agent of a control host. */
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/daemon/notify.h"
 #include "apps/common/log.h"
 #include "apps/common/os/file.h"

@@ -39,7 +39,7 @@ static enum dfs_status replace_hosts(struct control_local *local, json_t *note, 
     if (status != DFS_OK)
         return status;
     if (hosts.is_shared) {
-        dfs_why_set(ret_why, "%s/" RESTORED_FILE " is outdated, because the journal is in etcd; delete the file",
+        dfs_why_set(ret_why, "%s/" CONTROL_RESTORED_FILE " is outdated, because the journal is in etcd; delete the file",
                     local->directory);
         return DFS_REFUSED;
     }
@@ -54,7 +54,7 @@ static enum dfs_status replace_hosts(struct control_local *local, json_t *note, 
 
 enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why)
 {
-    json_t *note = control_read_json(directory, RESTORED_FILE);
+    json_t *note = control_read_json(directory, CONTROL_RESTORED_FILE);
     struct control_local local;
     enum dfs_status status = control_local_read(directory, &local, ret_why);
 
@@ -72,7 +72,7 @@ enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why
     control_remove(directory, CONTROL_ETCD_CA);
     status = control_local_write(&local, ret_why);
     if (status == DFS_OK) {
-        control_remove(directory, RESTORED_FILE);
+        control_remove(directory, CONTROL_RESTORED_FILE);
         dfs_log(DFS_LOG_INFO, "restored", "%s is now the only control host", local.name);
     }
     return status;

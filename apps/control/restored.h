@@ -4,9 +4,7 @@
 
 #include "apps/common/control/local.h"
 
-#define RESTORED_FILE "restored.json"
-
-/* Deletes RESTORED_FILE when it has succeeded. */
+/* Deletes CONTROL_RESTORED_FILE when it has succeeded. */
 enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

@@ -1,12 +1,11 @@
 /* dfs cluster restore: turns an empty host into the only control host of an archive's cluster. */
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/setup/control_join.h"
-#include "apps/cli/setup/making.h"
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/making.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/backup/restore.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
-#include "apps/control/restored.h"
 #include "core/auth/rank.h"
 #include "core/auth/store.h"
 #include "core/base/mem.h"
@@ -246,7 +245,7 @@ static enum dfs_status commit(struct restore *restore)
         control_write_json(directory, "auth.json", config_of(restore, DFS_ROLE_AUTH), &restore->why);
 
     if (status == DFS_OK)
-        status = control_write_json(directory, RESTORED_FILE,
+        status = control_write_json(directory, CONTROL_RESTORED_FILE,
                                     json_pack("{s:s, s:s}", "name", name, "address", restore->options->address),
                                     &restore->why);
     if (status == DFS_OK)

@@ -1,7 +1,7 @@
 #include "apps/cli/backup/replay.h"
 
 #include "apps/cli/backup/archive.h"
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/boot.h"

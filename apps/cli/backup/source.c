@@ -1,6 +1,6 @@
 #include "apps/cli/backup/source.h"
 
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/common/control/call.h"
 #include "apps/common/map_file.h"
 #include "core/meta/content/backup.h"

@@ -1,7 +1,7 @@
 #include "apps/cli/local/local.h"
 
 #include "apps/cli/local/local_etcd.h"
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/lib/profile.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/program.h"

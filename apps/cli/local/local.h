@@ -17,7 +17,7 @@
 #ifndef DFS_APPS_CLI_LOCAL_H
 #define DFS_APPS_CLI_LOCAL_H
 
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/common/daemon/config.h"
 
 #include <sys/types.h>

@@ -1,7 +1,7 @@
 #include "apps/cli/setup/cluster_auth.h"
 
 #include "apps/cli/setup/cluster_files.h"
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/local.h"

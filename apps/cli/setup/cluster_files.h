@@ -4,7 +4,7 @@
 #ifndef DFS_APPS_CLI_CLUSTER_FILES_H
 #define DFS_APPS_CLI_CLUSTER_FILES_H
 
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "core/env/env.h"
 
 struct cluster_files {

@@ -1,6 +1,6 @@
 #include "apps/cli/setup/cluster_secret.h"
 
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/common/control/local.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"

@@ -2,7 +2,7 @@
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/cli/admin/servers.h"
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/auth/ask_auth.h"
 #include "apps/common/map_file.h"

@@ -5,7 +5,7 @@
 #include "apps/cli/setup/cluster_metadata.h"
 #include "apps/cli/setup/cluster_secret.h"
 #include "apps/cli/setup/join_token.h"
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/control/local.h"
 #include "apps/common/os/file.h"
 #include "core/base/mac.h"

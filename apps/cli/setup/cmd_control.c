@@ -2,7 +2,7 @@
 #include "apps/cli/setup/control_join.h"
 #include "apps/cli/setup/control_recover.h"
 #include "apps/cli/setup/join_token.h"
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
 #include "apps/common/os/file.h"

@@ -1,7 +1,7 @@
 /* dfs node join: makes a data server on this host, and admits it to a cluster. */
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/join_token.h"
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/auth/ask_auth.h"
 #include "apps/common/control/local.h"
 #include "apps/common/os/file.h"

@@ -1,12 +1,11 @@
 #include "apps/cli/setup/control_join.h"
 
 #include "apps/cli/setup/join_token.h"
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
-#include "apps/control/restored.h"
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
@@ -261,7 +260,7 @@ static enum dfs_status clear_removed_host(struct join *join)
 {
     static const char *const files[] = {CONTROL_HOST_FILE,
                                         CONTROL_TOKENS_FILE,
-                                        RESTORED_FILE,
+                                        CONTROL_RESTORED_FILE,
                                         "auth.json",
                                         "meta.json",
                                         "auth.json" DFS_ORDER_NEXT,

@@ -4,7 +4,6 @@
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
-#include "apps/control/restored.h"
 #include "core/meta/journal/journal.h"
 
 #include <errno.h>
@@ -40,7 +39,7 @@ static enum dfs_status check(struct recovery *recovery)
 {
     control_cached_hosts(recovery->local->directory, &recovery->hosts);
     recovery->own = control_find_node(&recovery->hosts, &recovery->local->node);
-    const bool is_pending = control_has(recovery->local->directory, RESTORED_FILE);
+    const bool is_pending = control_has(recovery->local->directory, CONTROL_RESTORED_FILE);
 
     if (recovery->own < 0 || (recovery->local->meta.journal_ca[0] == '\0' && !is_pending)) {
         dfs_why_set(&recovery->why, "this host does not depend on etcd, so it needs no recovery; start its servers");
@@ -99,13 +98,13 @@ static enum dfs_status replace_store(struct recovery *recovery)
     return control_sync_directory(control_path(store, "..").text, &recovery->why);
 }
 
-/* The command can be repeated until the agent has removed RESTORED_FILE. */
+/* The command can be repeated until the agent has removed CONTROL_RESTORED_FILE. */
 static enum dfs_status leave_etcd(struct recovery *recovery)
 {
     const char *directory = recovery->local->directory;
     const struct control_host *own = &recovery->hosts.at[recovery->own];
     const enum dfs_status status = control_write_json(
-        directory, RESTORED_FILE,
+        directory, CONTROL_RESTORED_FILE,
         json_pack("{s:s, s:o}", "name", own->name, "address", control_address_json("", own->auth)), &recovery->why);
 
     if (status != DFS_OK)

@@ -7,7 +7,7 @@
 #ifndef DFS_APPS_CLI_JOIN_TOKEN_H
 #define DFS_APPS_CLI_JOIN_TOKEN_H
 
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 #include "apps/common/address_list.h"
 #include "core/base/limits.h"
 

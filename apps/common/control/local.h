@@ -11,6 +11,7 @@
 #define CONTROL_TOKENS_FILE "control/tokens.json" /* hashes of the tokens issued here, by host name */
 #define CONTROL_JOIN_FILE "control/join.pem"      /* the self-signed certificate and key with which it joined */
 #define CONTROL_REMOVED_FILE "control/removed"
+#define CONTROL_RESTORED_FILE "restored.json" /* until the agent has completed a restore or a recovery */
 #define CONTROL_ETCD_CA "control/etcd-ca.pem"
 #define CONTROL_ETCD_CA_KEY "control/etcd-ca.key"
 #define CONTROL_ETCD_CERTIFICATE "control/etcd.pem"

@@ -1,4 +1,4 @@
-#include "apps/cli/setup/service.h"
+#include "apps/common/setup/service.h"
 
 #include "apps/common/os/file.h"
 

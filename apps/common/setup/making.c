@@ -1,4 +1,4 @@
-#include "apps/cli/setup/making.h"
+#include "apps/common/setup/making.h"
 
 #include "apps/common/address.h"
 #include "apps/common/os/file.h"

@@ -2,8 +2,8 @@
  * making.h - what `dfs local`, `dfs cluster` and `dfs node` make: ids, passwords, certificates, configurations. Also how they
  * run the programs of the daemons.
  */
-#ifndef DFS_APPS_CLI_MAKING_H
-#define DFS_APPS_CLI_MAKING_H
+#ifndef DFS_APPS_COMMON_SETUP_MAKING_H
+#define DFS_APPS_COMMON_SETUP_MAKING_H
 
 #include "apps/common/daemon/secrets.h"
 #include "core/base/id.h"

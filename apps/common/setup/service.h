@@ -4,8 +4,8 @@
  * The packages make the user "dfs". When root sets a server up, its files must belong to this user, so the command becomes
  * it after it has given it the directories. Without such a user, or when somebody else calls, nothing changes.
  */
-#ifndef DFS_APPS_CLI_SERVICE_H
-#define DFS_APPS_CLI_SERVICE_H
+#ifndef DFS_APPS_COMMON_SETUP_SERVICE_H
+#define DFS_APPS_COMMON_SETUP_SERVICE_H
 
 #include "core/base/status.h"
 #include "core/conf/text.h"
