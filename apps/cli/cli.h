@@ -182,6 +182,10 @@ void cli_job_done(void *ctx, struct dfs_result *result);
 /* Reads the profile; connects to nothing yet. With `wants_token`, the session logs in as the profile says when that is needed. Returns 0, or the exit code
  * after printing a failure, which begins with `what` ("PUT a/b"). */
 int cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token, const char *what);
+/* The same with an account that the caller has filled in, and closes. It prints nothing. */
+struct lib_account;
+enum dfs_status cli_session_connect(struct cli_session *session, struct lib_account *account,
+                                    struct dfs_fault *ret_fault) DFS_MUST_CHECK;
 void cli_session_close(struct cli_session *session);
 
 /* Handles events for at most `wait_ms`. Ctrl-C cancels all jobs, a second one ends the process. */

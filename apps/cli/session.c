@@ -57,12 +57,27 @@ static enum dfs_status resolve(const struct dfs_profile *profile, const char *ke
     return status;
 }
 
+enum dfs_status cli_session_connect(struct cli_session *session, struct lib_account *account,
+                                    struct dfs_fault *ret_fault)
+{
+    *session = (struct cli_session){.dfs = NULL};
+    (void)signal(SIGPIPE, SIG_IGN);
+    /* beyond "ulimit -f", the write then fails instead of ending the process, and the temporary file is removed */
+    (void)signal(SIGXFSZ, SIG_IGN);
+    note_ignored(&session->ignored);
+    account->options.own_loop = true;
+    account->opens_no_files = true;
+    account->signal = on_signal;
+    account->signal_ctx = session;
+    return lib_connect(account, &session->dfs, ret_fault);
+}
+
 /* Prints why there is no connection. */
 static int open_account(struct cli_session *session, struct lib_account *account, const struct cli_options *cli,
                         bool wants_token, const char *what)
 {
     const struct dfs_connect_options options = {
-        .size = sizeof options, .profile = cli->profile, .parallel = (uint32_t)cli->parallel, .own_loop = true};
+        .size = sizeof options, .profile = cli->profile, .parallel = (uint32_t)cli->parallel};
     const struct dfs_profile *profile = &account->profile;
     struct dfs_fault fault;
     enum dfs_status status = lib_account_read(account, &options, &fault);
@@ -72,10 +87,7 @@ static int open_account(struct cli_session *session, struct lib_account *account
         return dfs_status_exit_code(DFS_BAD_CONFIG);
     }
     account->no_login = !wants_token;
-    account->opens_no_files = true;
     account->deadline = cli->deadline;
-    account->signal = on_signal;
-    account->signal_ctx = session;
     /* With learned addresses, the configured names may be those of hosts that no longer exist. */
     if (account->learned.map.auth.count == 0)
         status = resolve(profile, "auth", profile->auth, account->auth_at);
@@ -85,7 +97,7 @@ static int open_account(struct cli_session *session, struct lib_account *account
         return dfs_status_exit_code(status);
     if (wants_token && lib_account_need_login(account, &fault) != DFS_OK)
         return cli_fail(what, fault.status, fault.words);
-    status = lib_connect(account, &session->dfs, &fault);
+    status = cli_session_connect(session, account, &fault);
     if (status != DFS_OK)
         (void)fprintf(stderr, "dfs: %s: %s\n", profile->file, fault.words);
     return dfs_status_exit_code(status);
@@ -97,10 +109,6 @@ int cli_session_open(struct cli_session *session, const struct cli_options *cli,
     int rc;
 
     *session = (struct cli_session){.dfs = NULL};
-    (void)signal(SIGPIPE, SIG_IGN);
-    /* beyond "ulimit -f", the write then fails instead of ending the process, and the temporary file is removed */
-    (void)signal(SIGXFSZ, SIG_IGN);
-    note_ignored(&session->ignored);
     rc = open_account(session, account, cli, wants_token, what);
     session->profile = account->profile;
     account->profile = (struct dfs_profile){.file = NULL};

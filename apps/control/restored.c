@@ -39,7 +39,8 @@ static enum dfs_status replace_hosts(struct control_local *local, json_t *note, 
     if (status != DFS_OK)
         return status;
     if (hosts.is_shared) {
-        dfs_why_set(ret_why, "%s/" CONTROL_RESTORED_FILE " is outdated, because the journal is in etcd; delete the file",
+        dfs_why_set(ret_why,
+                    "%s/" CONTROL_RESTORED_FILE " is outdated, because the journal is in etcd; delete the file",
                     local->directory);
         return DFS_REFUSED;
     }

@@ -194,8 +194,8 @@ static enum dfs_status take_addresses(const struct lib_account *account, struct 
     status = dfs_address_list_name(profile->metadata, real, account->meta_at, &metadata, &why);
     if (status != DFS_OK)
         return refuse_address(ret_fault, status, "metadata", &why);
-    if (profile->file != NULL)
-        dfs_real_remember(real, &account->learned, dfs_map_file_store(profile->file, &account->map_key));
+    dfs_real_remember(real, &account->learned,
+                      profile->file != NULL ? dfs_map_file_store(profile->file, &account->map_key) : NULL);
     client->map = account->learned.map;
     client->auth = auth.addr;
     client->auth_others = auth.others;
@@ -220,6 +220,7 @@ enum dfs_status lib_account_client(const struct lib_account *account, struct dfs
 {
     *ret_client = (struct dfs_client_config){.parallel = 0};
     dfs_setup_client(&account->profile.settings, ret_client);
+    ret_client->unreached_after_ns = account->unreached_after_ns;
     if (account->options.parallel > 0)
         ret_client->parallel = account->options.parallel;
     if (account->options.give_up_after_ms > 0)

@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/client/backup.h"
 #include "core/client/get_block.h"
 #include "core/client/put_block.h"
 #include "core/client/small.h"
@@ -108,6 +109,9 @@ static void on_command(struct dfs_client *client, uint64_t id, uint32_t code, co
         return;
     case DFS_CLIENT_GET:
         dfs_client_get_start(client, id, argument);
+        return;
+    case DFS_CLIENT_TAKE_BACKUP:
+        dfs_client_backup_start(client, id, argument);
         return;
     case DFS_CLIENT_PUT_GREW:
         dfs_client_answer(&client->commands, id, dfs_client_put_grew(client, argument) ? DFS_OK : DFS_NOT_FOUND, NULL);

@@ -33,7 +33,8 @@ struct dfs_client_config {
     dfs_duration_ns hedge_after_ns; /* after this silence a second server is asked for the block */
     dfs_duration_ns
         give_up_after_ns; /* a command without progress for this time fails with its last error; sooner if it never reached metadata */
-    bool is_long_lived; /* once any command has succeeded, all wait for give_up_after_ns */
+    dfs_duration_ns unreached_after_ns; /* the limit for one that never did; 0: 30 s */
+    bool is_long_lived;                 /* once any command has succeeded, all wait for give_up_after_ns */
     enum dfs_client_unsealed unsealed;
     uint32_t plan_blocks;   /* in the cache of plans */
     uint16_t least_version; /* of the protocol; with an older metadata server, every request ends with REFUSED */
@@ -60,7 +61,8 @@ enum dfs_client_command {
     DFS_CLIENT_CLOSE,  /* closes all connections; running commands end with ABORTED */
     /* No argument: asks auth for a credential, with which this client logs in for some weeks. It takes the place of the one of SET_TOKEN. */
     DFS_CLIENT_KEEP,
-    DFS_CLIENT_PUT_GREW, /* dfs_client_put_grew; NOT_FOUND: the PUT has ended */
+    DFS_CLIENT_PUT_GREW,    /* dfs_client_put_grew; NOT_FOUND: the PUT has ended */
+    DFS_CLIENT_TAKE_BACKUP, /* dfs_client_backup */
 
     /* One command for each REQUEST of core/wire/schema.h: DFS_CLIENT_STAT, ... The argument is the struct of the message
      * (NULL: all zeros); the client fills in `operation`. BAD_REQUEST: a field exceeds its limit. REFUSED: the metadata
@@ -154,6 +156,14 @@ struct dfs_client_get {
     /* This one, wherever it is now, also in the trash; zeros: what is at the path. Older metadata: REFUSED. */
     struct dfs_id file;
     enum dfs_get_use use;
+};
+/*
+ * Pushes a backup of the metadata (core/wire/backup.h) in ascending order, and always finishes the sink. The sink has
+ * to verify it (core/meta/journal/archive.h). Once the sink is committed, the result has the BACKUP_END, even if the
+ * server then fails to record it. NOT_FOUND: the server has restarted or failed over, so start over with a new sink.
+ */
+struct dfs_client_backup {
+    uint64_t sink;
 };
 struct dfs_client_cancel {
     uint64_t command;

@@ -2,7 +2,7 @@
  * client_internal.h - struct dfs_client: its modules, each with its own struct and header.
  *
  *     client.c                         events and commands, dealt to the modules
- *     put.h get.h small.h              the kinds of commands: they use all that is below
+ *     put.h get.h backup.h small.h     the kinds of commands: they use all that is below
  *     spares.h                         upload plans that were requested in advance
  *     session.h node.h                 connections to metadata and to data servers
  *     identity.h cause.h               the token, and logins; why no server serves

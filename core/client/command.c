@@ -61,7 +61,8 @@ const char *dfs_client_commands_trouble(const struct client_commands *commands)
 
 dfs_duration_ns dfs_client_unreached_ns(const struct dfs_client_config *config)
 {
-    return dfs_time_min(config->give_up_after_ns, CLIENT_UNREACHED_NS);
+    return dfs_time_min(config->give_up_after_ns,
+                        config->unreached_after_ns != 0 ? config->unreached_after_ns : CLIENT_UNREACHED_NS);
 }
 
 static dfs_duration_ns timeout_ns(const struct client_command *command)

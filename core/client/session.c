@@ -775,6 +775,8 @@ static void on_closed(struct client_session *session, const struct dfs_event *ev
     dfs_link_closed(&session->link);
     /* Closed without an answer to HELLO: a single metadata server may not know HELLO_2. The next connection tries the other version. */
     if (was_open && session->hello != 0 && !has_others(session)) {
+        if (session->hello_old) /* it has answered neither version */
+            server_failed(session, status, "connection closed without a response");
         session->hello_closed += !session->hello_old;
         session->hello_old = !session->hello_old;
     } else if (was_open) {

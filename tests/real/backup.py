@@ -13,7 +13,8 @@ import threading
 import harness
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
 
-COVERS = ["apps/cli/admin/cmd_meta.c", "apps/common/backup/restore.*", "apps/common/backup/tar.*"]
+COVERS = ["apps/cli/admin/cmd_meta.c", "apps/cli/backup/take.*", "apps/common/backup/restore.*", "core/wire/tar.*",
+          "core/client/backup.*", "core/meta/journal/archive.*"]
 
 
 def put(cluster, names):

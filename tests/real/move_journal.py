@@ -13,7 +13,7 @@ import harness
 from etcd_rig import Etcd, is_installed
 from harness import Cluster, expect, program, run, wait_until
 
-COVERS = ["apps/dfs_meta.c", "apps/common/backup/journal_check.*", "net_real/etcd/*"]
+COVERS = ["apps/dfs_meta.c", "core/meta/journal/check.*", "net_real/etcd/*"]
 
 
 def files_of(cluster: Cluster) -> dict[str, str]:

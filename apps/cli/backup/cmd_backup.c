@@ -1,29 +1,29 @@
 /* dfs cluster backup: writes an archive (archive.h), and deletes old ones. */
 #include "apps/cli/backup/archive.h"
-#include "apps/cli/backup/source.h"
+#include "apps/cli/backup/take.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/data_dir.h"
+#include "apps/common/map_file.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/output.h"
+#include "apps/lib/account.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/seal.h"
+#include "core/meta/content/backup.h"
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-#define ATTEMPTS 4
 #define NAME_FORMAT "dfs-%.8s-%s.tar.age" /* the cluster and the time */
 
 struct backup {
@@ -31,24 +31,13 @@ struct backup {
     struct control_local local;
     char cluster[DFS_ID_TEXT_BYTES];
     struct dfs_conf_text path;
-    int file;
     struct age_key key;
-    struct age age;
-    struct source source;
+    struct backup_taken taken;
     struct bundle bundle;
     struct replay replay; /* stays empty; it only recognizes the secrets */
     uint32_t missing_secret;
     struct dfs_why why;
 };
-
-static char temporary[PATH_MAX];
-
-static void on_signal(int number)
-{
-    (void)unlink(temporary);
-    (void)signal(number, SIG_DFL);
-    (void)raise(number);
-}
 
 static enum dfs_status check_host(struct backup *backup)
 {
@@ -132,63 +121,57 @@ static enum dfs_status choose_key(struct backup *backup)
     return is_key || access(recipient, R_OK) == 0 ? DFS_OK : dfs_file_failed(recipient, errno, &backup->why);
 }
 
-static enum dfs_status create_file(struct backup *backup)
+static void choose_path(struct backup *backup)
 {
-    static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
-    const char *target = backup->options->archive;
     const time_t now = time(NULL);
     char stamp[32];
-    struct stat facts;
     struct tm utc;
 
     (void)strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
-    dfs_conf_text_add(&backup->path, "%s", target);
-    if (dfs_directory_exists(target))
+    dfs_conf_text_add(&backup->path, "%s", backup->options->archive);
+    if (dfs_directory_exists(backup->options->archive))
         dfs_conf_text_add(&backup->path, "/" NAME_FORMAT, backup->cluster, stamp);
-    if (strcmp(target, "-") == 0 || (lstat(backup->path.bytes, &facts) == 0 && !S_ISREG(facts.st_mode))) {
-        dfs_why_set(&backup->why, "%s: not a regular file or a directory", target);
-        return DFS_BAD_USAGE;
-    }
-    (void)snprintf(temporary, sizeof temporary, "%s.new-XXXXXX", backup->path.bytes);
-    backup->file = mkostemp(temporary, O_CLOEXEC);
-    if (backup->file < 0)
-        return dfs_file_failed(target, errno, &backup->why);
-    (void)signal(SIGPIPE, SIG_IGN);
-    for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
-        if (signal(signals[i], on_signal) == SIG_IGN)
-            (void)signal(signals[i], SIG_IGN);
-    return DFS_OK;
 }
 
-static enum dfs_status publish(struct backup *backup)
+static int write_entry(int fd, const char *name, const struct dfs_conf_text *text, uint64_t taken_s)
 {
-    char *directory = dfs_path_beside(backup->path.bytes, ".");
-    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool is_done =
-        fd >= 0 && fsync(backup->file) == 0 && rename(temporary, backup->path.bytes) == 0 && fsync(fd) == 0;
-    const enum dfs_status status = is_done ? DFS_OK : dfs_file_failed(backup->path.bytes, errno, &backup->why);
-
-    if (fd >= 0)
-        (void)close(fd);
-    dfs_free(directory);
-    return status;
-}
-
-static enum dfs_status put(struct backup *backup, const void *bytes, size_t count)
-{
-    const int error = dfs_file_write_all(backup->age.plaintext, bytes, count);
-
-    return error == 0 ? DFS_OK : dfs_file_failed("age", error, &backup->why);
-}
-
-static enum dfs_status put_header(struct backup *backup, const char *name, uint64_t size_bytes)
-{
-    struct dfs_tar_entry entry = {.size_bytes = size_bytes, .modified_s = backup->source.end.taken_ms / 1000};
+    static const uint8_t zeros[DFS_TAR_BLOCK_BYTES];
+    struct dfs_tar_entry entry = {.size_bytes = text->count, .modified_s = taken_s};
     uint8_t header[DFS_TAR_BLOCK_BYTES];
 
     (void)snprintf(entry.name, sizeof entry.name, "%s", name);
     dfs_tar_encode(&entry, header);
-    return put(backup, header, sizeof header);
+    int error = dfs_file_write_all(fd, header, sizeof header);
+
+    if (error == 0)
+        error = dfs_file_write_all(fd, text->bytes, text->count);
+    return error == 0 ? dfs_file_write_all(fd, zeros, dfs_tar_padding(text->count)) : error;
+}
+
+static void close_bundle(struct backup *backup)
+{
+    replay_close(&backup->replay);
+    bundle_close(&backup->bundle);
+}
+
+/* The bundle is read after the snapshot, so that no file in the snapshot has a newer secret. */
+static enum dfs_status write_bundle(void *ctx, int fd, uint64_t taken_s, struct dfs_why *ret_why)
+{
+    struct backup *backup = ctx;
+
+    close_bundle(backup); /* of an earlier attempt */
+    backup->missing_secret = 0;
+    backup->replay.cluster = backup->local.meta.cluster;
+    enum dfs_status status = bundle_from_host(&backup->bundle, &backup->local, ret_why);
+
+    if (status == DFS_OK)
+        status = replay_open(&backup->replay, &backup->bundle, ret_why);
+    for (int file = 0; file < BUNDLE_FILES && status == DFS_OK; file++) {
+        const int error = write_entry(fd, bundle_names[file], &backup->bundle.files[file], taken_s);
+
+        status = error == 0 ? DFS_OK : dfs_file_failed("age", error, ret_why);
+    }
+    return status;
 }
 
 /* The leader may have a secret that this host lacks. A full replay would need as much memory as the server. */
@@ -214,96 +197,69 @@ static void check_secrets(void *ctx, const uint8_t *records, size_t count)
     dfs_arena_close(&arena);
 }
 
-static enum dfs_status put_metadata(struct backup *backup, const struct dfs_tar_entry *file)
+static enum dfs_status approve_secrets(void *ctx, struct dfs_why *ret_why)
 {
-    struct source *source = &backup->source;
-    struct dfs_journal_check check;
-    struct cli_progress progress;
-    const bool is_known = dfs_journal_check_begin(&check, file->name);
-    enum dfs_status status = put_header(backup, file->name, file->size_bytes);
-    uint64_t offset = 0;
+    const struct backup *backup = ctx;
 
-    check.on_records = check_secrets;
-    check.ctx = backup;
-    cli_progress_begin(&progress, true);
-    while (is_known && status == DFS_OK && offset < file->size_bytes &&
-           (status = source_read(source, file, offset)) == DFS_OK) {
-        dfs_journal_check_take(&check, source->page, source->count);
-        status = put(backup, source->page, source->count);
-        offset += source->count;
-        cli_progress_show(&progress, "backup", offset, file->size_bytes);
-    }
-    cli_progress_end(&progress);
-    if ((!dfs_journal_check_end(&check) || !is_known || offset != file->size_bytes) && status == DFS_OK) {
-        dfs_why_set(&backup->why, "checksum mismatch in the metadata leader's files; check its disk");
-        return DFS_IO;
-    }
-    if (status != DFS_OK || backup->missing_secret == 0)
-        return status;
-    dfs_why_set(&backup->why, "files are encrypted with data secret %u, which is not in %s; use another control host",
+    if (backup->missing_secret == 0)
+        return DFS_OK;
+    dfs_why_set(ret_why, "files are encrypted with data secret %u, which is not in %s; use another control host",
                 backup->missing_secret, backup->local.meta.data_secrets);
     return DFS_BAD_CONFIG;
 }
 
-static enum dfs_status put_all(struct backup *backup)
+/* The certificate of this host's metadata server authorizes the session, so it needs no auth server. */
+static enum dfs_status open_session(const struct control_local *local, struct cli_session *session,
+                                    struct dfs_fault *ret_fault)
 {
-    static const uint8_t zeros[2 * DFS_TAR_BLOCK_BYTES];
-    /* After the snapshot, so that no file in it has a newer secret. */
-    enum dfs_status status = bundle_from_host(&backup->bundle, &backup->local, &backup->why);
+    const struct dfs_map_key key = dfs_map_key_of_daemon(&local->meta);
+    const struct dfs_addr own = control_own_address(local->meta_listen);
+    const uint64_t timeout_ms = (uint64_t)local->meta.settings.request_timeout_ns / DFS_MILLISECONDS;
+    struct lib_account *account = dfs_alloc_zero(sizeof *account);
+    struct dfs_profile *profile = &account->profile;
 
-    backup->replay.cluster = backup->local.meta.cluster;
-    if (status == DFS_OK)
-        status = replay_open(&backup->replay, &backup->bundle, &backup->why);
-    for (int file = 0; file < BUNDLE_FILES && status == DFS_OK; file++) {
-        const struct dfs_conf_text *text = &backup->bundle.files[file];
+    profile->settings = local->meta.settings;
+    dfs_address_print(&own, profile->metadata);
+    dfs_address_print(&own, profile->auth);
+    (void)snprintf(profile->ca, sizeof profile->ca, "%.*s", PATH_MAX, local->ca.text);
+    (void)snprintf(profile->certificate, sizeof profile->certificate, "%.*s", PATH_MAX, local->certificate.text);
+    (void)snprintf(profile->key, sizeof profile->key, "%.*s", PATH_MAX, local->key.text);
+    (void)dfs_map_file_read(control_path(local->directory, "meta.json").text, &key, &account->learned);
+    /* Time for a server that is starting; and for a failover, another backup or a large checkpoint. */
+    account->unreached_after_ns = timeout_ms / 4 * DFS_MILLISECONDS;
+    account->options.give_up_after_ms = META_BACKUP_TIMEOUTS * timeout_ms;
+    account->no_login = true;
+    const enum dfs_status status = cli_session_connect(session, account, ret_fault);
 
-        status = put_header(backup, bundle_names[file], text->count);
-        if (status == DFS_OK)
-            status = put(backup, text->bytes, text->count);
-        if (status == DFS_OK)
-            status = put(backup, zeros, dfs_tar_padding(text->count));
-    }
-    for (int i = 0; i < SOURCE_FILES && status == DFS_OK; i++)
-        status = put_metadata(backup, &backup->source.files[i]);
-    if (status == DFS_OK)
-        status = put_header(backup, META_RESTORED_NAME, 0);
-    replay_close(&backup->replay);
-    bundle_close(&backup->bundle);
-    return status == DFS_OK ? put(backup, zeros, sizeof zeros) : status;
-}
-
-static enum dfs_status attempt(struct backup *backup)
-{
-    if (ftruncate(backup->file, 0) != 0 || lseek(backup->file, 0, SEEK_SET) != 0)
-        return dfs_file_failed(temporary, errno, &backup->why);
-    enum dfs_status status = source_begin(&backup->source);
-
-    if (status != DFS_OK)
-        return status;
-    status = age_start(&backup->age, &backup->key, true, backup->file, &backup->why);
-    status = age_finish(&backup->age, status == DFS_OK ? put_all(backup) : status, &backup->why);
-    if (status == DFS_OK)
-        status = publish(backup);
-    if (!source_end(&backup->source, status == DFS_OK) && status == DFS_OK)
-        (void)fprintf(stderr,
-                      "dfs: warning: the archive is complete, but dfs status may not show it as the last backup\n");
+    session->quiet = true; /* it mostly runs unattended, so only the outcome is printed */
+    lib_account_close(account);
+    dfs_free(account);
     return status;
 }
 
 static enum dfs_status write_archive(struct backup *backup)
 {
-    enum dfs_status status = source_open(&backup->source, &backup->local, &backup->why);
+    choose_path(backup);
+    const struct backup_target target = {.path = backup->path.bytes,
+                                         .key = &backup->key,
+                                         .ctx = backup,
+                                         .write_preface = write_bundle,
+                                         .on_records = check_secrets,
+                                         .approve = approve_secrets};
+    struct dfs_fault *fault = &backup->taken.fault;
+    struct cli_session session;
+    enum dfs_status status = open_session(&backup->local, &session, fault);
 
     if (status == DFS_OK)
-        status = attempt(backup);
-    for (int i = 1; i < ATTEMPTS && status == DFS_UNAVAILABLE; i++) {
-        (void)fprintf(stderr, "dfs: the backup was interrupted on the metadata server; starting over\n");
-        status = attempt(backup);
-    }
-    source_close(&backup->source);
-    (void)close(backup->file);
-    if (status != DFS_OK)
-        (void)unlink(temporary);
+        status = backup_take(&session, &target, &backup->taken);
+    close_bundle(backup);
+    if (backup->taken.is_written && status != DFS_OK)
+        (void)fprintf(stderr,
+                      "dfs: warning: the archive is complete, but dfs status may not show it as the last backup\n");
+    if (backup->taken.is_written)
+        return DFS_OK;
+    dfs_why_set(&backup->why, "%s%s", fault->words,
+                status == DFS_UNREACHABLE ? "; if dfs-meta predates dfs cluster backup, use dfs meta backup" : "");
     return status;
 }
 
@@ -339,10 +295,10 @@ static void print_result(const struct backup *backup, bool as_json)
 
     if (as_json)
         cli_print_json(json_pack("{s:o, s:s, s:o}", "file", cli_json_name(backup->path.bytes), "cluster",
-                                 backup->cluster, "taken_ms", cli_json_number(backup->source.end.taken_ms)));
+                                 backup->cluster, "taken_ms", cli_json_number(backup->taken.taken_ms)));
     else if (dfs_output_is_open())
         (void)printf("%s: the cluster as of %s. Copy it to another machine.\n", backup->path.bytes,
-                     cli_time(backup->source.end.taken_ms, taken));
+                     cli_time(backup->taken.taken_ms, taken));
 }
 
 int cluster_backup(const struct cli_options *cli, const struct backup_options *options)
@@ -353,6 +309,8 @@ int cluster_backup(const struct cli_options *cli, const struct backup_options *o
         return cli_bad_usage(cli, "--keep: expected a number of at least 1");
     if (keep > 0 && !dfs_directory_exists(options->archive))
         return cli_bad_usage(cli, "--keep: %s is not a directory", options->archive);
+    if (strcmp(options->archive, "-") == 0)
+        return cli_bad_usage(cli, "-: not a regular file or a directory");
     struct backup *backup = dfs_alloc_zero(sizeof *backup);
 
     backup->options = options;
@@ -362,8 +320,6 @@ int cluster_backup(const struct cli_options *cli, const struct backup_options *o
         status = compare_accounts(backup);
     if (status == DFS_OK)
         status = choose_key(backup);
-    if (status == DFS_OK)
-        status = create_file(backup);
     if (status == DFS_OK)
         status = write_archive(backup);
     if (status == DFS_OK)

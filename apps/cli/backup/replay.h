@@ -3,8 +3,8 @@
 #define DFS_APPS_CLI_BACKUP_REPLAY_H
 
 #include "apps/cli/backup/bundle.h"
-#include "apps/common/backup/journal_check.h"
-#include "apps/common/backup/tar.h"
+#include "core/meta/journal/check.h"
+#include "core/wire/tar.h"
 
 struct replay {
     struct dfs_meta *meta;

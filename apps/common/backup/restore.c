@@ -1,11 +1,10 @@
 #include "apps/common/backup/restore.h"
 
 #include "apps/common/os/file.h"
-#include "apps/common/backup/journal_check.h"
 #include "apps/common/backup/mirror_copy.h"
 #include "apps/common/os/owner.h"
-#include "apps/common/backup/tar.h"
 #include "core/base/mem.h"
+#include "core/meta/journal/archive.h"
 #include "core/meta/journal/journal.h"
 
 #include <dirent.h>
@@ -33,6 +32,8 @@ struct restore {
     struct dfs_journal_check newest; /* of the newest whole checkpoint of a directory; number 0: there is none */
     uint64_t *mirror;                /* the numbers of its files of a shared journal */
     size_t mirror_count;
+    const char *name; /* of the archive's file that is being written */
+    int file;         /* -1: none is */
     struct dfs_why *why;
 };
 
@@ -186,31 +187,26 @@ static enum dfs_status not_whole(const struct restore *restore, const char *what
     return DFS_BAD_CONFIG;
 }
 
-/* Copies `size_bytes` from the source into a new file; UINT64_MAX: all that there is. `check` gets the bytes too,
- * unless it is NULL. */
-static enum dfs_status file_copy(struct restore *restore, int from, const char *name, uint64_t size_bytes,
-                                 struct dfs_journal_check *check)
+static enum dfs_status file_write(struct restore *restore, const char *name, int fd, const uint8_t *bytes, size_t count)
+{
+    restore->done.bytes += count;
+    return dfs_file_write_all(fd, bytes, count) == 0 ? DFS_OK : failed_in(restore, name);
+}
+
+/* Copies the source into a new file. `check` gets the bytes too, unless it is NULL. */
+static enum dfs_status file_copy(struct restore *restore, int from, const char *name, struct dfs_journal_check *check)
 {
     uint8_t *piece = dfs_alloc(PIECE_BYTES);
-    uint64_t left = size_bytes;
     size_t count = 1;
     int fd;
     enum dfs_status status = file_create(restore, name, &fd);
 
-    while (status == DFS_OK && left > 0 && count > 0) {
-        if (!read_some(from, piece, left < PIECE_BYTES ? (size_t)left : PIECE_BYTES, &count)) {
-            status = dfs_file_failed(restore->from, errno, restore->why);
-        } else if (dfs_file_write_all(fd, piece, count) != 0) {
-            status = failed_in(restore, name);
-        } else {
-            if (check != NULL)
-                dfs_journal_check_take(check, piece, count);
-            left -= count;
-            restore->done.bytes += count;
-        }
+    while (status == DFS_OK && count > 0) {
+        status = read_some(from, piece, PIECE_BYTES, &count) ? file_write(restore, name, fd, piece, count)
+                                                             : dfs_file_failed(restore->from, errno, restore->why);
+        if (check != NULL)
+            dfs_journal_check_take(check, piece, count);
     }
-    if (status == DFS_OK && left > 0 && size_bytes != UINT64_MAX)
-        status = not_whole(restore, "the backup is truncated");
     dfs_free(piece);
     restore->done.files++;
     restore->has_checkpoint = restore->has_checkpoint || is_checkpoint(name);
@@ -220,56 +216,50 @@ static enum dfs_status file_copy(struct restore *restore, int from, const char *
 
 /* From a tar ------------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status skip(const struct restore *restore, int from, uint64_t count)
+static enum dfs_status entry_begin(void *ctx, const struct dfs_tar_entry *entry)
 {
-    uint8_t bytes[DFS_TAR_BLOCK_BYTES];
-    size_t got = 1;
+    struct restore *restore = ctx;
 
-    for (; count > 0 && got > 0; count -= got)
-        if (!read_some(from, bytes, count < sizeof bytes ? (size_t)count : sizeof bytes, &got))
-            return dfs_file_failed(restore->from, errno, restore->why);
-    return count == 0 ? DFS_OK : not_whole(restore, "the backup is truncated");
+    restore->name = entry->name;
+    restore->done.files++;
+    return file_create(restore, entry->name, &restore->file);
 }
 
-static enum dfs_status take_entry(struct restore *restore, int from, const struct dfs_tar_entry *entry)
+static enum dfs_status entry_write(void *ctx, const uint8_t *bytes, size_t count)
 {
-    struct dfs_journal_check check;
-    enum dfs_status status;
+    struct restore *restore = ctx;
 
-    if (!dfs_journal_check_begin(&check, entry->name)) {
-        dfs_why_set(restore->why, "%s: unexpected file \"%s\" in a metadata backup", restore->from,
-                    dfs_quote_text(entry->name).text);
-        return DFS_BAD_CONFIG;
-    }
-    status = file_copy(restore, from, entry->name, entry->size_bytes, &check);
-    if (!dfs_journal_check_end(&check) && status == DFS_OK)
-        status = not_whole(restore, "the backup is corrupt (checksum mismatch)");
-    return status == DFS_OK ? skip(restore, from, dfs_tar_padding(entry->size_bytes)) : status;
+    return file_write(restore, restore->name, restore->file, bytes, count);
 }
 
-/* Reads entries up to "restored", which is the last one. An archive that was cut off does not have it. */
+static enum dfs_status entry_end(void *ctx)
+{
+    struct restore *restore = ctx;
+    const int fd = restore->file;
+
+    restore->file = -1;
+    return file_finish(restore, restore->name, fd, DFS_OK);
+}
+
 static enum dfs_status from_tar(struct restore *restore, int from)
 {
-    uint8_t header[DFS_TAR_BLOCK_BYTES];
-    struct dfs_tar_entry entry = {.size_bytes = 0};
+    static const struct meta_archive_ops ops = {.begin_file = entry_begin, .write = entry_write, .end_file = entry_end};
+    uint8_t *piece = dfs_alloc(PIECE_BYTES);
+    struct meta_archive archive;
     enum dfs_status status = DFS_OK;
-    size_t count;
 
-    while (status == DFS_OK) {
-        if (!read_some(from, header, sizeof header, &count))
-            return dfs_file_failed(restore->from, errno, restore->why);
-        if (count == sizeof header && dfs_tar_decode(header, &entry) == DFS_TAR_BAD)
-            return not_whole(restore, restore->done.files == 0 ? "not a backup created by dfs meta backup"
-                                                               : "the backup is corrupt");
-        if (count < sizeof header || entry.name[0] == '\0')
-            return not_whole(restore, "the backup is truncated");
-        restore->done.as_of_s = entry.modified_s;
-        if (strcmp(entry.name, META_RESTORED_NAME) == 0)
-            break;
-        status = take_entry(restore, from, &entry);
-    }
-    if (status == DFS_OK && (!restore->has_checkpoint || !restore->has_journal))
-        status = not_whole(restore, "the backup lacks the metadata snapshot (checkpoint-*) or the journal");
+    meta_archive_begin(&archive, &ops, restore);
+    for (size_t count = 1; status == DFS_OK && count > 0 && !archive.is_complete;)
+        status = read_some(from, piece, PIECE_BYTES, &count) ? meta_archive_take(&archive, piece, count)
+                                                             : dfs_file_failed(restore->from, errno, restore->why);
+    const bool has_failed_locally = status != DFS_OK && archive.fault == NULL;
+
+    if (meta_archive_end(&archive) != DFS_OK && !has_failed_locally)
+        status = not_whole(restore, archive.fault);
+    if (restore->file >= 0)
+        (void)close(restore->file);
+    restore->done.as_of_s = archive.entry.modified_s;
+    dfs_free(piece);
     return status;
 }
 
@@ -286,8 +276,8 @@ static enum dfs_status take_file(struct restore *restore, int from, const char *
         return DFS_OK;
     }
     if (!is_checkpoint(name) || !dfs_journal_check_begin(&check, name))
-        return file_copy(restore, from, name, UINT64_MAX, NULL);
-    const enum dfs_status status = file_copy(restore, from, name, UINT64_MAX, &check);
+        return file_copy(restore, from, name, NULL);
+    const enum dfs_status status = file_copy(restore, from, name, &check);
 
     if (dfs_journal_check_end(&check) && check.number > restore->newest.number)
         restore->newest = check;
@@ -388,7 +378,7 @@ static enum dfs_status fill(struct restore *restore, int from)
 enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
                                    struct dfs_restored *ret_restored, struct dfs_why *ret_why)
 {
-    struct restore restore = {.from = from, .path = directory, .directory = -1, .why = ret_why};
+    struct restore restore = {.from = from, .path = directory, .directory = -1, .file = -1, .why = ret_why};
     enum dfs_status status = open_directory(&restore);
 
     if (status == DFS_OK) {

@@ -217,7 +217,7 @@ struct meta_result meta_on_backup(struct dfs_meta *meta, struct meta_request *re
     if (!dfs_id_equal(&backup->operation, &ask->operation))
         backup_end(meta);
     backup->operation = ask->operation;
-    backup->is_kept = request->peer->kind == META_PEER_CLIENT || ask->batch == META_BACKUP_OF_OPERATOR;
+    backup->is_kept = request->peer->kind == META_PEER_CLIENT || ask->batch == DFS_BACKUP_OF_OPERATOR;
     backup->heard_at = meta->fair;
     backup->begin = (struct question){.peer = meta_peer_name_of(request->peer), .request = request->id};
     if (backup->whole)

@@ -12,9 +12,6 @@
 /* The files of a client that says nothing for so many request timeouts are no longer kept. */
 #define META_BACKUP_TIMEOUTS 10
 
-/* BACKUP's `batch`, with mark 0: the sender has a metadata server's certificate, but is not a standby. */
-#define META_BACKUP_OF_OPERATOR UINT64_MAX
-
 void meta_backup_init(struct dfs_meta *meta);
 void meta_backup_close(struct dfs_meta *meta);
 

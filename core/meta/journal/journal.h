@@ -24,6 +24,7 @@
 #include "core/meta/journal/mirror.h"
 #include "core/meta/journal/names.h"
 #include "core/meta/journal/record.h"
+#include "core/wire/backup.h"
 
 /* Records that must be in one batch together: three with paths or one page of blocks, and the folders of the deepest
  * path, each of which takes less than 128 bytes. */
@@ -212,7 +213,7 @@ bool meta_journal_can_switch(const struct meta_journal *journal);
 uint64_t meta_journal_switch(struct meta_journal *journal);
 
 /* `dfs meta restore` leaves a file with this name in the directory. It is removed by the first start. */
-#define META_RESTORED_NAME "restored"
+#define META_RESTORED_NAME DFS_BACKUP_LAST_NAME
 
 /* The same file while the restore is not finished: metadata does not start then. */
 #define META_RESTORING_NAME "restoring"

@@ -15,7 +15,7 @@
 #include "tests/unit/apps/scratch.h"
 
 #include "apps/common/backup/restore.h"
-#include "apps/common/backup/tar.h"
+#include "core/wire/tar.h"
 #include "core/meta/journal/journal.h"
 
 #define TAKEN_S 1797619263

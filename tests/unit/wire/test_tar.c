@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "apps/common/backup/tar.h"
+#include "core/wire/tar.h"
 
 static struct dfs_tar_entry entry_of(const char *name, uint64_t size_bytes)
 {

@@ -3,8 +3,8 @@
  *
  * A file is its header, its bytes, and zeros up to the next multiple of DFS_TAR_BLOCK_BYTES. Two blocks of zeros end the archive.
  */
-#ifndef DFS_APPS_COMMON_TAR_H
-#define DFS_APPS_COMMON_TAR_H
+#ifndef DFS_CORE_WIRE_TAR_H
+#define DFS_CORE_WIRE_TAR_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,9 +1,9 @@
 /*
- * journal_check.h - checks whether a file of metadata's directory is whole. Its bytes may arrive in pieces of any size;
+ * check.h - checks whether a file of metadata's directory is whole. Its bytes may arrive in pieces of any size;
  * every checksum must be right.
  */
-#ifndef DFS_APPS_COMMON_JOURNAL_CHECK_H
-#define DFS_APPS_COMMON_JOURNAL_CHECK_H
+#ifndef DFS_CORE_META_JOURNAL_CHECK_H
+#define DFS_CORE_META_JOURNAL_CHECK_H
 
 #include <stdbool.h>
 #include <stddef.h>

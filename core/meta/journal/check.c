@@ -1,4 +1,4 @@
-#include "apps/common/backup/journal_check.h"
+#include "core/meta/journal/check.h"
 
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"

@@ -1,4 +1,4 @@
-#include "apps/common/backup/tar.h"
+#include "core/wire/tar.h"
 
 #include <stdbool.h>
 #include <stdio.h>
