@@ -39,7 +39,8 @@ struct state {
 
 struct model {
     struct sim_console *console;
-    uint64_t draws; /* also numbers the inodes */
+    uint64_t draws;
+    uint64_t inodes;
     struct amount limits[QUOTAS];
     struct state now;
     struct state next; /* if the command succeeds */
@@ -109,25 +110,55 @@ static enum dfs_status step(struct model *model, uint32_t quotas)
     return DFS_OK;
 }
 
-static void discard(struct name *name)
+static bool has_name(const struct model *model, uint64_t inode)
+{
+    for (uint32_t i = 0; i < NAMES; i++) {
+        if (model->next.names[i].current.inode == inode)
+            return true;
+    }
+    return false;
+}
+
+/* The trash gets a separate copy of a file that has other names. */
+static void discard(struct model *model, struct name *name)
 {
     if (name->current.inode == 0)
         return;
     name->removed = name->current;
     name->trash_bytes += name->current.bytes;
     name->current = (struct content){.inode = 0};
+    if (has_name(model, name->removed.inode))
+        name->removed.inode = ++model->inodes;
 }
 
 static void write_to(struct model *model, struct name *name, uint64_t bytes)
 {
-    const uint64_t inode = name->current.inode != 0 ? name->current.inode : model->draws;
-
-    discard(name);
-    name->current.inode = inode;
+    if (name->current.inode != 0) {
+        name->removed = name->current;
+        name->trash_bytes += name->current.bytes;
+    } else {
+        name->current.inode = ++model->inodes;
+    }
     for (uint32_t i = 0; i < NAMES; i++) {
-        if (model->next.names[i].current.inode == inode)
+        if (model->next.names[i].current.inode == name->current.inode)
             model->next.names[i].current.bytes = bytes;
     }
+}
+
+/* Another inode's version replaces only this name. It gets a new inode if its own is in use. */
+static void restore(struct model *model, struct name *name)
+{
+    const struct content restored = name->removed;
+
+    name->removed.inode = 0;
+    name->trash_bytes -= restored.bytes;
+    if (restored.inode == name->current.inode) {
+        write_to(model, name, restored.bytes);
+        return;
+    }
+    discard(model, name);
+    name->current =
+        (struct content){has_name(model, restored.inode) ? ++model->inodes : restored.inode, restored.bytes};
 }
 
 /* Often exactly what a quota has left, or one byte more. */
@@ -165,12 +196,10 @@ static void remove_or_restore(struct model *model, uint32_t at)
     struct name *name = &model->next.names[at];
 
     if (name->removed.inode != 0 && sim_quota_keeps_trash(model->console) && draw(model, 2) == 0) {
-        name->removed.inode = 0;
-        name->trash_bytes -= name->removed.bytes;
-        write_to(model, name, name->removed.bytes);
+        restore(model, name);
         (void)SIM_REQUEST(model->console, step(model, QUOTAS), RESTORE, restore, .path = dfs_text_of(paths[at]));
     } else if (name->current.inode != 0) {
-        discard(name);
+        discard(model, name);
         (void)SIM_REQUEST(model->console, step(model, QUOTAS), REMOVE, remove, .path = dfs_text_of(paths[at]));
     }
 }
@@ -188,7 +217,7 @@ static void move(struct model *model, uint32_t at)
     if (source.inode == 0 || source.inode == target.inode)
         return;
     if (way < 2)
-        discard(&names[to]);
+        discard(model, &names[to]);
     if (way < 2 || target.inode != 0)
         names[at].current = names[to].current;
     names[to].current = source;
