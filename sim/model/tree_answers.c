@@ -45,7 +45,7 @@ struct comparison {
     const struct sim_tree_answer *answer;
 };
 
-/* A request about a file rather than a name may get any of its names, or none. */
+/* A request about a file that has had hard links may get any of its names, or none. */
 static bool name_fits(struct comparison with, const struct sim_tree_node *node, struct dfs_text name)
 {
     const struct sim_tree_request *request = with.request;
@@ -53,10 +53,12 @@ static bool name_fits(struct comparison with, const struct sim_tree_node *node, 
                         request->verb == SIM_TREE_COMMIT ||
                         (request->at == node->entry && request->verb != SIM_TREE_LINK && request->at != 0);
 
+    if (is_any && node->inode != 0 && name.count == 0)
+        return true;
     for (uint32_t i = 0; is_any && node->inode != 0 && i < with.tree->count; i++) {
         const struct sim_tree_node *other = &with.tree->nodes[i];
 
-        if (sim_tree_is_other_name(node, other) && (name.count == 0 || text_is(name, other->name)))
+        if (sim_tree_is_other_name(node, other) && text_is(name, other->name))
             return true;
     }
     return text_is(name, node->name);

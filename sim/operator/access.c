@@ -129,18 +129,19 @@ static struct dfs_w_item share(struct sim_console *console, const char *path, co
 }
 
 /* By its entry, a file permits what its name within the scope permits, and reveals no other name. */
-static void check_entry(struct sim_console *console, struct dfs_w_item item, bool may_read, bool may_write)
+static void check_entry(struct sim_console *console, struct dfs_w_item item, const char *name, bool may_read,
+                        bool may_write)
 {
     const enum dfs_status read = may_read ? DFS_OK : DFS_DENIED;
     const struct dfs_m_looked *looked = SIM_REQUEST(console, read, LOOK, look, .at = item.entry);
 
-    SIM_TRUE(console, looked == NULL || sim_text_is(looked->item.name, "link"));
+    SIM_TRUE(console, looked == NULL || sim_text_is(looked->item.name, name));
     (void)SIM_REQUEST(console, read, XATTRS, xattrs, .at = item.entry);
     (void)SIM_REQUEST(console, read, EXTENTS, extents, .file = item.file);
     const struct dfs_m_made *made = SIM_REQUEST(console, may_write ? DFS_OK : DFS_DENIED, SET_ATTRIBUTES,
                                                 set_attributes, .at = item.entry, .sets = DFS_SETS_UID);
 
-    SIM_TRUE(console, made == NULL || sim_text_is(made->item.name, "link"));
+    SIM_TRUE(console, made == NULL || sim_text_is(made->item.name, name));
     if (!may_read || !may_write)
         (void)SIM_REQUEST(console, DFS_DENIED, LINK, link, .at = item.entry, .to_path = dfs_text_of(".home/new"));
 }
@@ -155,16 +156,18 @@ static void check_links(struct sim_console *console)
     const struct dfs_w_item readable = share(console, ".private/a", ".shared/docs/link");
     const struct dfs_w_item writable = share(console, ".private/b", unreadable.at);
     const struct dfs_w_item both = share(console, ".private/c", own.at);
+    const struct dfs_w_item neither = share(console, ".private/d", ".private/link");
 
     (void)sim_console_status(console, "LOGIN", sim_console_login(console, "guest", PASSWORD), DFS_OK);
-    check_entry(console, readable, true, false);
-    check_entry(console, writable, false, true);
-    check_entry(console, both, true, true);
+    check_entry(console, readable, "link", true, false);
+    check_entry(console, writable, "link", false, true);
+    check_entry(console, both, "link", true, true);
     (void)SIM_REQUEST(console, DFS_DENIED, LINK, link, .path = unreadable, .to_path = dfs_text_of(".home/new"));
     (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = unreadable, .to_path = own);
     (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = own, .to_path = unreadable);
     (void)SIM_REQUEST(console, DFS_OK, REMOVE, remove, .path = own);
-    check_entry(console, both, false, false);
+    check_entry(console, both, "", true, false); /* the trash of the lost name keeps this version */
+    check_entry(console, neither, "", false, false);
 }
 
 static void check_scope(struct sim_console *console)

@@ -112,7 +112,7 @@ static bool is_inside(const struct dfs_meta *meta, struct meta_walk *walk, struc
 struct meta_intent meta_intent_fsck(struct dfs_m_fsck *body)
 {
     return (struct meta_intent){
-        .target = {.path = &body->prefix, .modes = "r", .is_prefix = true, .reach = META_REACH_INODE}};
+        .target = {.path = &body->prefix, .modes = "r", .is_prefix = true, .reach = META_REACH_TREE}};
 }
 
 struct meta_result meta_on_fsck(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_fsck *body)

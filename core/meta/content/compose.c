@@ -3,8 +3,9 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
-#include "core/meta/persist/sharing.h"
 #include "core/meta/content/put.h"
+#include "core/meta/persist/sharing.h"
+#include "core/meta/tree/scope.h"
 
 uint32_t meta_compose_own(const struct meta_upload *upload, const struct dfs_m_put_commit *body)
 {
@@ -61,8 +62,8 @@ static void add_old(struct meta_composition *to, uint32_t *room, const struct me
 }
 
 /* An edit reuses blocks only of its own file, for which the scope was checked. */
-static const struct meta_version *reused(const struct dfs_meta *meta, const struct meta_upload *upload,
-                                         const struct dfs_m_put_commit *body, struct dfs_text path, uint64_t number)
+static const struct meta_version *named_by(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                           const struct dfs_m_put_commit *body, struct dfs_text path, uint64_t number)
 {
     if (upload->entry == 0) {
         const struct meta_version *named = meta_namespace_version(meta->ns, path.at, path.count, number);
@@ -72,6 +73,16 @@ static const struct meta_version *reused(const struct dfs_meta *meta, const stru
     const struct meta_version *base = meta_namespace_file(meta->ns, &body->edit.base);
 
     return base != NULL && base->path != 0 && base->entry == upload->entry ? base : NULL;
+}
+
+static const struct meta_version *reused(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                         const struct meta_upload *upload, const struct dfs_m_put_commit *body,
+                                         struct dfs_text path, uint64_t number)
+{
+    const struct meta_version *version = named_by(meta, upload, body, path, number);
+    const struct meta_version *inode = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
+
+    return version != NULL && meta_claims_may_reuse(meta, peer, version, inode) ? version : NULL;
 }
 
 static enum dfs_status durability_fault(const struct meta_upload *upload, const struct meta_composition *composition,
@@ -84,7 +95,7 @@ static enum dfs_status durability_fault(const struct meta_upload *upload, const 
     return DFS_NOT_FOUND;
 }
 
-enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_upload *upload,
+enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,
                              const struct dfs_m_put_commit *body, struct meta_composition *ret, const char **ret_words)
 {
     const struct dfs_text path =
@@ -99,7 +110,8 @@ enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_upload *up
     }
     for (uint32_t i = 0; i < body->runs_count; i++) {
         const struct dfs_w_run *run = &body->runs[i];
-        const struct meta_version *version = run->version == 0 ? NULL : reused(meta, upload, body, path, run->version);
+        const struct meta_version *version =
+            run->version == 0 ? NULL : reused(meta, peer, upload, body, path, run->version);
 
         if (run->count > META_COMPOSED_BLOCKS_MAX - ret->blocks) {
             *ret_words = "cannot store only the changes to this file, because it would have too many blocks; upload "

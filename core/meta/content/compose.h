@@ -32,7 +32,7 @@ uint32_t meta_compose_own(const struct meta_upload *upload, const struct dfs_m_p
 
 /* Adds up the file. `ret` is to be closed, whatever is returned. NOT_FOUND: a version, or a block of it, does not exist (any more).
  * Also if the upload is to be durable and such a block was stored without a sync: clients then store the whole file. */
-enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_upload *upload,
+enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,
                              const struct dfs_m_put_commit *body, struct meta_composition *ret, const char **ret_words);
 /* The blocks of a version from `first` on, to be inserted before the last `before_own` blocks of a composition. */
 struct meta_splice {

@@ -174,7 +174,11 @@ static const struct meta_version *base_of(const struct dfs_meta *meta, const str
 
     if (base == NULL || base->path == 0)
         return NULL;
-    return (upload->entry != 0 ? base->entry == upload->entry : meta_claims_cover(meta, peer, 'r', base)) ? base : NULL;
+    if (upload->entry == 0)
+        return meta_claims_cover(meta, peer, 'r', base) ? base : NULL;
+    const struct meta_version *inode = meta_namespace_entry(meta->ns, upload->entry);
+
+    return base->entry == upload->entry && meta_claims_may_reuse(meta, peer, base, inode) ? base : NULL;
 }
 
 static bool needs_base(const struct meta_upload *upload)

@@ -14,6 +14,7 @@
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/scope.h"
 
 #include <stdio.h>
 
@@ -231,6 +232,6 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
     for (uint32_t i = 0; i < plan.plan_count; i++)
         meta->counters.granted_bytes +=
             plan.is_sliced != 0 ? slices[i].length : meta_blockmap_block(meta->map, blocks[i])->length_bytes;
-    meta_item_of_version(meta, request->peer, version, NULL, &plan.item);
+    meta_item_of_version(meta, request->peer, version, meta_claims_name(meta, request->peer, "r", version), &plan.item);
     return meta_answer(meta, request, &plan);
 }

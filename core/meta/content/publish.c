@@ -126,10 +126,15 @@ static uint64_t created_ms(const struct dfs_meta *meta, const struct meta_commit
     return dfs_time_max(is_near ? said_ns : meta->wall, least_ns) / DFS_MILLISECONDS;
 }
 
-/* A symbolic link, FIFO or socket stays what it is under its other names. */
-static bool keeps_inode(const struct meta_commit *commit)
+static bool follows_regular(const struct meta_commit *commit)
 {
     return commit->previous != NULL && meta_version_is_regular(commit->previous);
+}
+
+/* A symbolic link, FIFO or socket stays what it is under its other names. */
+static bool keeps_inode(const struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
+{
+    return follows_regular(commit) && (!upload->separates_links || meta_inode_names(meta->ns, commit->previous) == 1);
 }
 
 static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct meta_upload *upload,
@@ -137,7 +142,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
 {
     const struct meta_version *previous = commit->previous;
     const struct dfs_m_put_commit *body = commit->body;
-    const bool is_same = keeps_inode(commit);
+    const bool is_same = follows_regular(commit);
     struct meta_attributes attributes =
         is_same ? meta_version_attributes(meta->ns, previous)
                 : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
@@ -187,7 +192,7 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
 {
     const struct dfs_text path = {.at = upload->path, .count = upload->path_bytes};
 
-    if (keeps_inode(commit)) {
+    if (keeps_inode(meta, upload, commit)) {
         meta_inode_set_content(meta, commit->request, path, file, how_it_ends(meta, upload, commit));
         return;
     }

@@ -528,7 +528,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
     if (status == DFS_OK)
         status = meta_note_check(body->properties, body->properties_count);
     if (status == DFS_OK)
-        status = meta_compose(meta, upload, body, &composition, &words);
+        status = meta_compose(meta, asker->peer, upload, body, &composition, &words);
     if (status == DFS_OK)
         status = numbers_check(meta, wanted, composition.own, &words);
     if (status == DFS_OK)

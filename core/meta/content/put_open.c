@@ -238,6 +238,8 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->copies_wanted = protection.copies;
     upload->file_copies = protection.copies_wanted;
     upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
+    upload->separates_links = peer->version < DFS_PROTOCOL_6 && body->in_folder == 0 && body->composed == 0 &&
+                              body->is_patch == 0 && body->at == 0;
     upload->resumed = !dfs_id_is_zero(&body->file);
     upload->placed_before = upload->resumed ? body->placed : 0;
     /* Blocks of a resumed upload may be days old. What their receipts say is compared with what data servers have. */

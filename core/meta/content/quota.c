@@ -2,8 +2,9 @@
 
 #include "core/base/mem.h"
 #include "core/meta/content/put.h"
-#include "core/meta/tree/usage.h"
 #include "core/meta/state/tally.h"
+#include "core/meta/tree/inode.h"
+#include "core/meta/tree/usage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -60,16 +61,16 @@ static meta_folder_no folder_above(const struct meta_namespace *ns, struct dfs_t
 /* A regular file gets new content under all its names. An orphan has none. */
 static void add_content(struct change *change, const struct meta_version *previous, struct meta_usage usage)
 {
-    const struct meta_namespace *ns = change->meta->ns;
+    const struct meta_version *cursor = NULL;
+    const struct meta_path *name;
 
     meta_usage_add(&usage, meta_usage_of_name(previous), -1);
-    for (const struct meta_version *at = previous->trash == 0 ? previous : NULL; at != NULL;
-         at = meta_namespace_alias(ns, previous->entry, at == previous ? NULL : at))
-        add(change, meta_path_at(&ns->paths, at->path)->folder, usage, 1);
+    while ((name = meta_inode_next_name(change->meta->ns, previous, &cursor)) != NULL)
+        add(change, name->folder, usage, 1);
 }
 
 /* A version replaces whatever file is at `path`. */
-static void add_at_path(struct change *change, struct dfs_text path, struct meta_usage usage, bool is_regular)
+static void add_at_path(struct change *change, struct dfs_text path, struct meta_usage usage, bool keeps_inode)
 {
     const struct meta_namespace *ns = change->meta->ns;
 
@@ -77,7 +78,7 @@ static void add_at_path(struct change *change, struct dfs_text path, struct meta
         return;
     const struct meta_version *previous = meta_namespace_current(ns, path.at, path.count);
 
-    if (previous != NULL && is_regular && meta_version_is_regular(previous)) {
+    if (previous != NULL && keeps_inode && meta_version_is_regular(previous)) {
         add_content(change, previous, usage);
     } else {
         meta_usage_add(&usage, meta_usage_of_name(previous), -1);
@@ -91,7 +92,7 @@ static void add_upload(struct change *change, const struct meta_upload *upload, 
     const struct meta_usage usage = {.files = 1, .bytes = size_bytes};
 
     if (upload->entry == 0)
-        add_at_path(change, (struct dfs_text){upload->path, upload->path_bytes}, usage, true);
+        add_at_path(change, (struct dfs_text){upload->path, upload->path_bytes}, usage, !upload->separates_links);
     else if (edited != NULL)
         add_content(change, edited, usage);
 }
@@ -180,11 +181,11 @@ enum dfs_status meta_quota_new_file(struct dfs_meta *meta, const struct meta_pee
 }
 
 enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    const struct meta_version *version, const char **ret_words)
+                                    const struct meta_version *version, bool keeps_inode, const char **ret_words)
 {
     struct change change = {.meta = meta, .peer = peer};
 
-    add_at_path(&change, path, meta_usage_of_name(version), meta_version_is_regular(version));
+    add_at_path(&change, path, meta_usage_of_name(version), keeps_inode);
     return decide(&change, ret_words);
 }
 

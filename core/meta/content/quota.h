@@ -7,24 +7,17 @@
 #ifndef DFS_CORE_META_CONTENT_QUOTA_H
 #define DFS_CORE_META_CONTENT_QUOTA_H
 
-#include "core/meta/tree/item.h"
 #include "core/meta/content/publish.h"
+#include "core/meta/tree/exposure.h"
 
 /* CREATE and MAKE. A reservation does not count for its directory yet, but is refused if its commit would be. */
 enum dfs_status meta_quota_new_file(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
                                     const char **ret_words) DFS_MUST_CHECK;
 
-/* LINK and RESTORE: `path` will lead to this existing version. */
+/* LINK and RESTORE: `path` will lead to this existing version. `keeps_inode`: so will the other names of the file there. */
 enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    const struct meta_version *version, const char **ret_words) DFS_MUST_CHECK;
-
-struct meta_renaming {
-    struct dfs_text path;
-    struct dfs_text to_path;
-    struct meta_found source;
-    struct meta_found target;
-    bool is_exchange; /* the target goes to `path`; otherwise it is replaced */
-};
+                                    const struct meta_version *version, bool keeps_inode,
+                                    const char **ret_words) DFS_MUST_CHECK;
 
 /* These two return DENIED if the peer would get rid of a directory's quota without the right to remove it. */
 enum dfs_status meta_quota_move(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_renaming *move,

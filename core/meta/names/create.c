@@ -83,8 +83,11 @@ static struct meta_result answer(struct dfs_meta *meta, const struct meta_reques
     if (hold != NULL)
         hold->reserved_at = meta->now;
     /* The operation ID may be that of another request, whose outcome happens to name a link. */
-    if (version != NULL && meta_version_is_regular(version) && meta_claims_cover(meta, peer, 'w', version)) {
-        meta_item_of_version(meta, peer, version, NULL, &made.item);
+    const struct meta_path *name =
+        version != NULL && meta_version_is_regular(version) ? meta_claims_name(meta, peer, "w", version) : NULL;
+
+    if (name != NULL) {
+        meta_item_of_version(meta, peer, version, name, &made.item);
         made.state = meta_state_of(meta, version);
     }
     if (made.item.kind != DFS_KIND_ANY && version->trash == 0 && is_first)

@@ -53,8 +53,12 @@ struct meta_result meta_on_link(struct dfs_meta *meta, struct meta_request *requ
     enum dfs_status status = refusal(meta, body, &source, &words);
     struct dfs_id id;
 
+    if (status == DFS_OK) {
+        words = meta_exposure_of_link(meta, request->peer, body->to_path);
+        status = words != NULL ? DFS_DENIED : DFS_OK;
+    }
     if (status == DFS_OK)
-        status = meta_quota_new_name(meta, request->peer, body->to_path, source.version, &words);
+        status = meta_quota_new_name(meta, request->peer, body->to_path, source.version, false, &words);
     if (status == DFS_OK && !meta_file_id_draw(meta, &id))
         status = DFS_INTERNAL;
     if (status != DFS_OK)

@@ -146,8 +146,10 @@ struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_reques
 
 struct meta_intent meta_intent_space(struct dfs_m_space *body)
 {
-    (void)body;
-    return (struct meta_intent){.is_admin = false};
+    /* `at` is not resolved, because a removed entry is no error for df. */
+    return (struct meta_intent){.session = &body->session,
+                                .session_rule = META_SESSION_OPTIONAL,
+                                .target = {.path = body->at == 0 ? &body->path : NULL, .modes = ""}};
 }
 
 struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_space *body)

@@ -8,7 +8,6 @@
 #include "core/meta/sessions/recall.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
-#include "core/meta/tree/scope.h"
 #include "core/meta/tree/trace.h"
 
 #include <stdio.h>
@@ -61,6 +60,13 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_r
     return target->folder != NULL && target->folder->first != 0 ? DFS_NOT_EMPTY : DFS_OK;
 }
 
+static enum dfs_status permit(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_renaming *move,
+                              const char **ret_words)
+{
+    *ret_words = meta_exposure_of_move(meta, peer, move);
+    return *ret_words != NULL ? DFS_DENIED : meta_quota_move(meta, peer, move, ret_words);
+}
+
 /* A mount keeps the cached name of a directory that it moves to another parent. */
 static void note_move(struct dfs_meta *meta, uint64_t session, const struct meta_folder *folder,
                       struct dfs_text to_path)
@@ -98,13 +104,9 @@ struct meta_result meta_on_rename(struct dfs_meta *meta, struct meta_request *re
     const char *words;
     enum dfs_status status = refusal(meta, body, &source, &target, &words);
 
-    if (status == DFS_OK) {
-        words = meta_claims_forbid_move(meta, request->peer, body->path, body->to_path, source.folder != NULL);
-        status = words != NULL ? DFS_DENIED : DFS_OK;
-    }
     if (status == DFS_OK)
-        status = meta_quota_move(meta, request->peer,
-                                 &(struct meta_renaming){body->path, body->to_path, source, target, false}, &words);
+        status = permit(meta, request->peer, &(struct meta_renaming){body->path, body->to_path, source, target, false},
+                        &words);
     if (status != DFS_OK)
         return meta_status(status, words);
     if (target.folder == source.folder && target.version == source.version)
@@ -156,8 +158,8 @@ struct half {
     struct meta_found found;
 };
 
-static enum dfs_status half_refusal(struct dfs_meta *meta, const struct meta_peer *peer, const struct half *half,
-                                    const struct half *other, const char **ret_words)
+static enum dfs_status half_refusal(const struct dfs_meta *meta, const struct half *half, const struct half *other,
+                                    const char **ret_words)
 {
     const struct dfs_m_rename move = {.path = half->path, .to_path = other->path};
     const enum dfs_status status = refusal(meta, &move, &half->found, &(struct meta_found){.folder = NULL}, ret_words);
@@ -170,8 +172,8 @@ static enum dfs_status half_refusal(struct dfs_meta *meta, const struct meta_pee
     *ret_words = "a file and a directory have this path; rename one of them first";
     if (half->found.folder != NULL && meta_find(meta, half->path, DFS_KIND_FILE).version != NULL)
         return DFS_BAD_REQUEST;
-    *ret_words = meta_claims_forbid_move(meta, peer, half->path, other->path, half->found.folder != NULL);
-    return *ret_words != NULL ? DFS_DENIED : DFS_OK;
+    *ret_words = NULL;
+    return DFS_OK;
 }
 
 struct meta_intent meta_intent_exchange(struct dfs_m_exchange *body)
@@ -195,11 +197,11 @@ struct meta_result meta_on_exchange(struct dfs_meta *meta, struct meta_request *
         status = meta_found_is_any(&halves[i].found) ? status : DFS_NOT_FOUND;
     }
     for (size_t i = 0; i < 2 && status == DFS_OK; i++)
-        status = half_refusal(meta, request->peer, &halves[i], &halves[1 - i], &words);
+        status = half_refusal(meta, &halves[i], &halves[1 - i], &words);
     if (status == DFS_OK)
-        status = meta_quota_move(
-            meta, request->peer,
-            &(struct meta_renaming){body->path, body->to_path, halves[0].found, halves[1].found, true}, &words);
+        status =
+            permit(meta, request->peer,
+                   &(struct meta_renaming){body->path, body->to_path, halves[0].found, halves[1].found, true}, &words);
     if (status != DFS_OK ||
         (halves[0].found.folder == halves[1].found.folder && halves[0].found.version == halves[1].found.version))
         return meta_status(status, words);

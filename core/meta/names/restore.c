@@ -48,7 +48,9 @@ struct meta_result meta_on_restore(struct dfs_meta *meta, struct meta_request *r
     if (!is_whole && meta_nodes_are_all_here(meta))
         return meta_status(DFS_DATA_LOST,
                            "not restored: a block of this version has no replica left; see dfs versions for others");
-    if (meta_quota_new_name(meta, request->peer, body->path, version, &words) != DFS_OK)
+    const bool reverts = meta_inode_reverts(meta, request->peer, version, body->path);
+
+    if (meta_quota_new_name(meta, request->peer, body->path, version, reverts, &words) != DFS_OK)
         return meta_status(DFS_QUOTA_EXCEEDED, words);
     return (struct meta_result){
         .words = is_whole

@@ -70,7 +70,8 @@ static struct meta_result send_path(struct dfs_meta *meta, const struct meta_req
 
 struct meta_intent meta_intent_usage(struct dfs_m_usage *body)
 {
-    return (struct meta_intent){.target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "r"}};
+    return (struct meta_intent){
+        .target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "r", .reach = META_REACH_TREE}};
 }
 
 struct meta_result meta_on_usage(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_usage *body)
@@ -139,11 +140,12 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const str
 
 struct meta_intent meta_intent_set_quota(struct dfs_m_set_quota *body)
 {
-    return (struct meta_intent){.operation = &body->operation,
-                                .appends = META_APPENDS_ALWAYS,
-                                .format = META_FORMAT,
-                                .is_admin = body->is_account != 0,
-                                .target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "a"}};
+    return (struct meta_intent){
+        .operation = &body->operation,
+        .appends = META_APPENDS_ALWAYS,
+        .format = META_FORMAT,
+        .is_admin = body->is_account != 0,
+        .target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "a", .reach = META_REACH_TREE}};
 }
 
 struct meta_result meta_on_set_quota(struct dfs_meta *meta, struct meta_request *request,

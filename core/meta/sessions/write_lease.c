@@ -21,7 +21,17 @@ void meta_write_lease_append(struct dfs_meta *meta, uint64_t session, uint64_t f
     meta_append(meta, META_RECORD_HOLD, &(struct meta_r_hold){.session = session, .entry = folder, .reserves = 1});
 }
 
-static dfs_time_ns recall_tree(struct dfs_meta *meta, struct dfs_text prefix)
+static bool is_reached(const struct meta_target *target, const char *path, size_t path_bytes)
+{
+    const struct dfs_text top = *target->path;
+
+    if (top.count == 0)
+        return true;
+    return path_bytes >= top.count && memcmp(path, top.at, top.count) == 0 &&
+           (target->is_prefix || path_bytes == top.count || path[top.count] == '/');
+}
+
+static dfs_time_ns recall_tree(struct dfs_meta *meta, const struct meta_target *target)
 {
     const struct meta_session *session;
     char path[DFS_PATH_BYTES_MAX];
@@ -36,8 +46,7 @@ static dfs_time_ns recall_tree(struct dfs_meta *meta, struct dfs_text prefix)
 
             entry = hold->entry;
             if (folder != NULL &&
-                meta_path_write(meta->ns, meta_path_at(&meta->ns->paths, folder->path), path) >= prefix.count &&
-                (prefix.count == 0 || memcmp(path, prefix.at, prefix.count) == 0))
+                is_reached(target, path, meta_path_write(meta->ns, meta_path_at(&meta->ns->paths, folder->path), path)))
                 until = dfs_time_max(until, meta_write_lease_recall(meta, entry, 0));
         }
     }
@@ -63,5 +72,5 @@ dfs_time_ns meta_recall_for_read(struct dfs_meta *meta, uint64_t session, const 
         folder = meta_folder_at(&meta->ns->folders, meta_path_at(&meta->ns->paths, folder->path)->folder);
     const dfs_time_ns until = meta_write_lease_recall(meta, folder->entry, session);
 
-    return target->reach == META_REACH_TREE ? dfs_time_max(until, recall_tree(meta, path)) : until;
+    return target->reach == META_REACH_TREE ? dfs_time_max(until, recall_tree(meta, target)) : until;
 }

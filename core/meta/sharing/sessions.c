@@ -148,6 +148,10 @@ static bool pin(struct dfs_meta *meta, const struct meta_peer *peer, struct meta
     if (version == NULL || version->path == 0)
         return true;
     meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = version->entry});
+    const struct meta_version *clone = meta_claims_clone(meta, peer, version);
+
+    if (clone != NULL) /* the right to read lasts only as long as the clone */
+        meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = clone->entry});
     return (version->marks & META_VERSION_NEWEST) == 0;
 }
 

@@ -48,10 +48,10 @@ _Static_assert(sizeof(struct meta_trash) == 32,
 
 static uint64_t hash_of(const struct dfs_id *file)
 {
-    uint64_t halves[2];
+    uint64_t halves[2] = {0, 0};
 
     /* File ids are metadata's own random numbers, and no client chooses them: no secret is needed, and little mixing. */
-    memcpy(halves, file->bytes, sizeof halves);
+    memcpy(halves, file->bytes, META_FILE_STEM_BYTES);
     return (halves[0] * UINT64_C(0x9e3779b97f4a7c15) + halves[1]) * UINT64_C(0xc2b2ae3d27d4eb4f) >> 32;
 }
 
@@ -169,18 +169,28 @@ struct meta_version *meta_namespace_version(const struct meta_namespace *ns, con
     return NULL;
 }
 
-struct meta_version *meta_namespace_file(const struct meta_namespace *ns, const struct dfs_id *file)
+static struct meta_version *find_file(const struct meta_namespace *ns, const struct dfs_id *file, size_t bytes)
 {
     meta_version_no number = meta_index_first(&ns->files, hash_of(file));
 
     while (number != 0) {
         struct meta_version *version = meta_version_at(ns, number);
 
-        if (dfs_id_equal(&version->file.id, file))
+        if (memcmp(version->file.id.bytes, file->bytes, bytes) == 0)
             return version;
         number = version->chain;
     }
     return NULL;
+}
+
+struct meta_version *meta_namespace_file(const struct meta_namespace *ns, const struct dfs_id *file)
+{
+    return find_file(ns, file, sizeof file->bytes);
+}
+
+struct meta_version *meta_namespace_file_by_stem(const struct meta_namespace *ns, const struct dfs_id *file)
+{
+    return find_file(ns, file, META_FILE_STEM_BYTES);
 }
 
 static struct meta_version *find_in_chain(const struct meta_namespace *ns, meta_version_no number, uint64_t entry)

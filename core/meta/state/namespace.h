@@ -188,6 +188,9 @@ void meta_namespace_follow(const struct meta_namespace *ns, const char *path, si
 struct meta_version *meta_namespace_version(const struct meta_namespace *ns, const char *path, size_t path_bytes,
                                             uint64_t version);
 struct meta_version *meta_namespace_file(const struct meta_namespace *ns, const struct dfs_id *file);
+/* A version whose ID has the same first bytes, or NULL. O(1), because the index hashes only those. */
+#define META_FILE_STEM_BYTES 12
+struct meta_version *meta_namespace_file_by_stem(const struct meta_namespace *ns, const struct dfs_id *file);
 
 /* The newest version of a file: the current one, or the last one in the trash. NULL: there is none. */
 struct meta_version *meta_namespace_entry(const struct meta_namespace *ns, uint64_t entry);

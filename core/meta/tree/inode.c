@@ -3,6 +3,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/links.h"
+#include "core/meta/tree/scope.h"
 #include "core/meta/tree/trace.h"
 
 const struct meta_path *meta_inode_next_name(const struct meta_namespace *ns, const struct meta_version *inode,
@@ -121,26 +122,34 @@ void meta_inode_add_hidden(struct dfs_meta *meta, const struct meta_version *ino
                 &(struct meta_r_trashed){.file = content->file, .served_ms = meta_served_ms(meta), .is_hidden = 1});
 }
 
+bool meta_inode_reverts(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
+                        struct dfs_text path)
+{
+    const struct meta_version *current = meta_namespace_current(meta->ns, path.at, path.count);
+
+    return current != NULL && current->entry == version->entry && meta_claims_may_reuse(meta, peer, version, current);
+}
+
 uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *request,
                            const struct meta_version *version, struct dfs_text path)
 {
     struct meta_version *current = meta_namespace_current(meta->ns, path.at, path.count);
-    /* The file that had this version first may be elsewhere now, with its number. No inode changes its kind. */
-    const bool is_same = current != NULL && meta_version_is_regular(current) && meta_version_is_regular(version);
+    const bool reverts = meta_inode_reverts(meta, request->peer, version, path);
+    const bool is_newest = meta_namespace_entry(meta->ns, version->entry) == version;
     /* Never 0, which would mean the one that it had. */
-    const uint32_t generation = (current != NULL ? current->generation : 0) % META_GENERATION_MASK + 1;
+    const uint32_t generation = reverts ? current->generation % META_GENERATION_MASK + 1 : version->generation;
 
     DFS_ASSERT(meta_request_changes(request, path) && version->trash != 0 && meta_version_is_public(version));
-    if (is_same)
+    if (current != NULL)
         meta_name_prefer(meta, current, path);
     const struct meta_spot spot = meta_spot_make(meta, path);
 
-    if (is_same)
+    if (reverts)
         meta_version_discard(meta, current, META_ENDS_REPLACED);
     else if (current != NULL)
         meta_name_remove(meta, current, path, META_ENDS_REPLACED);
-    const uint64_t number = meta_version_show(
-        meta, version, &spot, is_same ? current->entry : meta_entry_of(meta->ns->sequence + 1), generation);
+    const uint64_t entry = reverts || is_newest ? version->entry : meta_entry_of(meta->ns->sequence + 1);
+    const uint64_t number = meta_version_show(meta, version, &spot, entry, generation);
 
     meta_trace_committed(meta, &version->file.id, path, version->size_bytes, number);
     return number;

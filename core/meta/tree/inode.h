@@ -5,6 +5,13 @@
  * lives in the trash for as long as that keeps it or a session pins it. Only this layer appends FILE_2, PLACE_2 and
  * TRASHED, assigns entries, and knows how hard links are stored (links.h).
  *
+ * These rules hold, and the simulator checks them:
+ *
+ *   1. An operation on a name changes no inode's content. Reviving another inode's version changes only that name.
+ *   2. An open inode keeps its entry. It stays readable when it loses names, whatever other names it has (clone.h).
+ *   3. A version keeps its attributes and properties on its way through the trash.
+ *   4. No sequence of an account's requests makes content readable to it that was not (exposure.h).
+ *
  * Each function appends records and applies them. It asserts that the request has declared the path, so scope and
  * leases were dealt with. The last group that it begins stays open for the request's outcome.
  */
@@ -53,7 +60,13 @@ void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *re
 /* Adds a version that no name leads to: a spill, or new content for an inode without names. */
 void meta_inode_add_hidden(struct dfs_meta *meta, const struct meta_version *inode, struct meta_r_file_2 *content);
 
-/* Makes a version in the trash of `path` current there, and returns its new number. */
+/* Whether reviving this version gives the inode at `path` its earlier content, under all its names. */
+bool meta_inode_reverts(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
+                        struct dfs_text path);
+
+/* Makes a version in the trash of `path` current there, and returns its new number. Unless that reverts the inode there,
+ * it only takes over the name. The last version of a removed inode keeps its entry, so open files continue; any other
+ * one becomes a new inode. */
 uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *request,
                            const struct meta_version *version, struct dfs_text path);
 

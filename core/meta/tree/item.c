@@ -123,9 +123,12 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
                           const struct meta_path *name, struct dfs_w_item *ret_item)
 {
     const bool is_link = (version->file.flags & META_FILE_LINK) != 0;
+    const bool has_aliases = meta_namespace_alias(meta->ns, version->entry, NULL) != NULL;
+    /* Otherwise the client came by a name that the file has lost. */
+    const bool has_name = name != NULL && (has_aliases || name == meta_version_path(meta->ns, version));
 
     *ret_item = (struct dfs_w_item){
-        .name = name_of(meta->ns, version->path),
+        .name = has_name ? (struct dfs_text){name->text, name->text_bytes} : dfs_text_of(""),
         .kind = is_link || peer->version >= DFS_PROTOCOL_6 ? (uint8_t)meta_version_kind(version) : DFS_KIND_FILE,
         .entry = version->entry,
         .attributes = on_wire(peer, meta_version_attributes(meta->ns, version)),
@@ -136,11 +139,7 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
         .blocks = meta_version_blocks(meta, version)};
     if (is_link)
         ret_item->target = (struct dfs_text){.at = version->file.blocks.target, .count = (uint32_t)version->size_bytes};
-    if (meta_namespace_alias(meta->ns, version->entry, NULL) == NULL)
-        return;
-    /* Its own name may be outside the client's scope. */
-    ret_item->name = name == NULL ? dfs_text_of("") : (struct dfs_text){name->text, name->text_bytes};
-    if (peer->version < DFS_PROTOCOL_6 && name != NULL)
+    if (peer->version < DFS_PROTOCOL_6 && name != NULL && has_aliases)
         ret_item->entry = derived_entry(meta->ns, version->entry, name);
 }
 

@@ -35,7 +35,8 @@ struct dfs_w_state meta_state_of(const struct dfs_meta *meta, const struct meta_
 
 struct dfs_w_state meta_state_of_found(const struct dfs_meta *meta, const struct meta_found *found);
 
-/* As this client understands it. Texts point into the namespace. `name`: as in meta_found. */
+/* As this client understands it. Texts point into the namespace. `name`: as in meta_found. The item never shows
+ * another name, which may be outside the client's scope. */
 void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
                           const struct meta_path *name, struct dfs_w_item *ret_item);
 void meta_item_of(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_found *found,

@@ -2,9 +2,7 @@
 
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"
-#include "core/meta/persist/sharing.h"
-#include "core/meta/persist/versions.h"
-#include "core/meta/tree/file_id.h"
+#include "core/meta/tree/clone.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/trace.h"
 
@@ -129,48 +127,6 @@ void meta_name_prefer(struct dfs_meta *meta, const struct meta_version *version,
     meta_append(meta, META_RECORD_PLACE_2, &back);
 }
 
-/* Appends the runs of a clone, and returns their number. */
-static uint32_t clone_runs(struct dfs_meta *meta, const struct meta_version *version, const struct dfs_id *clone)
-{
-    const struct meta_layout *layout = meta_layouts_find(meta->layouts, version->number);
-    const struct meta_run whole = {.file = version->file.id, .count = version->file.blocks_count};
-    const uint32_t count = layout != NULL ? layout->runs_count : whole.count > 0 && !meta_version_is_sliced(version);
-    struct dfs_w_origin runs[DFS_META_MOST_extents];
-    struct meta_r_runs record = {.file = *clone, .runs = runs};
-
-    for (uint32_t i = 0; i < count; i++) {
-        const struct meta_run run = layout != NULL ? meta_layout_run(layout, i) : whole;
-
-        runs[record.runs_count++] = (struct dfs_w_origin){run.file, run.first, run.count};
-        if (record.runs_count == meta->config.bounds.extents || i + 1 == count) {
-            meta_append(meta, META_RECORD_RUNS, &record);
-            record.first = i + 1;
-            record.runs_count = 0;
-        }
-    }
-    return count;
-}
-
-/* The clone keeps the number that the version had at this path, so that the reply to REMOVE names it. */
-static void clone_to_trash(struct dfs_meta *meta, const struct meta_version *version, const struct dfs_id *clone)
-{
-    struct meta_r_file_2 record;
-
-    meta_version_record(meta, version, &record);
-    record.file = *clone;
-    record.current = 0;
-    record.serial = meta->ns->sequence + 1;
-    record.entry = meta_entry_of(record.serial);
-    record.removed_ms = meta->wall / DFS_MILLISECONDS;
-    record.touched_ns = meta->wall;
-    record.blocks = 0;
-    record.account = dfs_text_of(""); /* removing a name must not raise any usage */
-    record.runs = clone_runs(meta, version, clone);
-    meta_append_group(meta);
-    meta_append(meta, META_RECORD_FILE_2, &record);
-    meta_append(meta, META_RECORD_TRASHED, &(struct meta_r_trashed){.file = *clone, .served_ms = meta_served_ms(meta)});
-}
-
 static const struct meta_version *newest_alias(const struct meta_namespace *ns, uint64_t entry)
 {
     const struct meta_version *newest = meta_namespace_alias(ns, entry, NULL);
@@ -194,9 +150,8 @@ void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struc
     const struct dfs_text kept = meta_path_text_in(meta, meta_version_path(meta->ns, alias), buffer);
     const uint64_t number = version->version;
 
-    if (meta_file_id_draw(meta, &clone))
-        clone_to_trash(meta, version, &clone);
-    else /* the content is still under the other names, and the caller may need the directory */
+    /* Without a clone the content is still under the other names, but the caller may need the directory. */
+    if (!meta_clone_to_trash(meta, version, &clone))
         meta_folder_keep(meta, folder_of(meta->ns, version));
     meta_name_take(meta, version, alias, meta->ns->sequence + 1);
     meta_append(meta, META_RECORD_EXPIRE, &(struct meta_r_expire){alias->file.id});

@@ -27,8 +27,7 @@ struct dfs_text meta_path_text(struct dfs_meta *meta, const struct meta_path *pa
 struct dfs_text meta_path_text_for(struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
                                    const struct meta_version *version)
 {
-    const bool has_choice = meta_namespace_alias(meta->ns, version->entry, NULL) != NULL;
-    const struct meta_path *name = has_choice ? meta_claims_name(meta, peer, modes, version) : NULL;
+    const struct meta_path *name = meta_claims_name(meta, peer, modes, version);
 
     return meta_path_text(meta, name != NULL ? name : meta_version_path(meta->ns, version));
 }

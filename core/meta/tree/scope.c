@@ -1,5 +1,9 @@
 #include "core/meta/tree/scope.h"
 
+#include "core/meta/tree/clone.h"
+
+#include <string.h>
+
 bool meta_scope_allows(const struct meta_peer *peer, const char *modes, struct dfs_text path)
 {
     while (*modes != '\0' && dfs_scope_allows(peer->claims.scope, *modes, path.at, path.count))
@@ -16,24 +20,48 @@ static bool covers(const struct dfs_meta *meta, const struct meta_peer *peer, co
     return meta_scope_allows(peer, modes, (struct dfs_text){path, (uint32_t)bytes});
 }
 
-const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
-                                         const struct meta_version *version)
+static const struct meta_path *present_name(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                            const char *modes, const struct meta_version *version)
 {
     const struct meta_namespace *ns = meta->ns;
     const struct meta_version *alias = NULL;
-    const struct meta_version *named = NULL;
     bool was_linked = false;
 
     if (covers(meta, peer, modes, version))
         return meta_version_path(ns, version);
     while ((alias = meta_namespace_alias(ns, version->entry, alias)) != NULL) {
-        was_linked = was_linked || version->trash == 0 || alias->serial <= version->version;
-        if (named == NULL && covers(meta, peer, modes, alias))
-            named = alias;
+        if (version->trash != 0 && alias->serial > version->version)
+            continue; /* the link was made after this version had been replaced */
+        was_linked = true;
+        if (covers(meta, peer, modes, alias))
+            return meta_version_path(ns, alias);
     }
-    if (was_linked && named == NULL && covers(meta, peer, modes, meta_namespace_entry(ns, version->entry)))
-        named = meta_namespace_entry(ns, version->entry);
-    return was_linked && named != NULL ? meta_version_path(ns, named) : NULL;
+    const struct meta_version *newest = was_linked ? meta_namespace_entry(ns, version->entry) : NULL;
+
+    return newest != NULL && covers(meta, peer, modes, newest) ? meta_version_path(ns, newest) : NULL;
+}
+
+const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                             const struct meta_version *version)
+{
+    const struct meta_version *clone;
+    uint32_t cursor = 0;
+
+    if (present_name(meta, peer, "r", version) != NULL)
+        return NULL;
+    while ((clone = meta_clone_next(meta->ns, version, &cursor)) != NULL && !covers(meta, peer, "r", clone))
+        continue;
+    return clone;
+}
+
+const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
+                                         const struct meta_version *version)
+{
+    const struct meta_path *name = present_name(meta, peer, modes, version);
+    const struct meta_version *clone =
+        name == NULL && strcmp(modes, "r") == 0 ? meta_claims_clone(meta, peer, version) : NULL;
+
+    return clone != NULL ? meta_version_path(meta->ns, clone) : name;
 }
 
 bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
@@ -42,12 +70,8 @@ bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer
     return meta_claims_name(meta, peer, (const char[]){mode, '\0'}, version) != NULL;
 }
 
-const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    struct dfs_text to_path, bool is_directory)
+bool meta_claims_may_reuse(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *old,
+                           const struct meta_version *inode)
 {
-    if (!dfs_scope_gains_by_move(peer->claims.scope, path.at, path.count, to_path.at, to_path.count, is_directory))
-        return NULL;
-    meta->counters.denied++;
-    return "denied: you may not read the source path, and the move would make its contents readable to you; ask for "
-           "read access to the source path";
+    return inode == NULL || meta_claims_cover(meta, peer, 'r', old) || present_name(meta, peer, "r", inode) == NULL;
 }

@@ -19,9 +19,13 @@ const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const stru
 bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,
                        const struct meta_version *version);
 
-/* Why the peer may not move a file or directory between two paths that it may write, or NULL. The refusal is counted,
- * and the caller answers it with DENIED. */
-const char *meta_claims_forbid_move(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    struct dfs_text to_path, bool is_directory);
+/* A file that has lost one of several names can still be read by those who may read its clone in the trash, just as if
+ * it had had no other names. meta_claims_name includes that. This returns the clone if the peer has no other way. */
+const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                             const struct meta_version *version);
+
+/* Whether bytes of `old` may become the content of `inode` (NULL: a new one) without becoming readable to the peer. */
+bool meta_claims_may_reuse(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *old,
+                           const struct meta_version *inode);
 
 #endif

@@ -1,0 +1,25 @@
+/*
+ * clone.h - what the trash keeps when a file loses one of several names: a version that shares its content.
+ *
+ * The stem of a clone's ID is derived from that of the original, so the original leads to its clones without an index or a
+ * record, also after a failover. That keeps an open file readable through the name that it has lost (scope.h).
+ */
+#ifndef DFS_CORE_META_TREE_CLONE_H
+#define DFS_CORE_META_TREE_CLONE_H
+
+#include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
+
+/* So many clones of one version can be found at a time. Further ones get random IDs. */
+#define META_CLONES_FOUND_MAX 64
+
+/* Appends a clone of the current version to the trash of its path, in a new group. It has the same attributes,
+ * properties and version number. false: no ID could be drawn, and nothing was appended. */
+bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *version,
+                         struct dfs_id *ret_clone) DFS_MUST_CHECK;
+
+/* Iterates over the clones of a version, wherever they are now; begin with *cursor 0. Returns NULL past the end. */
+const struct meta_version *meta_clone_next(const struct meta_namespace *ns, const struct meta_version *version,
+                                           uint32_t *cursor);
+
+#endif
