@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/legacy_plan.h"
 #include "core/meta/content/put.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/members/locate.h"
@@ -172,22 +173,18 @@ static void page_of_slices(const struct dfs_meta *meta, const struct meta_versio
     plan->end_offset = plan->plan_count == meta_page_of(meta) ? slices.from : slices.to;
 }
 
-/* Why this client cannot read that, or NULL. */
-static const char *refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
-                           const struct meta_version *version, const struct dfs_m_get_open *body)
+/* Fills in the page that the request asks for. Returns why this client cannot read it, or NULL. */
+static const char *page_of(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
+                           const struct dfs_m_get_open *body, struct dfs_m_get_plan *plan, meta_block_no *ret_blocks)
 {
-    if ((version->file.flags & META_FILE_LINK) != 0)
-        return "this is a symbolic link; request its target instead";
-    if (meta_version_is_sliced(version))
-        return peer->version >= DFS_PROTOCOL_6
-                   ? NULL
-                   : "the file is sparse or was modified in place (feature \"extents\"), which this client "
-                     "does not support; upgrade dfs";
-    if (body->offset == 0 && body->first_block > meta_version_blocks(meta, version))
+    if (meta_version_is_sliced(version) && peer->version >= DFS_PROTOCOL_6) {
+        page_of_slices(meta, version, body, plan, ret_blocks);
+        return NULL;
+    }
+    if (body->offset == 0 && body->first_block > plan->blocks)
         return "the requested block is beyond the end of the file";
-    if (!body->is_extended && peer->version < DFS_PROTOCOL_5 && (version->file.flags & META_FILE_COMPOSED) != 0)
-        return "the file shares blocks with older versions, which this client does not support; upgrade dfs";
-    return NULL;
+    page_of_blocks(meta, version, body, plan, ret_blocks);
+    return meta_legacy_plan(meta, version, plan);
 }
 
 struct meta_intent meta_intent_get_open(struct dfs_m_get_open *body)
@@ -201,15 +198,13 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
     const bool has_id = request->version != NULL;
     const struct meta_version *version =
         has_id ? request->version : meta_version_asked(meta, body->path, body->version);
-    const char *words = version == NULL ? NULL : refusal(meta, request->peer, version, body);
     struct dfs_w_slice slices[DFS_PLACEMENT_PAGE_MAX];
     meta_block_no blocks[DFS_PLACEMENT_PAGE_MAX] = {0};
 
-    /* Released mounts log the reason for an IO error, but turn BAD_REQUEST into a silent EINVAL. */
-    if (words != NULL)
-        return meta_status(meta_version_is_sliced(version) ? DFS_IO : DFS_BAD_REQUEST, words);
     if (version == NULL)
         return meta_status(DFS_NOT_FOUND, NULL);
+    if ((version->file.flags & META_FILE_LINK) != 0)
+        return meta_status(DFS_BAD_REQUEST, "this is a symbolic link; request its target instead");
     /* A client sends the first encoding also before it knows the server's version. */
     struct dfs_m_get_plan plan = {.is_extended = body->is_extended || request->peer->version >= DFS_PROTOCOL_5,
                                   .file = version->file.id,
@@ -218,11 +213,11 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
                                   .blocks = meta_version_blocks(meta, version),
                                   .digest = version->digest,
                                   .slices = slices};
+    const char *words = page_of(meta, request->peer, version, body, &plan, blocks);
 
-    if (meta_version_is_sliced(version))
-        page_of_slices(meta, version, body, &plan, blocks);
-    else
-        page_of_blocks(meta, version, body, &plan, blocks);
+    /* Released mounts log the reason for an IO error, but turn BAD_REQUEST into a silent EINVAL. */
+    if (words != NULL)
+        return meta_status(meta_version_is_sliced(version) ? DFS_IO : DFS_BAD_REQUEST, words);
     plan.is_partial = !meta_nodes_have_reported(meta);
     if (plan.is_partial != 0 && must_wait(meta, request->peer, request->id, blocks, plan.plan_count))
         return META_ANSWERED;

@@ -35,6 +35,10 @@ meta_block_no meta_version_block(const struct dfs_meta *meta, const struct meta_
 
 uint64_t meta_version_offset(const struct dfs_meta *meta, const struct meta_version *version, uint32_t index)
 {
+    if (meta_version_is_sliced(version))
+        return index == meta_version_blocks(meta, version)
+                   ? version->size_bytes
+                   : meta_page_slice(meta_version_root(meta, version), index)->offset;
     if ((version->file.flags & META_FILE_COMPOSED) != 0)
         return meta_layout_offset(meta_layouts_find(meta->layouts, version->number), meta->map, index);
     if (version->file.blocks_count == 0)

@@ -14,7 +14,7 @@ const struct meta_page *meta_version_root(const struct dfs_meta *meta, const str
 /* Blocks of a version as its readers see them. A sliced version has one for each slice. */
 uint32_t meta_version_blocks(const struct dfs_meta *meta, const struct meta_version *version);
 meta_block_no meta_version_block(const struct dfs_meta *meta, const struct meta_version *version, uint32_t index);
-/* Where block `index` begins in a file that is not sliced. */
+/* Where block `index` begins in the file; with the count of blocks: its size. */
 uint64_t meta_version_offset(const struct dfs_meta *meta, const struct meta_version *version, uint32_t index);
 
 /*

@@ -22,7 +22,7 @@ struct meta_slices meta_slices_of(const struct dfs_meta *meta, const struct meta
 /* The next one, clipped to the range. false: only a hole is left. */
 bool meta_slices_next(struct meta_slices *slices, struct meta_slice *ret_slice) DFS_MUST_CHECK;
 
-/* The block that has this byte of a version that is not sliced; the last one for an offset beyond the end. */
+/* The last block that begins at or before this offset; 0 if there is none. */
 uint32_t meta_version_block_with(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset);
 
 /* O(1) for a sliced version, otherwise O(blocks). */
