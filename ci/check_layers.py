@@ -81,6 +81,23 @@ EXCEPTIONS = {
 PURE_FILES = tuple(f"core/meta/{noun}.{suffix}" for noun in PURE for suffix in ("c", "h"))
 PURE_MAY = ("core/base/*",) + tuple(f"core/meta/{noun}.h" for noun in PURE)
 
+# Directories of request handlers, and the names that only admission (core/meta/admit) or the tree may use: a pattern,
+# who uses it instead, and the handlers that are excepted.
+HANDLERS = tuple(f"core/meta/{folder}/" for folder in META[META.index("admit") + 1:])
+UPLOADS = ("content/expiry.c", "content/put_abort.c", "content/put_commit.c", "content/put_open.c")
+NOT_IN_HANDLERS = (
+    (r"META_RECORD_(FILE_2|PLACE_2|TRASHED)|meta_name_prefer", "core/meta/tree/inode.h", ()),
+    (r"meta_(admit|finish|resolve|claims_hold|change_must_wait|format_is_readable|paths_are_full|recall_for_\w+)",
+     "the request's intent", ()),
+    # These two learn what they change from the server's state.
+    (r"meta_admit_again", "the request's intent", ("content/put_commit.c", "admin/forget.c")),
+    # An upload remembers its session, and a retry of SESSION_OPEN looks for the one that it began.
+    (r"meta_session_find", "the request's intent", ("content/edit.c", "sharing/sessions.c")),
+    # An upload's outcome is stored under its file ID. CREATE and SESSION_OPEN answer retries themselves.
+    (r"META_RECORD_OUTCOME|meta_(outcomes_find|outcome_refused|change_outcome)", "struct meta_result",
+     (*UPLOADS, "content/publish.c", "names/create.c", "sharing/sessions.c")),
+)
+
 # Files that may call each other in a circle: a parent and the files that it was divided into.
 FAMILIES = (
     ("core/client/get.c", "core/client/get_block.c"),
@@ -163,6 +180,14 @@ def check_conditionals(found, complain):
                 complain(offset, f"#{name} {rest}: core has no conditional compilation (one archive for both worlds)")
 
 
+def check_handler(path, text, complain):
+    code = NOISE.sub(lambda match: " " * len(match.group()), text)
+    for pattern, instead, excepted in NOT_IN_HANDLERS:
+        if path.removeprefix("core/meta/") not in excepted:
+            for match in re.finditer(rf"\b({pattern})\b", code):
+                complain(match.start(), f"{match.group()} is not for handlers; use {instead}")
+
+
 def check_include(path, header, quoted, root, complain):
     layer = layer_of(path)
     if not quoted:
@@ -203,6 +228,8 @@ def check(root):
 
         if path.startswith("core/"):
             check_conditionals(found, complain)
+        if path.startswith(HANDLERS):
+            check_handler(path, text, complain)
         for offset, name, rest in found:
             if name != "include":
                 continue
@@ -281,6 +308,11 @@ PLANTED = {  # file, text, and the words that have to be in the complaint (None:
     "meta reaches up": ("core/meta/state/a.c", '#include "core/meta/nodes/keyring.h"\n', "no arrow"),
     "meta reaches down": ("core/meta/copies/a.c", '#include "core/meta/nodes/keyring.h"\n', None),
     "pure file and its kind": ("core/meta/copies/repair.c", '#include "core/meta/nodes/keyring.h"\n', None),
+    "stage in a handler": ("core/meta/names/a.c", "int x = meta_recall_for_read();\n", "not for handlers"),
+    "record in a handler": ("core/meta/content/put_commit.c", "int x = META_RECORD_TRASHED;\n", "not for handlers"),
+    "record in the tree": ("core/meta/tree/a.c", "int x = META_RECORD_TRASHED;\n", None),
+    "excepted stage": ("core/meta/content/put_commit.c", "int x = meta_admit_again();\n", None),
+    "stage in a comment": ("core/meta/names/a.c", "/* meta_admit */\n", None),
     "conf in a role": ("core/client/a.c", '#include "core/conf/conf.h"\n', "no arrow"),
     "conf in apps": ("apps/a.c", '#include "core/conf/conf.h"\n', None),
     "program in another program": ("apps/control/a.c", '#include "apps/cli/cli.h"\n', "no arrow"),

@@ -2,6 +2,7 @@
 #include "tests/support/sessions_test.h"
 
 #include "core/meta/state/uploads.h"
+#include "core/meta/tree/exposure.h"
 #include "tests/support/limits_test.h"
 
 #define NAMES_MAX 66060288u
@@ -83,6 +84,28 @@ static void the_longest_paths_and_targets_fill_many_pages(void **state)
     mount_live(&one, 3);
     assert_status(crig_rename(&r, ann, "links", "linked"), DFS_TOO_LARGE);
     assert_ok(crig_rename(&r, ann, "links", "other"));
+}
+
+static void a_move_out_of_sight_examines_only_so_many_names(void **state)
+{
+    const struct fake_mount guest = mount_start(&r, 4, "rw:/home w:/inbox");
+    const struct dfs_m_link link = {
+        .operation = crig_operation(&r), .path = dfs_text_of("dir/file"), .to_path = dfs_text_of("dir/link")};
+    char path[32];
+
+    (void)state;
+    (void)crig_ask(&r, one.conn, DFS_MSG_LINK, &link);
+    assert_ok(r.status);
+    for (unsigned i = 0; i <= META_EXPOSURE_NAMES_MAX; i++) {
+        (void)snprintf(path, sizeof path, "home/d/%u", i);
+        assert_ok(crig_put(&r, ann, path, 0));
+    }
+    assert_ok(crig_make(&r, ann, "inbox"));
+    assert_status(crig_rename(&r, guest.conn, "home/d", "inbox/d"), DFS_DENIED);
+    assert_non_null(strstr(r.words, "in parts"));
+    assert_ok(crig_rename(&r, guest.conn, path, "inbox/last"));
+    mount_live(&one, 3);
+    assert_ok(crig_rename(&r, guest.conn, "home/d", "inbox/d"));
 }
 
 static void the_deepest_path_is_stored_moved_and_removed(void **state)
@@ -342,6 +365,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(the_longest_paths_and_targets_fill_many_pages),
+        test(a_move_out_of_sight_examines_only_so_many_names),
         test(the_deepest_path_is_stored_moved_and_removed),
         test(a_version_has_the_most_properties),
         cmocka_unit_test_teardown(a_file_has_many_blocks_with_the_most_replicas, tear_down),
