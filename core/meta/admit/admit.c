@@ -194,9 +194,9 @@ bool meta_admit(struct dfs_meta *meta, struct meta_request *request)
     if (request->earlier != NULL)
         return intent->answers_retry || replay(meta, request);
     return check_journal(meta, request) && recall_leases(meta, request) &&
-           check_new_name(
-               meta, request, &intent->target,
-               "invalid path: it must be UTF-8 without control characters, and no name in it may be empty, \".\" or \"..\"") &&
+           check_new_name(meta, request, &intent->target,
+                          "invalid path: it must be UTF-8 without control characters, and no name in it may be "
+                          "empty, \".\" or \"..\"") &&
            check_new_name(meta, request, &intent->to, "invalid destination path");
 }
 

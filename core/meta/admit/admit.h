@@ -37,8 +37,8 @@ DFS_REQUEST_MAP(REQUEST)
 /* Runs all stages. false: the request was answered or parked. */
 bool meta_admit(struct dfs_meta *meta, struct meta_request *request) DFS_MUST_CHECK;
 
-/* For a handler that learns its intent from the server's state: replaces the intent, whose paths must be whole, and runs
- * the stages for scope, journal and leases. false: the request was answered or parked. */
+/* For a handler that learns its intent from the server's state: replaces the intent, whose paths must be whole, and
+ * runs the stages for scope, journal and leases. false: the request was answered or parked. */
 bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request,
                       const struct meta_intent *intent) DFS_MUST_CHECK;
 

@@ -6,8 +6,8 @@
 
 #include "core/meta/access/request.h"
 
-/* Rewrites the target's fields; the new path is in the scratch arena. A file gets one of its names that the peer's scope
- * covers, if there is one. NOT_FOUND; NOT_A_FOLDER; TOO_LARGE. */
+/* Rewrites the target's fields; the new path is in the scratch arena. A file gets one of its names that the peer's
+ * scope covers, if there is one. NOT_FOUND; NOT_A_FOLDER; TOO_LARGE. */
 enum dfs_status meta_resolve(struct dfs_meta *meta, const struct meta_peer *peer,
                              const struct meta_target *target) DFS_MUST_CHECK;
 

@@ -174,8 +174,9 @@ static void page_of_slices(const struct dfs_meta *meta, const struct meta_versio
 }
 
 /* Fills in the page that the request asks for. Returns why this client cannot read it, or NULL. */
-static const char *page_of(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
-                           const struct dfs_m_get_open *body, struct dfs_m_get_plan *plan, meta_block_no *ret_blocks)
+static const char *page_of(const struct dfs_meta *meta, const struct meta_peer *peer,
+                           const struct meta_version *version, const struct dfs_m_get_open *body,
+                           struct dfs_m_get_plan *plan, meta_block_no *ret_blocks)
 {
     if (meta_version_is_sliced(version) && peer->version >= DFS_PROTOCOL_6) {
         page_of_slices(meta, version, body, plan, ret_blocks);

@@ -14,7 +14,8 @@
 enum dfs_status meta_quota_new_file(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
                                     const char **ret_words) DFS_MUST_CHECK;
 
-/* LINK and RESTORE: `path` will lead to this existing version. `keeps_inode`: so will the other names of the file there. */
+/* LINK and RESTORE: `path` will lead to this existing version. `keeps_inode`: so will the other names of the file
+ * there. */
 enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
                                     const struct meta_version *version, bool keeps_inode,
                                     const char **ret_words) DFS_MUST_CHECK;

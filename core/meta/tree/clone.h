@@ -1,8 +1,8 @@
 /*
  * clone.h - what the trash keeps when a file loses one of several names: a version that shares its content.
  *
- * The stem of a clone's ID is derived from that of the original, so the original leads to its clones without an index or a
- * record, also after a failover. That keeps an open file readable through the name that it has lost (scope.h).
+ * The stem of a clone's ID is derived from that of the original, so the original leads to its clones without an index
+ * or a record, also after a failover. That keeps an open file readable through the name that it has lost (scope.h).
  */
 #ifndef DFS_CORE_META_TREE_CLONE_H
 #define DFS_CORE_META_TREE_CLONE_H

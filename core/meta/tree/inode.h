@@ -64,9 +64,9 @@ void meta_inode_add_hidden(struct dfs_meta *meta, const struct meta_version *ino
 bool meta_inode_reverts(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
                         struct dfs_text path);
 
-/* Makes a version in the trash of `path` current there, and returns its new number. Unless that reverts the inode there,
- * it only takes over the name. The last version of a removed inode keeps its entry, so open files continue; any other
- * one becomes a new inode. */
+/* Makes a version in the trash of `path` current there, and returns its new number. Unless that reverts the inode
+ * there, it only takes over the name. The last version of a removed inode keeps its entry, so open files continue; any
+ * other one becomes a new inode. */
 uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *request,
                            const struct meta_version *version, struct dfs_text path);
 
