@@ -348,6 +348,10 @@ bool meta_rebalance_step(struct dfs_meta *meta)
     struct meta_rebalance *rebalance = meta->rebalance;
     const uint64_t rate = meta->config.rebalance_bandwidth_bytes_per_s;
 
+    if (rate != rebalance->bandwidth_bytes_per_s) { /* a new limit applies at once */
+        rebalance->bandwidth_bytes_per_s = rate;
+        rebalance->free_at = 0;
+    }
     if (!has_work(meta)) {
         rebalance->next = 1;
         rebalance->began = false;

@@ -30,14 +30,15 @@ struct meta_share {
 };
 
 struct meta_rebalance {
-    struct meta_share *shares; /* by index of the data server; as of the newest meta_rebalance_look */
-    uint32_t next;             /* the block that is looked at next */
-    bool began;                /* a move began in this pass over all blocks */
-    dfs_time_ns free_at;       /* fair: by the bandwidth, the next move may begin */
-    dfs_time_ns spread_at;     /* fair: without balancing, the next pass does not begin earlier */
-    uint32_t openings;         /* meta_repair.openings when the last pass began: a further one ends that wait */
-    bool is_stuck;             /* the last pass could move none of the misplaced blocks */
-    uint64_t moved_blocks;     /* since this start of metadata */
+    struct meta_share *shares;      /* by index of the data server; as of the newest meta_rebalance_look */
+    uint32_t next;                  /* the block that is looked at next */
+    bool began;                     /* a move began in this pass over all blocks */
+    dfs_time_ns free_at;            /* fair: by the bandwidth, the next move may begin */
+    uint64_t bandwidth_bytes_per_s; /* from which free_at follows */
+    dfs_time_ns spread_at;          /* fair: without balancing, the next pass does not begin earlier */
+    uint32_t openings;              /* meta_repair.openings when the last pass began: a further one ends that wait */
+    bool is_stuck;                  /* the last pass could move none of the misplaced blocks */
+    uint64_t moved_blocks;          /* since this start of metadata */
     uint64_t moved_bytes;
 };
 

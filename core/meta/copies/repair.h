@@ -240,6 +240,9 @@ void meta_repair_flaps(struct meta_repair *repair, uint16_t index, uint32_t flap
 /* Ends all copies from a server: its control connection broke, so orders and answers may be lost. */
 void meta_repair_end_from(struct meta_repair *repair, uint16_t index, dfs_time_ns now);
 
+/* The new limits apply at once: a wait that another bandwidth has caused ends. */
+void meta_repair_configure(struct meta_repair *repair, const struct meta_repair_policy *policy, dfs_time_ns now);
+
 /* Safe mode begins or ends. */
 void meta_repair_hold(struct meta_repair *repair, bool held, dfs_time_ns now);
 /* Start-up safe mode is over; the caller has all blocks evaluated with META_REPAIR_ABSENT. */

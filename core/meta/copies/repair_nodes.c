@@ -118,6 +118,22 @@ void meta_repair_flaps(struct meta_repair *repair, uint16_t index, uint32_t flap
     meta_repair_node_need(repair, index)->flaps = flaps;
 }
 
+void meta_repair_configure(struct meta_repair *repair, const struct meta_repair_policy *policy, dfs_time_ns now)
+{
+    const bool has_new_bandwidth = policy->bandwidth_bytes_per_s != repair->policy.bandwidth_bytes_per_s;
+
+    repair->policy = *policy;
+    for (uint32_t i = 0; i < repair->nodes_room; i++) {
+        struct meta_repair_node *node = repair->nodes[i];
+
+        if (node == NULL)
+            continue;
+        for (enum meta_side side = 0; side < META_SIDES && has_new_bandwidth; side++)
+            node->sides[side].free_at = 0;
+        meta_repair_node_wake(repair, node, now);
+    }
+}
+
 void meta_repair_hold(struct meta_repair *repair, bool held, dfs_time_ns now)
 {
     repair->held = held;

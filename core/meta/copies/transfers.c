@@ -87,7 +87,9 @@ static struct meta_repair_policy policy_of(const struct dfs_meta *meta)
 
 void meta_transfers_configure(struct dfs_meta *meta)
 {
-    meta->repair->policy = policy_of(meta);
+    const struct meta_repair_policy policy = policy_of(meta);
+
+    meta_repair_configure(meta->repair, &policy, meta->fair);
 }
 
 void meta_transfers_init(struct dfs_meta *meta)
