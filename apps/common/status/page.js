@@ -133,7 +133,7 @@ function figures({status, metrics, now_ms}) {
       status.nodes.MAINTENANCE > 0 && "if stopped servers return"),
       domains && pair("Hosts that may fail", `${domains.host_losses_survivable} of ${domains.hosts}`),
       domains?.zones > 1 && pair("Zones that may fail", `${domains.zone_losses_survivable} of ${domains.zones}`),
-      pair("Blocks with one replica", count(status.one_copy))),
+      pair("Blocks down to one replica", count(status.one_copy))),
     card("Repair", status.under > 0 ? figure(plural(status.under, "block"), "to repair") : figure("Idle"),
       status.under > 0 && pair("Time left", left(metrics.dfs_meta_repair_left_seconds)),
       pair("Recent rate", `${size(repair.bytes_per_s)}/s`),
