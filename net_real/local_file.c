@@ -649,7 +649,8 @@ static bool has_true_size(int fd, off_t at, const struct stat *stat)
     struct pollfd ready = {.fd = fd, .events = POLLIN};
     char bytes[2];
 
-    if (!is_empty && stat->st_blocks > 0)
+    /* At the largest size, there is no offset after the last byte. */
+    if ((!is_empty && stat->st_blocks > 0) || stat->st_size == INT64_MAX)
         return true;
     return poll(&ready, 1, 0) == 1 && pread(fd, bytes, sizeof bytes, is_empty ? at : stat->st_size - 1) == !is_empty;
 }

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <glob.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 static struct toy_cluster home;
@@ -191,6 +192,12 @@ static void a_file_with_a_wrong_size_is_read_to_its_end(void **state)
     assert_int_equal(truncate(in_directory("empty"), 1000000), 0);
     assert_int_equal(dfs_local_source_file(local(), in_directory("empty"), NULL, &number, &info), DFS_OK);
     assert_true(info.seekable && info.bytes == 1000000);
+
+    fd = memfd_create("largest", 0);
+    assert_int_equal(ftruncate(fd, INT64_MAX), 0);
+    assert_int_equal(dfs_local_source_descriptor(local(), fd, &number, &info), DFS_OK);
+    assert_true(info.seekable && info.bytes == INT64_MAX);
+    (void)close(fd);
 }
 
 /* Overwrites bytes of the file with "ab", appends to it or cuts it. */
