@@ -90,8 +90,8 @@ def places_that_are_taken(cluster):
     os.symlink(outside, os.path.join(out, "sub"))
     os.symlink(os.path.join(outside, "3"), os.path.join(out, "sub-3"))
     code, _, err = cluster.dfs("get", "-r", "a", out)
-    expect(code == 3 and b"2 written, 3 not written (3 failed)" in err and err.count(b"but found a link") == 3, f"taken places: {code}: {err.decode()}")
-    expect(os.listdir(outside) == [] and tree(out) == {name: FILES[name] for name in ("1", "\u00fcber/4")}, f"{tree(out).keys()}")
+    expect(code == 3 and b"3 written, 2 not written (2 failed)" in err and err.count(b"but found a link") == 2, f"taken places: {code}: {err.decode()}")
+    expect(os.listdir(outside) == [] and tree(out) == {name: FILES[name] for name in ("1", "sub-3", "\u00fcber/4")}, f"{tree(out).keys()}")
 
     cluster.good("put", cluster.file("tree/1"), "a/sub")
     code, _, err = cluster.dfs("get", "-r", "a", cluster.file("both"))

@@ -215,9 +215,9 @@ enum dfs_status dfs_tree_make_place(const char *folder, const char *below, struc
     enum dfs_status status = make_above(folder, below, &path, ret_why);
     struct stat stat;
 
-    /* They hold no data, and a download would write into them. */
-    if (status == DFS_OK && lstat(path, &stat) == 0 && (S_ISFIFO(stat.st_mode) || S_ISSOCK(stat.st_mode)) &&
-        unlink(path) != 0)
+    /* They hold no data, and a download would write into or through them. */
+    if (status == DFS_OK && lstat(path, &stat) == 0 &&
+        (S_ISLNK(stat.st_mode) || S_ISFIFO(stat.st_mode) || S_ISSOCK(stat.st_mode)) && unlink(path) != 0)
         status = dfs_file_failed(path, errno, ret_why);
     if (status == DFS_OK)
         status = check_file(path, ret_why);

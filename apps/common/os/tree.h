@@ -39,7 +39,8 @@ const char *dfs_tree_inside(const char *const *names, size_t count, const char *
 
 /* Makes the folders that a file "FOLDER/BELOW" needs, FOLDER included. Returns OK if that file can be written then: it
  * is a regular file, or does not exist. Otherwise ret_why has "PATH: reason". Nothing outside FOLDER is touched: names
- * such as ".." are refused, and so are links below FOLDER. A FIFO or socket of that name is removed. */
+ * such as ".." are refused, and so are paths through links below FOLDER. A symbolic link, FIFO or socket of that name
+ * is removed. */
 enum dfs_status dfs_tree_make_place(const char *folder, const char *below, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 /* Makes the symbolic link "FOLDER/BELOW", in place of anything but a directory or device. The target may lead

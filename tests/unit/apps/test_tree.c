@@ -184,7 +184,9 @@ static void files_are_placed_below_the_folder_only(void **state)
     assert_int_equal(symlink("../outside", scratch_path(&scratch, "t/way")), 0);
     expect_refusal(&scratch, "way/x", "expected a directory, but found a link");
     expect_refusal(&scratch, "way/sub/x", "expected a directory, but found a link");
-    expect_refusal(&scratch, "way", "expected a file, but found a link");
+    assert_int_equal(dfs_tree_make_place(top, "way", &why), DFS_OK);
+    assert_false(dfs_file_exists(scratch_path(&scratch, "t/way")));
+    assert_true(dfs_file_exists(scratch_path(&scratch, "outside")));
     assert_false(dfs_file_exists(scratch_path(&scratch, "outside/sub")));
     scratch_end(&scratch);
 }
