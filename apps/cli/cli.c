@@ -416,6 +416,11 @@ const char *cli_shell_word(const char *text, char ret_text[CLI_SHOWN_BYTES])
     return ret_text;
 }
 
+uint64_t cli_size_add(uint64_t sum, uint64_t bytes)
+{
+    return bytes > INT64_MAX - sum ? INT64_MAX : sum + bytes;
+}
+
 const char *cli_size(uint64_t bytes, char ret_text[CLI_SIZE_BYTES])
 {
     static const char *const units[] = {"B", "KB", "MB", "GB", "TB", "PB", "EB"};

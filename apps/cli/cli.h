@@ -249,6 +249,8 @@ const char *cli_plural(uint64_t count);
 /* "1.5 MB". */
 #define CLI_SIZE_BYTES 48
 const char *cli_size(uint64_t bytes, char ret_text[CLI_SIZE_BYTES]);
+/* A few sparse files can add up to more than 64 bits, so the sum stops at INT64_MAX, as the server's totals do. */
+uint64_t cli_size_add(uint64_t sum, uint64_t bytes);
 
 /* "2026-03-01 12:00:00" in local time; "-" for 0. */
 #define CLI_TIME_BYTES 24

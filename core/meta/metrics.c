@@ -141,7 +141,8 @@ static void emit_cluster(const struct dfs_meta *meta,
          meta->repair->census.misplaced);
     emit(ctx, "dfs_meta_usable_bytes", "Bytes of file data that can still be stored, allowing for replication.",
          meta_rooms_usable(&meta->nodes->rooms, meta->config.replication));
-    emit(ctx, "dfs_meta_trash_bytes", "Total size of the versions in the trash.", meta->ns->trash_bytes);
+    emit(ctx, "dfs_meta_trash_bytes", "Total size of the versions in the trash.",
+         meta_total_saturated(meta->ns->trash_bytes));
     emit(ctx, "dfs_meta_files_current", "Files, without older versions and the trash.",
          meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless);
     emit_estimates(meta, emit, ctx);

@@ -127,6 +127,16 @@ def test_sparse_files() -> None:
         cluster.good("fsck")
 
 
+def test_totals_of_huge_files() -> None:
+    with Cluster(data=3, config=[NEVER_EVICTS]) as cluster, tempfile.TemporaryDirectory(dir="/dev/shm") as memory:
+        for number in range(4):
+            cluster.good("put", make_sparse(Path(memory, "source"), 2**62, {}), f"huge/{number}")
+        cluster.good("rm", "-r", "--yes", "huge")
+        for words in (("df",), ("trash", "ls"), ("trash", "empty", "--yes")):
+            out = cluster.good(*words)
+            expect(b"9.2 EB" in out.splitlines()[-1], f"dfs {words}: {out!r}")
+
+
 def change_tree(top: Path) -> None:
     """Splits and joins hard links, and changes types and attributes."""
     for name in ("b", "\n", "fifo2", "socket", "symlink2"):
@@ -151,6 +161,7 @@ def test_special_files_in_downloads() -> None:
         for name in ("fifo", "socket"):
             code, _, err = cluster.dfs("get", f"t/{name}", back / "new")
             expect(code != 0 and "FIFO or socket" in str(err) and not (back / "new").exists(), f"{name}: {err!r}")
+        for name in ("fifo", "socket", "symlink"):
             (source / name).unlink()
             (source / name).write_bytes(b"now a file")
         copy(cluster, "put", "-r", source, "t")

@@ -47,7 +47,7 @@ static void print_summary(const struct archive *archive, bool as_json)
 
         if (meta_version_is_public(version)) {
             files++;
-            bytes += version->size_bytes;
+            bytes = cli_size_add(bytes, version->size_bytes);
         }
     }
     dfs_id_print(&archive->replay.cluster, cluster);

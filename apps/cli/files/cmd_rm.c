@@ -95,7 +95,7 @@ static bool is_agreed(const char *folder, const struct transfer *files)
     uint64_t bytes = 0;
 
     for (size_t i = 0; i < files->count; i++)
-        bytes += files->files[i].bytes;
+        bytes = cli_size_add(bytes, files->files[i].bytes);
     (void)snprintf(question, sizeof question, "Remove %zu file%s (%s) under %s?", files->count,
                    files->count == 1 ? "" : "s", cli_size(bytes, size),
                    folder[0] != '\0' ? dfs_quote_text(folder).text : "/ (the entire file system)");

@@ -25,7 +25,7 @@ static uint64_t bytes_of(const struct trash *trash)
     uint64_t bytes = 0;
 
     for (size_t i = 0; i < trash->count; i++)
-        bytes += trash->versions[i].bytes;
+        bytes = cli_size_add(bytes, trash->versions[i].bytes);
     return bytes;
 }
 

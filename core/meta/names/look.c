@@ -160,7 +160,7 @@ struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *req
         .seals = meta->config.seals,
         .has_trash = 1,
         .trash_versions = meta->ns->trash.count,
-        .trash_bytes = meta->ns->trash_bytes,
+        .trash_bytes = meta_total_saturated(meta->ns->trash_bytes),
     };
 
     meta_quotas_for_space(meta, request->peer, body, &done);

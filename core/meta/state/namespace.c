@@ -1018,7 +1018,7 @@ bool meta_namespace_is_sound(const struct meta_namespace *ns)
 {
     uint64_t versions = 0;
     uint64_t trash = 0;
-    uint64_t trash_bytes = 0;
+    meta_total trash_bytes = 0;
     meta_version_no number = 1;
     const struct meta_version *version;
 

@@ -154,7 +154,7 @@ struct meta_namespace {
     struct meta_index aliases; /* entry -> all its aliases; the same */
     struct dfs_heap due;       /* meta_trash.by_due */
     uint64_t sequence;         /* the newest version number given */
-    uint64_t trash_bytes;      /* the sum of the sizes of the versions in the trash */
+    meta_total trash_bytes;    /* the sum of the sizes of the versions in the trash */
     uint32_t nameless;         /* versions */
     bool replaying;
 };

@@ -12,6 +12,12 @@
 /* The sizes of a few sparse files can add up to more than 64 bits. */
 __extension__ typedef __int128 meta_total __attribute__((aligned(8)));
 
+/* For messages and metrics. */
+static inline uint64_t meta_total_saturated(meta_total total)
+{
+    return total > INT64_MAX ? INT64_MAX : (uint64_t)total;
+}
+
 /* A sum, or a change of one. */
 struct meta_usage {
     meta_total bytes;

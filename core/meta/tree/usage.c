@@ -9,17 +9,12 @@
 
 #define NAME_SHOWN_BYTES 72
 
-static uint64_t saturated(meta_total total)
-{
-    return total > INT64_MAX ? INT64_MAX : (uint64_t)total;
-}
-
 static struct dfs_w_quota quota_of(struct dfs_text name, const struct meta_usage *usage, struct meta_limits limits)
 {
     return (struct dfs_w_quota){.name = name,
                                 .files = (uint64_t)usage->files,
-                                .bytes = saturated(usage->bytes),
-                                .trash_bytes = saturated(usage->trash_bytes),
+                                .bytes = meta_total_saturated(usage->bytes),
+                                .trash_bytes = meta_total_saturated(usage->trash_bytes),
                                 .files_max = limits.files,
                                 .bytes_max = limits.bytes};
 }
