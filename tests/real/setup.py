@@ -94,6 +94,18 @@ class Site:
         return sum(node["state"] == "ACTIVE" for node in json.loads(self.dfs("nodes", "--json")))
 
 
+def test_a_cluster_without_features() -> None:
+    with Site() as site:
+        site.dfs("cluster", "token", "--no-features", code=2, says="only to dfs cluster init")
+        site.init("--no-features")
+        code, _, err = run(program("dfs-meta"), "--config", site.path("first", "meta.json"), "--no-features")
+        expect(code == 2 and b"requires --make-store" in err, f"dfs-meta --no-features: exit {code}: {err!r}")
+        site.start_first_host()
+        site.login()
+        for words, is_on in ((("features",), False), (("features", "enable"), True)):
+            expect(json.loads(site.dfs(*words, "--json"))["features"] == {"extents": is_on}, f"dfs {words}")
+
+
 def test_a_cluster_by_six_commands() -> None:
     with Site() as site:
         several = f"{site.address}, 127.0.0.1:{site.port + 1}"  # the first one is auth, so it is passed over
@@ -104,6 +116,7 @@ def test_a_cluster_by_six_commands() -> None:
             site.start_data(name)
         site.login()
         wait_until(lambda: site.active() == 3, 10, "three data servers are active")
+        expect(b"extents: enabled" in site.dfs("features"), "a new cluster has all features")
         site.dfs("put", __file__, "a/file")
         expect(b"1 file, 1 block:" in site.dfs("fsck"), "fsck counts in the singular")
         site.dfs("get", "a/file", site.path("back"))

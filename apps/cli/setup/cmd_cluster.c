@@ -31,6 +31,7 @@ enum {
     CLUSTER_DATA_DIR,
     CLUSTER_CA,
     CLUSTER_CA_KEY,
+    CLUSTER_NO_FEATURES,
     CLUSTER_EXPIRES,
     CLUSTER_OUT,
     CLUSTER_LOST,
@@ -57,6 +58,9 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_CA] = {"ca", 0, "FILE",
                     "init: use your own CA certificate chain, with the root last; default: create a CA"},
     [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "init: the private key of the first certificate in --ca"},
+    [CLUSTER_NO_FEATURES] =
+        {"no-features", 0, NULL,
+         "init: leave extents off until dfs features enable, so that clients of 0.2 can read all files"},
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "lifetime of the join token; default: " TOKEN_LIFE},
     [CLUSTER_OUT] = {"out", 0, "DIR", "metadata, auth: write the new server's files to this new directory"},
     [CLUSTER_LOST] = {"lost", 0, "NUMBER",
@@ -196,7 +200,8 @@ static int make_stores(const struct plan *plan, struct made *made)
     char *auth = dfs_path_join(plan->config_dir, "auth.json");
     char *meta = dfs_path_join(plan->config_dir, "meta.json");
     const char *const admin[] = {"user", "add", MAKING_ADMIN, "--scope", MAKING_ADMIN_SCOPE, "--config", auth, NULL};
-    const char *const store[] = {"--config", meta, "--make-store", "--log-level", "error", NULL};
+    const char *const no_features = plan->given[CLUSTER_NO_FEATURES] != NULL ? "--no-features" : NULL;
+    const char *const store[] = {"--config", meta, "--make-store", "--log-level", "error", no_features, NULL};
     int rc;
 
     making_password(made->password);
@@ -491,6 +496,8 @@ int cli_cluster(int argc, char **argv)
         return rc;
     if (plan.given[CLUSTER_LOST] != NULL && strcmp(verb, "secret") != 0)
         return cli_bad_usage(&cli, "--lost applies only to dfs cluster secret");
+    if (plan.given[CLUSTER_NO_FEATURES] != NULL && strcmp(verb, "init") != 0)
+        return cli_bad_usage(&cli, "--no-features applies only to dfs cluster init");
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {
         if (cli.options.arguments_count != 2 || plan.given[CLUSTER_OUT] == NULL)
             return cli_bad_usage(&cli, "%s: requires the argument HOST and the option --out DIR", verb);

@@ -43,6 +43,7 @@ struct daemon {
     bool make_store;          /* ends as soon as the machine has made its store, and serves nobody */
     const char *move_journal; /* "etcd" or "local": ends as soon as the journal is there, and serves nobody */
     bool force;
+    bool no_features;
 
     struct dfs_data_secrets *secrets; /* of the running machine, and for the one that follows a failover */
     struct dfs_real *real;
@@ -631,7 +632,8 @@ static int serve(struct daemon *daemon)
                                      .fresh_store = daemon->fresh_store,
                                      .accept_older_journal = daemon->accept_older_journal,
                                      .move_journal = daemon->move_journal,
-                                     .force = daemon->force};
+                                     .force = daemon->force,
+                                     .no_features = daemon->no_features};
     struct dfs_why why;
     struct dfs_env env;
     void *machine;
@@ -712,6 +714,7 @@ enum option {
     OPTION_OWN, /* of the role */
     OPTION_RECOVER,
     OPTION_FORCE,
+    OPTION_NO_FEATURES,
     OPTION_COUNT
 };
 
@@ -745,7 +748,9 @@ static const struct dfs_option own_options[DFS_ROLE_COUNT][OPTION_COUNT - OPTION
                         "after etcd lost data: rebuild the journal in etcd from this server's copy, then exit;\n"
                         "refused if another server has newer metadata"},
                        {"force", 0, NULL,
-                        "with --recover-journal or --move-journal etcd: continue even if newer changes may be lost"}},
+                        "with --recover-journal or --move-journal etcd: continue even if newer changes may be lost"},
+                       {"no-features", 0, NULL,
+                        "with --make-store or --fresh-store: leave the new cluster's features off; see dfs features"}},
 };
 
 static void help(const struct dfs_daemon_role *role, const struct dfs_option *list, size_t options)
@@ -799,6 +804,8 @@ static int take_recovery(struct daemon *daemon, bool recovers)
     else if (recovers && (daemon->move_journal != NULL || daemon->fresh_store || daemon->rehearses))
         mistake =
             "--recover-journal cannot be combined with options that select another action, such as --move-journal";
+    else if (daemon->no_features && !daemon->fresh_store)
+        mistake = "--no-features requires --make-store or --fresh-store, because features cannot be turned off later";
     else if (recovers)
         daemon->move_journal = DFS_JOURNAL_RECOVER;
     if (mistake == NULL)
@@ -865,6 +872,9 @@ static int take_options(struct daemon *daemon, int argc, char **argv)
             break;
         case OPTION_FORCE:
             daemon->force = true;
+            break;
+        case OPTION_NO_FEATURES:
+            daemon->no_features = true;
             break;
         case OPTION_HELP_CONFIG:
             dfs_config_help(role->role);

@@ -46,7 +46,8 @@ struct dfs_daemon_start {
     bool accept_older_journal;
     /* Metadata: "etcd" or "local", where the journal goes, or DFS_JOURNAL_RECOVER; NULL: it stays. */
     const char *move_journal;
-    bool force; /* with move_journal */
+    bool force;       /* with move_journal */
+    bool no_features; /* metadata, with fresh_store */
 };
 
 typedef void (*dfs_daemon_emit)(void *ctx, const char *name, const char *help, uint64_t value);
