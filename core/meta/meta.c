@@ -34,6 +34,7 @@
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/persist/standby.h"
+#include "core/meta/persist/trash.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/admin/handover.h"
@@ -290,14 +291,23 @@ static void on_command(struct dfs_meta *meta, const struct dfs_event *event)
     }
 }
 
-/* Requests are decided from now on. */
-static void on_serving(struct dfs_meta *meta)
+static void end_restore(struct dfs_meta *meta, const struct meta_after *after)
 {
+    (void)after;
     /* A move to the shared journal and a recovery serve nobody: the next start is the first after the restore. */
     if (meta->config.journal_move != DFS_META_MOVE_TO_SHARED && !meta_recovery_is_wanted(meta))
         meta_boot_served(meta);
+}
+
+/* Requests are decided from now on. */
+static void on_serving(struct dfs_meta *meta)
+{
     meta_members_start(meta);
     meta_clients_start(meta);
+    if (meta->restored && meta_trash_orphan_hidden(meta))
+        meta_after_sync(meta, end_restore, &(struct meta_after){.id = {{0}}}); /* a crash until then repeats it */
+    else
+        end_restore(meta, NULL);
 }
 
 /*
