@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/data/data.h"
 #include "sim/checkers/checkers.h"
+#include "sim/nemesis/loss.h"
 #include "sim/replicas/copies.h"
 
 static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -61,7 +62,7 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
         !sim_copies_removed(run, sim_checker_data_index(run, &node->id), event->disk, block, &left) || !left.was_good)
         return;
     if ((left.anywhere > 0 && (left.members >= wanted || left.was_corrupt)) ||
-        sim_copies_is_replaced(run, event->disk, block))
+        sim_copies_is_replaced(run, event->disk, block) || sim_loss_has_expired_since_restore(run, &id))
         return;
     if (left.anywhere == 0)
         sim_run_violation(run, checker, event->host, "deleted the last intact replica of block %u of \"%s\"", id.index,

@@ -864,12 +864,12 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
                      bool begins)
 {
     struct state *state = arg;
-    const dfs_time_ns back_to = begins ? sim_run_world_time(run, (dfs_time_ns)fault->taken_ns) : state->left_at;
 
-    (void)index;
     if (!state->is_on || fault->kind != SIM_FAULT_START_ON || fault->disk != SIM_START_OLDER ||
         run->cluster->log != NULL || (host != NULL && host != run->cluster->meta.host))
         return;
+    const dfs_time_ns back_to = begins ? sim_nemesis_taken_at(run->nemesis, index) : state->left_at;
+
     if (begins) {
         state->left_at = sim_world_now(run->world);
         ended(run, state);

@@ -78,11 +78,56 @@ enum sim_loss sim_loss_of_path(struct sim_run *run, const char *path, dfs_time_n
     return worst;
 }
 
-/* A restored copy of the metadata directory can name such a block, and an append then inherits it. The checker `copies`
- * has judged the deletion itself. */
-static bool was_deleted_before_restore(const struct sim_run *run, const struct sim_block *block)
+static bool is_purged(const struct sim_run *run, const struct sim_version *version)
 {
-    return block->gone_at != 0 && block->gone_at <= run->nemesis->restored_at;
+    return sim_copies_is_purged(run->copies, version);
+}
+
+/* What a backup lists is kept for trash_keep after it was replaced or removed, unless the trash is emptied. */
+static bool has_outlived_backup(const struct sim_run *run, const struct sim_block *block)
+{
+    const dfs_time_ns taken_at = run->nemesis->restores.oldest_taken_at;
+
+    if (taken_at == 0 || block->gone_at == 0)
+        return false;
+    return block->gone_at >= taken_at + sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, taken_at).min ||
+           sim_copies_owner(run, &block->id, is_purged) != NULL;
+}
+
+/* The model has no time of commit for a version that was hidden from the start. */
+static bool was_public_at_backup(const struct sim_run *run, const struct sim_version *version)
+{
+    return version->committed && (!version->is_hidden || version->committed_at != 0) &&
+           sim_run_world_time(run, version->committed_at) <= run->nemesis->restores.last_taken_at;
+}
+
+static bool is_kept_after_restore(const struct sim_run *run, const struct sim_version *version)
+{
+    const struct sim_restores *restores = &run->nemesis->restores;
+    const dfs_time_ns committed_at = sim_run_world_time(run, version->committed_at);
+
+    return sim_copies_are_kept(run, version) &&
+           (committed_at <= restores->last_taken_at || committed_at >= restores->last_at);
+}
+
+bool sim_loss_has_expired_since_restore(const struct sim_run *run, const struct dfs_block_id *block)
+{
+    const dfs_time_ns first_at = run->nemesis->restores.first_at;
+
+    if (first_at == 0)
+        return false;
+    const dfs_duration_ns keep = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, first_at).min;
+
+    /* The clock of the metadata server may be a little fast. */
+    return sim_world_now(run->world) >= first_at + keep - keep / 100 &&
+           sim_copies_owner(run, block, was_public_at_backup) != NULL &&
+           sim_copies_owner(run, block, is_kept_after_restore) == NULL;
+}
+
+bool sim_loss_of_block_is_unexcused(struct sim_run *run, const struct sim_block *block)
+{
+    return loss_of_block(run, block, 0) == SIM_LOSS_GONE && !sim_copies_was_taken(run, block) &&
+           !has_outlived_backup(run, block);
 }
 
 bool sim_loss_of_version_is_by_faults(struct sim_run *run, const struct sim_version *version)
@@ -90,8 +135,7 @@ bool sim_loss_of_version_is_by_faults(struct sim_run *run, const struct sim_vers
     for (uint32_t i = 0; i < version->blocks_count; i++) {
         const struct sim_block *block = version->blocks[i];
 
-        if (block != NULL && loss_of_block(run, block, 0) == SIM_LOSS_GONE && !sim_copies_was_taken(run, block) &&
-            !was_deleted_before_restore(run, block))
+        if (block != NULL && sim_loss_of_block_is_unexcused(run, block))
             return false;
     }
     return true;

@@ -35,4 +35,11 @@ bool sim_loss_of_version_is_by_faults(struct sim_run *run, const struct sim_vers
 /* How long a client may need to notice that a copy is within reach again: one request timeout and its back-off. */
 dfs_duration_ns sim_loss_timeout(const struct sim_run *run);
 
+/* Whether the block may be deleted although a newer version shares it: the restored backup lacks that version, and the
+ * version that it does list has been in the trash for trash_keep since. */
+bool sim_loss_has_expired_since_restore(const struct sim_run *run, const struct dfs_block_id *block);
+
+/* Whether no disk has an intact replica, although no fault has destroyed one and no restored backup was too old. */
+bool sim_loss_of_block_is_unexcused(struct sim_run *run, const struct sim_block *block);
+
 #endif

@@ -426,6 +426,7 @@ struct sim_nemesis *sim_nemesis_new(struct sim_run *run)
     *(struct sim_nemesis **)sim_listeners_add_owned(run, "nemesis", disk ? &with_disk : &without_disk, sizeof(void *)) =
         nemesis;
     sim_nemesis_observe(nemesis);
+    sim_backups_listen(nemesis);
     return nemesis;
 }
 
@@ -444,7 +445,8 @@ void sim_nemesis_free(struct sim_nemesis *nemesis)
         dfs_free(nemesis->copies_nodes[i]);
     for (size_t i = 0; i < nemesis->planned_count; i++)
         sim_log_snapshot_free(nemesis->planned[i].snapshot);
-    dfs_free(nemesis->backups);
+    dfs_free(nemesis->disk_copies);
+    sim_backups_free(nemesis->backups);
     dfs_free(nemesis->settings);
     dfs_free(nemesis->captures);
     dfs_free(nemesis->touches);

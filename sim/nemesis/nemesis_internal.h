@@ -63,7 +63,7 @@ struct sim_injection {
 };
 
 /* A copy of a disk, made for a later START_ON with an older disk. */
-struct sim_backup {
+struct sim_disk_copy {
     const struct sim_planned *plan;
     uint32_t host;
     struct sim_disk *disk;
@@ -82,6 +82,14 @@ struct sim_touch {
     uint32_t gray;          /* of `in_force`: bad links that still let something through */
     dfs_time_ns last_end;   /* in the world's time; DFS_NEVER: never */
     dfs_time_ns started_at; /* when it last started, in the world's time */
+};
+
+/* The backups that were restored. All times are the world's, and 0 before the first restore. */
+struct sim_restores {
+    dfs_time_ns first_at;
+    dfs_time_ns oldest_taken_at;
+    dfs_time_ns last_at;
+    dfs_time_ns last_taken_at;
 };
 
 struct sim_nemesis {
@@ -108,10 +116,11 @@ struct sim_nemesis {
     dfs_time_ns
         outdated_until; /* until when metadata ran on an older copy of its disk, in the world's time; 0: it never did */
     bool is_restored;   /* it does so now, and data servers have accepted that copy */
-    dfs_time_ns restored_at; /* in the world's time; 0: never */
-    bool copy_changed;       /* it has changed files while it ran on that copy */
-    struct sim_backup *backups;
-    size_t backups_count;
+    struct sim_restores restores;
+    bool copy_changed; /* it has changed files while it ran on that copy */
+    struct sim_disk_copy *disk_copies;
+    size_t disk_copies_count;
+    struct sim_backups *backups;   /* NULL: no fault restores one */
     struct sim_control *control;   /* NULL: no fault has needed it */
     struct dfs_settings *settings; /* by host number; NULL: no fault has changed any */
 };
@@ -161,8 +170,16 @@ void sim_injection_drain(struct sim_injection *injection, uint32_t number, struc
 void sim_injection_drain_end(struct sim_injection *injection);
 void sim_injection_undrain(struct sim_injection *injection, uint32_t number, struct sim_host *host);
 
-/* Called at time 0: schedules the copies of disks that later faults need. */
+/* Called at time 0: schedules the backups and the copies of disks that later faults need. */
 void sim_nemesis_backups(struct sim_nemesis *nemesis);
+
+/* nemesis_backups.c. With a shared journal, a fault with `restored` uses a copy of the disk instead. */
+void sim_backups_listen(struct sim_nemesis *nemesis);
+void sim_backups_free(struct sim_backups *backups); /* NULL is fine */
+bool sim_backup_is_restored_by(const struct sim_planned *plan);
+void sim_backup_schedule(const struct sim_planned *plan);
+bool sim_backup_is_complete(const struct sim_planned *plan);
+struct sim_disk *sim_backup_unpack(const struct sim_planned *plan, const struct sim_node *node); /* onto a new disk */
 
 /* nemesis_config.c */
 void sim_injection_configure(struct sim_injection *injection, uint32_t number, struct sim_host *host);

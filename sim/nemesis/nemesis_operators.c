@@ -5,6 +5,8 @@
 #include "core/meta/journal/journal.h"
 #include "sim/world/others.h"
 
+#define BACKUP_POLL_NS (10 * DFS_MILLISECONDS)
+
 static struct sim_nemesis *nemesis_of(const struct sim_injection *injection)
 {
     return injection->plan->nemesis;
@@ -24,7 +26,7 @@ static const struct sim_affected *newest_in_force(const struct sim_injection *in
 
 /* Another disk ----------------------------------------------------------------------------------------------------------------- */
 
-static void backup_now(void *arg, struct sim_world *world)
+static void copy_disks(void *arg, struct sim_world *world)
 {
     const struct sim_planned *plan = arg;
     struct sim_nemesis *nemesis = plan->nemesis;
@@ -37,8 +39,9 @@ static void backup_now(void *arg, struct sim_world *world)
 
         if (!sim_host_set_has(&hosts, i) || node->disk == NULL)
             continue;
-        nemesis->backups = dfs_realloc_array(nemesis->backups, nemesis->backups_count + 1, sizeof *nemesis->backups);
-        nemesis->backups[nemesis->backups_count++] = (struct sim_backup){
+        nemesis->disk_copies =
+            dfs_realloc_array(nemesis->disk_copies, nemesis->disk_copies_count + 1, sizeof *nemesis->disk_copies);
+        nemesis->disk_copies[nemesis->disk_copies_count++] = (struct sim_disk_copy){
             .plan = plan, .host = i, .disk = sim_cluster_disk_new(nemesis->run->cluster, node, node->disk)};
     }
 }
@@ -50,21 +53,23 @@ void sim_nemesis_backups(struct sim_nemesis *nemesis)
     for (size_t i = 0; i < nemesis->planned_count; i++) {
         struct sim_planned *plan = &nemesis->planned[i];
 
-        if (plan->fault->kind == SIM_FAULT_START_ON && plan->fault->disk == SIM_START_OLDER)
-            sim_world_call(run->world, sim_run_world_time(run, (dfs_time_ns)plan->fault->taken_ns), backup_now, plan);
+        if (sim_backup_is_restored_by(plan))
+            sim_backup_schedule(plan);
+        else if (plan->fault->kind == SIM_FAULT_START_ON && plan->fault->disk == SIM_START_OLDER)
+            sim_world_call(run->world, sim_run_world_time(run, (dfs_time_ns)plan->fault->taken_ns), copy_disks, plan);
     }
 }
 
-/* A copy of the backup, so that the backup can be used again. NULL: no backup exists yet. */
-static struct sim_disk *backup_of(const struct sim_injection *injection, const struct sim_node *node, uint32_t number)
+/* A copy of the copy, so that it can be used again. NULL: none exists yet. */
+static struct sim_disk *older_copy(const struct sim_injection *injection, const struct sim_node *node, uint32_t number)
 {
     const struct sim_nemesis *nemesis = nemesis_of(injection);
 
-    for (size_t i = 0; i < nemesis->backups_count; i++) {
-        const struct sim_backup *backup = &nemesis->backups[i];
+    for (size_t i = 0; i < nemesis->disk_copies_count; i++) {
+        const struct sim_disk_copy *copy = &nemesis->disk_copies[i];
 
-        if (backup->plan == injection->plan && backup->host == number)
-            return sim_cluster_disk_new(nemesis->run->cluster, node, backup->disk);
+        if (copy->plan == injection->plan && copy->host == number)
+            return sim_cluster_disk_new(nemesis->run->cluster, node, copy->disk);
     }
     return NULL;
 }
@@ -80,7 +85,8 @@ static struct sim_disk *disk_found(const struct sim_injection *injection, const 
     case SIM_START_NEW:
         return sim_cluster_disk_new(run->cluster, node, NULL);
     case SIM_START_OLDER:
-        return backup_of(injection, node, number);
+        return sim_backup_is_restored_by(injection->plan) ? sim_backup_unpack(injection->plan, node)
+                                                          : older_copy(injection, node, number);
     case SIM_START_OTHER:
         sim_host_refs_expand(&injection->fault->other, sim_scenario_hosts(run->scenario), &others);
         for (uint32_t i = 0; i < nemesis_of(injection)->hosts_count; i++) {
@@ -142,6 +148,15 @@ bool sim_nemesis_has_restored(const struct sim_nemesis *nemesis)
     return nemesis->is_restored;
 }
 
+static void note_restore(struct sim_restores *restores, dfs_time_ns taken_at, dfs_time_ns now)
+{
+    if (restores->first_at == 0)
+        *restores = (struct sim_restores){.first_at = now, .oldest_taken_at = taken_at};
+    restores->oldest_taken_at = dfs_time_min(restores->oldest_taken_at, taken_at);
+    restores->last_at = now;
+    restores->last_taken_at = taken_at;
+}
+
 /* Notes that metadata begins or stops running on an older copy of its disk. Several servers have what is newer in their
  * journal. */
 static void outdated_update(struct sim_nemesis *nemesis, const struct sim_injection *injection, bool begins)
@@ -153,7 +168,8 @@ static void outdated_update(struct sim_nemesis *nemesis, const struct sim_inject
         return;
     nemesis->is_restored = begins && injection->fault->restored;
     if (nemesis->is_restored)
-        nemesis->restored_at = sim_world_now(nemesis->run->world);
+        note_restore(&nemesis->restores, sim_nemesis_taken_at(nemesis, injection->plan->index),
+                     sim_world_now(nemesis->run->world));
     nemesis->outdated_until = begins ? DFS_NEVER : sim_world_now(nemesis->run->world);
     if (begins)
         nemesis->copy_changed = false;
@@ -200,8 +216,23 @@ static void start_on(struct sim_injection *injection, uint32_t number, struct si
     sim_injection_effect(injection, host);
 }
 
+static void start_on_again(void *arg, struct sim_world *world)
+{
+    struct sim_injection *injection = arg;
+
+    (void)world;
+    if (!injection->undone && !nemesis_of(injection)->stopped)
+        sim_injection_start_on(injection);
+}
+
 void sim_injection_start_on(struct sim_injection *injection)
 {
+    struct sim_world *world = nemesis_of(injection)->run->world;
+
+    if (sim_backup_is_restored_by(injection->plan) && !sim_backup_is_complete(injection->plan)) {
+        sim_world_call(world, sim_world_now(world) + BACKUP_POLL_NS, start_on_again, injection);
+        return;
+    }
     sim_injection_each_host(injection, &injection->fault->hosts, start_on);
     tries_plan(injection);
     outdated_update(nemesis_of(injection), injection, true);

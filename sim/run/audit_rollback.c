@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/listen.h"
 
@@ -166,13 +167,12 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 {
     struct state *state = arg;
 
-    (void)index;
     if (!is_backup(fault))
         return;
     if (begins && host == run->cluster->meta.host) {
         state->backup = run->cluster->meta.disk;
         state->restored_at = sim_world_now(run->world);
-        state->lacks_from = dfs_time_min(state->lacks_from, sim_run_world_time(run, (dfs_time_ns)fault->taken_ns));
+        state->lacks_from = dfs_time_min(state->lacks_from, sim_nemesis_taken_at(run->nemesis, index));
         state->has_new_disk = true;
     } else if (!begins && state->backup != NULL && state->backup != run->cluster->meta.disk) {
         /* Its own disk is back, and lacks only what was changed on a restored backup. */

@@ -299,9 +299,11 @@ static const struct dfs_conf_key start_on_rows[] = {
     {.name = "restored",
      .type = DFS_KEY_FLAG,
      .offset = AT(restored),
-     .help = "Treat the metadata server's older disk as a backup that was restored with `dfs meta restore`, so that "
-             "data servers accept the older metadata. The original disk is treated the same way when the fault "
-             "ends. If the fault never ends, newer files are lost. Only valid if `disk` is \"older\"."},
+     .help =
+         "Take a backup at the time `taken` and restore it, as `dfs meta backup` and `dfs meta restore` do, so that "
+         "data servers accept the older metadata. The restore waits until the backup is complete. When the fault "
+         "ends, the original disk is treated as a restored backup too. If the fault never ends, newer files are "
+         "lost. Only valid if `disk` is \"older\"."},
     {.name = "starts",
      .type = DFS_KEY_COUNT,
      .offset = AT(starts),

@@ -4,6 +4,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scenario_write.h"
+#include "sim/swarm/swarm_backups.h"
 #include "sim/swarm/swarm_control.h"
 #include "sim/swarm/swarm_features.h"
 #include "sim/swarm/swarm_mounts.h"
@@ -324,6 +325,8 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     scenario->duration_ns = S(20);
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);
+    if (sim_swarm_backups(&swarm))
+        return;
     if (sim_swarm_mounts(&swarm)) {
         sim_swarm_features(&swarm);
         return;

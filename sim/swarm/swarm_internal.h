@@ -47,7 +47,8 @@ enum draw {
     DRAW_MOUNTS,
     DRAW_AIMED,
     DRAW_STORM,
-    DRAW_FEATURES
+    DRAW_FEATURES,
+    DRAW_BACKUPS
 };
 
 /* Faults beside the main crash. */

@@ -1,0 +1,66 @@
+/* The backups are taken while mounts write more than their caches hold, so some contain unfinished writes. */
+#include "sim/swarm/swarm_backups.h"
+
+#define BACKUPS_PERCENT 4
+#define NEWEST_FIRST_PERCENT 20 /* of those */
+#define BACKUPS 3
+#define WRITES_END_NS S(5)
+
+static void add_writers(struct swarm *swarm)
+{
+    struct sim_cluster_words *cluster = &swarm->scenario->cluster;
+    struct sim_work *mix = sim_scenario_work(swarm->scenario);
+
+    cluster->features = true;
+    cluster->clients = cluster->mounts = between(swarm, DRAW_BACKUPS, 1, 1, 3);
+    cluster->libdfs = 0;
+    cluster->settings.block_min_bytes = 2000;
+    cluster->settings.block_max_bytes = 8000;
+    cluster->mount.stage_bytes = 1000 * between(swarm, DRAW_BACKUPS, 2, 40, 100);
+    mix->is_mix = mix->to_seen = true;
+    mix->from_ns = 0;
+    mix->to_ns = chance(swarm, DRAW_BACKUPS, 3, 50) ? WRITES_END_NS : swarm->scenario->duration_ns;
+    mix->clients.count = 0;
+    sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
+    mix->rate_millionths = 1000000 * between(swarm, DRAW_BACKUPS, 4, 4, 10);
+    mix->paths = between(swarm, DRAW_BACKUPS, 5, 2, 8);
+    for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++)
+        mix->weights[kind] = kind == SIM_OP_CALLS;
+}
+
+static void add_restores(struct swarm *swarm)
+{
+    const bool is_newest_first = chance(swarm, DRAW_BACKUPS, 6, NEWEST_FIRST_PERCENT);
+    const int64_t first_ns = MS(between(swarm, DRAW_BACKUPS, 7, 1000, 3000));
+    const int64_t apart_ns = MS(between(swarm, DRAW_BACKUPS, 8, 50, 1000));
+    int64_t at_ns = WRITES_END_NS + S(1);
+
+    for (uint32_t i = 0; i < BACKUPS; i++) {
+        struct sim_fault *restore = sim_swarm_fault(swarm, SIM_FAULT_START_ON, at_ns, 0);
+
+        sim_host_refs_add(&restore->hosts, SIM_HOST_META, 0);
+        restore->disk = SIM_START_OLDER;
+        restore->restored = restore->taken_seen = true;
+        restore->taken_ns = first_ns + apart_ns * (is_newest_first ? BACKUPS - 1 - i : i);
+        at_ns += MS(between(swarm, DRAW_BACKUPS, 10 + i, 500, 9000));
+    }
+}
+
+bool sim_swarm_backups(struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+
+    if (swarm->beyond || !chance(swarm, DRAW_BACKUPS, 0, BACKUPS_PERCENT))
+        return false;
+    sim_swarm_holds_nothing(swarm);
+    scenario->cluster.owns_count = 0;
+    scenario->duration_ns = S(25);
+    scenario->settle_ns = SLOW_SETTLE_NS;
+    add_writers(swarm);
+    add_restores(swarm);
+    struct sim_expect *lost = sim_scenario_expect(scenario);
+
+    lost->kind = SIM_EXPECT_LOST;
+    lost->at_least_seen = true;
+    return true;
+}

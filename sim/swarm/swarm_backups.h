@@ -1,0 +1,10 @@
+/* swarm_backups.h - seeds in which an operator restores one backup after another. */
+#ifndef DFS_SIM_SWARM_SWARM_BACKUPS_H
+#define DFS_SIM_SWARM_SWARM_BACKUPS_H
+
+#include "sim/swarm/swarm_internal.h"
+
+/* Draws the workload and the faults. false: the seed is not one of them, and the scenario is unchanged. */
+bool sim_swarm_backups(struct swarm *swarm);
+
+#endif
