@@ -132,7 +132,7 @@ def test_totals_of_huge_files() -> None:
         for number in range(4):
             cluster.good("put", make_sparse(Path(memory, "source"), 2**62, {}), f"huge/{number}")
         cluster.good("rm", "-r", "--yes", "huge")
-        for words in (("df",), ("trash", "ls"), ("trash", "empty", "--yes")):
+        for words in (("df", "--trash"), ("trash", "ls")):
             out = cluster.good(*words)
             expect(b"9.2 EB" in out.splitlines()[-1], f"dfs {words}: {out!r}")
 

@@ -44,7 +44,7 @@ def test_values_and_sources() -> None:
             cluster.bad(2, message, "config", *typed.split(" "))
         cluster.bad(3, "fewer data servers", "config", "set", "replication", 3)
         cluster.good("put", "-", "single", stdin=b"one replica")
-        expect(b"0 under-replicated, 0 of them with one replica" in cluster.dfs("status")[1], "the blocks in dfs status")
+        expect(b"0 under-replicated, 0 of them with one replica" in cluster.dfs("status")[1], "the blocks in status")
         pathlib.Path(cluster.file("password")).write_text("a long password")
         run(program("dfs-auth"), "user", "add", "ann", "--config", cluster.path("auth.json"), "--password-file",
             cluster.file("password"))
