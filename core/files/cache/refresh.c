@@ -302,8 +302,10 @@ static void catch_up(struct files_request *request, const struct files_sighting 
     struct dfs_files *files = request->files;
     struct files_node *node = request->node;
     struct files_dirty *dirty = node->dirty;
+    /* A version that was moved or restored has the same file ID, but another number and perhaps another entry. */
+    const bool differs = !dfs_id_equal(&seen->item->file, &node->file) || seen->item->version != node->version;
 
-    if (!dirty->edits.has_offsets && !dfs_id_equal(&seen->item->file, &node->file)) {
+    if (!dirty->edits.has_offsets && differs) {
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
         follow(files, node, seen);
     }
