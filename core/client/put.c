@@ -565,7 +565,8 @@ static struct dfs_m_put_open open_message(const struct client_put *put, const st
                                    .secret = dfs_id_is_zero(file) ? 0 : put->secret,
                                    .session = put->session,
                                    .at = put->entry,
-                                   .is_patch = put->is_patch};
+                                   .is_patch = put->is_patch,
+                                   .rewrites = put->rewrites};
 }
 
 static void open_send(struct client_request *request)
@@ -920,6 +921,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->durability = wanted->durability;
     put->precondition = wanted->precondition;
     put->if_version = wanted->if_version;
+    put->rewrites = wanted->rewrites;
     put->block_size_wanted = wanted->block_size_bytes;
     put->cut_by_size = wanted->size_bytes == DFS_SIZE_UNKNOWN;
     /* Without a size, the length of a block is known only when all of it was read. So it stays in memory, and need not be read again. */

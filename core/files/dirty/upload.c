@@ -100,7 +100,8 @@ static void snapshot(struct files_upload *upload, const struct files_plan *plan,
         dfs_files_relay_add(&upload->relay, range->from, range->to, upload->bytes);
         upload->bytes += range->to - range->from;
     }
-    upload->has_old_bytes = has_old_bytes(dirty, plan);
+    if (has_old_bytes(dirty, plan))
+        upload->rewrites = dirty->base;
     dfs_files_dirty_snapshot(dirty, &upload->edits);
     upload->has_edits = true;
     upload->kind = kind;
@@ -215,13 +216,13 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
         .parts = plan != NULL ? plan->parts : NULL,
         .parts_count = plan != NULL ? plan->parts_count : 0,
         .edit = edit_of(upload, plan),
+        .rewrites = upload->rewrites,
         .is_patch = upload->is_patch,
         .patches = plan != NULL ? plan->patches : NULL,
         .patches_count = plan != NULL ? plan->patches_count : 0};
 
     if (upload->by_entry) {
         put.entry = dirty->node->entry;
-        put.precondition = upload->has_old_bytes ? DFS_IF_VERSION : DFS_IF_ANY; /* see PUT_OPEN_2 */
         /* A program that may exit at any moment would leave its spare uploads behind. */
         put.is_awaited = files->config.runs_always && !dfs_list_empty(&dirty->flushes) && !dirty->node->is_closing;
         put.session = upload->session = files->session.id;

@@ -32,7 +32,7 @@ struct files_upload {
     struct files_relay relay;     /* the rest of it */
     uint64_t bytes;               /* that are sent */
     uint64_t size_bytes;          /* of the file */
-    bool has_old_bytes;           /* unchanged ones, which must keep their replication and encryption */
+    struct dfs_id rewrites;       /* the base, if unchanged bytes of it are sent; or zeros */
     uint64_t change;
     uint32_t sets;
 

@@ -15,7 +15,13 @@ static bool is_compaction(const struct dfs_m_put_open *body)
 /* The version whose bytes the upload may store again, or NULL. */
 static const struct meta_version *rewritten(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
 {
-    if (!is_compaction(body) && body->composed == 0 && body->precondition != DFS_IF_VERSION)
+    const struct meta_version *named = meta_namespace_file(meta->ns, &body->rewrites);
+
+    if (named != NULL && named->path != 0 && meta_version_is_regular(named))
+        return named;
+    /* Older clients name none, and the version of a client without a session may have expired. */
+    if (dfs_id_is_zero(&body->rewrites) && !is_compaction(body) && body->composed == 0 &&
+        body->precondition != DFS_IF_VERSION)
         return NULL;
     if (body->at != 0)
         return meta_namespace_entry(meta->ns, body->at);
