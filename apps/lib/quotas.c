@@ -4,7 +4,7 @@
 _Static_assert(DFS_QUOTA_PAGE >= DFS_QUOTAS_PAGE_MAX && DFS_PATH_BYTES >= DFS_PATH_BYTES_MAX,
                "a reply must fit into the caller's struct");
 
-static void copy_usage(struct dfs_usage *to, const struct dfs_w_quota *from)
+static void copy_usage(struct dfs_usage *to, const struct dfs_w_quota *from, struct dfs_w_links links)
 {
     *to = (struct dfs_usage){.files = from->files,
                              .bytes = from->bytes,
@@ -12,14 +12,18 @@ static void copy_usage(struct dfs_usage *to, const struct dfs_w_quota *from)
                              .uploading_bytes = from->pending_bytes,
                              .max_files = from->files_max,
                              .max_bytes = from->bytes_max,
+                             .links = links.count,
+                             .max_links = links.is_limited != 0 ? links.max : DFS_UNLIMITED,
                              .of = from->is_account != 0 ? DFS_OF_ACCOUNT : DFS_OF_PATH};
     (void)lib_put_text(to->name, &from->name);
 }
 
 static void take_usage(void *ctx, const struct dfs_client_result *result)
 {
+    const struct dfs_m_usage_done *from = result->message;
+
     if (ctx != NULL && result->number == DFS_MSG_USAGE_DONE)
-        copy_usage(ctx, &((const struct dfs_m_usage_done *)result->message)->usage);
+        copy_usage(ctx, &from->usage, from->links);
 }
 
 static void take_page(void *ctx, const struct dfs_client_result *result)
@@ -32,7 +36,8 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     page->next = from->next;
     page->count = from->quotas_count;
     for (uint32_t i = 0; i < from->quotas_count; i++)
-        copy_usage(&page->quotas[i], &from->quotas[i]);
+        copy_usage(&page->quotas[i], &from->quotas[i],
+                   i < from->links_count ? from->links[i] : (struct dfs_w_links){0});
 }
 
 static struct dfs_text name_of(struct lib_call *call, enum dfs_usage_of of)
@@ -69,6 +74,18 @@ uint64_t dfs_start_set_quota(struct dfs *dfs, enum dfs_usage_of of, const char *
     return lib_call_start(call);
 }
 
+uint64_t dfs_start_set_link_quota(struct dfs *dfs, const char *account, uint64_t max_links, dfs_done *done,
+                                  void *done_ctx)
+{
+    struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_SET_QUOTA, account, NULL, done, done_ctx);
+
+    call->argument.set_quota = (struct dfs_m_set_quota){.path = name_of(call, DFS_OF_ACCOUNT),
+                                                        .is_account = 1,
+                                                        .sets_links = max_links != DFS_UNCHANGED,
+                                                        .links_max = max_links};
+    return lib_call_start(call);
+}
+
 uint64_t dfs_start_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page, dfs_done *done,
                                void *done_ctx)
 {
@@ -97,6 +114,16 @@ enum dfs_status dfs_set_quota(struct dfs *dfs, enum dfs_usage_of of, const char 
 
     if (lib_wait_begin(&wait, dfs))
         (void)dfs_start_set_quota(dfs, of, name, max_bytes, max_files, lib_wake, &wait);
+    return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
+}
+
+enum dfs_status dfs_set_link_quota(struct dfs *dfs, const char *account, uint64_t max_links,
+                                   struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, dfs))
+        (void)dfs_start_set_link_quota(dfs, account, max_links, lib_wake, &wait);
     return lib_wait_end(&wait, NULL, NULL, NULL, ret_fault);
 }
 

@@ -1040,16 +1040,18 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_USAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_account)
 #define DFS_FIELDS_M_USAGE_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    PART(S, usage, quota)
-/* Changes the limits that are selected. A quota whose limits are both DFS_UNLIMITED is removed. */
+    PART(S, usage, quota) PART(S, links, links)
+/* Changes the limits that are selected. A quota whose limits are all DFS_UNLIMITED is removed. Only an account
+ * can have links_max, which an older server ignores. */
 #define DFS_FIELDS_M_SET_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_account) \
-    DFS_BOOL(NUM, S, sets_files) DFS_U64(NUM, S, files_max) DFS_BOOL(NUM, S, sets_bytes) DFS_U64(NUM, S, bytes_max)
-/* `next` is `after` of the next page; 0: this is the last one. */
+    DFS_BOOL(NUM, S, sets_files) DFS_U64(NUM, S, files_max) DFS_BOOL(NUM, S, sets_bytes) DFS_U64(NUM, S, bytes_max) \
+    DFS_BOOL(NUM, S, sets_links) DFS_U64(NUM, S, links_max)
+/* `next` is `after` of the next page; 0: this is the last one. links: one for each quota; none from an older server. */
 #define DFS_FIELDS_M_QUOTAS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, after)
 #define DFS_FIELDS_M_QUOTAS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, next) LIST(S, quotas, quota, DFS_QUOTAS_PAGE_MAX)
+    DFS_U64(NUM, S, next) LIST(S, quotas, quota, DFS_QUOTAS_PAGE_MAX) LIST(S, links, links, DFS_QUOTAS_PAGE_MAX)
 
 /* user and secret: of a join token, or empty if the sender's certificate authorizes it. A refusal is a STATUS. */
 #define DFS_FIELDS_M_CONTROL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

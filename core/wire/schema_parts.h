@@ -152,7 +152,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
-    X(RELEASE_COUNT, release_count)
+    X(RELEASE_COUNT, release_count) X(LINKS, links)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -389,6 +389,10 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_account) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, files) DFS_U64(NUM, S, bytes) \
     DFS_U64(NUM, S, trash_bytes) DFS_U64(NUM, S, pending_bytes) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
+
+/* The hard links that an account has made, and their limit. Zeros for a directory, and from an older server. */
+#define DFS_FIELDS_LINKS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, count) DFS_BOOL(NUM, S, is_limited) DFS_U64(NUM, S, max)
 
 /* How many servers run a release (core/wire/release.h). */
 #define DFS_FIELDS_RELEASE_COUNT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -55,6 +55,7 @@ static bool accounts_are_right(const struct dfs_meta *meta)
 {
     const struct meta_namespace *ns = meta->ns;
     struct meta_usage balance = {.files = 0};
+    uint64_t links = 0;
     const struct meta_account *account;
     const struct meta_version *version;
 
@@ -64,6 +65,10 @@ static bool accounts_are_right(const struct dfs_meta *meta)
         account = meta_version_account(ns, version);
         if (account == NULL)
             continue;
+        if ((version->file.flags & META_FILE_ALIAS) != 0) {
+            links += version->path != 0 ? account->key : 0;
+            continue;
+        }
         usage.files = version->path != 0 &&
                       (!meta_version_is_hidden(version) || meta_namespace_entry(ns, version->entry) == version);
         for (uint32_t i = 0; i < version->file.blocks_count; i++) {
@@ -73,9 +78,11 @@ static bool accounts_are_right(const struct dfs_meta *meta)
         }
         meta_usage_add(&balance, usage, (int)(account->key % INT32_MAX));
     }
-    for (account = meta_accounts_from(&ns->accounts, 0); account != NULL; account = meta_account_next(account))
+    for (account = meta_accounts_from(&ns->accounts, 0); account != NULL; account = meta_account_next(account)) {
         meta_usage_add(&balance, account->usage, -(int)(account->key % INT32_MAX));
-    return is_equal(balance, (struct meta_usage){.files = 0});
+        links -= account->links * account->key;
+    }
+    return links == 0 && is_equal(balance, (struct meta_usage){.files = 0});
 }
 
 static void check(struct sim_run *run, struct sim_host *host)

@@ -19,6 +19,7 @@ struct amount {
     uint64_t files;
     uint64_t bytes;
     uint64_t trash_bytes;
+    uint64_t links; /* only of the account */
 };
 
 struct content {
@@ -34,7 +35,7 @@ struct name {
 
 struct state {
     struct name names[NAMES];
-    struct amount account;
+    struct amount account; /* its links: those to files outside the model */
 };
 
 struct model {
@@ -79,12 +80,25 @@ static uint32_t draw(struct model *model, uint64_t count)
     return (uint32_t)sim_below(sim_world_draw(model->console->run->world, "operator-quotas", model->draws++), count);
 }
 
+static bool is_further_name(const struct state *state, uint32_t at)
+{
+    for (uint32_t i = 0; i < at; i++) {
+        if (state->names[at].current.inode != 0 && state->names[i].current.inode == state->names[at].current.inode)
+            return true;
+    }
+    return false;
+}
+
 static struct amount count_in(const struct state *state, uint32_t quota)
 {
     struct amount sum = {.files = 0};
 
-    if (directories[quota] == NULL)
-        return state->account;
+    if (directories[quota] == NULL) {
+        sum = state->account;
+        for (uint32_t i = 0; i < NAMES; i++)
+            sum.links += is_further_name(state, i);
+        return sum;
+    }
     for (uint32_t i = 0; i < NAMES; i++) {
         if (strncmp(paths[i], directories[quota], strlen(directories[quota])) != 0)
             continue;
@@ -103,7 +117,8 @@ static enum dfs_status step(struct model *model, uint32_t quotas)
         const struct amount after = count_in(&model->next, i);
 
         if ((after.files > before.files && after.files > model->limits[i].files) ||
-            (after.bytes > before.bytes && after.bytes > model->limits[i].bytes))
+            (after.bytes > before.bytes && after.bytes > model->limits[i].bytes) ||
+            (after.links > before.links && after.links > model->limits[i].links))
             return DFS_QUOTA_EXCEEDED;
     }
     model->now = model->next;
@@ -248,6 +263,20 @@ static void exchange_directories(struct model *model, uint32_t at)
     }
 }
 
+static void limit_links(struct model *model, uint64_t links_max)
+{
+    model->limits[ACCOUNT].links = links_max;
+    (void)SIM_REQUEST(model->console, DFS_OK, SET_QUOTA, set_quota, .path = dfs_text_of("admin"), .is_account = 1,
+                      .sets_links = 1, .links_max = links_max);
+}
+
+static struct dfs_w_links get_links(struct sim_console *console)
+{
+    const struct dfs_m_usage_done *done = SIM_REQUEST(console, DFS_OK, USAGE, usage, dfs_text_of(""), true);
+
+    return done != NULL ? done->links : (struct dfs_w_links){.count = 0};
+}
+
 /* A limit may be below the usage. */
 static void set_limits(struct model *model, uint32_t at)
 {
@@ -258,6 +287,8 @@ static void set_limits(struct model *model, uint32_t at)
     limit->files = draw(model, 3) == 0 ? used.files * 7 / 8 + draw(model, 4) : DFS_UNLIMITED;
     limit->bytes = draw(model, 4) != 0 ? used.bytes * 7 / 8 + draw(model, 2 * FILE_BYTES_MAX) : DFS_UNLIMITED;
     sim_quota_set(model->console, directories[quota], limit->files, limit->bytes);
+    if (at < 3)
+        limit_links(model, at < 2 ? model->now.account.links + at : DFS_UNLIMITED);
 }
 
 static void restart(struct model *model, uint32_t at)
@@ -279,6 +310,12 @@ static void check_usage(struct model *model, uint32_t quota)
     }
     if (quota != ACCOUNT && sim_quota_keeps_trash(console))
         SIM_EQUAL(console, usage.trash_bytes, expected.trash_bytes);
+    if (quota == ACCOUNT) {
+        const struct dfs_w_links links = get_links(console);
+
+        SIM_EQUAL(console, links.count, expected.links);
+        SIM_EQUAL(console, links.is_limited != 0 ? links.max : DFS_UNLIMITED, model->limits[quota].links);
+    }
 }
 
 static void check_list(struct model *model)
@@ -288,7 +325,8 @@ static void check_list(struct model *model)
     uint64_t after = 0;
 
     for (uint32_t i = 0; i < QUOTAS; i++)
-        expected += model->limits[i].files != DFS_UNLIMITED || model->limits[i].bytes != DFS_UNLIMITED;
+        expected += model->limits[i].files != DFS_UNLIMITED || model->limits[i].bytes != DFS_UNLIMITED ||
+                    model->limits[i].links != DFS_UNLIMITED;
     do {
         const struct dfs_m_quotas_page *page = SIM_REQUEST(model->console, DFS_OK, QUOTAS, quotas, after);
 
@@ -321,9 +359,10 @@ void sim_quotas_check(struct sim_console *console, uint32_t count)
         return;
     const struct dfs_w_quota account = sim_quota_get(console, NULL);
 
-    model.now.account = (struct amount){.files = account.files, .bytes = account.bytes};
+    model.now.account =
+        (struct amount){.files = account.files, .bytes = account.bytes, .links = get_links(console).count};
     for (uint32_t i = 0; i < QUOTAS; i++) {
-        model.limits[i] = (struct amount){.files = DFS_UNLIMITED, .bytes = DFS_UNLIMITED};
+        model.limits[i] = (struct amount){.files = DFS_UNLIMITED, .bytes = DFS_UNLIMITED, .links = DFS_UNLIMITED};
         if (i != ACCOUNT)
             (void)SIM_REQUEST(console, DFS_OK, MAKE, make, .path = dfs_text_of(directories[i]),
                               .kind = DFS_KIND_FOLDER);
@@ -341,5 +380,6 @@ void sim_quotas_check(struct sim_console *console, uint32_t count)
         check_usage(&model, i);
         sim_quota_set(console, directories[i], DFS_UNLIMITED, DFS_UNLIMITED);
     }
+    limit_links(&model, DFS_UNLIMITED);
     sim_console_report(console, "quotas");
 }

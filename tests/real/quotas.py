@@ -25,7 +25,8 @@ def check_du(cluster: Cluster) -> None:
 
 def check_bad_input(cluster: Cluster) -> None:
     for words in (["set", "p"], ["set", "--size", "1GB"], ["set", "", "--size", "1GB"], ["set", "p", "--size", "much"],
-                  ["set", "p", "--files", "-1"], ["unset", "p", "--files", "1"], ["sett"], ["list", "p"]):
+                  ["set", "p", "--files", "-1"], ["unset", "p", "--files", "1"], ["sett"], ["list", "p"],
+                  ["set", "p", "--links", "1"]):
         cluster.bad(2, "dfs: quota", "quota", *words)
     cluster.bad(3, "NOT_FOUND", "quota", "set", "missing", "--size", "1GB")
     cluster.bad(3, "only a directory", "quota", "set", "p/a/f", "--size", "1GB")
@@ -54,6 +55,17 @@ def check_limits(cluster: Cluster) -> None:
     cluster.good("restore", "p/a/f")
 
 
+def check_links(cluster: Cluster) -> None:
+    row = cluster.json("quota", "set", "--account", "admin", "--links", "1")[0]
+    expect((row["links"], row["max_links"], row["max_size"]) == (0, 1, 5_000_000), row)
+    cluster.good("ln", "p/c/h", "p/c/second")
+    cluster.bad(3, "account admin uses 1 of 1 hard links", "ln", "p/c/h", "p/c/third")
+    expect(b"account admin (1 of 1 hard links)\n" in cluster.good("quota"), "the table lacks the links")
+    cluster.good("quota", "set", "--account", "ann", "--links", "0")
+    cluster.good("quota", "unset", "--account", "ann")
+    expect([row["account"] for row in cluster.json("quota", "list", "--account")] == ["admin"], "unset left a limit")
+
+
 def check_pages(cluster: Cluster) -> None:
     paths = [f"many/{number:02}{'x' * 1000}" for number in range(40)]
     cluster.good("mkdir", "-p", *reversed(paths))
@@ -67,6 +79,7 @@ def test_commands() -> None:
         check_du(cluster)
         check_bad_input(cluster)
         check_limits(cluster)
+        check_links(cluster)
         check_pages(cluster)
 
 

@@ -9,11 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { QUOTA_SIZE, QUOTA_FILES, QUOTA_ACCOUNT };
+enum { QUOTA_SIZE, QUOTA_FILES, QUOTA_LINKS, QUOTA_ACCOUNT };
 
 static const struct dfs_option quota_list[] = {
     [QUOTA_SIZE] = {"size", 0, "SIZE", "with set: the most data, such as 10GB, or \"unlimited\""},
     [QUOTA_FILES] = {"files", 0, "N", "with set: the most files, or \"unlimited\""},
+    [QUOTA_LINKS] = {"links", 0, "N", "with set --account: the most hard links, or \"unlimited\""},
     [QUOTA_ACCOUNT] = {"account", 0, NULL, "NAME is an account instead of a directory; with list: show only accounts"},
     CLI_OPTIONS,
 };
@@ -24,6 +25,7 @@ struct quota {
     char path[DFS_PATH_BYTES_MAX + 1];
     uint64_t max_bytes;
     uint64_t max_files;
+    uint64_t max_links;
 };
 
 static int compare(const void *a, const void *b)
@@ -64,24 +66,39 @@ static int list(struct cli_session *session, const struct quota *quota, struct c
     return rc;
 }
 
+static int send_limits(struct cli_session *session, const struct quota *quota)
+{
+    struct cli_job job = {.is_done = false};
+    int rc = 0;
+
+    if (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED) {
+        job.id = dfs_start_set_quota(session->dfs, quota->of, quota->name, quota->max_bytes, quota->max_files,
+                                     cli_job_done, &job);
+        rc = cli_session_end(session, &job, "quota");
+    }
+    if (rc != 0 || quota->max_links == DFS_UNCHANGED)
+        return rc;
+    job = (struct cli_job){.is_done = false};
+    job.id = dfs_start_set_link_quota(session->dfs, quota->name, quota->max_links, cli_job_done, &job);
+    return cli_session_end(session, &job, "quota");
+}
+
 static int set(struct cli_session *session, const struct quota *quota, struct cli_usage_table *table)
 {
     struct cli_job job = {.is_done = false};
     struct dfs_usage usage;
-
-    job.id = dfs_start_set_quota(session->dfs, quota->of, quota->name, quota->max_bytes, quota->max_files, cli_job_done,
-                                 &job);
-    int rc = cli_session_end(session, &job, "quota");
+    int rc = send_limits(session, quota);
 
     if (rc != 0)
         return rc;
-    job = (struct cli_job){.is_done = false};
     job.id = dfs_start_get_usage(session->dfs, quota->of, quota->name, &usage, cli_job_done, &job);
     rc = cli_session_end(session, &job, "quota");
     if (rc != 0)
         return rc;
+    if (quota->max_links < DFS_UNCHANGED && usage.max_links == DFS_UNLIMITED)
+        return cli_fail("quota", DFS_REFUSED, "the metadata server cannot limit hard links; upgrade it");
     cli_usage_print(table, &usage);
-    if (usage.bytes > usage.max_bytes || usage.files > usage.max_files)
+    if (usage.bytes > usage.max_bytes || usage.files > usage.max_files || usage.links > usage.max_links)
         (void)fputs("dfs: quota: the usage already exceeds this quota; existing files stay, but it cannot grow\n",
                     stderr);
     return 0;
@@ -114,21 +131,30 @@ static int read_arguments(const struct cli_options *cli, struct quota *quota)
     if (!lists && !sets && strcmp(verb, "unset") != 0)
         return cli_bad_usage(cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
                              dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
-    if (sets != (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED))
-        return cli_bad_usage(cli, sets ? "set needs --size, --files or both" : "--size and --files apply only to set");
+    if (sets !=
+        (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED || quota->max_links != DFS_UNCHANGED))
+        return cli_bad_usage(cli, sets ? "set needs --size, --files or --links"
+                                       : "--size, --files and --links apply only to set");
+    if (quota->max_links != DFS_UNCHANGED && quota->of != DFS_OF_ACCOUNT)
+        return cli_bad_usage(cli, "--links needs --account; in a directory, --files counts every hard link");
     if (lists)
         return cli_check_arguments(cli, 0, 1, "list");
     if (cli->options.arguments_count != 2 || cli->options.arguments[1][0] == '\0')
         return cli_bad_usage(cli, "%s needs one directory (/ for the whole cluster), or --account NAME", verb);
     if (!sets)
         quota->max_bytes = quota->max_files = DFS_UNLIMITED;
+    if (!sets && quota->of == DFS_OF_ACCOUNT)
+        quota->max_links = DFS_UNLIMITED;
     quota->name = quota->of == DFS_OF_ACCOUNT ? cli->options.arguments[1] : quota->path;
     return quota->of == DFS_OF_ACCOUNT ? -1 : cli_take_folder(cli, cli->options.arguments[1], quota->path);
 }
 
 int cli_quota(int argc, char **argv)
 {
-    struct quota quota = {.of = DFS_OF_PATH, .max_bytes = DFS_UNCHANGED, .max_files = DFS_UNCHANGED};
+    struct quota quota = {
+        .of = DFS_OF_PATH, .max_bytes = DFS_UNCHANGED, .max_files = DFS_UNCHANGED, .max_links = DFS_UNCHANGED};
+    uint64_t *const limits[] = {
+        [QUOTA_SIZE] = &quota.max_bytes, [QUOTA_FILES] = &quota.max_files, [QUOTA_LINKS] = &quota.max_links};
     struct cli_session session;
     struct cli_options cli;
     int rc = -1;
@@ -139,7 +165,7 @@ int cli_quota(int argc, char **argv)
         if (at == QUOTA_ACCOUNT)
             quota.of = DFS_OF_ACCOUNT;
         else
-            rc = read_limit(&cli, at, at == QUOTA_SIZE ? &quota.max_bytes : &quota.max_files);
+            rc = read_limit(&cli, at, limits[at]);
     }
     if (rc < 0)
         rc = at == DFS_OPTIONS_BAD ? dfs_status_exit_code(DFS_BAD_USAGE) : read_arguments(&cli, &quota);

@@ -17,8 +17,11 @@ static json_t *usage_json(const struct dfs_usage *usage)
                             cli_json_number(usage->files), "trash", cli_json_number(usage->trash_bytes), "max_size",
                             limit_json(usage->max_bytes), "max_files", limit_json(usage->max_files));
 
-    if (usage->of == DFS_OF_ACCOUNT)
+    if (usage->of == DFS_OF_ACCOUNT) {
         (void)json_object_set_new(row, "uploading", cli_json_number(usage->uploading_bytes));
+        (void)json_object_set_new(row, "links", cli_json_number(usage->links));
+        (void)json_object_set_new(row, "max_links", limit_json(usage->max_links));
+    }
     return row;
 }
 
@@ -61,7 +64,10 @@ void cli_usage_print(struct cli_usage_table *table, const struct dfs_usage *usag
                  cli_size(usage->trash_bytes, sizes[1]));
     if (table->has_limits)
         print_limits(usage);
-    (void)printf("%s%s\n", usage->of == DFS_OF_ACCOUNT ? "account " : "/", cli_shown(usage->name, name));
+    (void)printf("%s%s", usage->of == DFS_OF_ACCOUNT ? "account " : "/", cli_shown(usage->name, name));
+    if (usage->max_links != DFS_UNLIMITED)
+        (void)printf(" (%" PRIu64 " of %" PRIu64 " hard links)", usage->links, usage->max_links);
+    (void)putchar('\n');
 }
 
 void cli_usage_end(const struct cli_usage_table *table)

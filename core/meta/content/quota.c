@@ -189,6 +189,23 @@ enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_pee
     return decide(&change, ret_words);
 }
 
+enum dfs_status meta_quota_link(struct dfs_meta *meta, const struct meta_peer *peer, const char **ret_words)
+{
+    const struct meta_account *account = account_of(meta, peer);
+    char state[META_QUOTA_WORDS_BYTES];
+
+    if (account->links < account->links_max)
+        return DFS_OK;
+    char *words = dfs_arena_take(&meta->scratch, DFS_WORDS_BYTES_MAX, 1);
+    const struct dfs_w_links links = {.count = account->links, .max = account->links_max};
+
+    DFS_ASSERT(words != NULL);
+    (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s; remove some, or copy the file instead",
+                   meta_links_words(dfs_text_of(account->name), links, state));
+    *ret_words = words;
+    return DFS_QUOTA_EXCEEDED;
+}
+
 enum dfs_status meta_quota_remove(const struct meta_peer *peer, struct dfs_text path, const struct meta_folder *folder,
                                   const char **ret_words)
 {

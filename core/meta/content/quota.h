@@ -20,6 +20,10 @@ enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_pee
                                     const struct meta_version *version, bool keeps_inode,
                                     const char **ret_words) DFS_MUST_CHECK;
 
+/* LINK: the peer's account makes another hard link. */
+enum dfs_status meta_quota_link(struct dfs_meta *meta, const struct meta_peer *peer,
+                                const char **ret_words) DFS_MUST_CHECK;
+
 /* These two return DENIED if the peer would get rid of a directory's quota without the right to remove it. */
 enum dfs_status meta_quota_move(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_renaming *move,
                                 const char **ret_words) DFS_MUST_CHECK;

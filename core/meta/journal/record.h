@@ -163,7 +163,7 @@
  * are the file. secret: the name of the data secret from which the keys of its blocks come (core/meta/persist/seal.h); 0: they are not sealed.
  * generation: counts the replacements of the entry. is_reserved, is_spilled, is_alias: as in state/namespace.h.
  * is_sliced: its content is the tree below the PAGE `root`; 0: one hole. special: FIFO, SOCKET or 0.
- * account: that is charged for it and its blocks; empty: none. */
+ * account: that is charged for it and its blocks; empty: none. linker: the same for an alias, which older readers would count as a file. */
 #define META_FIELDS_R_FILE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, folder) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, current) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, serial) DFS_U64(NUM, S, created_ms) DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, size_bytes) \
@@ -176,7 +176,7 @@
     DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_spilled) \
     DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, root) DFS_BOOL(NUM, S, is_alias) \
     NUM(S, special, uint8_t, 1, 0, DFS_KIND_LAST) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
-    TEXT(S, account, DFS_USER_BYTES_MAX)
+    TEXT(S, account, DFS_USER_BYTES_MAX) TEXT(S, linker, DFS_USER_BYTES_MAX)
 
 /* As PLACE, with a name in a folder. touched_ns and from: as in FOLDER. entry, generation: as in FILE_2; 0: as before. */
 #define META_FIELDS_R_PLACE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -237,7 +237,8 @@
 
 /* The limits of an account; each may be DFS_UNLIMITED. Those of a directory are in its FOLDER record. */
 #define META_FIELDS_R_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
+    TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) \
+    DFS_BOOL(NUM, S, limits_links) DFS_U64(NUM, S, links_max)
 
 /* As HOSTS_DONE. */
 #define META_FIELDS_R_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -59,6 +59,8 @@ struct meta_result meta_on_link(struct dfs_meta *meta, struct meta_request *requ
     }
     if (status == DFS_OK)
         status = meta_quota_new_name(meta, request->peer, body->to_path, source.version, false, &words);
+    if (status == DFS_OK)
+        status = meta_quota_link(meta, request->peer, &words);
     if (status == DFS_OK && !meta_file_id_draw(meta, &id))
         status = DFS_INTERNAL;
     if (status != DFS_OK)

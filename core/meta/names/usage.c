@@ -41,8 +41,9 @@ static struct meta_result send_account(struct dfs_meta *meta, const struct meta_
 
     if (wanted.count > 0 && !is_account_name(wanted))
         return meta_status(DFS_BAD_REQUEST, INVALID_ACCOUNT);
-    const struct dfs_m_usage_done done = {
-        usage_of_account(meta, wanted.count > 0 ? wanted : dfs_text_of(peer->claims.subject))};
+    const struct dfs_w_quota usage =
+        usage_of_account(meta, wanted.count > 0 ? wanted : dfs_text_of(peer->claims.subject));
+    const struct dfs_m_usage_done done = {usage, meta_quota_links(meta, &usage)};
 
     if (!meta_quota_is_visible(peer, &done.usage) && !meta_scope_allows(peer, "a", dfs_text_of("")))
         return meta_denied(meta);
@@ -54,11 +55,11 @@ static struct meta_result send_path(struct dfs_meta *meta, const struct meta_req
 {
     const struct meta_folder *folder = meta_namespace_folder(meta->ns, path.at, path.count);
     const struct meta_usage file = meta_usage_of_name(meta_find(meta, path, DFS_KIND_ANY).version);
-    struct dfs_m_usage_done done = {{.name = path,
-                                     .files = 1,
-                                     .bytes = (uint64_t)file.bytes,
-                                     .files_max = DFS_UNLIMITED,
-                                     .bytes_max = DFS_UNLIMITED}};
+    struct dfs_m_usage_done done = {.usage = {.name = path,
+                                              .files = 1,
+                                              .bytes = (uint64_t)file.bytes,
+                                              .files_max = DFS_UNLIMITED,
+                                              .bytes_max = DFS_UNLIMITED}};
     char text[DFS_PATH_BYTES_MAX];
 
     if (file.files == 0 && folder == NULL)
@@ -79,16 +80,24 @@ struct meta_result meta_on_usage(struct dfs_meta *meta, struct meta_request *req
     return body->is_account != 0 ? send_account(meta, request, body->path) : send_path(meta, request, body->path);
 }
 
+static bool is_limit(uint8_t is_set, uint64_t limit)
+{
+    return is_set == 0 || limit <= INT64_MAX || limit == DFS_UNLIMITED;
+}
+
 static enum dfs_status refusal(const struct dfs_m_set_quota *body, const struct meta_found *found,
                                const char **ret_words)
 {
     *ret_words = "a limit must be less than 2^63";
-    if ((body->sets_files != 0 && body->files_max > INT64_MAX && body->files_max != DFS_UNLIMITED) ||
-        (body->sets_bytes != 0 && body->bytes_max > INT64_MAX && body->bytes_max != DFS_UNLIMITED))
+    if (!is_limit(body->sets_files, body->files_max) || !is_limit(body->sets_bytes, body->bytes_max) ||
+        !is_limit(body->sets_links, body->links_max))
         return DFS_BAD_REQUEST;
     *ret_words = INVALID_ACCOUNT;
     if (body->is_account != 0)
         return is_account_name(body->path) ? DFS_OK : DFS_BAD_REQUEST;
+    *ret_words = "only an account can have a limit on hard links; a directory's limit on files counts every name";
+    if (body->sets_links != 0)
+        return DFS_BAD_REQUEST;
     *ret_words = "only a directory can have a quota";
     if (found->version != NULL)
         return DFS_NOT_A_FOLDER;
@@ -96,46 +105,56 @@ static enum dfs_status refusal(const struct dfs_m_set_quota *body, const struct 
     return found->folder != NULL ? DFS_OK : DFS_NOT_FOUND;
 }
 
-/* `folder` NULL: of the account. Returns the new limits. */
-static struct meta_limits append_limits(struct dfs_meta *meta, const struct dfs_m_set_quota *body,
-                                        const struct meta_folder *folder)
+static struct meta_limits limits_after(struct meta_limits limits, const struct dfs_m_set_quota *body)
 {
-    struct meta_limits limits = folder != NULL
-                                    ? meta_folder_limits(folder)
-                                    : meta_accounts_take(&meta->ns->accounts, body->path.at, body->path.count)->limits;
+    return (struct meta_limits){.files = body->sets_files != 0 ? body->files_max : limits.files,
+                                .bytes = body->sets_bytes != 0 ? body->bytes_max : limits.bytes};
+}
+
+static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_set_quota *body,
+                  struct meta_limits limits, uint64_t links_max)
+{
+    char text[DFS_PATH_BYTES_MAX + 136];
+    char bytes[32] = "";
+    char files[32] = "";
+    char links[40] = "";
+
+    if (limits.bytes != META_UNLIMITED)
+        (void)snprintf(bytes, sizeof bytes, ", %" PRIu64 " bytes", limits.bytes);
+    if (limits.files != META_UNLIMITED)
+        (void)snprintf(files, sizeof files, ", %" PRIu64 " files", limits.files);
+    if (links_max != META_UNLIMITED)
+        (void)snprintf(links, sizeof links, ", %" PRIu64 " hard links", links_max);
+    (void)snprintf(text, sizeof text, "%s%.*s%s%s%s", body->is_account != 0 ? "account " : "/", (int)body->path.count,
+                   body->path.at, bytes, files, links);
+    meta_audit(meta, peer, meta_is_limited(limits) || links_max != META_UNLIMITED ? "quota set" : "quota removed", text,
+               strlen(text));
+}
+
+static void limit_account(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_set_quota *body)
+{
+    const struct meta_account *account = meta_accounts_take(&meta->ns->accounts, body->path.at, body->path.count);
+    const struct meta_limits limits = limits_after(account->limits, body);
+    const uint64_t links_max = body->sets_links != 0 ? body->links_max : account->links_max;
+
+    meta_append(meta, META_RECORD_QUOTA,
+                &(struct meta_r_quota){body->path, limits.files, limits.bytes, links_max != META_UNLIMITED, links_max});
+    audit(meta, peer, body, limits, links_max);
+}
+
+static void limit_directory(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_set_quota *body,
+                            const struct meta_folder *folder)
+{
+    const struct meta_limits limits = limits_after(meta_folder_limits(folder), body);
     struct meta_r_folder record;
 
-    limits.files = body->sets_files != 0 ? body->files_max : limits.files;
-    limits.bytes = body->sets_bytes != 0 ? body->bytes_max : limits.bytes;
-    meta_append_group(meta);
-    meta_append_format(meta);
-    if (folder == NULL) {
-        meta_append(meta, META_RECORD_QUOTA, &(struct meta_r_quota){body->path, limits.files, limits.bytes});
-        return limits;
-    }
     meta_folder_record(meta->ns, folder, &record);
     record.has_quota = meta_is_limited(limits);
     record.files_max = limits.files;
     record.bytes_max = limits.bytes;
     record.made |= record.has_quota;
     meta_append(meta, META_RECORD_FOLDER, &record);
-    return limits;
-}
-
-static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_set_quota *body,
-                  struct meta_limits limits)
-{
-    char text[DFS_PATH_BYTES_MAX + 96];
-    char bytes[32] = "";
-    char files[32] = "";
-
-    if (limits.bytes != META_UNLIMITED)
-        (void)snprintf(bytes, sizeof bytes, ", %" PRIu64 " bytes", limits.bytes);
-    if (limits.files != META_UNLIMITED)
-        (void)snprintf(files, sizeof files, ", %" PRIu64 " files", limits.files);
-    (void)snprintf(text, sizeof text, "%s%.*s%s%s", body->is_account != 0 ? "account " : "/", (int)body->path.count,
-                   body->path.at, bytes, files);
-    meta_audit(meta, peer, meta_is_limited(limits) ? "quota set" : "quota removed", text, strlen(text));
+    audit(meta, peer, body, limits, META_UNLIMITED);
 }
 
 struct meta_intent meta_intent_set_quota(struct dfs_m_set_quota *body)
@@ -159,14 +178,20 @@ struct meta_result meta_on_set_quota(struct dfs_meta *meta, struct meta_request 
 
     if (status != DFS_OK)
         return meta_status(status, words);
-    audit(meta, request->peer, body, append_limits(meta, body, body->is_account != 0 ? NULL : found.folder));
+    meta_append_group(meta);
+    meta_append_format(meta);
+    if (body->is_account != 0)
+        limit_account(meta, request->peer, body);
+    else
+        limit_directory(meta, request->peer, body, found.folder);
     return (struct meta_result){.is_applied = true};
 }
 
 struct meta_result meta_on_quotas(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_quotas *body)
 {
     struct dfs_w_quota quotas[DFS_QUOTAS_PAGE_MAX];
-    struct dfs_m_quotas_page page = {.next = body->after, .quotas = quotas};
+    struct dfs_w_links links[DFS_QUOTAS_PAGE_MAX];
+    struct dfs_m_quotas_page page = {.next = body->after, .quotas = quotas, .links = links};
     char *paths = dfs_arena_take(&meta->scratch, DFS_QUOTAS_PAGE_MAX, DFS_PATH_BYTES_MAX);
 
     DFS_ASSERT(paths != NULL);
@@ -182,6 +207,7 @@ struct meta_result meta_on_quotas(struct dfs_meta *meta, struct meta_request *re
             continue;
         if (quota->is_account != 0)
             *quota = usage_of_account(meta, quota->name);
+        links[page.links_count++] = meta_quota_links(meta, quota);
         page.quotas_count++;
     }
     return meta_answer(meta, request, &page);

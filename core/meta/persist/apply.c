@@ -211,13 +211,14 @@ static struct meta_version *version_make(struct dfs_meta *meta, const struct met
 {
     struct meta_version *version = meta_namespace_file(meta->ns, &record->file);
     const struct meta_staged *staged = &meta->records->staged;
+    const struct dfs_text account = record->is_alias != 0 ? record->linker : record->account;
 
     if (version != NULL)
         return version;
     if (record->blocks > 0 && (staged->count != record->blocks || !dfs_id_equal(&staged->file, &record->file)))
         return NULL;
     version = meta_namespace_add(meta->ns, &record->file, record->serial);
-    meta_version_account_set(meta->ns, version, record->account.at, record->account.count);
+    meta_version_account_set(meta->ns, version, account.at, account.count);
     version->size_bytes = record->size_bytes;
     version->created_ms = record->created_ms;
     version->entry = record->entry;
@@ -504,8 +505,10 @@ static enum dfs_status apply_quota(struct dfs_meta *meta, const struct meta_r_qu
 {
     if (record->account.count == 0)
         return DFS_BAD_REQUEST;
-    meta_accounts_take(&meta->ns->accounts, record->account.at, record->account.count)->limits =
-        (struct meta_limits){record->files_max, record->bytes_max};
+    struct meta_account *account = meta_accounts_take(&meta->ns->accounts, record->account.at, record->account.count);
+
+    account->limits = (struct meta_limits){record->files_max, record->bytes_max};
+    account->links_max = record->limits_links != 0 ? record->links_max : META_UNLIMITED;
     return DFS_OK;
 }
 

@@ -192,9 +192,10 @@ static void write_quota(struct dfs_meta *meta)
         meta->checkpoint->stage = STAGE_FOLDERS;
         return;
     }
-    if (meta_is_limited(account->limits))
+    if (meta_account_is_limited(account))
         piece_put(meta, META_RECORD_QUOTA,
-                  &(struct meta_r_quota){dfs_text_of(account->name), account->limits.files, account->limits.bytes});
+                  &(struct meta_r_quota){dfs_text_of(account->name), account->limits.files, account->limits.bytes,
+                                         account->links_max != META_UNLIMITED, account->links_max});
     meta->checkpoint->account = meta_account_next(account);
 }
 

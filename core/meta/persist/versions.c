@@ -57,8 +57,9 @@ void meta_version_record(const struct dfs_meta *meta, const struct meta_version 
         .is_alias = (version->file.flags & META_FILE_ALIAS) != 0,
         .special = meta_version_kind(version) >= DFS_KIND_FIFO ? (uint8_t)meta_version_kind(version) : 0,
         .xattrs = {attributes.xattrs, attributes.xattrs_bytes},
-        .account = meta_version_account_name(meta, version),
     };
+    *(ret_record->is_alias != 0 ? &ret_record->linker : &ret_record->account) =
+        meta_version_account_name(meta, version);
     if ((version->file.flags & META_FILE_LINK) != 0)
         ret_record->target =
             (struct dfs_text){.at = version->file.blocks.target, .count = (uint32_t)version->size_bytes};

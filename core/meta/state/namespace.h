@@ -96,7 +96,7 @@ struct meta_version {
 #define META_VERSION_SEEN 16u    /* a client that cannot pin it has looked it up; not journaled */
 #define META_VERSION_FIFO 32u
 #define META_VERSION_SOCKET 64u
-#define META_VERSION_CHARGED 128u /* it counts as a file of its account (tally.h); not journaled */
+#define META_VERSION_CHARGED 128u /* it counts as a file or link of its account (tally.h); not journaled */
 
 /* Not a symbolic link, FIFO or socket. */
 static inline bool meta_version_is_regular(const struct meta_version *version)
@@ -225,7 +225,7 @@ static inline struct meta_path *meta_version_path(const struct meta_namespace *n
     return version->path == 0 ? NULL : meta_path_at(&ns->paths, version->path);
 }
 
-/* NULL: it is older than quotas, or is an alias or a clone. */
+/* NULL: it is older than quotas, or is a clone. That of an alias has made the link. */
 static inline struct meta_account *meta_version_account(const struct meta_namespace *ns,
                                                         const struct meta_version *version)
 {

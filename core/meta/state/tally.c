@@ -58,7 +58,10 @@ void meta_tally_charge(struct meta_namespace *ns, struct meta_version *version)
     if (account == NULL || is_charged == counts_as_file(version))
         return;
     version->marks ^= META_VERSION_CHARGED;
-    account->usage.files += is_charged ? -1 : 1;
+    if ((version->file.flags & META_FILE_ALIAS) == 0)
+        account->usage.files += is_charged ? -1 : 1;
+    else
+        account->links = is_charged ? account->links - 1 : account->links + 1;
 }
 
 void meta_tally_reset(struct meta_namespace *ns)

@@ -16,7 +16,7 @@ struct meta_usage meta_usage_of_name(const struct meta_version *version);
 void meta_tally_version(struct meta_namespace *ns, const struct meta_version *version, int sign);
 void meta_tally_folder(struct meta_namespace *ns, const struct meta_folder *folder, int sign);
 
-/* Updates META_VERSION_CHARGED, and the files of the version's account, after a change of its path or marks. */
+/* Updates META_VERSION_CHARGED, and its account's files or links, after a change of the path or marks. */
 void meta_tally_charge(struct meta_namespace *ns, struct meta_version *version);
 
 /* Forgets the sums, so that all versions can be added again. */

@@ -27,7 +27,8 @@ static int compare(const struct dfs_avl_node *a, const struct dfs_avl_node *b)
 
 static struct meta_account named(const char *name, size_t bytes)
 {
-    struct meta_account account = {.key = KEY_BIT | dfs_hash64(0, name, bytes) % KEY_BIT, .limits = META_NO_LIMITS};
+    struct meta_account account = {
+        .key = KEY_BIT | dfs_hash64(0, name, bytes) % KEY_BIT, .limits = META_NO_LIMITS, .links_max = META_UNLIMITED};
 
     DFS_ASSERT(bytes < sizeof account.name);
     memcpy(account.name, name, bytes);

@@ -52,8 +52,15 @@ struct meta_account {
     uint64_t key;            /* from the name, so the same on all servers; never the number of a directory */
     struct meta_usage usage; /* bytes: of its blocks, before encryption and replication */
     struct meta_limits limits;
+    uint64_t links;     /* the aliases that it has made */
+    uint64_t links_max; /* or META_UNLIMITED */
     char name[DFS_USER_BYTES_MAX + 1];
 };
+
+static inline bool meta_account_is_limited(const struct meta_account *account)
+{
+    return meta_is_limited(account->limits) || account->links_max != META_UNLIMITED;
+}
 
 void meta_accounts_init(struct dfs_avl *accounts);
 void meta_accounts_close(struct dfs_avl *accounts);

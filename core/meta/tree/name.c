@@ -30,6 +30,7 @@ void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, st
     alias.current = 1;
     alias.version = alias.serial = meta->ns->sequence + 1;
     alias.is_alias = 1;
+    alias.linker = dfs_text_of(request->peer->claims.subject);
     alias.entry = inode->entry;
     meta_append_format(meta);
     meta_append(meta, META_RECORD_FILE_2, &alias);

@@ -38,6 +38,18 @@ struct dfs_w_quota meta_quota_of_account(const struct meta_account *account)
     return quota;
 }
 
+struct dfs_w_links meta_quota_links(const struct dfs_meta *meta, const struct dfs_w_quota *quota)
+{
+    const struct meta_account *account =
+        quota->is_account != 0 ? meta_accounts_find(&meta->ns->accounts, quota->name.at, quota->name.count) : NULL;
+
+    if (account == NULL)
+        return (struct dfs_w_links){.count = 0};
+    const bool is_limited = account->links_max != META_UNLIMITED;
+
+    return (struct dfs_w_links){account->links, is_limited, is_limited ? account->links_max : 0};
+}
+
 uint64_t meta_account_pending(const struct dfs_meta *meta, const struct meta_account *account)
 {
     uint64_t bytes = 0;
@@ -59,7 +71,7 @@ bool meta_quota_next(const struct dfs_meta *meta, uint64_t *after, char path[DFS
     const struct meta_folder *folder = meta_folders_limited_from(&meta->ns->folders, *after + 1);
     const struct meta_account *account = meta_accounts_from(&meta->ns->accounts, *after + 1);
 
-    while (account != NULL && !meta_is_limited(account->limits))
+    while (account != NULL && !meta_account_is_limited(account))
         account = meta_account_next(account);
     if (account != NULL && (folder == NULL || account->key < folder->number)) {
         *after = account->key;
@@ -130,6 +142,13 @@ const char *meta_quota_words(const struct dfs_w_quota *quota, bool of_files, cha
     return ret_words;
 }
 
+const char *meta_links_words(struct dfs_text account, struct dfs_w_links links, char ret_words[META_QUOTA_WORDS_BYTES])
+{
+    (void)snprintf(ret_words, META_QUOTA_WORDS_BYTES, "account %.*s uses %" PRIu64 " of %" PRIu64 " hard links",
+                   (int)account.count, account.at, links.count, links.max);
+    return ret_words;
+}
+
 struct meta_quota_census meta_quota_census(const struct dfs_meta *meta)
 {
     struct meta_quota_census census = {.nearly_full = 0};
@@ -137,13 +156,19 @@ struct meta_quota_census meta_quota_census(const struct dfs_meta *meta)
     char path[DFS_PATH_BYTES_MAX];
 
     for (uint64_t after = 0; meta_quota_next(meta, &after, path, &quota);) {
-        const uint32_t used = meta_quota_percent(&quota);
+        const struct dfs_w_links links = meta_quota_links(meta, &quota);
+        /* A limit of 0 forbids links, which is no reason for a warning. */
+        const uint64_t links_used = links.max > 0 ? percent(links.count, links.max) : 0;
+        const uint32_t used = (uint32_t)dfs_max(meta_quota_percent(&quota), links_used);
 
         census.nearly_full += used >= META_QUOTA_NEARLY_FULL_PERCENT;
-        if (used > census.percent) {
-            census.percent = used;
+        if (used <= census.percent)
+            continue;
+        census.percent = used;
+        if (used > meta_quota_percent(&quota))
+            (void)meta_links_words(quota.name, links, census.fullest);
+        else
             (void)meta_quota_words(&quota, percent(quota.bytes, quota.bytes_max) < used, census.fullest);
-        }
     }
     return census;
 }

@@ -14,6 +14,9 @@ struct dfs_w_quota meta_quota_of_folder(const struct dfs_meta *meta, const struc
                                         char path[DFS_PATH_BYTES_MAX]);
 struct dfs_w_quota meta_quota_of_account(const struct meta_account *account); /* without pending_bytes */
 
+/* Zeros for a directory. */
+struct dfs_w_links meta_quota_links(const struct dfs_meta *meta, const struct dfs_w_quota *quota);
+
 /* The bytes of the account's open uploads. O(uploads). */
 uint64_t meta_account_pending(const struct dfs_meta *meta, const struct meta_account *account);
 
@@ -31,6 +34,7 @@ bool meta_quota_is_visible(const struct meta_peer *peer, const struct dfs_w_quot
 /* "directory /a uses 9.5 MB of 10.0 MB", or the same for files. Long paths lose their beginning. */
 #define META_QUOTA_WORDS_BYTES 160
 const char *meta_quota_words(const struct dfs_w_quota *quota, bool of_files, char ret_words[META_QUOTA_WORDS_BYTES]);
+const char *meta_links_words(struct dfs_text account, struct dfs_w_links links, char ret_words[META_QUOTA_WORDS_BYTES]);
 
 struct meta_quota_census {
     uint32_t nearly_full;
