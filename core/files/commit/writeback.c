@@ -456,6 +456,11 @@ static void on_uploaded(struct files_upload *upload, const struct dfs_client_res
             dfs_trace_note(&dirty->files->env, result->status, result->words);
         return;
     }
+    /* Only a successful commit is told that a compaction is due, but this one may need the space that it frees. */
+    if (dirty->is_over_quota && upload->by_entry && dirty->node->state.is_sliced != 0) {
+        dfs_files_compact(dirty->files, dirty->node);
+        dfs_files_compaction_charge(dirty->files, dirty->node, upload->bytes);
+    }
     if (result->status != DFS_OK) {
         upload_failed(upload, result);
         return;

@@ -1,6 +1,7 @@
 #include "core/meta/content/quota.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/content/put.h"
 #include "core/meta/state/tally.h"
 #include "core/meta/tree/inode.h"
@@ -11,6 +12,11 @@
 
 /* How many blocks a stream may have placed beyond its quota while no data server has reported them. */
 #define UNREPORTED_MAX 64
+
+/* A compaction stores blocks before it frees others, so it may exceed an account's limit by this share, or by a few
+ * batches. It needs a bound: it may free nothing, and the server cannot tell whether it stores the same bytes. */
+#define HEADROOM_SHARE 4
+#define HEADROOM_BYTES UINT64_C(16000000)
 
 struct effect {
     const struct meta_folder *folder;
@@ -25,7 +31,8 @@ struct change {
     uint32_t count;
     struct meta_usage charged; /* to the peer's account */
     uint64_t pending_bytes;    /* of its other uploads */
-    meta_total left_bytes;     /* set by `decide`: what the tightest quota has left after the change */
+    bool is_compaction;
+    meta_total left_bytes; /* set by `decide`: what the tightest quota has left after the change */
 };
 
 /* Effects ------------------------------------------------------------------------------------------------ */
@@ -143,6 +150,15 @@ static struct meta_account *account_of(const struct dfs_meta *meta, const struct
     return meta_accounts_take(&meta->ns->accounts, peer->claims.subject, strlen(peer->claims.subject));
 }
 
+static struct meta_limits account_limits(const struct change *change, const struct meta_account *account)
+{
+    struct meta_limits limits = account->limits;
+
+    if (change->is_compaction && limits.bytes != META_UNLIMITED)
+        limits.bytes += dfs_max(limits.bytes / HEADROOM_SHARE, dfs_min(limits.bytes, HEADROOM_BYTES));
+    return limits;
+}
+
 /* Frees the effects. */
 static enum dfs_status decide(struct change *change, const char **ret_words)
 {
@@ -153,7 +169,7 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
 
     used.bytes += change->pending_bytes;
     change->left_bytes = META_UNLIMITED;
-    enum excess excess = excess_of(change, used, change->charged, account->limits);
+    enum excess excess = excess_of(change, used, change->charged, account_limits(change, account));
 
     for (uint32_t i = 0; i < change->count && excess == EXCESS_NONE; i++) {
         folder = change->effects[i].folder;
@@ -269,6 +285,7 @@ static bool has_moved(const struct meta_namespace *ns, const struct meta_upload 
 /* Whatever kind of commit follows, the file will be at least as long as the uploaded bytes. */
 static enum dfs_status decide_early(struct change *change, const struct meta_upload *upload, const char **ret_words)
 {
+    change->is_compaction = upload->is_compaction;
     change->charged.bytes = upload->pending_bytes;
     if (upload->account->limits.bytes != META_UNLIMITED)
         change->pending_bytes = meta_account_pending(change->meta, upload->account) - upload->pending_bytes;
@@ -336,7 +353,8 @@ enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *
 enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
                                   const struct meta_commit *commit, bool hides_previous, const char **ret_words)
 {
-    struct change change = {.meta = meta, .peer = commit->peer};
+    struct change change = {
+        .meta = meta, .peer = commit->peer, .is_compaction = commit->body->edit.kind == DFS_EDIT_COMPACT};
     const struct meta_account *account = account_of(meta, commit->peer);
 
     for (uint32_t i = 0; i < commit->composition->own; i++)

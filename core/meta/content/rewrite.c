@@ -7,7 +7,7 @@
 #include "core/meta/persist/slices.h"
 
 /* Only the commit names the kind of an edit, but no other patch asks for a block size. */
-static bool is_compaction(const struct dfs_m_put_open *body)
+bool meta_is_compaction(const struct dfs_m_put_open *body)
 {
     return body->at != 0 && body->is_patch != 0 && body->block_size_bytes != 0;
 }
@@ -20,7 +20,7 @@ static const struct meta_version *rewritten(const struct dfs_meta *meta, const s
     if (named != NULL && named->path != 0 && meta_version_is_regular(named))
         return named;
     /* Older clients name none, and the version of a client without a session may have expired. */
-    if (dfs_id_is_zero(&body->rewrites) && !is_compaction(body) && body->composed == 0 &&
+    if (dfs_id_is_zero(&body->rewrites) && !meta_is_compaction(body) && body->composed == 0 &&
         body->precondition != DFS_IF_VERSION)
         return NULL;
     if (body->at != 0)
@@ -46,7 +46,7 @@ struct meta_protection meta_protection_for(const struct dfs_meta *meta, const st
     const uint32_t placeable = meta_nodes_placeable(meta);
 
     /* Operators lower the setting so that programs can write with fewer servers. A compaction can wait. */
-    if (is_compaction(body) || placeable >= meta_copies_needed(ack, protection.copies_wanted))
+    if (meta_is_compaction(body) || placeable >= meta_copies_needed(ack, protection.copies_wanted))
         protection.copies = protection.copies_wanted;
     else
         protection.copies = (uint8_t)dfs_max(setting, placeable);

@@ -15,6 +15,9 @@ struct meta_protection {
     bool is_sealed;
 };
 
+/* As far as PUT_OPEN can tell. The commit may turn out to be another edit. */
+bool meta_is_compaction(const struct dfs_m_put_open *body);
+
 /* For a new upload with this `ack`: the settings, raised for a rewrite, which costs O(slices of the file). */
 struct meta_protection meta_protection_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body, uint8_t ack);
 
