@@ -97,11 +97,12 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
     struct files_fill *fill = dfs_container_of(call, struct files_fill, call);
     struct files_dirty *dirty = fill->dirty;
 
-    dirty->fill_status = result->status;
+    /* Programs may have filled the stage since the fetch began. A commit then relays the bytes instead. */
+    dirty->fill_status = result->status == DFS_NO_SPACE ? DFS_OK : result->status;
     (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s", result->words);
     fill_free(fill);
     dfs_files_dirty_due(dirty);
-    dfs_files_wake(&dirty->waiting, dirty->fill_status, dirty->fill_words);
+    dfs_files_wake(&dirty->waiting, result->status, dirty->fill_words);
 }
 
 /* Goes on over what is there already, as long as that is short. */
