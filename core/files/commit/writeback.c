@@ -616,7 +616,9 @@ static bool has_bytes(struct files_dirty *dirty, const struct files_plan *plan)
     struct files_range first = {0};
     uint64_t missing = 0;
 
-    for (const struct files_range *range = plan->ranges; range < plan->ranges + plan->ranges_count; range++) {
+    for (uint32_t i = 0; i < plan->ranges_count; i++) {
+        const struct files_range *range = &plan->ranges[i];
+
         for (uint64_t from = range->from, to; dfs_files_dirty_misses(dirty, from, range->to, &from, &to); from = to) {
             first = missing == 0 ? (struct files_range){from, range->to} : first;
             missing += to - from;
