@@ -61,9 +61,10 @@ static void add_old(struct meta_composition *to, uint32_t *room, const struct me
     add_name(to, room, &block->file->id, block->index);
 }
 
-/* An edit reuses blocks only of its own file, for which the scope was checked. */
-static const struct meta_version *named_by(const struct dfs_meta *meta, const struct meta_upload *upload,
-                                           const struct dfs_m_put_commit *body, struct dfs_text path, uint64_t number)
+/* The scope was checked for the edited file. The base is of another one if it was restored while it was open. */
+static const struct meta_version *named_by(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                           const struct meta_upload *upload, const struct dfs_m_put_commit *body,
+                                           struct dfs_text path, uint64_t number)
 {
     if (upload->entry == 0) {
         const struct meta_version *named = meta_namespace_version(meta->ns, path.at, path.count, number);
@@ -72,14 +73,16 @@ static const struct meta_version *named_by(const struct dfs_meta *meta, const st
     }
     const struct meta_version *base = meta_namespace_file(meta->ns, &body->edit.base);
 
-    return base != NULL && base->path != 0 && base->entry == upload->entry ? base : NULL;
+    if (base == NULL || base->path == 0)
+        return NULL;
+    return base->entry == upload->entry || meta_claims_cover(meta, peer, 'r', base) ? base : NULL;
 }
 
 static const struct meta_version *reused(const struct dfs_meta *meta, const struct meta_peer *peer,
                                          const struct meta_upload *upload, const struct dfs_m_put_commit *body,
                                          struct dfs_text path, uint64_t number)
 {
-    const struct meta_version *version = named_by(meta, upload, body, path, number);
+    const struct meta_version *version = named_by(meta, peer, upload, body, path, number);
     const struct meta_version *inode = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
 
     return version != NULL && meta_claims_may_reuse(meta, peer, version, inode) ? version : NULL;

@@ -166,7 +166,7 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
     return meta_compose_splice(meta, upload, splice, composition, ret_words);
 }
 
-/* An edit reuses only its own file, for which the scope was checked. */
+/* The scope was checked for the edited file. The base is of another one if it was restored while it was open. */
 static const struct meta_version *base_of(const struct dfs_meta *meta, const struct meta_peer *peer,
                                           const struct meta_upload *upload, const struct dfs_w_edit *edit)
 {
@@ -174,11 +174,11 @@ static const struct meta_version *base_of(const struct dfs_meta *meta, const str
 
     if (base == NULL || base->path == 0)
         return NULL;
-    if (upload->entry == 0)
+    if (base->entry != upload->entry)
         return meta_claims_cover(meta, peer, 'r', base) ? base : NULL;
     const struct meta_version *inode = meta_namespace_entry(meta->ns, upload->entry);
 
-    return base->entry == upload->entry && meta_claims_may_reuse(meta, peer, base, inode) ? base : NULL;
+    return meta_claims_may_reuse(meta, peer, base, inode) ? base : NULL;
 }
 
 static bool needs_base(const struct meta_upload *upload)
