@@ -212,6 +212,8 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
                                      .blocks = commit->composition->blocks,
                                      .replicas_durable = commit->durable};
 
+    if (!compacts && !is_hidden && keeps_inode(meta, upload, commit))
+        meta_inode_keep_readable(meta, (struct dfs_text){upload->path, upload->path_bytes});
     meta_append_group(meta);
     blocks_append(meta, upload, commit->composition->own);
     runs_append(meta, upload, commit->composition);

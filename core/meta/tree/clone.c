@@ -3,6 +3,7 @@
 #include "core/base/hash.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/folders.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/uploads.h"
@@ -72,7 +73,9 @@ static uint32_t clone_runs(struct dfs_meta *meta, const struct meta_version *ver
     return count;
 }
 
-bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *version, struct dfs_id *ret_clone)
+/* `alias` NULL: the clone is listed, at the version's own path. Otherwise it is hidden, at the path of the alias. */
+static bool clone_append(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *alias,
+                         struct dfs_id *ret_clone)
 {
     struct dfs_w_property properties[DFS_PROPERTIES_MAX];
     struct meta_r_properties noted = {.properties = properties};
@@ -81,22 +84,41 @@ bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *versi
     if (!id_choose(meta, version, ret_clone))
         return false;
     meta_version_record(meta, version, &record);
+    if (alias != NULL) {
+        const struct meta_spot spot = meta_spot_of(meta->ns, meta_version_path(meta->ns, alias));
+
+        record.folder = spot.folder;
+        record.name = spot.name;
+    }
     record.file = *ret_clone;
     record.current = 0;
     record.serial = meta->ns->sequence + 1;
     record.entry = meta_entry_of(record.serial);
     record.removed_ms = meta->wall / DFS_MILLISECONDS;
-    record.touched_ns = meta->wall;
+    record.touched_ns = alias == NULL ? meta->wall : 0;
     record.blocks = 0;
     record.account = dfs_text_of(""); /* removing a name must not raise any usage */
     record.runs = clone_runs(meta, version, ret_clone);
     meta_append_group(meta);
     meta_append(meta, META_RECORD_FILE_2, &record);
-    meta_append(meta, META_RECORD_TRASHED,
-                &(struct meta_r_trashed){.file = *ret_clone, .served_ms = meta_served_ms(meta)});
+    meta_append(
+        meta, META_RECORD_TRASHED,
+        &(struct meta_r_trashed){.file = *ret_clone, .served_ms = meta_served_ms(meta), .is_hidden = alias != NULL});
     noted.file = *ret_clone;
     noted.properties_count = meta_version_properties(meta, version, properties);
     if (noted.properties_count > 0)
         meta_append(meta, META_RECORD_PROPERTIES, &noted);
     return true;
+}
+
+bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *version, struct dfs_id *ret_clone)
+{
+    return clone_append(meta, version, NULL, ret_clone);
+}
+
+void meta_clone_hide_at(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *alias)
+{
+    struct dfs_id clone;
+
+    (void)clone_append(meta, version, alias, &clone);
 }

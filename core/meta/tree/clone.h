@@ -18,6 +18,9 @@
 bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *version,
                          struct dfs_id *ret_clone) DFS_MUST_CHECK;
 
+/* Likewise, but the clone is hidden at the path of an alias, and lasts only while a session needs it. */
+void meta_clone_hide_at(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *alias);
+
 /* Iterates over the clones of a version, wherever they are now; begin with *cursor 0. Returns NULL past the end. */
 const struct meta_version *meta_clone_next(const struct meta_namespace *ns, const struct meta_version *version,
                                            uint32_t *cursor);

@@ -2,9 +2,13 @@
 
 #include "core/meta/persist/append.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/tree/clone.h"
 #include "core/meta/tree/links.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/trace.h"
+
+/* Bounds the work of one commit. */
+#define KEPT_NAMES_MAX 16
 
 const struct meta_path *meta_inode_next_name(const struct meta_namespace *ns, const struct meta_version *inode,
                                              const struct meta_version **cursor)
@@ -90,6 +94,19 @@ void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request
         meta_trace_committed(meta, &content->file, path, content->size_bytes, content->version);
 }
 
+void meta_inode_keep_readable(struct dfs_meta *meta, struct dfs_text path)
+{
+    const struct meta_version *version = meta_namespace_current(meta->ns, path.at, path.count);
+    const struct meta_version *alias = NULL;
+    uint32_t names = 0;
+
+    meta_name_prefer(meta, version, path);
+    while (names++ < KEPT_NAMES_MAX && (alias = meta_namespace_alias(meta->ns, version->entry, alias)) != NULL) {
+        if (meta_sessions_need_alias(meta, version, alias))
+            meta_clone_hide_at(meta, version, alias);
+    }
+}
+
 void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                             struct meta_r_file_2 *content, enum meta_ends ends)
 {
@@ -142,6 +159,8 @@ uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *req
     DFS_ASSERT(meta_request_changes(request, path) && version->trash != 0 && meta_version_is_public(version));
     if (current != NULL)
         meta_name_prefer(meta, current, path);
+    if (reverts)
+        meta_inode_keep_readable(meta, path);
     const struct meta_spot spot = meta_spot_make(meta, path);
 
     if (reverts)

@@ -52,6 +52,11 @@ struct meta_r_file_2 meta_content_without_blocks(const struct dfs_meta *meta, co
 void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                        struct meta_r_file_2 *content);
 
+/* Call this before the records of new content for the file at `path`. The present version will go to the trash of that
+ * path. Sessions that may read only another name can then go on reading it, whatever becomes of the links. Beyond the
+ * first 16 names, that holds only while the links exist. */
+void meta_inode_keep_readable(struct dfs_meta *meta, struct dfs_text path);
+
 /* Gives a regular file new content under all its names. The previous version goes to the trash of `path`, which is
  * one of them. */
 void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,

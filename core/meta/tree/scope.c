@@ -1,5 +1,6 @@
 #include "core/meta/tree/scope.h"
 
+#include "core/meta/state/sessions.h"
 #include "core/meta/tree/clone.h"
 
 #include <string.h>
@@ -47,7 +48,7 @@ const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const 
     const struct meta_version *clone;
     uint32_t cursor = 0;
 
-    if (present_name(meta, peer, "r", version) != NULL)
+    if (covers(meta, peer, "r", version))
         return NULL;
     while ((clone = meta_clone_next(meta->ns, version, &cursor)) != NULL && !covers(meta, peer, "r", clone))
         continue;
@@ -68,6 +69,19 @@ bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer
                        const struct meta_version *version)
 {
     return meta_claims_name(meta, peer, (const char[]){mode, '\0'}, version) != NULL;
+}
+
+bool meta_sessions_need_alias(const struct dfs_meta *meta, const struct meta_version *version,
+                              const struct meta_version *alias)
+{
+    for (const struct meta_session *session = meta_sessions_after(meta->sessions, 0); session != NULL;
+         session = meta_sessions_after(meta->sessions, session->id)) {
+        const struct meta_peer *peer = meta_peer_find(meta, session->peer);
+
+        if (peer == NULL ? !session->has_lapsed : !covers(meta, peer, "r", version) && covers(meta, peer, "r", alias))
+            return true;
+    }
+    return false;
 }
 
 bool meta_claims_may_reuse(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *old,

@@ -20,9 +20,15 @@ bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer
                        const struct meta_version *version);
 
 /* A file that has lost one of several names can still be read by those who may read its clone in the trash, just as if
- * it had had no other names. meta_claims_name includes that. This returns the clone if the peer has no other way. */
+ * it had had no other names. meta_claims_name includes that. This returns such a clone unless the peer may read the
+ * version's own path. */
 const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const struct meta_peer *peer,
                                              const struct meta_version *version);
+
+/* Whether a session may read the path of the alias, but not that of the version. A session without a connection counts,
+ * because its scope is unknown. */
+bool meta_sessions_need_alias(const struct dfs_meta *meta, const struct meta_version *version,
+                              const struct meta_version *alias);
 
 /* Whether bytes of `old` may become the content of `inode` (NULL: a new one) without becoming readable to the peer. */
 bool meta_claims_may_reuse(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *old,
