@@ -59,6 +59,13 @@ void sim_inodes_open(struct sim_inodes *model, uint32_t descriptor, uint32_t nam
     set_add(&open->visible, version->content);
 }
 
+void sim_inodes_fall_back(struct sim_inodes *model, uint32_t descriptor)
+{
+    const uint32_t inode = model->descriptors[descriptor].inode;
+
+    model->may_have_newer[inode] |= sim_inodes_names(model, inode, SIM_ACCESS_NONE) == 0;
+}
+
 /* Inodes ----------------------------------------------------------------------------------------------------------- */
 
 static uint32_t inode_new(struct sim_inodes *model)
@@ -83,8 +90,12 @@ static void share(struct sim_inodes *model, struct sim_inode_version version)
             model->names[name] = version;
     }
     for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++) {
-        if (model->descriptors[i].inode == version.inode)
-            model->descriptors[i].newest = version;
+        struct sim_descriptor *open = &model->descriptors[i];
+
+        if (open->inode != version.inode)
+            continue;
+        open->has_other_mode |= open->newest.attributes.mode != version.attributes.mode;
+        open->newest = version;
     }
 }
 
@@ -116,8 +127,18 @@ static void set_content(struct sim_inodes *model, struct sim_inode_version versi
     if (names != 0)
         displace(model, model->names[__builtin_ctz(names)], names, replaces);
     version.file = (struct dfs_id){{0}};
+    model->newest[version.inode] = version.content;
     share(model, version);
     descriptors_follow(model, &version, replaces, writer);
+}
+
+/* The name is free, and the inode has no other. */
+static void name_give(struct sim_inodes *model, uint32_t name, struct sim_inode_version version)
+{
+    version.file = (struct dfs_id){{0}};
+    model->names[name] = version;
+    model->newest[version.inode] = version.content;
+    model->may_have_newer[version.inode] = false;
 }
 
 /* The trash gets the file, or a separate copy of it if it has other names. */
@@ -131,18 +152,12 @@ static void name_drop(struct sim_inodes *model, uint32_t name)
     if (sim_inodes_names(model, version.inode, SIM_ACCESS_NONE) != 0) {
         version.inode = inode_new(model);
         version.file = (struct dfs_id){{0}};
+        model->newest[version.inode] = version.content;
     }
     displace(model, version, 1u << name, true);
 }
 
 /* Changes ---------------------------------------------------------------------------------------------------------- */
-
-/* Whether a request by path may change the inode under all its names. */
-static bool may_write_all(const struct sim_inodes *model, uint32_t inode, bool is_guest)
-{
-    return !is_guest ||
-           sim_inodes_names(model, inode, SIM_ACCESS_WRITE) == sim_inodes_names(model, inode, SIM_ACCESS_NONE);
-}
 
 static struct sim_inode_version next_version(struct sim_inode_version previous, const struct sim_inodes_change *change)
 {
@@ -151,6 +166,8 @@ static struct sim_inode_version next_version(struct sim_inode_version previous, 
     previous.attributes.modified_ns = 0;
     if (change->attributes.mode != 0)
         previous.attributes = change->attributes;
+    if (change->leaves_mode_open)
+        previous.attributes.mode = 0;
     return previous;
 }
 
@@ -158,12 +175,10 @@ static sim_statuses put(struct sim_inodes *model, const struct sim_inodes_change
 {
     const struct sim_inode_version previous = model->names[change->name];
 
-    if (previous.inode != 0 && may_write_all(model, previous.inode, change->is_guest)) {
-        set_content(model, next_version(previous, change), true, NO_DESCRIPTOR);
-        return OK;
-    }
-    name_drop(model, change->name);
-    model->names[change->name] = next_version((struct sim_inode_version){.inode = inode_new(model)}, change);
+    if (previous.inode != 0)
+        set_content(model, next_version(previous, change), !change->appends, NO_DESCRIPTOR);
+    else
+        name_give(model, change->name, next_version((struct sim_inode_version){.inode = inode_new(model)}, change));
     return OK;
 }
 
@@ -173,42 +188,52 @@ static void trash_remove(struct sim_inodes *model, uint32_t index)
     memmove(&model->trash[index], &model->trash[index + 1], (--model->trash_count - index) * sizeof *model->trash);
 }
 
+/* Whether a restored version continues its inode, which has no name then. */
+static bool keeps_entry(const struct sim_inodes *model, struct sim_inode_version version, uint64_t entry)
+{
+    const bool is_newest = model->newest[version.inode] == version.content;
+    bool has_newest = is_newest || sim_inodes_names(model, version.inode, SIM_ACCESS_NONE) != 0;
+
+    for (uint32_t i = 0; i < model->trash_count; i++) {
+        const struct sim_inode_version *other = &model->trash[i].version;
+
+        has_newest |= other->inode == version.inode && other->content == model->newest[version.inode];
+    }
+    for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++)
+        has_newest |= model->descriptors[i].inode == version.inode;
+    if (is_newest ? model->may_have_newer[version.inode] : !has_newest)
+        return entry == model->entries[version.inode]; /* it depends on what has expired, and nobody relies on it */
+    return is_newest;
+}
+
 static sim_statuses restore(struct sim_inodes *model, const struct sim_inodes_change *change)
 {
     struct sim_inode_version version = model->trash[change->trashed].version;
-    const bool is_same = model->names[change->name].inode == version.inode;
-    /* The guest may be unable to read this version, so it must not appear under a name that the guest can read. */
-    const bool may_disclose = is_same && change->is_guest && !allows(model, change->name, SIM_ACCESS_READ) &&
-                              sim_inodes_names(model, version.inode, SIM_ACCESS_READ) != 0;
+    /* A version that the guest cannot read must not appear under a name that it can. */
+    const bool would_disclose =
+        change->is_guest && !change->can_read && sim_inodes_names(model, version.inode, SIM_ACCESS_READ) != 0;
 
     trash_remove(model, change->trashed);
-    if (is_same && !may_disclose && may_write_all(model, version.inode, change->is_guest)) {
+    if (model->names[change->name].inode == version.inode && !would_disclose) {
         set_content(model, version, true, NO_DESCRIPTOR);
         return OK;
     }
+    const bool continues = keeps_entry(model, version, change->entry);
+
     name_drop(model, change->name);
-    if (sim_inodes_names(model, version.inode, SIM_ACCESS_NONE) != 0)
+    if (!continues)
         version.inode = inode_new(model);
-    set_content(model, version, true, NO_DESCRIPTOR);
-    model->names[change->name] = version;
-    model->names[change->name].file = (struct dfs_id){{0}};
-    return may_disclose ? OK | DENIED : OK;
+    name_give(model, change->name, version);
+    return OK;
 }
 
-/* The guest has given an inode the name `name`, by way of a name with the access `from`. If the inode now has names
- * that the guest can and cannot read, it would see what others write to the latter. */
+/* The guest has given an inode the name `name`, by way of a name with the access `from`. If it cannot read the new name
+ * but can read another, it would see what others write to the new one. */
 static sim_statuses guest_has_named(const struct sim_inodes *model, enum sim_access from, uint32_t name)
 {
-    const uint32_t inode = model->names[name].inode;
-    const uint32_t readable = sim_inodes_names(model, inode, SIM_ACCESS_READ);
-    const bool could_read = (from & SIM_ACCESS_READ) != 0;
-    const bool can_read = allows(model, name, SIM_ACCESS_READ);
-
-    if (can_read && !could_read)
-        return DENIED;
-    if (readable == 0 || readable == sim_inodes_names(model, inode, SIM_ACCESS_NONE))
-        return OK;
-    return can_read == could_read ? OK | DENIED /* the owner has linked them */ : DENIED;
+    if (allows(model, name, SIM_ACCESS_READ))
+        return (from & SIM_ACCESS_READ) != 0 ? OK : DENIED;
+    return sim_inodes_names(model, model->names[name].inode, SIM_ACCESS_READ) == 0 ? OK : DENIED;
 }
 
 /* Both parts of a change must succeed, and either may refuse it. */
@@ -297,6 +322,43 @@ static sim_statuses apply(struct sim_inodes *model, const struct sim_inodes_chan
     dfs_unreachable("unexpected change of the inode model");
 }
 
+/* Whether the descriptor may depend on this version's name for its access. */
+static bool reads_from(const struct sim_descriptor *open, const struct sim_inode_version *version)
+{
+    return version->inode != 0 &&
+           (version->inode == open->inode || sim_bytes_set_has(&open->visible, version->content));
+}
+
+static bool moves_away(const struct sim_inodes *model, const struct sim_descriptor *open, uint32_t from, uint32_t to)
+{
+    return reads_from(open, &model->names[from]) && allows(model, from, SIM_ACCESS_READ) &&
+           !allows(model, to, SIM_ACCESS_READ);
+}
+
+/* Only a move ends the guest's access to an open file. A directory takes its trash along. */
+static bool ends_access(const struct sim_inodes *model, const struct sim_descriptor *open,
+                        const struct sim_inodes_change *change)
+{
+    if (change->verb == SIM_INODES_MOVE_DIRECTORY)
+        return (open->names >> change->name & 1) != 0 && (change->access & SIM_ACCESS_READ) == 0;
+    if (change->verb == SIM_INODES_EXCHANGE && moves_away(model, open, change->to_name, change->name))
+        return true;
+    return (change->verb == SIM_INODES_RENAME || change->verb == SIM_INODES_EXCHANGE) &&
+           moves_away(model, open, change->name, change->to_name);
+}
+
+static void follow_access(const struct sim_inodes *model, const struct sim_inodes_change *change,
+                          struct sim_inodes *after)
+{
+    for (struct sim_descriptor *open = after->descriptors; open < after->descriptors + SIM_INODES_DESCRIPTORS; open++) {
+        if (open->inode == 0 || !open->is_guest)
+            continue;
+        for (uint32_t name = 0; name < SIM_INODES_NAMES; name++)
+            open->names |= (uint32_t)reads_from(open, &model->names[name]) << name;
+        open->may_be_denied |= ends_access(model, open, change);
+    }
+}
+
 static bool is_in_scope(const struct sim_inodes *model, const struct sim_inodes_change *change)
 {
     switch ((int)change->verb) {
@@ -354,6 +416,7 @@ sim_statuses sim_inodes_change(const struct sim_inodes *model, const struct sim_
         return DENIED;
     if (exceeds_quota(model, ret_after))
         statuses = both(statuses, SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED));
+    follow_access(model, change, ret_after);
     if (!change->is_guest) {
         disclose(ret_after);
         disclose_nameless(ret_after, change);

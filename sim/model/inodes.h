@@ -5,7 +5,7 @@
  * model follows the manual, shares no code with the cluster, and holds it to these rules:
  *
  * - An operation on a name changes no inode's content. Restoring another inode's version changes only that name.
- * - An open inode keeps its entry, and stays readable and writable whatever happens to its names.
+ * - An open inode keeps its entry, also when it is removed and restored. It stays readable when it loses names.
  * - A version keeps its attributes and properties on its way through the trash.
  * - No sequence of the guest's requests makes content readable to it that was not.
  * - Each byte keeps at least the replication and encryption with which it was written.
@@ -64,6 +64,9 @@ struct sim_descriptor {
     bool is_fixed;                   /* of libdfs: it does not follow the edits of others */
     bool is_frozen;                  /* nor does any other descriptor after a replacement */
     bool was_replaced;               /* by somebody else, since it was opened */
+    bool has_other_mode;             /* the inode has had one since then */
+    bool may_be_denied;              /* the guest's: somebody has moved the file to where the guest may not read */
+    uint32_t names;                  /* a bit for each name that the file has had since it was opened */
     struct sim_inode_version newest; /* of the inode, even if that has no name */
     struct sim_bytes_set visible;    /* what a read may return */
 };
@@ -86,6 +89,8 @@ struct sim_inodes {
     struct sim_bytes_set disclosed; /* the guest wrote these, or the owner has put them where the guest may read */
     uint32_t inodes;
     uint64_t entries[SIM_INODES_MAX];
+    const struct sim_bytes *newest[SIM_INODES_MAX]; /* each inode's last content, whether or not it has a name */
+    bool may_have_newer[SIM_INODES_MAX];            /* libdfs may have committed to it before it noticed the removal */
 };
 
 enum sim_inodes_verb {
@@ -114,6 +119,10 @@ struct sim_inodes_change {
     const struct sim_bytes *content;
     struct dfs_w_attributes attributes;
     uint32_t property;
+    bool appends;          /* PUT: it is an edit, not a replacement */
+    bool can_read;         /* RESTORE: the guest has just read this version */
+    uint64_t entry;        /* RESTORE: the one that the name has afterward, for the cases that leave a choice */
+    bool leaves_mode_open; /* PUT: the manual does not say which mode and owner the file gets */
 };
 
 /* The statuses with which a change may end: a bit for each. */
@@ -129,6 +138,9 @@ sim_statuses sim_inodes_change(const struct sim_inodes *model, const struct sim_
 
 /* `how` gives is_guest and is_fixed. The name must exist. */
 void sim_inodes_open(struct sim_inodes *model, uint32_t descriptor, uint32_t name, struct sim_descriptor how);
+
+/* libdfs is about to commit this descriptor by path. Its first attempt may still reach an inode without names. */
+void sim_inodes_fall_back(struct sim_inodes *model, uint32_t descriptor);
 
 /* A bit for each name of the inode. With `access`, only for those that allow the guest at least that. */
 uint32_t sim_inodes_names(const struct sim_inodes *model, uint32_t inode, enum sim_access access);

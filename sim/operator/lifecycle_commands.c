@@ -101,7 +101,16 @@ void life_command(struct sim_lifecycle *life, struct sim_inodes_change change)
 
     if (life_has_failed(life))
         return;
-    (void)life_outcome(life, send(life, console, &change));
+    const enum dfs_status status = send(life, console, &change);
+
+    if (status == DFS_OK && change.verb == SIM_INODES_RESTORE) {
+        const struct dfs_m_looked *looked =
+            SIM_REQUEST(life->owner, DFS_OK, LOOK, look, .path = dfs_text_of(life->paths[change.name]));
+
+        change.entry = looked != NULL ? looked->item.entry : 0;
+        life_predict(life, &change);
+    }
+    (void)life_outcome(life, status);
     life_survey(life);
 }
 
@@ -176,12 +185,14 @@ static void change_trashed(struct sim_lifecycle *life, enum sim_inodes_verb verb
     const uint32_t trashed = count - 1 - life_draw(life, 1 + life_draw(life, count));
     const uint32_t name = life->model.trash[trashed].name;
     const bool may_write = (life->model.access[name] & SIM_ACCESS_WRITE) != 0;
+    struct sim_inodes_change change = {
+        .verb = verb, .is_guest = life_draw(life, may_write ? 2 : 8) == 0, .name = name, .trashed = trashed};
 
     if (verb == SIM_INODES_PURGE)
         life_read_trashed(life, trashed);
-    life_command(
-        life, (struct sim_inodes_change){
-                  .verb = verb, .is_guest = life_draw(life, may_write ? 2 : 8) == 0, .name = name, .trashed = trashed});
+    else if (change.is_guest)
+        change.can_read = life_guest_reads(life, trashed);
+    life_command(life, change);
     if (verb == SIM_INODES_RESTORE)
         life_ask(life, name);
 }

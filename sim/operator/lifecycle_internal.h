@@ -56,6 +56,7 @@ struct sim_lifecycle {
     uint32_t contents_count;
     const struct sim_bytes *reading; /* what the owner is downloading; NULL: nothing */
     struct dfs_w_item item;          /* of its last plan */
+    struct dfs_why weakness;         /* how a block of its plans is less protected than it should be; or empty */
 
     struct dfs_settings settings; /* as they were before the first step */
     struct sim_host *victim;      /* of the fault in force or due; NULL: none */
@@ -119,6 +120,7 @@ void life_ask(struct sim_lifecycle *life, uint32_t name); /* one random request 
 void life_survey(struct sim_lifecycle *life);             /* lists the versions of all names */
 void life_read_any(struct sim_lifecycle *life);
 void life_read_trashed(struct sim_lifecycle *life, uint32_t trashed);
+bool life_guest_reads(struct sim_lifecycle *life, uint32_t trashed); /* tries by ID, and returns whether it could */
 void life_read_all(struct sim_lifecycle *life);
 void life_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 

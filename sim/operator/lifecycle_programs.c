@@ -318,25 +318,38 @@ static void read_file(struct sim_lifecycle *life, struct life_program *program)
     struct dfs_why why;
 
     life_subject(life, "%s reads the file that it opened as %s", name_of(program), life->paths[program->name]);
-    if (sim_program_expect(calls, "read", SIM_CALL(calls, READ, read, program->handle, 0, LIFE_FILE_BYTES_MAX)) &&
+    const enum dfs_status status = SIM_CALL(calls, READ, read, program->handle, 0, LIFE_FILE_BYTES_MAX);
+
+    if (status == DFS_DENIED && descriptor_of(life, program)->may_be_denied)
+        return;
+    if (sim_program_expect(calls, "read", status) &&
         !sim_inodes_judge_read(&life->model, place_of(life, program),
                                content_with(life, calls->bytes, calls->bytes_count), &why))
         sim_console_mismatch(life->owner, "%s", why.text);
 }
 
-/* The manual promises the guest no write to a file that has left its scope. Nor does it say which of the edits before
- * a replacement an overwrite brings back. */
+/* libdfs commits by path if the file has no name that its account may write. */
+static bool falls_back(struct sim_lifecycle *life, const struct life_program *program)
+{
+    const enum sim_access access = program->is_guest ? SIM_ACCESS_WRITE : SIM_ACCESS_NONE;
+
+    return !program->is_mount && sim_inodes_names(&life->model, descriptor_of(life, program)->inode, access) == 0;
+}
+
+/* The manual promises the guest no write to a file that it may not read. Nor does it say which of the edits before a
+ * replacement an overwrite brings back, or where the path of a file leads after its directory was moved. */
 static bool may_write(struct sim_lifecycle *life, struct life_program *program)
 {
     const struct sim_descriptor *open = descriptor_of(life, program);
-    const bool has_name = sim_inodes_names(&life->model, open->inode, SIM_ACCESS_NONE) != 0;
 
-    if (program->use == LIFE_READS ||
-        (program->is_guest && sim_inodes_names(&life->model, open->inode, SIM_ACCESS_BOTH) == 0))
+    if (program->use == LIFE_READS || (open->may_be_denied && program->use == LIFE_OVERWRITES))
         return false;
-    if (program->use == LIFE_APPENDS)
-        return open->newest.content->size <= LIFE_FILE_BYTES_MAX / 2;
-    return program->is_mount ? !open->was_replaced : has_name || program->name != LIFE_NESTED;
+    if (falls_back(life, program))
+        return program->name != LIFE_NESTED;
+    if (program->is_guest && sim_inodes_names(&life->model, open->inode, SIM_ACCESS_BOTH) == 0)
+        return false;
+    return program->use == LIFE_APPENDS ? open->newest.content->size <= LIFE_FILE_BYTES_MAX / 2
+                                        : !program->is_mount || !open->was_replaced;
 }
 
 /* A mount commits appends by time, so only a single one has a predictable version. */
@@ -346,7 +359,9 @@ static void write_file(struct sim_lifecycle *life, struct life_program *program)
     const bool appends = program->use == LIFE_APPENDS;
 
     for (uint32_t left = appends ? 1 : 1 + life_draw(life, LIFE_WRITES_MAX); left > 0; left--) {
-        const uint32_t bytes = WRITE_BYTES_MIN + life_draw(life, dfs_min(size - WRITE_BYTES_MIN, WRITE_BYTES_MAX));
+        const uint64_t most = appends ? WRITE_BYTES_MAX : dfs_min(size / 2, WRITE_BYTES_MAX);
+        const uint32_t bytes =
+            (uint32_t)dfs_max(1 + life_draw(life, most), appends ? 2 * WRITE_BYTES_MIN : WRITE_BYTES_MIN);
         const struct life_write write = {appends ? size : life_draw(life, size - bytes), bytes,
                                          life_draw(life, UINT32_MAX)};
 
@@ -355,23 +370,29 @@ static void write_file(struct sim_lifecycle *life, struct life_program *program)
     }
 }
 
-/* libdfs replaces a file that it overwrites. If the file has no name left, it goes back to its path. */
+/* libdfs replaces a file that it overwrites. By path, appends continue the file that is there, or begin a new one. */
 static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct life_program *program)
 {
-    const struct sim_descriptor *open = descriptor_of(life, program);
-    const bool replaces = !program->is_mount && program->use == LIFE_OVERWRITES;
+    const struct sim_inode_version *newest = &descriptor_of(life, program)->newest;
+    const struct sim_inode_version *at_path = &life->model.names[program->name];
+    const bool appends = program->use == LIFE_APPENDS;
+    const bool replaces = !program->is_mount && !appends;
+    const struct sim_bytes *base = replaces ? program->opened.content : newest->content;
     struct sim_inodes_change change = {.verb = replaces ? SIM_INODES_REPLACE : SIM_INODES_EDIT,
                                        .is_guest = program->is_guest,
                                        .name = program->name,
                                        .descriptor = place_of(life, program)};
 
-    change.content = life_content(life, replaces ? program->opened.content : open->newest.content, program->writes,
-                                  program->writes_count, program->use == LIFE_APPENDS);
-    if (replaces && sim_inodes_names(&life->model, open->inode, SIM_ACCESS_NONE) == 0) {
+    if (falls_back(life, program)) {
         change.verb = SIM_INODES_PUT;
-        change.attributes = program->opened.attributes;
+        change.appends = appends;
+        change.attributes = newest->attributes;
         change.attributes.modified_ns = 0;
+        change.leaves_mode_open = at_path->inode != 0 || descriptor_of(life, program)->has_other_mode;
+        if (appends)
+            base = at_path->inode != 0 ? at_path->content : NULL;
     }
+    change.content = life_content(life, base, program->writes, program->writes_count, appends);
     return change;
 }
 
@@ -381,10 +402,32 @@ static void close_file(struct sim_lifecycle *life, struct life_program *program,
     descriptor_of(life, program)->inode = 0;
 }
 
+static void finish_file(struct sim_lifecycle *life, struct life_program *program)
+{
+    if (program->use != LIFE_APPENDS)
+        read_file(life, program);
+    life_subject(life, "%s closes the file that it opened as %s", name_of(program), life->paths[program->name]);
+    close_file(life, program, DFS_OK);
+}
+
+/* libdfs may learn only by a commit that its file was deleted, so a mount that has it open may see that commit too. */
+static void finish_on_mounts(struct sim_lifecycle *life, uint32_t inode)
+{
+    for (struct life_program *other = life->programs; other < life->programs + SIM_INODES_DESCRIPTORS; other++) {
+        if (other->is_mount && descriptor_of(life, other)->inode == inode)
+            finish_file(life, other);
+    }
+}
+
 static void commit(struct sim_lifecycle *life, struct life_program *program)
 {
     const struct sim_inodes_change change = commit_of(life, program);
 
+    if (change.verb == SIM_INODES_PUT) {
+        finish_on_mounts(life, descriptor_of(life, program)->inode);
+        sim_inodes_fall_back(&life->model, change.descriptor);
+    }
+    life_subject(life, "%s syncs the file that it opened as %s", name_of(program), life->paths[program->name]);
     program->writes_count = 0;
     life_predict(life, &change);
     const enum dfs_status status = SIM_CALL(&program->calls, SYNC, handle, .handle = program->handle);
@@ -398,14 +441,6 @@ static void commit(struct sim_lifecycle *life, struct life_program *program)
     life_survey(life);
 }
 
-static void finish_file(struct sim_lifecycle *life, struct life_program *program)
-{
-    if (program->use != LIFE_APPENDS)
-        read_file(life, program);
-    life_subject(life, "%s closes the file that it opened as %s", name_of(program), life->paths[program->name]);
-    close_file(life, program, DFS_OK);
-}
-
 void life_use_file(struct sim_lifecycle *life)
 {
     struct life_program *program = &life->programs[life_draw(life, SIM_INODES_DESCRIPTORS)];
@@ -414,7 +449,6 @@ void life_use_file(struct sim_lifecycle *life)
     if (descriptor_of(life, program)->inode == 0) {
         open_file(life, program);
     } else if (program->writes_count > 0) {
-        life_subject(life, "%s syncs the file that it opened as %s", name_of(program), life->paths[program->name]);
         commit(life, program);
     } else if (choice > 0 && may_write(life, program)) {
         life_subject(life, "%s writes to the file that it opened as %s", name_of(program), life->paths[program->name]);

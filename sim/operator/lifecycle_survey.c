@@ -1,10 +1,13 @@
 /* The questions of the lifecycle: lists and reads versions, and has the model judge the replies. */
 #include "sim/operator/lifecycle_internal.h"
 
+#include "core/base/minmax.h"
 #include "sim/operator/quotas.h"
 #include "sim/replicas/copies.h"
 
 #include <string.h>
+
+#define REPAIR_WAITS 6 /* each twice as long as the last: a minute in all */
 
 static void judge(struct sim_lifecycle *life, uint32_t name, bool is_right, const struct dfs_why *why)
 {
@@ -54,7 +57,8 @@ static bool is_sealed(const struct dfs_m_get_plan *plan, uint32_t index)
     return index < plan->seals_count && memcmp(&plan->seals[index], &none, sizeof none) != 0;
 }
 
-/* The checker `copies` verifies that each block has as many replicas as its upload was planned with. */
+/* The checker `copies` verifies that each block has as many replicas as its upload was planned with. Repair adds more if
+ * too few data servers were available for the plan. */
 void life_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
 {
     struct sim_lifecycle *life = state;
@@ -70,12 +74,13 @@ void life_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen,
     for (uint32_t i = 0; plan != NULL && i < plan->plan_count; i++) {
         const struct dfs_w_block *block = &plan->plan[i].grant.block;
         const struct dfs_block_id id = {block->file, block->index, block->generation};
-        const struct sim_protection found = {(uint8_t)sim_copies_wanted(run, &id), is_sealed(plan, i)};
+        const uint64_t replicas = dfs_max(sim_copies_wanted(run, &id), plan->plan[i].grant.replicas_count);
+        const struct sim_protection found = {(uint8_t)replicas, is_sealed(plan, i)};
 
         span.from = plan->is_sliced ? plan->slices[i].offset : span.to;
         span.to = span.from + (plan->is_sliced ? plan->slices[i].length : plan->plan[i].length_bytes);
         if (!sim_inodes_judge_block(life->reading, span, found, &why))
-            sim_console_mismatch(life->owner, "in a version with %u bytes, %s", life->reading->size, why.text);
+            life->weakness = why;
     }
 }
 
@@ -88,6 +93,26 @@ static enum dfs_status download(struct sim_console *console, struct dfs_client_g
     return sim_console_call(console, DFS_CLIENT_GET, &get, sizeof get);
 }
 
+/* As the owner, and again for as long as repair may still add missing replicas. */
+static enum dfs_status download_protected(struct sim_lifecycle *life, struct dfs_client_get get,
+                                          const struct sim_bytes *content)
+{
+    for (uint32_t waits = 0;; waits++) {
+        life->weakness.text[0] = '\0';
+        life->reading = content;
+        const enum dfs_status status = download(life->owner, get, content);
+
+        life->reading = NULL;
+        if (life->weakness.text[0] == '\0')
+            return status;
+        if (waits == REPAIR_WAITS) {
+            sim_console_mismatch(life->owner, "%s: %s", get.path, life->weakness.text);
+            return status;
+        }
+        sim_console_sleep(life->owner, DFS_SECONDS << waits);
+    }
+}
+
 /* `number` 0: the current version. */
 static void read_content(struct sim_lifecycle *life, uint32_t name, uint64_t number, struct sim_inode_version *version)
 {
@@ -96,12 +121,11 @@ static void read_content(struct sim_lifecycle *life, uint32_t name, uint64_t num
 
     if (life_has_failed(life))
         return;
-    life->reading = version->inode != 0 ? version->content : NULL;
     const enum dfs_status status =
-        download(owner, (struct dfs_client_get){.path = life->paths[name], .version = number}, life->reading);
+        download_protected(life, (struct dfs_client_get){.path = life->paths[name], .version = number},
+                           version->inode != 0 ? version->content : NULL);
     const struct dfs_m_get_plan *plan = owner->reply;
 
-    life->reading = NULL;
     if (!sim_console_status(owner, "GET", status, status_of(version)) || status != DFS_OK)
         return;
     if (owner->file.is_wrong || owner->file.written_bytes != version->content->size)
@@ -126,15 +150,14 @@ static void read_property(struct sim_lifecycle *life, uint32_t name, uint64_t nu
 }
 
 /* The guest tries the path or the file's ID. It gets what lies in its scope, and nothing that was never disclosed. */
-static void read_as_guest(struct sim_lifecycle *life, uint32_t name, uint64_t number,
-                          const struct sim_inode_version *version)
+static bool read_as_guest(struct sim_lifecycle *life, uint32_t name, uint64_t number,
+                          const struct sim_inode_version *version, bool is_by_id)
 {
     const bool is_readable = (life->model.access[name] & SIM_ACCESS_READ) != 0;
-    const bool is_by_id = life_draw(life, 2) == 0;
     struct dfs_client_get get = {.path = life->paths[name], .version = number};
 
     if (version->inode == 0 || life_has_failed(life))
-        return;
+        return false;
     if (is_by_id)
         get = (struct dfs_client_get){.path = get.path, .file = version->file};
     const enum dfs_status status = download(&life->guest, get, version->content);
@@ -145,13 +168,23 @@ static void read_as_guest(struct sim_lifecycle *life, uint32_t name, uint64_t nu
                              number == 0 ? "the current" : "a trashed", is_by_id ? "ID" : "path",
                              dfs_status_name(status));
     SIM_EQUAL(life->owner, life->guest.file.is_wrong, false);
+    return status == DFS_OK;
 }
 
 static void read_version(struct sim_lifecycle *life, uint32_t name, uint64_t number, struct sim_inode_version *version)
 {
     read_content(life, name, number, version);
     read_property(life, name, number, version);
-    read_as_guest(life, name, number, version);
+    (void)read_as_guest(life, name, number, version, life_draw(life, 2) == 0);
+}
+
+bool life_guest_reads(struct sim_lifecycle *life, uint32_t trashed)
+{
+    const struct sim_trashed *at = &life->model.trash[trashed];
+
+    life_subject(life, "the guest reads version %llu in the trash of %s", (unsigned long long)at->number,
+                 life->paths[at->name]);
+    return read_as_guest(life, at->name, at->number, &at->version, true);
 }
 
 void life_read_trashed(struct sim_lifecycle *life, uint32_t trashed)

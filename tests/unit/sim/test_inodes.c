@@ -174,15 +174,99 @@ static void a_pin_shows_the_guest_no_later_version(void **state)
     assert_false(sim_inodes_judge_read(&model, 0, &contents[2], &why));
 }
 
-static void the_guest_replaces_no_name_outside_its_scope(void **state)
+static void an_upload_changes_all_names_whoever_makes_it(void **state)
 {
     (void)state;
     put(HOME, 1);
     assert_int_equal(OWNER(LINK, .name = HOME, .to_name = SHARED), OK);
     assert_int_equal(GUEST(PUT, .name = SHARED, .content = &contents[2]), DENIED);
     assert_int_equal(GUEST(PUT, .name = HOME, .content = &contents[2]), OK);
-    assert_false(lists(SHARED, 2, 0));
-    assert_true(lists(SHARED, 1, 0));
+    assert_false(lists(SHARED, 1, 0));
+    assert_true(lists(SHARED, 2, 0));
+}
+
+static void the_guest_reverts_a_readable_file_only_to_what_it_can_read(void **state)
+{
+    static struct sim_inodes before;
+
+    (void)state;
+    put(INBOX, 1);
+    put(INBOX, 2);
+    assert_true(lists(INBOX, 2, 1));
+    assert_int_equal(OWNER(LINK, .name = INBOX, .to_name = HOME), OK);
+    before = model;
+    assert_int_equal(GUEST(RESTORE, .name = INBOX, .can_read = false), OK);
+    assert_ptr_equal(model.names[INBOX].content, &contents[1]);
+    assert_ptr_equal(model.names[HOME].content, &contents[2]);
+    model = before;
+    assert_int_equal(GUEST(RESTORE, .name = INBOX, .can_read = true), OK);
+    assert_ptr_equal(model.names[HOME].content, &contents[1]);
+}
+
+/* Leaves the versions 1 and 2 of the inode with the entry 7 in the trash. */
+static void remove_replaced_file(void)
+{
+    put(HOME, 1);
+    assert_true(sim_inodes_judge_entry(&model, model.names[HOME].inode, 7, &why));
+    put(HOME, 2);
+    assert_true(lists(HOME, 2, 1));
+    assert_int_equal(OWNER(RENAME, .name = HOME, .to_name = HOME_2), OK);
+    sim_inodes_open(&model, 0, HOME_2, (struct sim_descriptor){.is_fixed = true});
+    assert_int_equal(OWNER(REMOVE, .name = HOME_2), OK);
+    assert_true(lists(HOME_2, 0, 2));
+}
+
+static bool may_restore_with_entry(uint32_t name, uint32_t trashed, uint64_t entry)
+{
+    static struct sim_inodes after;
+    const struct sim_inodes_change restore = {
+        .verb = SIM_INODES_RESTORE, .name = name, .trashed = trashed, .entry = entry};
+
+    assert_int_equal(sim_inodes_change(&model, &restore, &after), OK);
+    return sim_inodes_judge_entry(&after, after.names[name].inode, entry, &why);
+}
+
+static void only_the_newest_version_returns_with_its_entry(void **state)
+{
+    (void)state;
+    remove_replaced_file();
+    assert_false(may_restore_with_entry(HOME, 0, 7));
+    assert_true(may_restore_with_entry(HOME, 0, 8));
+    assert_true(may_restore_with_entry(HOME_2, 1, 7));
+    assert_false(may_restore_with_entry(HOME_2, 1, 8));
+    sim_inodes_fall_back(&model, 0);
+    assert_true(may_restore_with_entry(HOME_2, 1, 7));
+    assert_true(may_restore_with_entry(HOME_2, 1, 8));
+}
+
+static void an_open_file_keeps_its_entry_from_older_versions(void **state)
+{
+    (void)state;
+    remove_replaced_file();
+    assert_int_equal(OWNER(PURGE, .name = HOME_2, .trashed = 1), OK);
+    assert_false(may_restore_with_entry(HOME, 0, 7));
+    model.descriptors[0].inode = 0;
+    assert_true(may_restore_with_entry(HOME, 0, 7));
+    assert_true(may_restore_with_entry(HOME, 0, 8));
+}
+
+static void only_a_move_ends_the_access_to_an_open_file(void **state)
+{
+    (void)state;
+    put(HOME, 1);
+    put(NESTED, 2);
+    sim_inodes_open(&model, 0, HOME, (struct sim_descriptor){.is_guest = true});
+    sim_inodes_open(&model, 1, NESTED, (struct sim_descriptor){.is_guest = true});
+    assert_int_equal(OWNER(LINK, .name = HOME, .to_name = VAULT), OK);
+    assert_int_equal(OWNER(REMOVE, .name = HOME), OK);
+    assert_true(lists(HOME, 0, 1));
+    assert_int_equal(OWNER(RENAME, .name = VAULT, .to_name = INBOX), OK);
+    assert_int_equal(OWNER(MOVE_DIRECTORY, .name = NESTED, .access = SIM_ACCESS_WRITE), OK);
+    assert_false(model.descriptors[0].may_be_denied);
+    assert_true(model.descriptors[1].may_be_denied);
+    assert_int_equal(OWNER(RESTORE, .name = HOME), OK);
+    assert_int_equal(OWNER(RENAME, .name = HOME, .to_name = VAULT), OK);
+    assert_true(model.descriptors[0].may_be_denied);
 }
 
 static void each_name_counts_for_the_quota(void **state)
@@ -216,7 +300,11 @@ int main(void)
         cmocka_unit_test_setup(a_descriptor_follows_edits_but_no_replacement, setup),
         cmocka_unit_test_setup(the_guest_gains_no_read_access, setup),
         cmocka_unit_test_setup(a_pin_shows_the_guest_no_later_version, setup),
-        cmocka_unit_test_setup(the_guest_replaces_no_name_outside_its_scope, setup),
+        cmocka_unit_test_setup(an_upload_changes_all_names_whoever_makes_it, setup),
+        cmocka_unit_test_setup(the_guest_reverts_a_readable_file_only_to_what_it_can_read, setup),
+        cmocka_unit_test_setup(only_the_newest_version_returns_with_its_entry, setup),
+        cmocka_unit_test_setup(an_open_file_keeps_its_entry_from_older_versions, setup),
+        cmocka_unit_test_setup(only_a_move_ends_the_access_to_an_open_file, setup),
         cmocka_unit_test_setup(each_name_counts_for_the_quota, setup),
         cmocka_unit_test_setup(bytes_keep_their_replicas_and_encryption, setup),
     };
