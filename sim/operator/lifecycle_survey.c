@@ -57,8 +57,8 @@ static bool is_sealed(const struct dfs_m_get_plan *plan, uint32_t index)
     return index < plan->seals_count && memcmp(&plan->seals[index], &none, sizeof none) != 0;
 }
 
-/* The checker `copies` verifies that each block has as many replicas as its upload was planned with. Repair adds more if
- * too few data servers were available for the plan. */
+/* The checker `copies` verifies that each block has as many replicas as its upload was planned with. Repair adds more
+ * if too few data servers were available for the plan. */
 void life_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
 {
     struct sim_lifecycle *life = state;

@@ -129,7 +129,7 @@ static const struct dfs_conf_key operator_rows[] = {
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_operator_words, lifecycle),
      .max = 300,
-     SIM_NOT_DRAWN("restores and hard links do not yet obey its model"),
+     SIM_DRAWN(25, 100, 250),
      .help = "Number of random steps in which two accounts link, rename, delete, restore, open and edit a few files at "
              "the end of the run, with commands, mounts and libdfs. Meanwhile quotas and settings change, and servers "
              "crash."},
