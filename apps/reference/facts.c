@@ -7,6 +7,7 @@
 #include "core/meta/meta.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/paths.h"
+#include "core/meta/tree/exposure.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -47,6 +48,7 @@ static json_t *limits(void)
         {"property_name", DFS_PROPERTY_NAME_BYTES_MAX},
         {"properties_bytes", DFS_PROPERTIES_BYTES_MAX},
         {"names_per_class", names_per_class_max()},
+        {"moved_names", META_EXPOSURE_NAMES_MAX},
         {"accounts", DFS_ACCOUNTS_MAX},
         {"user", DFS_USER_BYTES_MAX},
         {"password", DFS_PASSWORD_BYTES_MAX},
