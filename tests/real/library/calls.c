@@ -388,6 +388,9 @@ static void use_quotas(const char *folder)
     GOOD(dfs_set_quota(dfs, DFS_OF_PATH, folder, DFS_UNLIMITED, DFS_UNLIMITED, &fault));
     GOOD(dfs_close(file, &fault));
     CHECK(dfs_get_usage(dfs, DFS_OF_PATH, path, &usage, NULL) == DFS_OK && usage.bytes == 2);
+    CHECK(usage.max_links == DFS_UNLIMITED);
+    GOOD(dfs_set_link_quota(dfs, "ann", 7, &fault));
+    CHECK(dfs_get_usage(dfs, DFS_OF_ACCOUNT, "ann", &usage, NULL) == DFS_OK && usage.max_links == 7);
 }
 
 static void use_hard_links(const char *folder)
