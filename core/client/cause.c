@@ -7,23 +7,31 @@
 /* A server that runs and is only a standby explains least. One that lacks etcd or auth explains why none serves. */
 enum rank { RANK_RUNS, RANK_DOWN, RANK_LACKS, RANK_TOLD };
 
-/* Servers explain UNAVAILABLE only in text, so each cause is recognized by a phrase. */
-static const struct {
-    const char *words;
-    const char *released_words; /* what released servers send instead */
-    enum rank rank;
-    const char *remedy;
-} known[] = {
-    {"shared journal is unavailable", "share does not answer", RANK_LACKS,
-     "start the etcd members that are down to restore a majority; if they are running, check the network"},
-    {"auth server's public keys", "public keys of auth", RANK_LACKS,
-     "start dfs-auth; if it is running, check the dfs-meta log for why dfs-meta cannot reach it"},
-    {"; the leader is at ", "; the one at ", RANK_RUNS,
-     "check the network, or list all metadata servers in the profile"},
-};
+/* Released servers explain UNAVAILABLE only in text. */
+static enum dfs_outage outage_of_released(const char *reason)
+{
+    static const struct {
+        const char *phrase;
+        enum dfs_outage outage;
+    } phrases[] = {
+        {"shared journal is unavailable", DFS_OUTAGE_NO_JOURNAL},
+        {"share does not answer", DFS_OUTAGE_NO_JOURNAL},
+        {"auth server's public keys", DFS_OUTAGE_NO_KEYS},
+        {"public keys of auth", DFS_OUTAGE_NO_KEYS},
+        {"; the leader is at ", DFS_OUTAGE_OTHER_LEADER},
+        {"; the one at ", DFS_OUTAGE_OTHER_LEADER},
+        {"; ", DFS_OUTAGE_WITH_REMEDY},
+    };
+
+    for (size_t i = 0; i < sizeof phrases / sizeof phrases[0]; i++)
+        if (strstr(reason, phrases[i].phrase) != NULL)
+            return phrases[i].outage;
+    return DFS_OUTAGE_NOT_SERVING;
+}
 
 /* A server that has trouble with etcd sends its own remedy, which is cut off `reason`. */
-static enum rank find_remedy(bool has_others, enum dfs_status status, char *reason, const char **ret_remedy)
+static enum rank find_remedy(bool has_others, enum dfs_status status, uint8_t outage, char *reason,
+                             const char **ret_remedy)
 {
     char *told = strstr(reason, "; ");
 
@@ -32,22 +40,32 @@ static enum rank find_remedy(bool has_others, enum dfs_status status, char *reas
                                  : "start dfs-meta there; if it is running, check its log and the network";
         return RANK_DOWN;
     }
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if (strstr(reason, known[i].words) != NULL || strstr(reason, known[i].released_words) != NULL) {
-            *ret_remedy = known[i].remedy;
-            return known[i].rank;
-        }
-    }
-    if (told == NULL) {
-        *ret_remedy = "if this persists, check the dfs-meta log";
+    switch (outage != DFS_OUTAGE_UNTOLD ? (enum dfs_outage)outage : outage_of_released(reason)) {
+    case DFS_OUTAGE_NO_JOURNAL:
+        *ret_remedy =
+            "start the etcd members that are down to restore a majority; if they are running, check the network";
+        return RANK_LACKS;
+    case DFS_OUTAGE_NO_KEYS:
+        *ret_remedy = "start dfs-auth; if it is running, check the dfs-meta log for why dfs-meta cannot reach it";
+        return RANK_LACKS;
+    case DFS_OUTAGE_OTHER_LEADER:
+        *ret_remedy = "check the network, or list all metadata servers in the profile";
         return RANK_RUNS;
+    case DFS_OUTAGE_WITH_REMEDY:
+        if (told == NULL)
+            break;
+        *told = '\0';
+        *ret_remedy = told + 2;
+        return RANK_TOLD;
+    case DFS_OUTAGE_UNTOLD:
+    case DFS_OUTAGE_NOT_SERVING:
+        break;
     }
-    *told = '\0';
-    *ret_remedy = told + 2;
-    return RANK_TOLD;
+    *ret_remedy = "if this persists, check the dfs-meta log";
+    return RANK_RUNS;
 }
 
-bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder, enum dfs_status status,
+bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder, enum dfs_status status, uint8_t outage,
                           const char *reason, char ret_words[CLIENT_WORDS_BYTES])
 {
     char host[DFS_HOST_TEXT_BYTES];
@@ -56,7 +74,7 @@ bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder,
 
     dfs_finder_host(finder, host);
     dfs_client_say(clause, "%s", reason != NULL ? reason : dfs_status_words(status));
-    const enum rank rank = find_remedy(dfs_finder_has_others(finder), status, clause, &remedy);
+    const enum rank rank = find_remedy(dfs_finder_has_others(finder), status, outage, clause, &remedy);
 
     if (finder->failed == 0 || rank > cause->rank) {
         cause->rank = rank;
@@ -81,7 +99,7 @@ void dfs_client_cause_silent(const struct client_cause *cause, const struct dfs_
     struct client_cause cause_then = *cause;
     struct dfs_finder finder_then = *finder;
 
-    (void)dfs_client_cause_add(&cause_then, &finder_then, DFS_TIMEOUT, NULL, ret_words);
+    (void)dfs_client_cause_add(&cause_then, &finder_then, DFS_TIMEOUT, DFS_OUTAGE_UNTOLD, NULL, ret_words);
 }
 
 void dfs_client_cause_auth(const struct dfs_auth_client *auth, char ret_words[CLIENT_WORDS_BYTES])

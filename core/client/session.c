@@ -152,6 +152,7 @@ static void send_hello(struct client_session *session, struct dfs_text token)
                                       .version = DFS_PROTOCOL_1,
                                       .least = DFS_PROTOCOL_LEAST,
                                       .most = most,
+                                      .features = most >= DFS_PROTOCOL_6 ? DFS_READS_STATUS_2 : 0,
                                       .token = token};
 
     DFS_ASSERT(session->hello != 0);
@@ -235,12 +236,12 @@ static void note_error(struct client_session *session, enum dfs_status status, c
 
 /* Metadata does not serve at this address, so the next one is asked. When all were asked, commands hear why each of them does not serve. `reason` is a clause;
  * NULL: the status says it. */
-static void server_failed(struct client_session *session, enum dfs_status status, const char *reason)
+static void server_failed_by(struct client_session *session, enum dfs_status status, uint8_t outage, const char *reason)
 {
     char words[CLIENT_WORDS_BYTES];
 
     session->wrong_hosts = 0;
-    session->goes_on = !dfs_client_cause_add(&session->cause, &session->finder, status, reason, words);
+    session->goes_on = !dfs_client_cause_add(&session->cause, &session->finder, status, outage, reason, words);
     if (session->goes_on)
         return;
     if (has_others(session) && session->tries == 0)
@@ -248,6 +249,11 @@ static void server_failed(struct client_session *session, enum dfs_status status
     note_error(session, status, words);
     if (!session->reached)
         dfs_client_say(session->trouble, "%s", words);
+}
+
+static void server_failed(struct client_session *session, enum dfs_status status, const char *reason)
+{
+    server_failed_by(session, status, DFS_OUTAGE_UNTOLD, reason);
 }
 
 /* Closes the connection; while a message is being handled, only afterwards, because the message lies in the link. */
@@ -660,7 +666,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
     if (dfs_client_is_status(in, &answer) && answer.retry_after_ns > CLIENT_BACK_OFF_MAX_NS)
         session->retry_at = dfs_time_add(session->clock->now, answer.retry_after_ns);
     if (has_others(session) && answer.status == DFS_UNAVAILABLE) { /* a standby */
-        server_failed(session, answer.status, answer.words);
+        server_failed_by(session, answer.status, answer.outage, answer.words);
         reset(session, "hello");
         return;
     }
@@ -689,7 +695,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
     if (answer.status == DFS_UNAVAILABLE) {
         if (session->tries == 0)
             session->tries = 1; /* with back-off, though something was heard */
-        server_failed(session, answer.status, answer.words);
+        server_failed_by(session, answer.status, answer.outage, answer.words);
         return;
     }
     if (session->serial != session->identity->serial)

@@ -60,6 +60,7 @@ bool dfs_client_is_status(const struct dfs_incoming *in, struct client_status *r
 {
     ret_status->status = DFS_OK;
     ret_status->retry_after_ns = 0;
+    ret_status->outage = 0;
     ret_status->words[0] = '\0';
     if (in->number != DFS_MSG_STATUS)
         return false;
@@ -67,6 +68,7 @@ bool dfs_client_is_status(const struct dfs_incoming *in, struct client_status *r
 
     ret_status->status = (enum dfs_status)m->status;
     ret_status->retry_after_ns = m->retry_after_ns;
+    ret_status->outage = m->outage;
     if (m->words.count > 0)
         dfs_client_append(ret_status->words, m->words.at, m->words.count);
     else

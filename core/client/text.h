@@ -29,6 +29,7 @@ const char *dfs_client_login_fault(const char *user, const char *password);
 struct client_status {
     enum dfs_status status;
     dfs_duration_ns retry_after_ns;
+    uint8_t outage; /* enum dfs_outage */
     char words[CLIENT_WORDS_BYTES];
 };
 bool dfs_client_is_status(const struct dfs_incoming *in, struct client_status *ret_status);

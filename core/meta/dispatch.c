@@ -144,28 +144,51 @@ static bool refuse_join(struct dfs_meta *meta, struct meta_peer *peer, const str
     return true;
 }
 
+static bool reads_status_2(const struct dfs_meta *meta, const struct dfs_m_hello *hello)
+{
+    return (hello->features & DFS_READS_STATUS_2) != 0 &&
+           dfs_version_capped(dfs_version_of_hello(hello), meta->config.protocol_cap) >= DFS_PROTOCOL_6;
+}
+
+static enum dfs_outage outage_of_phase(const struct dfs_meta *meta)
+{
+    return meta->phase == META_FAILED ? DFS_OUTAGE_WITH_REMEDY : DFS_OUTAGE_NOT_SERVING;
+}
+
+static void send_outage(struct meta_peer *peer, uint32_t request, enum dfs_outage outage, const char *words)
+{
+    const struct dfs_m_status answer = meta_outage_status(peer, outage, words);
+
+    dfs_link_send(&peer->link, request, DFS_MSG_STATUS, &answer);
+}
+
 /* Refuses a request, and closes the connection, so that the peer asks the next metadata server. The address in
- * the text is for people. Clients match phrases of these texts (core/client/cause.c). */
+ * the text is for people. Clients of 0.3 match phrases of these texts (see core/client/cause.c). */
 static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
 {
     const struct meta_r_term *term = &meta->lead->term;
     char words[DFS_WORDS_BYTES_MAX];
     char leader[DFS_HOST_TEXT_BYTES];
     const char *obstacle = meta_servers_obstacle(meta);
+    enum dfs_outage outage = DFS_OUTAGE_WITH_REMEDY;
 
-    if (obstacle != NULL)
+    if (obstacle != NULL) {
         (void)snprintf(words, sizeof words, "%s", obstacle);
-    else if (meta_standby_is_cut_off(meta))
+    } else if (meta_standby_is_cut_off(meta)) {
+        outage = DFS_OUTAGE_NO_JOURNAL;
         (void)snprintf(words, sizeof words, "the shared journal is unavailable");
-    else if (meta->journal->is_ahead)
+    } else if (meta->journal->is_ahead) {
         (void)snprintf(words, sizeof words, "etcd has lost data; %s", META_REMEDY_RECOVER);
-    else if (meta_standby_is_log_closed(meta))
+    } else if (meta_standby_is_log_closed(meta)) {
         (void)snprintf(words, sizeof words, "%s; the journal was moved out of etcd", why_unavailable(meta));
-    else if (term->epoch == 0 || term->released != 0 || dfs_id_equal(&term->node, &meta->config.node))
+    } else if (term->epoch == 0 || term->released != 0 || dfs_id_equal(&term->node, &meta->config.node)) {
+        outage = outage_of_phase(meta);
         (void)snprintf(words, sizeof words, "%s, and there is no leader yet", why_unavailable(meta));
-    else
+    } else {
+        outage = DFS_OUTAGE_OTHER_LEADER;
         (void)snprintf(words, sizeof words, "%s; the leader is at %s", why_unavailable(meta),
                        dfs_addr_text(&term->addr, leader));
+    }
     if (in->number == DFS_MSG_HELLO || in->number == DFS_MSG_JOIN) {
         peer->version = dfs_version_capped(in->number == DFS_MSG_HELLO ? dfs_version_of_hello(in->body)
                                                                        : dfs_version_of_join(in->body),
@@ -173,7 +196,7 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const
         meta_discovery_send(meta, peer);
     }
     meta->servers->is_called |= peer->kind == META_PEER_DATA;
-    dfs_link_send_status(&peer->link, in->request, DFS_UNAVAILABLE, words);
+    send_outage(peer, in->request, outage, words);
     meta_peer_close(meta, peer, DFS_OK, "standby");
 }
 
@@ -256,12 +279,14 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "unexpected");
         return;
     }
+    if (in->number == DFS_MSG_HELLO)
+        peer->reads_status_2 = reads_status_2(meta, in->body);
     if (!meta_is_serving(meta) && !meta_lead_is_alone(meta->lead) && peer->kind != META_PEER_AUTH) {
         point_to_leader(meta, peer, in);
         return;
     }
     if (!meta_is_serving(meta) && !always) {
-        dfs_link_send_status(&peer->link, in->request, DFS_UNAVAILABLE, why_unavailable(meta));
+        send_outage(peer, in->request, outage_of_phase(meta), why_unavailable(meta));
         return;
     }
     if (peer->phase == META_PEER_STRANGER && !is_hello) {

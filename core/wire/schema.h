@@ -57,7 +57,7 @@
  */
 #define DFS_MESSAGES(MESSAGE, REPLY, REQUEST, EXTENDED) \
     /* Any stream */ \
-    MESSAGE(1, STATUS, status, V1, "The general reply: success, or the reason for a failure.") \
+    MESSAGE(1, STATUS, status, BOTH, "The general reply: success, or the reason for a failure.") \
     MESSAGE(2, HELLO, hello, BOTH, "Opens a connection to a metadata or data server and identifies the sender.") \
     /* Client and auth server */ \
     MESSAGE(10, LOGIN, login, V1, "A client logs in with a user name and a password.") \
@@ -298,7 +298,8 @@
     REPLY(216, WRITE_LEASED, write_leased, V6, "The outcome of a request for a write lease.") \
     /* Reads during inventories */ \
     MESSAGE(217, LOCATE, locate, V6, "A new leader asks a data server about blocks that readers are waiting for.") \
-    MESSAGE(218, LOCATED, located, V6, "A data server lists which of those blocks it has.")
+    MESSAGE(218, LOCATED, located, V6, "A data server lists which of those blocks it has.") \
+    EXTENDED(219, STATUS_2, STATUS, status, SUBSET, "The metadata server tells a client why it is unavailable.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -553,7 +554,8 @@
 /* Version 5 -------------------------------------------------------------------------------------------------------------- */
 
 /* As HELLO, with the oldest and the newest version that the sender speaks. Answered by WELCOME, or by STATUS when it is
- * refused. `features` has no meaning yet. */
+ * refused. `features`: what the sender reads beyond its version; a server ignores bits that it does not know. */
+#define DFS_READS_STATUS_2 1u
 #define DFS_FIELDS_M_HELLO_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, least, uint16_t, 2, 1, UINT16_MAX) NUM(S, most, uint16_t, 2, 1, UINT16_MAX) DFS_U64(NUM, S, features) \
     SECRET(S, token, DFS_TOKEN_BYTES_MAX)
@@ -1002,6 +1004,10 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_MAKE_SPECIAL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FIFO, DFS_KIND_SOCKET) \
     PART(S, attributes, attributes) DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+
+/* As STATUS, for UNAVAILABLE, to a client that has sent DFS_READS_STATUS_2. outage: enum dfs_outage (outage.h). */
+#define DFS_FIELDS_M_STATUS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_FIELDS_M_STATUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, outage)
 
 /* Version 6: control hosts, settings and quotas --------------------------------------------------------------------- */
 

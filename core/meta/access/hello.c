@@ -344,9 +344,12 @@ static void check(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         return;
     }
     meta_peer_enter(meta, peer, META_PEER_STRANGER, why);
-    /* Clients match a phrase of this text (core/client/cause.c). */
-    meta_reply_retry(meta, peer, request, DFS_UNAVAILABLE, "still waiting for the auth server's public keys",
-                     KEYS_PAUSE_NS);
+    /* Clients of 0.3 match a phrase of this text (see core/client/cause.c). */
+    struct dfs_m_status answer =
+        meta_outage_status(peer, DFS_OUTAGE_NO_KEYS, "still waiting for the auth server's public keys");
+
+    answer.retry_after_ns = KEYS_PAUSE_NS;
+    meta_reply(meta, peer, request, DFS_MSG_STATUS, &answer);
 }
 
 void meta_hello_auth_lost(struct dfs_meta *meta, enum dfs_status status, const char *words)

@@ -50,6 +50,7 @@ struct meta_peer {
     enum meta_peer_kind kind;
     enum meta_peer_phase phase;
     uint16_t version; /* of the protocol, as agreed in HELLO, HELLO_2, JOIN or JOIN_2 */
+    bool reads_status_2;
     uint32_t hello_request;
     uint32_t hello_token_count;
     char *hello_token;          /* in CHECKING */

@@ -184,6 +184,14 @@ void meta_reply_retry(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     meta_reply(meta, peer, request, DFS_MSG_STATUS, &answer);
 }
 
+struct dfs_m_status meta_outage_status(const struct meta_peer *peer, enum dfs_outage outage, const char *words)
+{
+    return (struct dfs_m_status){.is_extended = peer->reads_status_2,
+                                 .status = DFS_UNAVAILABLE,
+                                 .words = dfs_text_of(words),
+                                 .outage = (uint8_t)outage};
+}
+
 void meta_reply_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                        const char *words)
 {

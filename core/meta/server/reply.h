@@ -15,6 +15,7 @@
 #include "core/base/times.h"
 #include "core/base/id.h"
 #include "core/meta/server/conn.h"
+#include "core/wire/outage.h"
 
 struct meta_answers {
     struct dfs_list waiting; /* oldest first */
@@ -44,6 +45,9 @@ void meta_reply_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
                        const char *words);
 void meta_reply_retry(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                       const char *words, dfs_duration_ns retry_after_ns);
+
+/* UNAVAILABLE, with the outage if the peer reads it. The result points to `words`. */
+struct dfs_m_status meta_outage_status(const struct meta_peer *peer, enum dfs_outage outage, const char *words);
 
 /* NOT_FOUND for a name. It need not wait for changes that only add files: it is true without them, too. */
 void meta_reply_absent(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request);

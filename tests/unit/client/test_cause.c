@@ -1,6 +1,8 @@
 /* Whatever is down, a request ends at give_up_after with the cause and a remedy. `dfs status` relies on that. */
 #include "tests/unit/client/stories.h"
 
+#include "core/wire/outage.h"
+
 #define DEADLINE_NS (8 * DFS_SECONDS)
 
 #define NO_ETCD "the shared journal is unavailable"
@@ -29,12 +31,18 @@ static void ask_in_vain(struct client_rig *r, enum dfs_status status, const char
 }
 
 static const char *refusal;
+static uint8_t outage;
 
 static bool refuse_hello(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
+    const struct dfs_m_status answer = {.is_extended = outage != DFS_OUTAGE_UNTOLD,
+                                        .status = DFS_UNAVAILABLE,
+                                        .words = dfs_text_of(refusal),
+                                        .outage = outage};
+
     (void)node;
     if (m->number == DFS_MSG_HELLO)
-        client_rig_status(r, conn, m->request, DFS_UNAVAILABLE, refusal);
+        fake_receive(&r->f, conn, m->request, DFS_MSG_STATUS, &answer, NULL, 0);
     return m->number == DFS_MSG_HELLO;
 }
 
@@ -42,6 +50,7 @@ static void all_refuse(struct client_rig *r, uint32_t others, const char *words)
 {
     boot(r, others);
     refusal = words;
+    outage = DFS_OUTAGE_UNTOLD;
     r->on_message = refuse_hello;
 }
 
@@ -138,6 +147,23 @@ static void a_released_server_lacks_auth(void **state)
     check_remedy(*state, "the public keys of auth are not here yet", "start dfs-auth");
 }
 
+static void check_outage(struct client_rig *r, uint8_t code, const char *reason, const char *remedy)
+{
+    all_refuse(r, 0, reason);
+    outage = code;
+    ask_in_vain(r, DFS_UNAVAILABLE, reason, remedy);
+}
+
+static void the_outage_decides_and_not_the_words(void **state)
+{
+    check_outage(*state, DFS_OUTAGE_NO_KEYS, NO_ETCD, "start dfs-auth");
+}
+
+static void an_unknown_outage_gets_general_advice(void **state)
+{
+    check_outage(*state, 200, NO_ETCD, "check the dfs-meta log");
+}
+
 static void log_in_first(struct client_rig *r)
 {
     const struct dfs_client_token none = {.token = "", .user = "ann", .secret = "secret"};
@@ -203,6 +229,8 @@ int main(void)
         STORY(a_released_server_lacks_etcd),
         STORY(a_released_server_is_a_standby),
         STORY(a_released_server_lacks_auth),
+        STORY(the_outage_decides_and_not_the_words),
+        STORY(an_unknown_outage_gets_general_advice),
         STORY(auth_is_frozen),
         STORY(the_login_is_given_up_just_before_the_request),
         STORY(two_auth_servers_are_frozen),
