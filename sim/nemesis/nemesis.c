@@ -99,6 +99,23 @@ static void fault_over(struct sim_nemesis *nemesis)
     nemesis->run->fault_last = sim_run_time(nemesis->run);
 }
 
+void sim_nemesis_note_fault(struct sim_nemesis *nemesis, const struct sim_host *host, bool begins)
+{
+    const uint32_t place = sim_run_host_number(nemesis->run, host);
+
+    if (place == UINT32_MAX)
+        return;
+    struct sim_touch *touch = &nemesis->touches[place];
+
+    if (begins) {
+        touch->in_force++;
+        return;
+    }
+    DFS_ASSERT(touch->in_force > 0);
+    touch->in_force--;
+    touch->last_end = sim_world_now(nemesis->run->world);
+}
+
 static bool is_touched(const struct sim_nemesis *nemesis, uint32_t place, dfs_duration_ns lately)
 {
     const struct sim_touch *touch = &nemesis->touches[place];

@@ -33,6 +33,9 @@ void sim_nemesis_event(struct sim_nemesis *nemesis, enum sim_event event, struct
 /* The same for a trace of the kind STATE. */
 void sim_nemesis_transition(struct sim_nemesis *nemesis, struct sim_host *host, const struct dfs_trace *trace);
 
+/* Records the beginning or the end of a fault that the caller injects itself. Ignores hosts outside the scenario. */
+void sim_nemesis_note_fault(struct sim_nemesis *nemesis, const struct sim_host *host, bool begins);
+
 /* Whether a fault affects this host now, or did within `lately`. A host that is down counts as affected. */
 bool sim_nemesis_touches(const struct sim_nemesis *nemesis, uint32_t host, dfs_duration_ns lately);
 

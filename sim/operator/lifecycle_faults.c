@@ -1,6 +1,7 @@
 /* What happens to the cluster during the lifecycle: changed settings, crashes, failovers and partitions. */
 #include "sim/operator/lifecycle_internal.h"
 
+#include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/settings.h"
 
@@ -64,6 +65,7 @@ static void fault_end(void *arg, struct sim_world *world)
         sim_host_resume(life->victim);
     else
         (void)sim_partition_heal(world, life->partition);
+    sim_nemesis_note_fault(life->run->nemesis, life->victim, false);
     life->victim = NULL;
 }
 
@@ -84,6 +86,7 @@ static void fault_begin(void *arg, struct sim_world *world)
     const bool is_data = ((const struct sim_node *)sim_host_user(life->victim))->role == DFS_ROLE_DATA;
     const dfs_duration_ns duration = life_draw(life, is_data ? DATA_FAULT_MS_MAX : FAULT_MS_MAX) * DFS_MILLISECONDS;
 
+    sim_nemesis_note_fault(life->run->nemesis, life->victim, true);
     if (sim_cluster_is_meta(life->run->cluster, life->victim))
         sim_copies_doubt(life->run, LIFE_TOP "/");
     if (life->fault == LIFE_CRASH)
