@@ -4,6 +4,10 @@
 #include "core/meta/meta.h"
 
 #include "core/base/mem.h"
+#include "core/meta/access/hello.h"
+#include "core/meta/admin/handover.h"
+#include "core/meta/content/backup.h"
+#include "core/meta/content/expiry.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
@@ -25,24 +29,20 @@
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/export.h"
-#include "core/meta/persist/following.h"
 #include "core/meta/persist/fetch.h"
+#include "core/meta/persist/following.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/persist/recovery.h"
+#include "core/meta/persist/restored.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/persist/standby.h"
-#include "core/meta/persist/trash.h"
-#include "core/meta/content/backup.h"
-#include "core/meta/content/expiry.h"
-#include "core/meta/admin/handover.h"
-#include "core/meta/access/hello.h"
-#include "core/meta/sessions/recall.h"
-#include "core/meta/sessions/reservations.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/recall.h"
+#include "core/meta/sessions/reservations.h"
 
 #include <string.h>
 
@@ -304,7 +304,7 @@ static void on_serving(struct dfs_meta *meta)
 {
     meta_members_start(meta);
     meta_clients_start(meta);
-    if (meta->restored && meta_trash_orphan_hidden(meta))
+    if (meta->restored && meta_restored_orphan_hidden(meta))
         meta_after_sync(meta, end_restore, &(struct meta_after){.id = {{0}}}); /* a crash until then repeats it */
     else
         end_restore(meta, NULL);

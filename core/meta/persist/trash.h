@@ -18,12 +18,6 @@ void meta_trash_replay(struct dfs_meta *meta, const struct meta_version *version
 void meta_trash_replayed(struct dfs_meta *meta);
 /* The same when trash_keep changes while the server runs. */
 void meta_trash_keep_changed(struct dfs_meta *meta, dfs_duration_ns before_ns);
-/*
- * After a restore, before any data server has reported its blocks: forgets the hidden versions, and leaves their blocks
- * as orphans. Their sessions went on after the backup, so a newer backup may list files that consist of those blocks.
- * Returns whether it has appended records.
- */
-bool meta_trash_orphan_hidden(struct dfs_meta *meta);
 /* For TRASHED, while serving. */
 uint64_t meta_trash_since_ms(const struct dfs_meta *meta, const struct meta_version *version);
 
