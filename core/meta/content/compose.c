@@ -61,31 +61,29 @@ static void add_old(struct meta_composition *to, uint32_t *room, const struct me
     add_name(to, room, &block->file->id, block->index);
 }
 
-/* The scope was checked for the edited file. The base is of another one if it was restored while it was open. */
-static const struct meta_version *named_by(const struct dfs_meta *meta, const struct meta_peer *peer,
-                                           const struct meta_upload *upload, const struct dfs_m_put_commit *body,
-                                           struct dfs_text path, uint64_t number)
+const struct meta_version *meta_compose_base(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                             const struct meta_upload *upload, const struct dfs_w_edit *edit)
 {
-    if (upload->entry == 0) {
-        const struct meta_version *named = meta_namespace_version(meta->ns, path.at, path.count, number);
-
-        return meta_version_is_public(named) ? named : NULL;
-    }
-    const struct meta_version *base = meta_namespace_file(meta->ns, &body->edit.base);
+    const struct meta_version *base = meta_namespace_file(meta->ns, &edit->base);
 
     if (base == NULL || base->path == 0)
         return NULL;
-    return base->entry == upload->entry || meta_claims_cover(meta, peer, 'r', base) ? base : NULL;
+    /* The scope was checked for the edited file. The base is of another one if it was restored while it was open. */
+    if (base->entry != upload->entry)
+        return meta_claims_cover(meta, peer, 'r', base) ? base : NULL;
+    return meta_claims_may_reuse(meta, peer, base, meta_namespace_entry(meta->ns, upload->entry)) ? base : NULL;
 }
 
 static const struct meta_version *reused(const struct dfs_meta *meta, const struct meta_peer *peer,
                                          const struct meta_upload *upload, const struct dfs_m_put_commit *body,
                                          struct dfs_text path, uint64_t number)
 {
-    const struct meta_version *version = named_by(meta, peer, upload, body, path, number);
+    if (upload->entry != 0)
+        return meta_compose_base(meta, peer, upload, &body->edit);
+    const struct meta_version *version = meta_namespace_version(meta->ns, path.at, path.count, number);
     const struct meta_version *inode = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
 
-    return version != NULL && meta_claims_may_reuse(meta, peer, version, inode) ? version : NULL;
+    return meta_version_is_public(version) && meta_claims_may_reuse(meta, peer, version, inode) ? version : NULL;
 }
 
 static enum dfs_status durability_fault(const struct meta_upload *upload, const struct meta_composition *composition,

@@ -30,6 +30,10 @@ struct meta_composition {
 /* How many blocks of the upload the commit uses. UINT32_MAX: its runs do not have them once each, in order. */
 uint32_t meta_compose_own(const struct meta_upload *upload, const struct dfs_m_put_commit *body);
 
+/* The version whose bytes an edit keeps. NULL: it is gone, or the edit would disclose it to the peer. */
+const struct meta_version *meta_compose_base(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                             const struct meta_upload *upload, const struct dfs_w_edit *edit);
+
 /* Adds up the file. `ret` is to be closed, whatever is returned. NOT_FOUND: a version, or a block of it, does not exist (any more).
  * Also if the upload is to be durable and such a block was stored without a sync: clients then store the whole file. */
 enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,

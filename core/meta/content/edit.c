@@ -8,7 +8,6 @@
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/read.h"
-#include "core/meta/tree/scope.h"
 
 #include <string.h>
 
@@ -166,21 +165,6 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
     return meta_compose_splice(meta, upload, splice, composition, ret_words);
 }
 
-/* The scope was checked for the edited file. The base is of another one if it was restored while it was open. */
-static const struct meta_version *base_of(const struct dfs_meta *meta, const struct meta_peer *peer,
-                                          const struct meta_upload *upload, const struct dfs_w_edit *edit)
-{
-    const struct meta_version *base = meta_namespace_file(meta->ns, &edit->base);
-
-    if (base == NULL || base->path == 0)
-        return NULL;
-    if (base->entry != upload->entry)
-        return meta_claims_cover(meta, peer, 'r', base) ? base : NULL;
-    const struct meta_version *inode = meta_namespace_entry(meta->ns, upload->entry);
-
-    return meta_claims_may_reuse(meta, peer, base, inode) ? base : NULL;
-}
-
 static bool needs_base(const struct meta_upload *upload)
 {
     for (uint32_t i = 0; i < upload->patches_count; i++) {
@@ -194,7 +178,7 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
                                 const struct dfs_w_edit *edit, const struct meta_version *newest,
                                 struct meta_composition *composition, const char **ret_words)
 {
-    const struct meta_version *base = base_of(meta, peer, upload, edit);
+    const struct meta_version *base = meta_compose_base(meta, peer, upload, edit);
     const bool merges = edit->kind == DFS_EDIT_CHANGE && edit->merges != 0;
     const struct meta_patching patching = {merges ? newest : base, base, edit->keep_bytes, edit->least_bytes};
 

@@ -71,11 +71,28 @@ static void a_file_that_leaves_the_scope_during_an_upload_is_not_edited(void **s
     assert_memory_equal(&current("moved")->file.id, &first, sizeof first);
 }
 
-static void an_edit_reuses_only_blocks_of_its_own_file(void **state)
+/* The guest may only write the path of the first version. The second has been moved to where it may read. */
+static void an_edit_of_a_removed_file_discloses_no_earlier_version(void **state)
 {
+    const struct fake_mount guest = mount_start(&r, 4, "w:/dir rw:/home");
+
+    (void)state;
+    assert_ok(crig_put(&r, ann, "dir/file", MOUNT_BLOCK_BYTES));
+    assert_ok(crig_make(&r, ann, "home"));
+    assert_ok(crig_rename(&r, ann, "dir/file", "home/file"));
+    const struct dfs_w_edit edit = {.base = first, .expected = current("home/file")->file.id};
+
+    assert_ok(crig_remove(&r, guest.conn, "home/file", 0));
+    assert_status(change(&guest, edit, 0), DFS_NOT_FOUND);
+}
+
+static void an_edit_reuses_only_blocks_that_its_account_may_read(void **state)
+{
+    const struct fake_mount guest = mount_start(&r, 4, "rw:/dir");
+
     (void)state;
     assert_ok(crig_put(&r, ann, "foreign", MOUNT_BLOCK_BYTES));
-    assert_status(change(&one, (struct dfs_w_edit){.base = current("foreign")->file.id, .expected = first}, 0),
+    assert_status(change(&guest, (struct dfs_w_edit){.base = current("foreign")->file.id, .expected = first}, 0),
                   DFS_NOT_FOUND);
     assert_status(change(&one, (struct dfs_w_edit){.base = first, .expected = first}, 1), DFS_NOT_FOUND);
     assert_status(change(&one, (struct dfs_w_edit){.base = first, .expected = first}, UINT32_MAX), DFS_NOT_FOUND);
@@ -215,7 +232,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(an_entry_outside_the_scope_is_denied),
         test(a_file_that_leaves_the_scope_during_an_upload_is_not_edited),
-        test(an_edit_reuses_only_blocks_of_its_own_file),
+        test(an_edit_of_a_removed_file_discloses_no_earlier_version),
+        test(an_edit_reuses_only_blocks_that_its_account_may_read),
         test(a_commit_must_fit_its_upload),
         test(a_change_is_rebased_over_appends),
         test(after_a_conflict_the_loser_goes_first_but_cannot_block_the_file),
