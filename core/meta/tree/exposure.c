@@ -1,5 +1,6 @@
 #include "core/meta/tree/exposure.h"
 
+#include "core/base/map.h"
 #include "core/meta/state/walk.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/scope.h"
@@ -22,7 +23,8 @@ struct check {
     const struct meta_peer *peer;
     struct motion motions[2];
     size_t count;
-    uint32_t names; /* that were examined */
+    uint32_t names;            /* that were examined */
+    struct dfs_map unreadable; /* the linked inodes that will have no readable name, by entry */
 };
 
 static bool moves(const struct motion *motion, struct dfs_text path)
@@ -52,18 +54,21 @@ static bool is_readable_after(struct check *check, struct dfs_text path)
 }
 
 /* Whether the name `path` becomes unreadable while another name of its inode is readable. */
-static bool splits(struct check *check, struct dfs_text path, const struct meta_version *inode)
+static bool splits(struct check *check, struct dfs_text path, struct meta_version *inode)
 {
     const struct meta_version *cursor = NULL;
     const struct meta_path *name;
     char text[DFS_PATH_BYTES_MAX];
 
+    if (dfs_map_find(&check->unreadable, &inode->entry) != NULL)
+        return false;
     if (is_readable_after(check, path) || meta_inode_names(check->ns, inode) == 1)
         return false;
     while ((name = meta_inode_next_name(check->ns, inode, &cursor)) != NULL) {
         if (is_readable_after(check, (struct dfs_text){text, (uint32_t)meta_path_write(check->ns, name, text)}))
             return true;
     }
+    dfs_map_insert(&check->unreadable, inode);
     return false;
 }
 
@@ -108,8 +113,10 @@ const char *meta_exposure_of_move(struct dfs_meta *meta, const struct meta_peer 
 
     if (move->source.folder == move->target.folder && move->source.version == move->target.version)
         return NULL; /* nothing moves */
+    dfs_map_init(&check.unreadable, offsetof(struct meta_version, entry), sizeof(uint64_t), 0);
     for (size_t i = 0; i < check.count && words == NULL; i++)
         words = exposure_of(&check, &check.motions[i]);
+    dfs_map_close(&check.unreadable);
     meta->counters.denied += words != NULL;
     return words;
 }

@@ -108,6 +108,25 @@ static void a_move_out_of_sight_examines_only_so_many_names(void **state)
     assert_ok(crig_rename(&r, guest.conn, "home/d", "inbox/d"));
 }
 
+static void a_move_out_of_sight_examines_a_linked_file_once(void **state)
+{
+    const struct fake_mount guest = mount_start(&r, 4, "rw:/home w:/inbox");
+    char path[32];
+
+    (void)state;
+    assert_ok(crig_put(&r, ann, "home/d/first", 0));
+    for (unsigned i = 0; i * i <= 2 * META_EXPOSURE_NAMES_MAX; i++) {
+        (void)snprintf(path, sizeof path, "home/d/%u", i);
+        (void)crig_ask(&r, one.conn, DFS_MSG_LINK,
+                       &(struct dfs_m_link){.operation = crig_operation(&r),
+                                            .path = dfs_text_of("home/d/first"),
+                                            .to_path = dfs_text_of(path)});
+        assert_ok(r.status);
+    }
+    assert_ok(crig_make(&r, ann, "inbox"));
+    assert_ok(crig_rename(&r, guest.conn, "home/d", "inbox/d"));
+}
+
 static void the_deepest_path_is_stored_moved_and_removed(void **state)
 {
     char paths[2][DFS_PATH_BYTES_MAX + 1] = {"", ""};
@@ -366,6 +385,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(the_longest_paths_and_targets_fill_many_pages),
         test(a_move_out_of_sight_examines_only_so_many_names),
+        test(a_move_out_of_sight_examines_a_linked_file_once),
         test(the_deepest_path_is_stored_moved_and_removed),
         test(a_version_has_the_most_properties),
         cmocka_unit_test_teardown(a_file_has_many_blocks_with_the_most_replicas, tear_down),
