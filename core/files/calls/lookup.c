@@ -123,7 +123,8 @@ static void attributes_known(struct files_request *request, enum dfs_status stat
     struct files_node *node = request->node;
     const bool is_gone = status == DFS_NOT_FOUND && node != request->files->nodes.root;
 
-    if (status == DFS_OK || (is_gone && node->handles > 0))
+    /* An open file may have lost its last name, or the last one within the scope. */
+    if (status == DFS_OK || ((is_gone || status == DFS_DENIED) && node->handles > 0))
         dfs_files_end_node(request, node, false);
     else if (is_gone)
         dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was deleted after its name was looked up");
