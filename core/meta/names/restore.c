@@ -20,6 +20,23 @@ static bool is_readable(const struct dfs_meta *meta, const struct meta_version *
     return true;
 }
 
+/* Whether a program has changed the file since it was removed. That program keeps its own content. */
+static bool was_written_after_removal(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    const struct meta_version *newest = meta_namespace_entry(meta->ns, version->entry);
+
+    return newest != NULL && newest->path == version->path && meta_version_is_hidden(newest);
+}
+
+static const char *warning_of(const struct dfs_meta *meta, const struct meta_version *version, bool is_whole)
+{
+    if (!is_whole)
+        return "restored, but not readable: a block has no replica on a running data server; see dfs status";
+    if (was_written_after_removal(meta, version))
+        return "restored as a separate file: a program has written to the deleted file, and must reopen the path";
+    return NULL;
+}
+
 struct meta_intent meta_intent_restore(struct dfs_m_restore *body)
 {
     return (struct meta_intent){.operation = &body->operation,
@@ -52,11 +69,9 @@ struct meta_result meta_on_restore(struct dfs_meta *meta, struct meta_request *r
 
     if (meta_quota_new_name(meta, request->peer, body->path, version, reverts, &words) != DFS_OK)
         return meta_status(DFS_QUOTA_EXCEEDED, words);
-    return (struct meta_result){
-        .words = is_whole
-                     ? NULL
-                     : "restored, but not readable: a block has no replica on a running data server; see dfs status",
-        .is_applied = true,
-        .audit = "file restored",
-        .version = meta_inode_revive(meta, request, version, body->path)};
+    words = warning_of(meta, version, is_whole);
+    return (struct meta_result){.words = words,
+                                .is_applied = true,
+                                .audit = "file restored",
+                                .version = meta_inode_revive(meta, request, version, body->path)};
 }
