@@ -144,21 +144,20 @@ static uint8_t ack_for(const struct dfs_meta *meta, const struct dfs_m_put_open 
 }
 
 /* The data secret of the upload; 0: it is not sealed. */
-static uint32_t secret_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body)
+static uint32_t secret_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body,
+                           struct meta_protection protection)
 {
     if (goes_on(body))
         return body->secret;
-    const bool is_sealed = meta_protection_for(meta, body, ack_for(meta, body)).is_sealed;
-
-    return is_sealed && peer->version >= DFS_PROTOCOL_5 ? meta_seal_shared(meta) : 0;
+    return protection.is_sealed && peer->version >= DFS_PROTOCOL_5 ? meta_seal_shared(meta) : 0;
 }
 
 /* OK or INTERNAL. */
 static enum dfs_status file_id_choose(struct dfs_meta *meta, const struct meta_peer *peer,
-                                      const struct dfs_m_put_open *body, struct dfs_id *ret_file,
+                                      const struct dfs_m_put_open *body, uint32_t secret, struct dfs_id *ret_file,
                                       const char **ret_words)
 {
-    const struct meta_seal_uploader uploader = {secret_for(meta, peer, body), peer->claims.subject, body->operation};
+    const struct meta_seal_uploader uploader = {secret, peer->claims.subject, body->operation};
 
     *ret_file = body->file;
     *ret_words = "cannot generate a unique file ID: the metadata server's random number generator repeats values; "
@@ -226,10 +225,10 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
 }
 
 static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_peer *peer,
-                                      const struct dfs_m_put_open *body, const struct dfs_id *file)
+                                      const struct dfs_m_put_open *body, const struct dfs_id *file,
+                                      struct meta_protection protection)
 {
     struct meta_upload *upload = dfs_alloc_zero(sizeof *upload);
-    const struct meta_protection protection = meta_protection_for(meta, body, ack_for(meta, body));
 
     upload->file = *file;
     upload->operation = body->operation;
@@ -245,7 +244,7 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->placed_before = upload->resumed ? body->placed : 0;
     /* Blocks of a resumed upload may be days old. What their receipts say is compared with what data servers have. */
     upload->key_oldest = upload->resumed ? 1 : meta_nodes_key_oldest(meta);
-    upload->secret = secret_for(meta, peer, body);
+    upload->secret = secret_for(meta, peer, body, protection);
     set_target(meta, upload, body);
     meta_uploads_add(meta->uploads, upload, meta->fair, meta->config.upload_lease_ns);
     meta_upload_heard(meta, upload, peer);
@@ -330,11 +329,14 @@ static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct meta
 static bool spare_suits(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *spare,
                         const struct dfs_m_put_open *body)
 {
+    const struct meta_protection protection = meta_protection_for(meta, peer, body, spare->ack);
+
     return memcmp(spare->bearer, peer->link.peer.fingerprint, sizeof spare->bearer) == 0 &&
            spare->session == body->session && size_said(body) <= spare->size_bytes &&
            spare->ack == ack_for(meta, body) && spare->durability == durability_for(meta, body) &&
-           spare->copies_wanted == meta_protection_for(meta, body, spare->ack).copies_wanted &&
-           spare->secret == secret_for(meta, peer, body) && may_have_key(meta, peer, body, spare->secret, &spare->file);
+           spare->copies_wanted == protection.copies_wanted &&
+           spare->secret == secret_for(meta, peer, body, protection) &&
+           may_have_key(meta, peer, body, spare->secret, &spare->file);
 }
 
 /* Its block may be stored already. It passes the same checks as a new upload. */
@@ -399,11 +401,15 @@ struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *
     if (body->precondition == DFS_IF_ABSENT && meta_no_changes_now(meta) == NULL)
         (void)meta_reservations_reclaim(meta, body->path, body->session);
     status = goes_on(body) ? refusal_to_go_on(meta, request->peer, body, &words) : refusal(meta, body, &words);
-    if (status == DFS_OK)
-        status = file_id_choose(meta, request->peer, body, &file, &words);
     if (status != DFS_OK)
         return meta_status(status, words);
-    upload = upload_new(meta, request->peer, body, &file);
+    const struct meta_protection protection = meta_protection_for(meta, request->peer, body, ack_for(meta, body));
+
+    status =
+        file_id_choose(meta, request->peer, body, secret_for(meta, request->peer, body, protection), &file, &words);
+    if (status != DFS_OK)
+        return meta_status(status, words);
+    upload = upload_new(meta, request->peer, body, &file, protection);
     words = NULL;
     if (upload->blocks > DFS_BLOCKS_PER_FILE_MAX) {
         status = DFS_TOO_LARGE;

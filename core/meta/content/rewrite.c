@@ -3,8 +3,8 @@
 #include "core/base/minmax.h"
 #include "core/meta/content/put.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/persist/seal.h"
 #include "core/meta/persist/slices.h"
+#include "core/meta/tree/scope.h"
 
 /* Only the commit names the kind of an edit, but no other patch asks for a block size. */
 bool meta_is_compaction(const struct dfs_m_put_open *body)
@@ -12,12 +12,14 @@ bool meta_is_compaction(const struct dfs_m_put_open *body)
     return body->at != 0 && body->is_patch != 0 && body->block_size_bytes != 0;
 }
 
-/* The version whose bytes the upload may store again, or NULL. */
-static const struct meta_version *rewritten(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+/* The version whose bytes the upload may store again, or NULL. One outside the scope counts as expired. */
+static const struct meta_version *rewritten(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                            const struct dfs_m_put_open *body)
 {
     const struct meta_version *named = meta_namespace_file(meta->ns, &body->rewrites);
 
-    if (named != NULL && named->path != 0 && meta_version_is_regular(named))
+    if (named != NULL && named->path != 0 && meta_version_is_regular(named) &&
+        (meta_claims_cover(meta, peer, 'r', named) || meta_claims_cover(meta, peer, 'w', named)))
         return named;
     /* Older clients name none, and the version of a client without a session may have expired. */
     if (dfs_id_is_zero(&body->rewrites) && !meta_is_compaction(body) && body->composed == 0 &&
@@ -28,23 +30,20 @@ static const struct meta_version *rewritten(const struct dfs_meta *meta, const s
     return body->in_folder != 0 ? meta_namespace_current(meta->ns, body->path.at, body->path.count) : NULL;
 }
 
-struct meta_protection meta_protection_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body, uint8_t ack)
+struct meta_protection meta_protection_for(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                           const struct dfs_m_put_open *body, uint8_t ack)
 {
-    const struct meta_version *version = rewritten(meta, body);
+    const struct meta_version *version = rewritten(meta, peer, body);
     const uint8_t setting = (uint8_t)meta->config.replication;
     struct meta_protection protection = {.copies = setting, .copies_wanted = setting, .is_sealed = meta->config.seals};
-    struct meta_slice slice;
 
     if (version == NULL)
         return protection;
-    for (struct meta_slices all = meta_slices_of(meta, version, 0, UINT64_MAX); meta_slices_next(&all, &slice);) {
-        const struct meta_block *block = meta_blockmap_block(meta->map, slice.block);
-
-        protection.copies_wanted = (uint8_t)dfs_max(protection.copies_wanted, block->file->copies_wanted);
-        protection.is_sealed |= meta_seal_number(block) != 0;
-    }
+    const struct meta_traits traits = meta_version_traits(meta, version);
     const uint32_t placeable = meta_nodes_placeable(meta);
 
+    protection.copies_wanted = (uint8_t)dfs_max(setting, traits.copies_wanted);
+    protection.is_sealed |= traits.has_sealed;
     /* Operators lower the setting so that programs can write with fewer servers. A compaction can wait. */
     if (meta_is_compaction(body) || placeable >= meta_copies_needed(ack, protection.copies_wanted))
         protection.copies = protection.copies_wanted;

@@ -7,7 +7,7 @@
 #ifndef DFS_CORE_META_CONTENT_REWRITE_H
 #define DFS_CORE_META_CONTENT_REWRITE_H
 
-#include "core/meta/server/server.h"
+#include "core/meta/server/conn.h"
 
 struct meta_protection {
     uint8_t copies;        /* that the upload places */
@@ -18,7 +18,8 @@ struct meta_protection {
 /* As far as PUT_OPEN can tell. The commit may turn out to be another edit. */
 bool meta_is_compaction(const struct dfs_m_put_open *body);
 
-/* For a new upload with this `ack`: the settings, raised for a rewrite, which costs O(slices of the file). */
-struct meta_protection meta_protection_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body, uint8_t ack);
+/* For a new upload with this `ack`: the settings, raised for a rewrite. Costs as much as meta_version_traits. */
+struct meta_protection meta_protection_for(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                           const struct dfs_m_put_open *body, uint8_t ack);
 
 #endif

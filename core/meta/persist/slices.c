@@ -67,3 +67,20 @@ struct meta_sums meta_version_sums(const struct dfs_meta *meta, const struct met
         meta_sums_add(&sums, meta_slice_sums(meta->map, &slice));
     return sums;
 }
+
+struct meta_traits meta_version_traits(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    struct meta_traits traits = {.copies_wanted = 0};
+
+    if (!meta_version_is_regular(version) || meta_version_blocks(meta, version) == 0)
+        return traits;
+    if (meta_version_is_sliced(version))
+        return meta_version_root(meta, version)->traits;
+    const struct meta_layout *layout = meta_layouts_find(meta->layouts, version->number);
+
+    if (layout == NULL)
+        return meta_file_traits(&version->file);
+    for (uint32_t i = 0; i < layout->runs_count; i++)
+        meta_traits_add(&traits, meta_file_traits(layout->parts[i].file));
+    return traits;
+}

@@ -28,4 +28,7 @@ uint32_t meta_version_block_with(const struct dfs_meta *meta, const struct meta_
 /* O(1) for a sliced version, otherwise O(blocks). */
 struct meta_sums meta_version_sums(const struct dfs_meta *meta, const struct meta_version *version);
 
+/* O(1), except for a composed version, which costs O(runs). */
+struct meta_traits meta_version_traits(const struct dfs_meta *meta, const struct meta_version *version);
+
 #endif

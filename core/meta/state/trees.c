@@ -126,6 +126,15 @@ static bool page_extend(struct meta_page *page, uint64_t from, uint64_t to, stru
     return is_in_order;
 }
 
+static struct meta_traits slice_traits(const struct meta_blockmap *map, const struct meta_slice *slice)
+{
+    const struct meta_block *block = meta_blockmap_block(map, slice->block);
+    struct meta_traits traits = meta_file_traits(block->file);
+
+    traits.has_partial = slice->length != meta_block_bytes(block);
+    return traits;
+}
+
 static bool leaf_resolve(struct meta_trees *trees, struct meta_page *page)
 {
     const struct dfs_w_piece *piece = page->names;
@@ -141,6 +150,7 @@ static bool leaf_resolve(struct meta_trees *trees, struct meta_page *page)
             return false;
         *slice = (struct meta_slice){piece->slice.offset, piece->slice.skip, piece->slice.length, block};
         meta_layouts_hold(trees->layouts, block);
+        meta_traits_add(&page->traits, slice_traits(trees->map, slice));
         if (!page_extend(page, slice->offset, meta_slice_end(slice), meta_slice_sums(trees->map, slice)))
             return false;
     }
@@ -167,6 +177,7 @@ static bool page_hold(struct meta_trees *trees, struct meta_page *page)
         page->children[i] = child;
         if (!page_hold(trees, child) || !page_extend(page, child->from, child->to, child->sums))
             return false;
+        meta_traits_add(&page->traits, child->traits);
     }
     dfs_free(page->names);
     page->names = NULL;
@@ -262,6 +273,20 @@ void meta_sums_add(struct meta_sums *sums, struct meta_sums more)
     sums->slices += more.slices;
     sums->data_bytes += more.data_bytes;
     sums->async_bytes += more.async_bytes;
+}
+
+struct meta_traits meta_file_traits(const struct meta_file *file)
+{
+    const struct meta_version *origin = dfs_container_of_const(file, struct meta_version, file);
+
+    return (struct meta_traits){.copies_wanted = file->copies_wanted, .has_sealed = origin->secret != 0};
+}
+
+void meta_traits_add(struct meta_traits *traits, struct meta_traits more)
+{
+    traits->copies_wanted = (uint8_t)dfs_max(traits->copies_wanted, more.copies_wanted);
+    traits->has_sealed |= more.has_sealed;
+    traits->has_partial |= more.has_partial;
 }
 
 struct meta_slice meta_slice_clip(struct meta_slice slice, uint64_t from, uint64_t to)

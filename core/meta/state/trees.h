@@ -26,6 +26,13 @@ struct meta_sums {
     uint64_t async_bytes; /* of these, in blocks that were stored without a sync */
 };
 
+/* What holds for the blocks behind some slices. */
+struct meta_traits {
+    uint8_t copies_wanted; /* the most that any of them has */
+    bool has_sealed;
+    bool has_partial; /* a slice that is not a whole block */
+};
+
 struct meta_page {
     struct dfs_avl_node by_id;
     struct dfs_list pending;
@@ -33,7 +40,8 @@ struct meta_page {
     uint32_t level; /* 0: a leaf */
     uint32_t count;
     uint32_t holders; /* pages and trees; 0: it is pending */
-    uint64_t from;    /* the first slice below it begins here, and the last ends at `to` */
+    struct meta_traits traits;
+    uint64_t from; /* the first slice below it begins here, and the last ends at `to` */
     uint64_t to;
     struct meta_sums sums;
     struct meta_slice *slices; /* of a leaf */
@@ -103,6 +111,8 @@ const struct meta_slice *meta_page_slice(const struct meta_page *root, uint64_t 
 struct dfs_w_piece meta_slice_piece(const struct meta_blockmap *map, const struct meta_slice *slice);
 struct meta_sums meta_slice_sums(const struct meta_blockmap *map, const struct meta_slice *slice);
 void meta_sums_add(struct meta_sums *sums, struct meta_sums more);
+struct meta_traits meta_file_traits(const struct meta_file *file); /* of whole blocks that were uploaded for it */
+void meta_traits_add(struct meta_traits *traits, struct meta_traits more);
 
 static inline uint64_t meta_slice_end(const struct meta_slice *slice)
 {
