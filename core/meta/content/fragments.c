@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* In units of meta_fragment_bytes(). Runs end at multiples of a window, so that each rewrite frees the blocks of the
- * one before it. They also end at a large slice. */
+ * one before it. They also end at a large slice. Among whole blocks, a window only limits their length. */
 #define WINDOW 64
 #define LARGE 16
 #define RUN_SLICES_MIN 8
@@ -27,6 +27,7 @@ struct search {
     const struct dfs_meta *meta;
     const struct meta_version *version;
     struct dfs_m_extents_page *page;
+    bool is_whole;
     struct use *dead; /* blocks of which the version uses less than half, in ascending order */
     uint32_t dead_count;
 };
@@ -130,6 +131,14 @@ static void find_dead_blocks(struct search *search, struct meta_sums sums)
         search->dead_count = 0;
 }
 
+static bool add_run(const struct search *search, const struct run *run)
+{
+    if (!search->is_whole || search->page->spans_count == 0)
+        return meta_spans_add(search->page, run->from, run->to, 0);
+    search->page->next = run->from;
+    return false;
+}
+
 /* Adds the whole run if it is fragmented, otherwise its slices of dead blocks. false: the page is full. */
 static bool judge(const struct search *search, const struct run *run)
 {
@@ -141,7 +150,7 @@ static bool judge(const struct search *search, const struct run *run)
 
     if (meta_version_blocks(meta, search->version) > few && run->slices >= dfs_min(RUN_SLICES_MIN, few) &&
         bytes < run->slices * meta_fragment_bytes(meta) && bytes <= GROWTH_MAX * run->data_bytes)
-        return meta_spans_add(search->page, run->from, run->to, 0);
+        return add_run(search, run);
     while (search->dead_count > 0 && meta_slices_next(&slices, &slice)) {
         if (bsearch(&(struct use){.block = slice.block}, search->dead, search->dead_count, sizeof *search->dead,
                     compare_uses) != NULL &&
@@ -161,11 +170,14 @@ static struct run run_from(const struct search *search, uint64_t from)
     struct meta_slice slice;
 
     while (meta_slices_next(&slices, &slice)) {
-        if (run.slices == 0) {
+        if (run.slices == 0 && search->is_whole) {
+            run.from = slice.offset;
+        } else if (run.slices == 0) {
             run.from = slice.offset;
             slices.to = (slice.offset / (WINDOW * unit) + 1) * WINDOW * unit;
             slice = meta_slice_clip(slice, 0, slices.to);
-        } else if (slice.offset - run.to > unit || slice.length >= LARGE * unit) {
+        } else if (slice.offset - run.to > unit || slice.length >= LARGE * unit ||
+                   meta_slice_end(&slice) - run.from > WINDOW * unit) {
             break;
         }
         run.to = meta_slice_end(&slice);
@@ -196,7 +208,9 @@ void meta_fragments_find(const struct dfs_meta *meta, const struct meta_version 
 
     if (!meta_version_is_sliced(version))
         return;
-    find_dead_blocks(&search, meta_version_sums(meta, version));
+    search.is_whole = meta_version_is_whole(meta, version);
+    if (!search.is_whole)
+        find_dead_blocks(&search, meta_version_sums(meta, version));
     for (struct run run = run_from(&search, offset); run.slices > 0 && judge(&search, &run);)
         run = run_from(&search, run.to);
     dfs_free(search.dead);

@@ -4,6 +4,9 @@
  * A run of slices is rewritten when their mean length falls below meta_fragment_bytes(). A write adds at most two
  * slices, so compaction costs it at most twice that length. Blocks that are mostly dead are rewritten once the version
  * wastes three quarters of its size.
+ *
+ * Clients of protocol 5 can read a version that consists of whole blocks, so every batch leaves it that way: its runs
+ * end between slices, and a page has only one of them, because a batch joins the spans of a page into one upload.
  */
 #ifndef DFS_CORE_META_CONTENT_FRAGMENTS_H
 #define DFS_CORE_META_CONTENT_FRAGMENTS_H

@@ -203,6 +203,21 @@ static void compact_range(struct build *build, const struct dfs_w_patch *patch, 
     }
 }
 
+/* Between slices. */
+static uint32_t boundaries_in(const struct dfs_meta *meta, const struct meta_version *version,
+                              const struct dfs_w_patch *patch)
+{
+    return meta_version_block_with(meta, version, patch->to - 1) - meta_version_block_with(meta, version, patch->from);
+}
+
+/* Whether another compaction of whole blocks was faster. Only a part of this one's block would be used. */
+static bool is_overtaken(const struct dfs_meta *meta, const struct meta_upload *upload,
+                         const struct meta_patching *patching)
+{
+    return upload->patches_count == 1 && meta_version_is_whole(meta, patching->onto) &&
+           boundaries_in(meta, patching->onto, upload->patches) < boundaries_in(meta, patching->base, upload->patches);
+}
+
 enum dfs_status meta_patch_compact(struct dfs_meta *meta, const struct meta_upload *upload,
                                    struct meta_patching patching, struct meta_composition *composition,
                                    const char **ret_words)
@@ -210,6 +225,9 @@ enum dfs_status meta_patch_compact(struct dfs_meta *meta, const struct meta_uplo
     struct build build = {.meta = meta, .upload = upload, .patching = patching};
     uint64_t position = 0;
 
+    *ret_words = "another host has compacted this part of the file";
+    if (is_overtaken(meta, upload, &patching))
+        return DFS_NOT_FOUND;
     if (!build_begin(&build, composition, ret_words) || upload->durability != DFS_DURABILITY_SYNC)
         return DFS_BAD_REQUEST;
     for (uint32_t i = 0; i < upload->patches_count; i++) {

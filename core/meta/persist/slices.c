@@ -84,3 +84,9 @@ struct meta_traits meta_version_traits(const struct dfs_meta *meta, const struct
         meta_traits_add(&traits, meta_file_traits(layout->parts[i].file));
     return traits;
 }
+
+bool meta_version_is_whole(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    return meta_version_sums(meta, version).data_bytes == version->size_bytes &&
+           !meta_version_traits(meta, version).has_partial;
+}

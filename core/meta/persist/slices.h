@@ -31,4 +31,7 @@ struct meta_sums meta_version_sums(const struct dfs_meta *meta, const struct met
 /* O(1), except for a composed version, which costs O(runs). */
 struct meta_traits meta_version_traits(const struct dfs_meta *meta, const struct meta_version *version);
 
+/* Whether a sliced version has no holes and no parts of blocks, as after sequential writes. O(1). */
+bool meta_version_is_whole(const struct dfs_meta *meta, const struct meta_version *version);
+
 #endif
