@@ -66,5 +66,5 @@ void dfs_files_backpressure_advance(struct dfs_files *files)
                        files->config.runs_always
                            ? "the cache is full and its data cannot be uploaded; "
                              "check the mount's log and run dfs status"
-                           : "too much data is waiting to be uploaded; close some files, or wait");
+                           : "the cache is full of uncommitted writes; call dfs_sync, then write again");
 }
