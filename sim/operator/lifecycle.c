@@ -173,7 +173,8 @@ static void step(struct sim_lifecycle *life)
                  {8, life_rename},         {8, life_remove},         {7, life_put},
                  {6, life_annotate},       {5, life_change_setting}, {4, life_read_any},
                  {3, life_store_file},     {3, life_new_directory},  {2, life_set_quota},
-                 {1, life_move_directory}, {1, life_purge},          {2, idle}};
+                 {1, life_move_directory}, {1, life_purge},          {2, idle},
+                 {3, life_revert_linked},  {4, life_replace_open}};
     uint32_t total = 0;
     size_t kind = 0;
 
@@ -181,8 +182,7 @@ static void step(struct sim_lifecycle *life)
         total += kinds[i].weight;
     for (uint32_t drawn = life_draw(life, total); drawn >= kinds[kind].weight; kind++)
         drawn -= kinds[kind].weight;
-    if (life->model.trash_count + 1 >= SIM_INODES_TRASH)
-        life_purge_at(life, 0);
+    life_make_room(life);
     if (life_draw(life, FAULT_ONE_IN) == 0)
         life_fault_arm(life);
     (life->model.inodes < 2 ? life_put : kinds[kind].run)(life);

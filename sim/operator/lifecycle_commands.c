@@ -120,13 +120,12 @@ static void command_or_mount(struct sim_lifecycle *life, struct sim_inodes_chang
         life_command(life, change);
 }
 
-void life_put(struct sim_lifecycle *life)
+void life_put_at(struct sim_lifecycle *life, uint32_t name, bool is_guest)
 {
     const struct life_write all = {.bytes = 16 + life_draw(life, LIFE_NEW_BYTES_MAX),
                                    .key = life_draw(life, UINT32_MAX)};
-    struct sim_inodes_change change = draw_change(life, SIM_INODES_PUT);
+    struct sim_inodes_change change = {.verb = SIM_INODES_PUT, .is_guest = is_guest, .name = name};
 
-    change.name = life_draw(life, 2) == 0 ? change.name : change.to_name;
     change.content = life_content(life, NULL, &all, 1, true);
     if (life_draw(life, 2) == 0)
         change.attributes = life_draw_attributes(life);
@@ -142,6 +141,13 @@ void life_put(struct sim_lifecycle *life)
     console->file = (struct sim_console_file){.key = all.key, .size_bytes = all.bytes};
     (void)life_outcome(life, sim_console_call(console, DFS_CLIENT_PUT, &put, sizeof put));
     life_survey(life);
+}
+
+void life_put(struct sim_lifecycle *life)
+{
+    const struct sim_inodes_change change = draw_change(life, SIM_INODES_PUT);
+
+    life_put_at(life, life_draw(life, 2) == 0 ? change.name : change.to_name, change.is_guest);
 }
 
 void life_link(struct sim_lifecycle *life)
@@ -175,14 +181,8 @@ void life_annotate(struct sim_lifecycle *life)
     command_or_mount(life, change);
 }
 
-/* Mostly a recent version, which a program may still have open. */
-static void change_trashed(struct sim_lifecycle *life, enum sim_inodes_verb verb)
+void life_change_trashed(struct sim_lifecycle *life, enum sim_inodes_verb verb, uint32_t trashed)
 {
-    const uint32_t count = life->model.trash_count;
-
-    if (count == 0)
-        return;
-    const uint32_t trashed = count - 1 - life_draw(life, 1 + life_draw(life, count));
     const uint32_t name = life->model.trash[trashed].name;
     const bool may_write = (life->model.access[name] & SIM_ACCESS_WRITE) != 0;
     struct sim_inodes_change change = {
@@ -195,6 +195,15 @@ static void change_trashed(struct sim_lifecycle *life, enum sim_inodes_verb verb
     life_command(life, change);
     if (verb == SIM_INODES_RESTORE)
         life_ask(life, name);
+}
+
+/* Mostly a recent version, which a program may still have open. */
+static void change_trashed(struct sim_lifecycle *life, enum sim_inodes_verb verb)
+{
+    const uint32_t count = life->model.trash_count;
+
+    if (count > 0)
+        life_change_trashed(life, verb, count - 1 - life_draw(life, 1 + life_draw(life, count)));
 }
 
 void life_restore(struct sim_lifecycle *life)
@@ -212,6 +221,12 @@ void life_purge_at(struct sim_lifecycle *life, uint32_t trashed)
     life_read_trashed(life, trashed);
     life_command(life, (struct sim_inodes_change){
                            .verb = SIM_INODES_PURGE, .name = life->model.trash[trashed].name, .trashed = trashed});
+}
+
+void life_make_room(struct sim_lifecycle *life)
+{
+    if (life->model.trash_count + 1 >= SIM_INODES_TRASH)
+        life_purge_at(life, 0);
 }
 
 void life_move_directory(struct sim_lifecycle *life)

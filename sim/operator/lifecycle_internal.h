@@ -104,7 +104,10 @@ void life_annotate(struct sim_lifecycle *life);
 void life_move_directory(struct sim_lifecycle *life);
 void life_set_quota(struct sim_lifecycle *life);
 void life_command(struct sim_lifecycle *life, struct sim_inodes_change change); /* on existing names */
+void life_put_at(struct sim_lifecycle *life, uint32_t name, bool is_guest);
+void life_change_trashed(struct sim_lifecycle *life, enum sim_inodes_verb verb, uint32_t trashed); /* draws who */
 void life_purge_at(struct sim_lifecycle *life, uint32_t trashed);
+void life_make_room(struct sim_lifecycle *life); /* in the model's trash, for two more versions */
 
 /* lifecycle_programs.c: steps of mounts and libdfs. */
 void life_programs_start(struct sim_lifecycle *life, const struct dfs_client_token tokens[2]);
@@ -114,6 +117,13 @@ void life_store_file(struct sim_lifecycle *life);
 void life_new_directory(struct sim_lifecycle *life);
 /* Makes the change through a mount of its account. false: none can express it, and nothing was done. */
 bool life_try_mount(struct sim_lifecycle *life, const struct sim_inodes_change *change);
+/* Closes the program's file and opens a random one. false: it has uncommitted writes, or the name does not exist. */
+bool life_reopen(struct sim_lifecycle *life, struct life_program *program);
+void life_read_open(struct sim_lifecycle *life, struct life_program *program); /* unless it only appends */
+
+/* lifecycle_sequences.c: several changes to one inode in a row. */
+void life_revert_linked(struct sim_lifecycle *life);
+void life_replace_open(struct sim_lifecycle *life);
 
 /* lifecycle_survey.c: questions, whose replies are judged. */
 void life_ask(struct sim_lifecycle *life, uint32_t name); /* one random request */

@@ -404,8 +404,7 @@ static void close_file(struct sim_lifecycle *life, struct life_program *program,
 
 static void finish_file(struct sim_lifecycle *life, struct life_program *program)
 {
-    if (program->use != LIFE_APPENDS)
-        read_file(life, program);
+    life_read_open(life, program);
     life_subject(life, "%s closes the file that it opened as %s", name_of(program), life->paths[program->name]);
     close_file(life, program, DFS_OK);
 }
@@ -463,11 +462,26 @@ void life_use_file(struct sim_lifecycle *life)
     }
 }
 
+bool life_reopen(struct sim_lifecycle *life, struct life_program *program)
+{
+    if (program->writes_count > 0)
+        return false;
+    if (descriptor_of(life, program)->inode != 0)
+        finish_file(life, program);
+    open_file(life, program);
+    return descriptor_of(life, program)->inode != 0;
+}
+
+void life_read_open(struct sim_lifecycle *life, struct life_program *program)
+{
+    if (program->use != LIFE_APPENDS)
+        read_file(life, program);
+}
+
 void life_programs_stop(struct sim_lifecycle *life)
 {
     for (struct life_program *program = life->programs; program < life->programs + SIM_INODES_DESCRIPTORS; program++) {
-        if (life->model.trash_count + 1 >= SIM_INODES_TRASH)
-            life_purge_at(life, 0);
+        life_make_room(life);
         life_subject(life, "%s stops", name_of(program));
         if (program->writes_count > 0 && !life_has_failed(life))
             commit(life, program);

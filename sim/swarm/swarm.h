@@ -20,6 +20,8 @@
  *   - A quarter have a storm (swarm_storm.c): temporary faults without a budget, aimed at state transitions. Some others
  *     have a loss from which an operator recovers (swarm_recoveries.c).
  *   - One in ten tests only mounts (swarm_mounts.c): small caches, lost sessions, errors of their disks.
+ *   - One in 25 restores three metadata backups in a row (swarm_backups.c).
+ *   - A quarter end with the operator's lifecycle (sim/operator/lifecycle.h), if no server is left with a fault.
  *   - One seed in ten goes beyond the budget: as many servers as there are copies, or more, are lost for good within an
  *     interval. Reading a file that only they had must give DATA_LOST, and fsck must name it. All others must be
  *     readable.
