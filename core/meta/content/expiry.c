@@ -152,6 +152,7 @@ void meta_version_expire(struct dfs_meta *meta, struct meta_version *version)
 static bool is_pinned(const struct dfs_meta *meta, const struct meta_version *version)
 {
     return meta_pins_have(meta->sessions, (struct meta_pin_key){.file = version->file.id}) ||
+           meta_pins_have(meta->sessions, (struct meta_pin_key){version->file.id, META_PIN_CLONE}) ||
            ((version->marks & META_VERSION_NEWEST) != 0 &&
             meta_pins_have(meta->sessions, (struct meta_pin_key){.entry = version->entry}));
 }

@@ -148,10 +148,11 @@ static bool pin(struct dfs_meta *meta, const struct meta_peer *peer, struct meta
     if (version == NULL || version->path == 0)
         return true;
     meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = version->entry});
-    const struct meta_version *clone = meta_claims_clone(meta, peer, version);
+    const struct meta_version *clone;
 
-    if (clone != NULL) /* the right to read lasts only as long as the clone */
-        meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = clone->entry});
+    /* The right to read lasts only as long as one of the clones, and any of them may leave the scope. */
+    for (uint32_t cursor = 0; (clone = meta_claims_clone(meta, peer, version, &cursor)) != NULL;)
+        meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){clone->file.id, META_PIN_CLONE});
     return (version->marks & META_VERSION_NEWEST) == 0;
 }
 

@@ -11,11 +11,14 @@
 #include "core/base/time.h"
 #include "core/wire/ranges.h"
 
-/* One of the two is zero. */
+/* One of the two is zero, except with META_PIN_CLONE. */
 struct meta_pin_key {
     struct dfs_id file;
     uint64_t entry;
 };
+
+/* The `entry` of a key whose `file` is a clone (tree/clone.h). It does not count as one of the session's files. */
+#define META_PIN_CLONE UINT64_MAX
 
 struct meta_pin_list {
     struct meta_pin_key *at;

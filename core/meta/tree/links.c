@@ -127,6 +127,14 @@ void meta_name_prefer(struct dfs_meta *meta, const struct meta_version *version,
     meta_append(meta, META_RECORD_PLACE_2, &back);
 }
 
+void meta_aliases_renumber(struct dfs_meta *meta, const struct meta_version *inode, uint64_t number)
+{
+    const struct meta_version *alias = meta_namespace_alias(meta->ns, inode->entry, NULL);
+
+    if (alias != NULL && alias->version < number)
+        meta_name_take(meta, alias, alias, number);
+}
+
 static const struct meta_version *newest_alias(const struct meta_namespace *ns, uint64_t entry)
 {
     const struct meta_version *newest = meta_namespace_alias(ns, entry, NULL);
@@ -149,11 +157,13 @@ void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struc
     meta_name_prefer(meta, version, path);
     const struct dfs_text kept = meta_path_text_in(meta, meta_version_path(meta->ns, alias), buffer);
     const uint64_t number = version->version;
+    const uint64_t alias_number = alias->version;
 
     /* Without a clone the content is still under the other names, but the caller may need the directory. */
     if (!meta_clone_to_trash(meta, version, &clone))
         meta_folder_keep(meta, folder_of(meta->ns, version));
     meta_name_take(meta, version, alias, meta->ns->sequence + 1);
     meta_append(meta, META_RECORD_EXPIRE, &(struct meta_r_expire){alias->file.id});
+    meta_aliases_renumber(meta, version, alias_number);
     meta_trace_change(meta, DFS_TRACE_UNLINKED, &clone, path, kept, version->size_bytes, number);
 }

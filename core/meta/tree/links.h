@@ -4,6 +4,8 @@
  * The current version lies at one of the inode's names, and aliases (state/namespace.h) at the others. Before a change
  * by path, the version swaps places with that path's alias. The change can then treat it like any file, and what it
  * replaces goes to the trash of the path that was used.
+ *
+ * Aliases thus belong to no particular name. The highest of their version numbers tells when the inode last got one.
  */
 #ifndef DFS_CORE_META_TREE_LINKS_H
 #define DFS_CORE_META_TREE_LINKS_H
@@ -29,6 +31,9 @@ void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struc
 /* Appends: the current version lies at the place of `other`, which may be itself, with this number and a new ctime. */
 void meta_name_take(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *other,
                     uint64_t number);
+
+/* Appends, if the inode has aliases: it has got a name with this version number. */
+void meta_aliases_renumber(struct dfs_meta *meta, const struct meta_version *inode, uint64_t number);
 
 /* Appends: the current version goes to the trash of its path. A reservation ends, and its version is hidden. */
 void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, enum meta_ends ends);

@@ -57,6 +57,7 @@ void meta_name_move(struct dfs_meta *meta, const struct meta_request *request, s
         meta_name_remove(meta, replaced, to_path, META_ENDS_REPLACED);
     const uint64_t number = meta_version_show(meta, inode, &spot, inode->entry, inode->generation);
 
+    meta_aliases_renumber(meta, inode, number);
     if (!meta_version_is_reserved(inode))
         meta_trace_moved(meta, &inode->file.id, path, to_path, inode->size_bytes, number);
 }
@@ -83,6 +84,10 @@ void meta_name_exchange(struct dfs_meta *meta, const struct meta_request *reques
             (void)meta_version_show(meta, inode, &spots[1 - i], inode->entry, inode->generation);
         else
             meta_folder_place(meta, found[i].folder, spots[1 - i], paths[1 - i]);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        if (found[i].version != NULL)
+            meta_aliases_renumber(meta, found[i].version, found[i].version->version);
     }
     meta_trace_change(meta, DFS_TRACE_EXCHANGED, &(struct dfs_id){{0}}, paths[0], paths[1], 0, meta->ns->sequence);
 }

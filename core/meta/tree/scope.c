@@ -26,31 +26,35 @@ static const struct meta_path *present_name(const struct dfs_meta *meta, const s
 {
     const struct meta_namespace *ns = meta->ns;
     const struct meta_version *alias = NULL;
-    bool was_linked = false;
+    const struct meta_path *name = NULL;
+    bool is_linked = false;
 
     if (covers(meta, peer, modes, version))
         return meta_version_path(ns, version);
     while ((alias = meta_namespace_alias(ns, version->entry, alias)) != NULL) {
-        if (version->trash != 0 && alias->serial > version->version)
-            continue; /* the link was made after this version had been replaced */
-        was_linked = true;
-        if (covers(meta, peer, modes, alias))
-            return meta_version_path(ns, alias);
+        if (version->trash != 0 && alias->version > version->version)
+            return NULL; /* the inode has got a name that this version never had, and any of them may be that one */
+        is_linked = true;
+        if (name == NULL && covers(meta, peer, modes, alias))
+            name = meta_version_path(ns, alias);
+        if (name != NULL && version->trash == 0)
+            break;
     }
-    const struct meta_version *newest = was_linked ? meta_namespace_entry(ns, version->entry) : NULL;
+    if (name != NULL)
+        return name;
+    const struct meta_version *newest = is_linked ? meta_namespace_entry(ns, version->entry) : NULL;
 
     return newest != NULL && covers(meta, peer, modes, newest) ? meta_version_path(ns, newest) : NULL;
 }
 
 const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const struct meta_peer *peer,
-                                             const struct meta_version *version)
+                                             const struct meta_version *version, uint32_t *cursor)
 {
     const struct meta_version *clone;
-    uint32_t cursor = 0;
 
     if (covers(meta, peer, "r", version))
         return NULL;
-    while ((clone = meta_clone_next(meta->ns, version, &cursor)) != NULL && !covers(meta, peer, "r", clone))
+    while ((clone = meta_clone_next(meta->ns, version, cursor)) != NULL && !covers(meta, peer, "r", clone))
         continue;
     return clone;
 }
@@ -59,8 +63,9 @@ const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const stru
                                          const struct meta_version *version)
 {
     const struct meta_path *name = present_name(meta, peer, modes, version);
+    uint32_t cursor = 0;
     const struct meta_version *clone =
-        name == NULL && strcmp(modes, "r") == 0 ? meta_claims_clone(meta, peer, version) : NULL;
+        name == NULL && strcmp(modes, "r") == 0 ? meta_claims_clone(meta, peer, version, &cursor) : NULL;
 
     return clone != NULL ? meta_version_path(meta->ns, clone) : name;
 }

@@ -11,7 +11,7 @@
 bool meta_scope_allows(const struct meta_peer *peer, const char *modes, struct dfs_text path);
 
 /* A name of the version on which the peer has all these modes; NULL: there is none. The version must have a path. Hard
- * links also lead to the versions that were replaced since they exist, which their users may still have open. */
+ * links also lead to the versions that were replaced since the inode last got a name, which may still be being read. */
 const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
                                          const struct meta_version *version);
 
@@ -20,10 +20,10 @@ bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer
                        const struct meta_version *version);
 
 /* A file that has lost one of several names can still be read by those who may read its clone in the trash, just as if
- * it had had no other names. meta_claims_name includes that. This returns such a clone unless the peer may read the
- * version's own path. */
+ * it had had no other names. meta_claims_name includes that. This iterates over such clones, as meta_clone_next does,
+ * unless the peer may read the version's own path. */
 const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const struct meta_peer *peer,
-                                             const struct meta_version *version);
+                                             const struct meta_version *version, uint32_t *cursor);
 
 /* Whether a session may read the path of the alias, but not that of the version. A session without a connection counts,
  * because its scope is unknown. */
