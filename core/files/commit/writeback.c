@@ -417,13 +417,15 @@ static void on_name(struct files_call *call, const struct dfs_client_result *res
     struct dfs_m_put_done done = upload->reply;
 
     done.state.is_removed = 0;
-    if (result->status == DFS_OK && looked->state.is_removed != 0)
+    /* An account that may only write the file has to believe the reply to its commit. */
+    if (result->status == DFS_OK ? looked->state.is_removed != 0 : result->status == DFS_DENIED)
         missed_name(upload, &done);
     else
         committed(upload, &done);
 }
 
-/* The reply to a repeated commit says only that its version is no longer current. The file may well have a name. */
+/* In reply to a repeated commit, released servers say only that its version is no longer current. The file may well
+ * have a name. */
 static void ask_for_name(struct files_upload *upload, const struct dfs_m_put_done *done)
 {
     const struct files_dirty *dirty = upload->dirty;
