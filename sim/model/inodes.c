@@ -271,6 +271,11 @@ static sim_statuses move_directory(struct sim_inodes *model, const struct sim_in
     const enum sim_access from = model->access[change->name];
 
     model->access[change->name] = change->access;
+    /* The directory takes its history along, also versions that are in the trash of another link. */
+    if (!change->is_guest && allows(model, change->name, SIM_ACCESS_READ)) {
+        for (size_t i = 0; i < SIM_INODES_MAX / 64; i++)
+            model->disclosed.words[i] |= model->held[change->name].words[i];
+    }
     return change->is_guest ? guest_has_named(model, from, change->name) : OK;
 }
 
@@ -417,6 +422,10 @@ sim_statuses sim_inodes_change(const struct sim_inodes *model, const struct sim_
     if (exceeds_quota(model, ret_after))
         statuses = both(statuses, SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED));
     follow_access(model, change, ret_after);
+    for (uint32_t name = 0; name < SIM_INODES_NAMES; name++) {
+        if (ret_after->names[name].inode != 0)
+            set_add(&ret_after->held[name], ret_after->names[name].content);
+    }
     if (!change->is_guest) {
         disclose(ret_after);
         disclose_nameless(ret_after, change);

@@ -87,6 +87,7 @@ struct sim_inodes {
     bool must_be_kept;
 
     struct sim_bytes_set disclosed; /* the guest wrote these, or the owner has put them where the guest may read */
+    struct sim_bytes_set held[SIM_INODES_NAMES]; /* what each name has had in its present directory */
     uint32_t inodes;
     uint64_t entries[SIM_INODES_MAX];
     const struct sim_bytes *newest[SIM_INODES_MAX]; /* each inode's last content, whether or not it has a name */

@@ -35,6 +35,8 @@ static enum dfs_status on_accept(void *arg, uint64_t sink, uint64_t offset, cons
         return DFS_OK;
     if (file->expected != NULL) {
         file->is_wrong |= offset + count > file->size_bytes || memcmp(file->expected + offset, bytes, count) != 0;
+        if (file->was_written != NULL && !file->is_wrong)
+            memset(file->was_written + offset, true, count);
         return DFS_OK;
     }
     uint8_t *expected = dfs_alloc(count + 1);

@@ -8,6 +8,7 @@
 struct sim_console_file {
     uint64_t key;
     const uint8_t *expected; /* of a GET: all `size_bytes`, in place of those of `key`; may be NULL */
+    bool *was_written;       /* with `expected`: one for each byte; may be NULL */
     uint64_t size_bytes;
     uint64_t first; /* of a GET's range */
     bool is_broken; /* reads and writes fail */

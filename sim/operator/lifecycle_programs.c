@@ -258,6 +258,7 @@ void life_new_directory(struct sim_lifecycle *life)
     life_predict(life, &change);
     if (may_lose_changes(life, program) || life_has_failed(life))
         return;
+    life->model.held[LIFE_NESTED] = (struct sim_bytes_set){{0}};
     (void)snprintf(directory, sizeof directory, "%s/%u", zone, life->step);
     (void)snprintf(life->paths[LIFE_NESTED], LIFE_PATH_BYTES, "%s/%c", directory, 'a' + LIFE_NESTED);
     life_subject(life, "%s stores %s in a new directory", name_of(program), life->paths[LIFE_NESTED]);
@@ -320,7 +321,8 @@ static void read_file(struct sim_lifecycle *life, struct life_program *program)
     life_subject(life, "%s reads the file that it opened as %s", name_of(program), life->paths[program->name]);
     const enum dfs_status status = SIM_CALL(calls, READ, read, program->handle, 0, LIFE_FILE_BYTES_MAX);
 
-    if (status == DFS_DENIED && descriptor_of(life, program)->may_be_denied)
+    /* The pin ends with the access, so the version may also have expired. */
+    if ((status == DFS_DENIED || status == DFS_NOT_FOUND) && descriptor_of(life, program)->may_be_denied)
         return;
     if (sim_program_expect(calls, "read", status) &&
         !sim_inodes_judge_read(&life->model, place_of(life, program),

@@ -84,13 +84,21 @@ void life_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen,
     }
 }
 
+/* A compaction makes the client start again, so it may write a byte twice. It must leave out none. */
 static enum dfs_status download(struct sim_console *console, struct dfs_client_get get, const struct sim_bytes *content)
 {
+    bool was_written[LIFE_FILE_BYTES_MAX] = {false};
+
     get.sink = console->commands + 1;
     get.last = DFS_SIZE_UNKNOWN;
     console->file = (struct sim_console_file){.expected = content != NULL ? content->at : NULL,
+                                              .was_written = was_written,
                                               .size_bytes = content != NULL ? content->size : 0};
-    return sim_console_call(console, DFS_CLIENT_GET, &get, sizeof get);
+    const enum dfs_status status = sim_console_call(console, DFS_CLIENT_GET, &get, sizeof get);
+
+    console->file.is_wrong |= status == DFS_OK && memchr(was_written, false, console->file.size_bytes) != NULL;
+    console->file.was_written = NULL;
+    return status;
 }
 
 /* As the owner, and again for as long as repair may still add missing replicas. */
@@ -128,7 +136,7 @@ static void read_content(struct sim_lifecycle *life, uint32_t name, uint64_t num
 
     if (!sim_console_status(owner, "GET", status, status_of(version)) || status != DFS_OK)
         return;
-    if (owner->file.is_wrong || owner->file.written_bytes != version->content->size)
+    if (owner->file.is_wrong)
         sim_console_mismatch(owner, "%s: version %llu has the wrong bytes", life->paths[name],
                              (unsigned long long)plan->version);
     judge(life, name, sim_inodes_judge_item(&life->model, version, &life->item, &why), &why);
