@@ -320,9 +320,10 @@ static void read_file(struct sim_lifecycle *life, struct life_program *program)
 
     life_subject(life, "%s reads the file that it opened as %s", name_of(program), life->paths[program->name]);
     const enum dfs_status status = SIM_CALL(calls, READ, read, program->handle, 0, LIFE_FILE_BYTES_MAX);
-
     /* The pin ends with the access, so the version may also have expired. */
-    if ((status == DFS_DENIED || status == DFS_NOT_FOUND) && descriptor_of(life, program)->may_be_denied)
+    const enum dfs_status expired = program->is_mount ? DFS_IO : DFS_NOT_FOUND;
+
+    if ((status == DFS_DENIED || status == expired) && descriptor_of(life, program)->may_be_denied)
         return;
     if (sim_program_expect(calls, "read", status) &&
         !sim_inodes_judge_read(&life->model, place_of(life, program),

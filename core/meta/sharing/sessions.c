@@ -148,11 +148,11 @@ static bool pin(struct dfs_meta *meta, const struct meta_peer *peer, struct meta
     if (version == NULL || version->path == 0)
         return true;
     meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = version->entry});
-    const struct meta_version *clone;
+    const struct meta_version *clones[META_CLONES_FOUND_MAX];
 
     /* The right to read lasts only as long as one of the clones, and any of them may leave the scope. */
-    for (uint32_t cursor = 0; (clone = meta_claims_clone(meta, peer, version, &cursor)) != NULL;)
-        meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){clone->file.id, META_PIN_CLONE});
+    for (uint32_t i = meta_claims_clones(meta, peer, version, clones); i-- > 0;)
+        meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){clones[i]->file.id, META_PIN_CLONE});
     return (version->marks & META_VERSION_NEWEST) == 0;
 }
 

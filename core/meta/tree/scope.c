@@ -1,7 +1,6 @@
 #include "core/meta/tree/scope.h"
 
 #include "core/meta/state/sessions.h"
-#include "core/meta/tree/clone.h"
 
 #include <string.h>
 
@@ -47,27 +46,51 @@ static const struct meta_path *present_name(const struct dfs_meta *meta, const s
     return newest != NULL && covers(meta, peer, modes, newest) ? meta_version_path(ns, newest) : NULL;
 }
 
-const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const struct meta_peer *peer,
-                                             const struct meta_version *version, uint32_t *cursor)
+uint32_t meta_claims_clones(const struct dfs_meta *meta, const struct meta_peer *peer,
+                            const struct meta_version *version,
+                            const struct meta_version *ret_clones[META_CLONES_FOUND_MAX])
 {
-    const struct meta_version *clone;
+    struct {
+        const struct meta_version *version;
+        uint32_t original; /* its index here */
+        bool is_needed;
+    } found[1 + META_CLONES_FOUND_MAX];
+    uint32_t found_count = 1;
+    uint32_t count = 0;
 
     if (covers(meta, peer, "r", version))
-        return NULL;
-    while ((clone = meta_clone_next(meta->ns, version, cursor)) != NULL && !covers(meta, peer, "r", clone))
-        continue;
-    return clone;
+        return 0;
+    found[0].version = version;
+    for (uint32_t i = 0; i < found_count; i++) {
+        for (uint32_t cursor = 0; found_count <= META_CLONES_FOUND_MAX; found_count++) {
+            const struct meta_version *clone = meta_clone_next(meta->ns, found[i].version, &cursor);
+
+            if (clone == NULL)
+                break;
+            found[found_count].version = clone;
+            found[found_count].original = i;
+            found[found_count].is_needed = covers(meta, peer, "r", clone);
+        }
+    }
+    /* Backward, so the first one is needed for its own path. */
+    for (uint32_t i = found_count - 1; i > 0; i--) {
+        if (!found[i].is_needed)
+            continue;
+        found[found[i].original].is_needed = true;
+        ret_clones[count++] = found[i].version;
+    }
+    return count;
 }
 
 const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
                                          const struct meta_version *version)
 {
     const struct meta_path *name = present_name(meta, peer, modes, version);
-    uint32_t cursor = 0;
-    const struct meta_version *clone =
-        name == NULL && strcmp(modes, "r") == 0 ? meta_claims_clone(meta, peer, version, &cursor) : NULL;
+    const struct meta_version *clones[META_CLONES_FOUND_MAX];
 
-    return clone != NULL ? meta_version_path(meta->ns, clone) : name;
+    if (name == NULL && strcmp(modes, "r") == 0 && meta_claims_clones(meta, peer, version, clones) > 0)
+        return meta_version_path(meta->ns, clones[0]);
+    return name;
 }
 
 bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer, char mode,

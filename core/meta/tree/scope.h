@@ -6,6 +6,7 @@
 
 #include "core/meta/server/conn.h"
 #include "core/meta/state/namespace.h"
+#include "core/meta/tree/clone.h"
 
 /* `modes`: all that are needed, such as "rw". */
 bool meta_scope_allows(const struct meta_peer *peer, const char *modes, struct dfs_text path);
@@ -20,10 +21,12 @@ bool meta_claims_cover(const struct dfs_meta *meta, const struct meta_peer *peer
                        const struct meta_version *version);
 
 /* A file that has lost one of several names can still be read by those who may read its clone in the trash, just as if
- * it had had no other names. meta_claims_name includes that. This iterates over such clones, as meta_clone_next does,
- * unless the peer may read the version's own path. */
-const struct meta_version *meta_claims_clone(const struct dfs_meta *meta, const struct meta_peer *peer,
-                                             const struct meta_version *version, uint32_t *cursor);
+ * it had had no other names. meta_claims_name includes that. A clone that was restored may have clones in turn.
+ * This lists those that the peer may read, beginning with one, and those that lead to them. Returns their number, which
+ * is 0 if the peer may read the version's own path. */
+uint32_t meta_claims_clones(const struct dfs_meta *meta, const struct meta_peer *peer,
+                            const struct meta_version *version,
+                            const struct meta_version *ret_clones[META_CLONES_FOUND_MAX]);
 
 /* Whether a session may read the path of the alias, but not that of the version. A session without a connection counts,
  * because its scope is unknown. */
