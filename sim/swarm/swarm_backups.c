@@ -16,14 +16,14 @@ static void add_writers(struct swarm *swarm)
     cluster->libdfs = 0;
     cluster->settings.block_min_bytes = 2000;
     cluster->settings.block_max_bytes = 8000;
-    cluster->mount.stage_bytes = 1000 * between(swarm, DRAW_BACKUPS, 2, 40, 100);
+    cluster->mount.stage_bytes = 1000 * between(swarm, DRAW_BACKUPS, 2, 40, 55);
     mix->is_mix = mix->to_seen = true;
     mix->from_ns = 0;
     mix->to_ns = chance(swarm, DRAW_BACKUPS, 3, 50) ? WRITES_END_NS : swarm->scenario->duration_ns;
     mix->clients.count = 0;
     sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
     mix->rate_millionths = 1000000 * between(swarm, DRAW_BACKUPS, 4, 4, 10);
-    mix->paths = between(swarm, DRAW_BACKUPS, 5, 2, 8);
+    mix->paths = between(swarm, DRAW_BACKUPS, 5, 4, 8);
     for (unsigned kind = 0; kind < SIM_OP_COUNT; kind++)
         mix->weights[kind] = kind == SIM_OP_CALLS;
 }
