@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/meta/content/put.h"
+#include "core/meta/persist/slices.h"
 #include "core/meta/state/tally.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/usage.h"
@@ -350,11 +351,43 @@ enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *
     return DFS_UNAVAILABLE;
 }
 
+/* Of the last version of the file that its path's trash lists; 0: there is none. */
+static uint64_t listed_serial(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    for (meta_trash_no no = meta_version_path(ns, version)->trash; no != 0; no = meta_trash_at(ns, no)->older) {
+        const struct meta_version *older = meta_version_at(ns, meta_trash_at(ns, no)->version);
+
+        if (older->entry == version->entry && meta_version_is_public(older))
+            return older->serial;
+    }
+    return 0;
+}
+
+/* Whether a compaction copies bytes that such a version has too, so that their blocks would not be freed. */
+static bool trash_keeps(const struct dfs_meta *meta, const struct meta_upload *upload,
+                        const struct meta_version *version)
+{
+    const uint64_t serial = listed_serial(meta->ns, version);
+    struct meta_slice slice;
+
+    for (uint32_t i = 0; i < upload->patches_count && serial != 0; i++) {
+        struct meta_slices slices = meta_slices_of(meta, version, upload->patches[i].from, upload->patches[i].to);
+
+        while (meta_slices_next(&slices, &slice)) {
+            const struct meta_file *owner = meta_blockmap_block(meta->map, slice.block)->file;
+
+            if (dfs_container_of_const(owner, struct meta_version, file)->serial <= serial)
+                return true;
+        }
+    }
+    return false;
+}
+
 enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
                                   const struct meta_commit *commit, bool hides_previous, const char **ret_words)
 {
-    struct change change = {
-        .meta = meta, .peer = commit->peer, .is_compaction = commit->body->edit.kind == DFS_EDIT_COMPACT};
+    const bool frees = commit->body->edit.kind == DFS_EDIT_COMPACT && !trash_keeps(meta, upload, commit->previous);
+    struct change change = {.meta = meta, .peer = commit->peer, .is_compaction = frees};
     const struct meta_account *account = account_of(meta, commit->peer);
 
     for (uint32_t i = 0; i < commit->composition->own; i++)
