@@ -120,8 +120,10 @@ struct dfs_client_put {
     uint64_t entry;
     uint64_t session;
     struct dfs_w_edit edit;
-    struct dfs_id rewrites; /* as in PUT_OPEN_2 */
-    bool is_awaited;        /* a program waits for this edit, so a small one uses a spare plan (spares.h) */
+    struct dfs_id rewrites; /* as in PUT_OPEN_2, like the next two */
+    bool separates_links;
+    bool fills_reservation;
+    bool is_awaited; /* a program waits for this edit, so a small one uses a spare plan (spares.h) */
     /* The source holds only the bytes of these patches, DFS_PATCHES_MAX at most; copied. `edit` describes the rest, and
      * its least_bytes alone make a sparse file. REFUSED, before the source is read: the cluster lacks the feature. */
     bool is_patch;

@@ -566,7 +566,9 @@ static struct dfs_m_put_open open_message(const struct client_put *put, const st
                                    .session = put->session,
                                    .at = put->entry,
                                    .is_patch = put->is_patch,
-                                   .rewrites = put->rewrites};
+                                   .rewrites = put->rewrites,
+                                   .separates_links = put->separates_links,
+                                   .fills_reservation = put->fills_reservation};
 }
 
 static void open_send(struct client_request *request)
@@ -922,6 +924,8 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->precondition = wanted->precondition;
     put->if_version = wanted->if_version;
     put->rewrites = wanted->rewrites;
+    put->separates_links = wanted->separates_links;
+    put->fills_reservation = wanted->fills_reservation;
     put->block_size_wanted = wanted->block_size_bytes;
     put->cut_by_size = wanted->size_bytes == DFS_SIZE_UNKNOWN;
     /* Without a size, the length of a block is known only when all of it was read. So it stays in memory, and need not be read again. */

@@ -43,6 +43,8 @@ struct client_put {
     enum dfs_precondition precondition;
     uint64_t if_version;
     struct dfs_id rewrites;
+    bool separates_links;
+    bool fills_reservation;
     uint32_t block_size_wanted;
     bool rereadable;      /* block by block: a failed block is read again */
     bool can_begin_again; /* the source can be read again from its beginning */

@@ -53,6 +53,8 @@ struct upload {
     uint64_t folder; /* the birth of the folder into which it goes; 0: by its path */
     uint64_t entry;  /* the file that it edits; 0: none */
     bool if_absent;
+    bool separates_links;
+    bool fills_reservation;
     uint64_t if_version;
     bool is_composed;
     uint32_t path_bytes;
@@ -169,8 +171,8 @@ static void asked_add(struct sim_run *run, struct state *state, const struct sim
     asked->request = seen->request;
     asked->may_wait = owes_much(run, state, seen->message->conn);
     asked->is_composed = is_composed;
-    asked->may_detach =
-        asks->verb == SIM_TREE_RESTORE || (asks->verb == SIM_TREE_COMMIT && is_old(seen->message->from));
+    asked->may_detach = asks->verb == SIM_TREE_RESTORE ||
+                        (asks->verb == SIM_TREE_COMMIT && (asks->separates_links || is_old(seen->message->from)));
     asked->is_new = true;
     asked->arrival = ++state->arrivals;
     dfs_list_push(&state->asked, &asked->link);
@@ -197,6 +199,8 @@ static void commit_asked(struct sim_run *run, struct state *state, const struct 
     }
     asks.path = (struct dfs_text){.at = upload->path, .count = upload->path_bytes};
     asks.if_absent = upload->if_absent;
+    asks.separates_links = upload->separates_links;
+    asks.fills_reservation = upload->fills_reservation;
     asks.if_number = upload->if_version;
     asked_add(run, state, seen, &asks, upload->is_composed);
 }
@@ -296,6 +300,8 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .path = m->path,
                                          .in_folder = m->in_folder != 0,
                                          .if_absent = m->precondition == DFS_IF_ABSENT,
+                                         .separates_links = m->separates_links != 0,
+                                         .fills_reservation = m->fills_reservation != 0,
                                          .if_number = m->precondition == DFS_IF_VERSION ? m->if_version : 0};
         if (m->at != 0)
             *ret = (struct sim_tree_request){.verb = SIM_TREE_OPEN, .operation = m->operation, .at = m->at};
@@ -714,6 +720,8 @@ static void upload_add(struct state *state, const struct asked *asked)
     upload->file = asked->planned;
     upload->entry = asked->asks.at;
     upload->if_absent = asked->asks.if_absent;
+    upload->separates_links = asked->asks.separates_links;
+    upload->fills_reservation = asked->asks.fills_reservation;
     upload->if_version = asked->asks.if_number;
     upload->is_composed = asked->is_composed;
     upload->path_bytes = asked->asks.path.count;

@@ -173,6 +173,9 @@ static struct sim_inode_version next_version(struct sim_inode_version previous, 
 
 static sim_statuses put(struct sim_inodes *model, const struct sim_inodes_change *change)
 {
+    if (change->separates &&
+        sim_inodes_names(model, model->names[change->name].inode, SIM_ACCESS_NONE) != 1u << change->name)
+        name_drop(model, change->name);
     const struct sim_inode_version previous = model->names[change->name];
 
     if (previous.inode != 0)

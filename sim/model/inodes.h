@@ -121,6 +121,7 @@ struct sim_inodes_change {
     struct dfs_w_attributes attributes;
     uint32_t property;
     bool appends;          /* PUT: it is an edit, not a replacement */
+    bool separates;        /* PUT: other names of the file keep their content */
     bool can_read;         /* RESTORE: the guest has just read this version */
     uint64_t entry;        /* RESTORE: the one that the name has afterward, for the cases that leave a choice */
     bool leaves_mode_open; /* PUT: the manual does not say which mode and owner the file gets */

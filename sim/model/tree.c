@@ -636,7 +636,8 @@ static enum dfs_status commit(struct sim_tree *tree, struct sim_tree_names *name
         return status;
     place = spot.folder != SIM_TREE_NONE ? child(tree, spot.folder, spot.name, false)
                                          : sim_tree_find(tree, names, request->path, DFS_KIND_FILE);
-    if (place != SIM_TREE_NONE && request->if_absent)
+    if (place != SIM_TREE_NONE && request->if_absent &&
+        !(request->fills_reservation && tree->nodes[place].holders != 0))
         return DFS_EXISTS;
     if (request->if_number != 0 && (place == SIM_TREE_NONE || is_other_version(&tree->nodes[place], request, told)))
         return DFS_PRECONDITION_FAILED;

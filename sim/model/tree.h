@@ -105,8 +105,10 @@ struct sim_tree_request {
     enum dfs_xattr_action action;
     bool in_folder;
     bool if_absent;
-    uint64_t if_number; /* SET: only this entry; UNLINK, REMOVE, COMMIT: only this version; 0: any */
-    uint64_t folder;    /* COMMIT: the birth of the folder into which it goes, wherever that is now; 0: by its path */
+    bool separates_links;   /* OPEN, COMMIT: as in PUT_OPEN_2 */
+    bool fills_reservation; /* the same */
+    uint64_t if_number;     /* SET: only this entry; UNLINK, REMOVE, COMMIT: only this version; 0: any */
+    uint64_t folder; /* COMMIT: the birth of the folder into which it goes, wherever that is now; 0: by its path */
     uint32_t sets;
     struct dfs_w_attributes attributes;
     uint64_t at;            /* the entry to which `path` is relative; 0: the root */

@@ -389,6 +389,7 @@ static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct lif
     if (falls_back(life, program)) {
         change.verb = SIM_INODES_PUT;
         change.appends = appends;
+        change.separates = !appends && at_path->inode != 0;
         change.attributes = newest->attributes;
         change.attributes.modified_ns = 0;
         change.leaves_mode_open = at_path->inode != 0 || descriptor_of(life, program)->has_other_mode;

@@ -37,7 +37,7 @@ static void enter(struct files_dirty *dirty, enum files_dirty_phase next, const 
 {
     DFS_GATE(&dirty->files->env, &dfs_files_dirty_gate, dirty->phase, next, why);
     if (next == FILES_DIRTY_IDLE)
-        dirty->is_compacting = dirty->has_seen_path = false;
+        dirty->is_compacting = dirty->has_seen_path = dirty->has_seen_other = false;
     DFS_ASSERT(dfs_files_dirty_is_legal(dirty));
     dfs_files_dirty_due(dirty);
 }
@@ -162,7 +162,7 @@ static void fail(struct files_dirty *dirty, enum dfs_status status, const char *
     dirty->failed = dirty->change;
     dirty->is_commit_due = false;
     dirty->falls_back = false;
-    dirty->sessions_lost = 0;
+    dirty->sessions_lost = dirty->hidden_conflicts = 0;
     if (dfs_list_empty(&dirty->flushes) && status == DFS_QUOTA_EXCEEDED)
         dirty->refuses_until = DFS_NEVER; /* the next write reports it */
     if (dfs_list_empty(&dirty->flushes) && words != NULL)
@@ -290,7 +290,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     upload->has_edits = false;
     upload->sets = 0;
     dirty->falls_back = false;
-    dirty->sessions_lost = 0;
+    dirty->sessions_lost = dirty->hidden_conflicts = 0;
     upload_end(upload);
     files->stores_async = files->stores_async || !is_durable;
     node->is_exclusive = false;
@@ -317,6 +317,8 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         dfs_files_wake(&dirty->flushes, DFS_OK, NULL); /* what was to be synced is no longer the newest version */
         return true;
     }
+    if (is_conflict && !dfs_files_by_path_may_race(dirty, status))
+        return false;
     if (is_conflict) {
         dirty->skips_compaction |= upload->reuses_blocks || ++dirty->conflicts >= CONFLICTS_MAX;
         /* Edits that have left the stage, in a spill or a stream, cannot be applied to another version. */

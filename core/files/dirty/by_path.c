@@ -6,6 +6,8 @@
 
 /* When an account has too many sessions, its libdfs programs end each other's. They must still be able to commit. */
 #define SESSIONS_LOST_MAX 2
+/* A metadata server of 0.3 refuses a reserved name for as long as the mount keeps its file open. */
+#define HIDDEN_CONFLICTS_MAX 16
 
 bool dfs_files_by_entry(const struct files_dirty *dirty)
 {
@@ -52,6 +54,7 @@ void dfs_files_by_path_found(struct files_dirty *dirty, uint64_t entry)
 {
     DFS_ASSERT(!dirty->files->config.runs_always && dirty->upload == NULL);
     dirty->has_seen_path = true;
+    dirty->has_seen_other = entry != dirty->node->entry;
     if (entry == dirty->node->entry || !dfs_files_has_changes(dirty->node))
         return;
     dirty->sets |= DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID;
@@ -73,14 +76,23 @@ bool dfs_files_by_path_may_retry(struct dfs_files *files, enum dfs_status status
     return true;
 }
 
+bool dfs_files_by_path_may_race(struct files_dirty *dirty, enum dfs_status status)
+{
+    dirty->hidden_conflicts = status == DFS_EXISTS ? dirty->hidden_conflicts + 1 : 0;
+    return dirty->hidden_conflicts < HIDDEN_CONFLICTS_MAX;
+}
+
 void dfs_files_by_path_address(const struct files_node *node, const struct files_edits *edits,
                                struct dfs_client_put *put)
 {
     put->in_folder = true;
     if (node->entry == 0 && (node->is_exclusive || !edits->has_offsets)) {
         put->precondition = DFS_IF_ABSENT;
+        put->fills_reservation = !node->is_exclusive;
     } else if (!edits->has_offsets) {
         put->precondition = DFS_IF_VERSION;
         put->if_version = node->version;
+    } else {
+        put->separates_links = node->dirty->has_seen_other;
     }
 }

@@ -4,8 +4,9 @@
  * A mount never needs them. libdfs commits by path if the file is new, if the metadata server refuses it a session, or
  * if the file has no name left that the account may write. The path is the one by which the file was last opened.
  *
- * The last replacement of a path wins. Appends go to whatever file is at the path, or else begin a new one, so no byte
- * is stored twice. A file that is made this way keeps the mode and the owner of the open one.
+ * The last replacement of a path wins, but changes no other name of an unrelated file. Appends go to whatever file is
+ * at the path, or else begin a new one, so no byte is stored twice. A file that is made this way keeps the mode and
+ * the owner of the open one.
  */
 #ifndef DFS_CORE_FILES_DIRTY_BY_PATH_H
 #define DFS_CORE_FILES_DIRTY_BY_PATH_H
@@ -33,6 +34,9 @@ void dfs_files_by_path_plan(const struct files_dirty *dirty, struct files_plan_i
 
 /* Whether an upload that reused blocks can succeed in another way after `status`, which is then arranged. */
 bool dfs_files_by_path_may_retry(struct dfs_files *files, enum dfs_status status);
+
+/* An upload has lost a race with `status`. Returns whether another try is worthwhile. */
+bool dfs_files_by_path_may_race(struct files_dirty *dirty, enum dfs_status status);
 
 /* Fills in the directory and the precondition for an upload of these edits. */
 void dfs_files_by_path_address(const struct files_node *node, const struct files_edits *edits,

@@ -293,7 +293,8 @@ static const char *whole_fault(const struct meta_upload *upload, const struct df
 
 static enum dfs_status precondition_test(const struct meta_upload *upload, const struct meta_version *current)
 {
-    if (upload->precondition == DFS_IF_ABSENT && current != NULL)
+    if (upload->precondition == DFS_IF_ABSENT && current != NULL &&
+        !(upload->fills_reservation && meta_version_is_reserved(current)))
         return DFS_EXISTS;
     if (upload->precondition == DFS_IF_VERSION && (current == NULL || current->version != upload->if_version))
         return DFS_PRECONDITION_FAILED;

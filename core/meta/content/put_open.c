@@ -224,6 +224,12 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
         meta_turn_note_upload(meta, upload);
 }
 
+/* A plain upload of an older client, which cannot mean to change other names. */
+static bool knows_no_links(const struct meta_peer *peer, const struct dfs_m_put_open *body)
+{
+    return peer->version < DFS_PROTOCOL_6 && body->in_folder == 0 && body->composed == 0 && body->is_patch == 0;
+}
+
 static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_peer *peer,
                                       const struct dfs_m_put_open *body, const struct dfs_id *file,
                                       struct meta_protection protection)
@@ -238,8 +244,8 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->copies_wanted = protection.copies;
     upload->file_copies = protection.copies_wanted;
     upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
-    upload->separates_links = peer->version < DFS_PROTOCOL_6 && body->in_folder == 0 && body->composed == 0 &&
-                              body->is_patch == 0 && body->at == 0;
+    upload->separates_links = body->at == 0 && (body->separates_links != 0 || knows_no_links(peer, body));
+    upload->fills_reservation = body->fills_reservation != 0;
     upload->resumed = !dfs_id_is_zero(&body->file);
     upload->placed_before = upload->resumed ? body->placed : 0;
     /* Blocks of a resumed upload may be days old. What their receipts say is compared with what data servers have. */

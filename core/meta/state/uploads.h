@@ -84,11 +84,12 @@ struct meta_upload {
     uint8_t copies_wanted;
     uint8_t file_copies; /* more, if a rewrite has found too few servers (content/rewrite.h) */
     bool composed; /* it has new blocks of a file, of any lengths; the commit says which blocks the file consists of */
-    bool separates_links; /* its client knows no hard links, so it replaces only the name that it gives */
-    bool is_patch;        /* the commit says where in the file its bytes go (content/patch.h) */
-    bool is_compaction;   /* by its PUT_OPEN */
-    bool is_spare;        /* it has no file yet (enum dfs_spare) */
-    bool is_overtaken;    /* its session has committed a later upload to the same entry */
+    bool separates_links; /* as in PUT_OPEN_2, or its client knows no hard links */
+    bool fills_reservation;
+    bool is_patch;      /* the commit says where in the file its bytes go (content/patch.h) */
+    bool is_compaction; /* by its PUT_OPEN */
+    bool is_spare;      /* it has no file yet (enum dfs_spare) */
+    bool is_overtaken;  /* its session has committed a later upload to the same entry */
     struct dfs_w_patch *patches;
     uint32_t patches_count;
     bool
