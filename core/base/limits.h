@@ -32,12 +32,13 @@
  * eight of the largest bodies. Pages are asked for one at a time, so a healthy peer stays far below. */
 #define DFS_SEND_QUEUE_BYTES_MAX (8 * 65536)
 
-/* The released versions of the protocol (core/wire/schema.h), and the range that HELLO_2 and JOIN_2 offer. */
+/* The versions of the protocol (core/wire/schema.h), and the range that HELLO_2 and JOIN_2 offer. */
 #define DFS_PROTOCOL_1 1
 #define DFS_PROTOCOL_5 5
 #define DFS_PROTOCOL_6 6
+#define DFS_PROTOCOL_7 7
 #define DFS_PROTOCOL_LEAST DFS_PROTOCOL_1
-#define DFS_PROTOCOL_MOST DFS_PROTOCOL_6
+#define DFS_PROTOCOL_MOST DFS_PROTOCOL_7
 
 /* Sessions of mounts and open files ------------------------------------------------------------------------------- */
 

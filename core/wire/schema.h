@@ -5,7 +5,7 @@
  * metadata server, printers, goldens and the Wireshark dissector are generated from them. Numbers never change, so a new
  * message goes at the end. core/README.md has the recipe for a new request.
  *
- * The protocol has versions 1, 5 and 6. The fields of version 1 messages never change. Later messages can grow: a new
+ * The protocol has versions 1, 5, 6 and 7. The fields of version 1 messages never change. Later messages can grow: a new
  * field goes at the end and must allow zero. A reader ignores fields that it does not know, and reads zeros (empty texts
  * and lists) for fields that an older sender left out.
  *
@@ -42,7 +42,7 @@
  *
  *   MESSAGE(number, NAME, name, versions, description)
  *       Declares DFS_MSG_NAME and `struct dfs_m_name`, which has the fields DFS_FIELDS_M_NAME.
- *       versions: V1, V5, V6, or BOTH for a message of version 1 that also has an EXTENDED row.
+ *       versions: V1, V5, V6, V7, or BOTH for a message of version 1 that also has an EXTENDED row.
  *   REPLY(the same)
  *       A message that the metadata server sends to a client.
  *   REQUEST(the same, REPLY, admission, flags, verb)

@@ -22,7 +22,7 @@ void mount_connect(struct fake_mount *mount)
 
     crig_token(rig, mount->client, mount->scope, rig->n.f.wall / DFS_SECONDS + DFS_TOKEN_LIFETIME_S_MAX, token);
     const struct dfs_m_hello hello = {
-        .is_extended = true, .least = DFS_PROTOCOL_6, .most = DFS_PROTOCOL_6, .token = dfs_text_of(token)};
+        .is_extended = true, .least = DFS_PROTOCOL_6, .most = DFS_PROTOCOL_MOST, .token = dfs_text_of(token)};
 
     mount->conn = crig_connect(rig, mount->client);
     assert_int_equal(ask(mount, DFS_MSG_HELLO, &hello), DFS_OK);

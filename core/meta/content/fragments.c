@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/meta/nodes/table.h"
 #include "core/meta/state/sessions.h"
 #include "core/meta/state/uploads.h"
 
@@ -77,6 +78,8 @@ bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_versi
         if (debt->end != 0 && upload->patches_count > 0 && upload->patches[upload->patches_count - 1].to >= debt->end)
             debt->is_due = false;
     }
+    if (meta_nodes_placeable(meta) < tree->root->traits.copies_wanted) /* it would wait for a server to return */
+        return false;
     if (has_grown(meta, tree))
         *debt = (struct meta_debt){.is_due = true};
     else if (is_compaction || !debt->is_due || is_being_done(meta, debt, upload->session))

@@ -56,7 +56,7 @@ static void test_join_has_identity_room_and_journal_position(void **state)
     assert_int_equal(join.addr.port, 7000);
     assert_int_equal(join.capacity_bytes, 1000000000);
     assert_int_equal(join.least, DFS_PROTOCOL_1);
-    assert_int_equal(join.most, DFS_PROTOCOL_6);
+    assert_int_equal(join.most, DFS_PROTOCOL_MOST);
     assert_false(dfs_data_is_joined(r.data));
     rig_close(&r);
 }
