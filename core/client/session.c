@@ -152,7 +152,6 @@ static void send_hello(struct client_session *session, struct dfs_text token)
                                       .version = DFS_PROTOCOL_1,
                                       .least = DFS_PROTOCOL_LEAST,
                                       .most = most,
-                                      .features = most >= DFS_PROTOCOL_6 ? DFS_READS_STATUS_2 : 0,
                                       .token = token};
 
     DFS_ASSERT(session->hello != 0);

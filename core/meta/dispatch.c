@@ -144,12 +144,6 @@ static bool refuse_join(struct dfs_meta *meta, struct meta_peer *peer, const str
     return true;
 }
 
-static bool reads_status_2(const struct dfs_meta *meta, const struct dfs_m_hello *hello)
-{
-    return (hello->features & DFS_READS_STATUS_2) != 0 &&
-           dfs_version_capped(dfs_version_of_hello(hello), meta->config.protocol_cap) >= DFS_PROTOCOL_6;
-}
-
 static enum dfs_outage outage_of_phase(const struct dfs_meta *meta)
 {
     return meta->phase == META_FAILED ? DFS_OUTAGE_WITH_REMEDY : DFS_OUTAGE_NOT_SERVING;
@@ -280,7 +274,8 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         return;
     }
     if (in->number == DFS_MSG_HELLO)
-        peer->reads_status_2 = reads_status_2(meta, in->body);
+        peer->reads_status_2 =
+            dfs_version_capped(dfs_version_of_hello(in->body), meta->config.protocol_cap) >= DFS_PROTOCOL_7;
     if (!meta_is_serving(meta) && !meta_lead_is_alone(meta->lead) && peer->kind != META_PEER_AUTH) {
         point_to_leader(meta, peer, in);
         return;

@@ -554,8 +554,7 @@
 /* Version 5 -------------------------------------------------------------------------------------------------------------- */
 
 /* As HELLO, with the oldest and the newest version that the sender speaks. Answered by WELCOME, or by STATUS when it is
- * refused. `features`: what the sender reads beyond its version; a server ignores bits that it does not know. */
-#define DFS_READS_STATUS_2 1u
+ * refused. `features` has no meaning yet. */
 #define DFS_FIELDS_M_HELLO_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, least, uint16_t, 2, 1, UINT16_MAX) NUM(S, most, uint16_t, 2, 1, UINT16_MAX) DFS_U64(NUM, S, features) \
     SECRET(S, token, DFS_TOKEN_BYTES_MAX)
@@ -1008,7 +1007,7 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FIFO, DFS_KIND_SOCKET) \
     PART(S, attributes, attributes) DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
 
-/* As STATUS, for UNAVAILABLE, to a client that has sent DFS_READS_STATUS_2. outage: enum dfs_outage (outage.h). */
+/* As STATUS, for UNAVAILABLE, to a client of version 7 or later. outage: enum dfs_outage (outage.h). */
 #define DFS_FIELDS_M_STATUS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_FIELDS_M_STATUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, outage)
 

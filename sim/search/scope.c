@@ -489,7 +489,9 @@ uint64_t sim_scope_outcome(struct sim_scope *scope)
 static const char *message_words(const struct sim_choice *choice, char *text, size_t room)
 {
     const struct sim_message message = {.head = choice->head, .head_bytes = choice->head_bytes};
-    const char *name = dfs_message_name(sim_message_number(&message));
+    const uint32_t type = sim_message_number(&message);
+    /* Schedules that earlier releases have saved name a standby's refusal STATUS. */
+    const char *name = dfs_message_name(type == DFS_TYPE_STATUS_2 ? DFS_MSG_STATUS : type);
 
     (void)snprintf(text, room, "%s from %s to %s", strcmp(name, "?") == 0 ? "bytes" : name,
                    sim_host_name(choice->other), sim_host_name(choice->host));
