@@ -404,6 +404,7 @@ static void missed_name(struct files_upload *upload, const struct dfs_m_put_done
 
     dirty->falls_back = true;
     if (dirty->sent_to > 0) { /* only that version has the bytes of the stream */
+        dirty->has_spilled_appends = upload->kind == DFS_EDIT_APPEND;
         spilled(upload, done);
         dirty->is_plain = dirty->files->lacks_extents;
         return;

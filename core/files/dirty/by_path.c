@@ -86,7 +86,8 @@ void dfs_files_by_path_address(const struct files_node *node, const struct files
                                struct dfs_client_put *put)
 {
     put->in_folder = true;
-    if (node->entry == 0 && (node->is_exclusive || !edits->has_offsets)) {
+    if ((node->dirty->is_spilled && node->dirty->has_spilled_appends) ||
+        (node->entry == 0 && (node->is_exclusive || !edits->has_offsets))) {
         put->precondition = DFS_IF_ABSENT;
         put->fills_reservation = !node->is_exclusive;
     } else if (!edits->has_offsets) {

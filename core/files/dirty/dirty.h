@@ -113,9 +113,10 @@ struct files_dirty {
     struct files_call unsynced_call;
 
     /* libdfs only (by_path.h), until the commit has succeeded or failed. */
-    bool falls_back;     /* to the path, although the file has an entry */
-    bool has_seen_path;  /* since the file was last IDLE */
-    bool has_seen_other; /* at the path: not the open file */
+    bool falls_back;          /* to the path, although the file has an entry */
+    bool has_seen_path;       /* since the file was last IDLE */
+    bool has_spilled_appends; /* they are all that the file has, so they must not replace another one */
+    bool has_seen_other;      /* at the path: not the open file */
     uint32_t sessions_lost;
     uint32_t hidden_conflicts; /* in a row: the name was taken, but a lookup found nothing */
 
