@@ -336,6 +336,7 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
                                       .keep_ns = KEEP_NS,
                                       .runs_always = true,
                                       .has_kernel = true,
+                                      .is_posix = options->is_posix,
                                       .has_writeback_cache = options->writeback,
                                       .commits_all_by_time = options->commits_all_by_time,
                                       .writes_behind = options->writes_behind,

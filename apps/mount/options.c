@@ -29,6 +29,7 @@ enum {
     GID,
     CACHE,
     CACHE_SIZE,
+    POSIX,
     WRITEBACK,
     TIMED_COMMIT,
     WRITE_BEHIND,
@@ -61,6 +62,9 @@ static const struct dfs_option list[] = {
                "default: /var/cache/dfs or ~/.cache/dfs"},
     [CACHE_SIZE] = {"cache-size", 0, "SIZE",
                     "size limit of the --cache directory, at least 2MiB; default: half of its free space"},
+    [POSIX] = {"posix", 0, NULL,
+               "show new files and truncations to other hosts at once, and let open files\n"
+               "follow all changes; recommended wherever hosts share files"},
     [WRITEBACK] = {"writeback", 0, NULL,
                    "let the kernel batch small writes; safe only if hosts never use the same file at once"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
@@ -222,6 +226,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
         return -1;
     case CACHE_SIZE:
         return take_size(options, value);
+    case POSIX:
+        options->is_posix = true;
+        return -1;
     case WRITEBACK:
         options->writeback = true;
         return -1;

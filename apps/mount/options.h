@@ -28,6 +28,7 @@ struct mount_options {
     int durability; /* enum dfs_durability */
     bool read_only;
     bool foreground;
+    bool is_posix;
     bool writeback;
     bool commits_all_by_time;
     bool writes_behind;

@@ -55,6 +55,7 @@ struct dfs_files_config {
     bool runs_always;
     bool has_kernel; /* the caller caches pages and inodes, and its names are arbitrary bytes; needs `runs_always` */
     bool has_writeback_cache; /* the kernel ignores remote changes of size, so each foreign version gets a new node */
+    bool is_posix;            /* one inode has one content on all hosts (state/mode.h); needs `runs_always` */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
     uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
