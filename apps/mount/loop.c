@@ -145,6 +145,7 @@ struct first_answer {
     bool is_here;
     enum dfs_status status;
     char words[DFS_WORDS_BYTES_MAX];
+    bool is_posix;
 };
 
 static void take_first(struct mount_call *call, const struct dfs_files_result *result)
@@ -154,6 +155,20 @@ static void take_first(struct mount_call *call, const struct dfs_files_result *r
     answer->is_here = true;
     answer->status = result->status;
     (void)snprintf(answer->words, sizeof answer->words, "%s", result->words);
+    answer->is_posix = result->is_posix;
+}
+
+/* Waits for the answer to a command, or for a signal. */
+static void ask(struct mount *mount, enum dfs_files_command code, const void *argument, struct first_answer *ret_answer)
+{
+    struct mount_call *call = mount_call_new(mount, NULL, take_first);
+
+    *ret_answer =
+        (struct first_answer){.status = DFS_ABORTED, .words = "interrupted by a signal before the cluster responded"};
+    call->ctx = ret_answer;
+    mount_call_start(call, code, argument);
+    while (!ret_answer->is_here && !mount->is_over)
+        poll_once(mount);
 }
 
 /* Asks for the folder that is to be mounted. So people hear at once of a cluster that is away, a login that has ended, and a folder that is not there. */
@@ -161,16 +176,10 @@ static int ask_for_root(struct mount *mount)
 {
     const struct dfs_quoted folder = dfs_quote_text(mount->options->folder);
     const struct dfs_files_node root = {.node = DFS_NODE_ROOT};
-    struct mount_call *call = mount_call_new(mount, NULL, take_first);
-    struct first_answer answer = {.is_here = false};
+    struct first_answer answer;
     char words[DFS_WORDS_BYTES_MAX];
 
-    call->ctx = &answer;
-    mount_call_start(call, DFS_FILES_GET_ATTRIBUTES, &root);
-    while (!answer.is_here && !mount->is_over)
-        poll_once(mount);
-    if (!answer.is_here)
-        return fail(DFS_ABORTED, "interrupted by a signal before the cluster responded");
+    ask(mount, DFS_FILES_GET_ATTRIBUTES, &root, &answer);
     if (answer.status == DFS_OK)
         return 0;
     if (answer.status == DFS_NOT_FOUND)
@@ -181,6 +190,25 @@ static int ask_for_root(struct mount *mount)
     else
         (void)snprintf(words, sizeof words, "%s", answer.words);
     return fail(answer.status, words);
+}
+
+static int adopt_defaults(struct mount *mount)
+{
+    struct first_answer answer;
+
+    ask(mount, DFS_FILES_ADOPT_DEFAULTS, NULL, &answer);
+    if (answer.status != DFS_OK)
+        return fail(answer.status, answer.words);
+    mount->is_posix = answer.is_posix;
+    return 0;
+}
+
+static void log_mode(const struct mount *mount)
+{
+    const char *option = mount->is_posix ? "--posix" : "--no-posix";
+
+    dfs_log(DFS_LOG_INFO, "mode", "%s, from %s", mount->is_posix ? "posix" : "default",
+            mount->options->has_mode ? option : "the cluster's setting mount_mode");
 }
 
 static void take_space(struct mount_call *call, const struct dfs_files_result *result)
@@ -289,6 +317,8 @@ static int serve(struct mount *mount, const struct mount_caller *caller)
     bool is_told = false;
     int rc = ask_for_root(mount);
 
+    if (rc == 0)
+        rc = adopt_defaults(mount);
     if (rc == 0) {
         ask_for_space(mount);
         rc = attach(mount, caller);
@@ -298,6 +328,7 @@ static int serve(struct mount *mount, const struct mount_caller *caller)
             is_told = true;
             caller->ready();
             dfs_notify("READY=1");
+            log_mode(mount);
             dfs_log(DFS_LOG_INFO, "mounted", "%s at %s", mount->options->source, mount->place);
         }
         poll_once(mount);
@@ -337,6 +368,7 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
                                       .runs_always = true,
                                       .has_kernel = true,
                                       .is_posix = options->is_posix,
+                                      .adopts_mode = !options->has_mode,
                                       .has_writeback_cache = options->writeback,
                                       .commits_all_by_time = options->commits_all_by_time,
                                       .writes_behind = options->writes_behind,

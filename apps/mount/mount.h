@@ -74,6 +74,7 @@ struct mount {
     struct dfs_list empty_reads; /* calls beyond the end of a file, which wait for the reads before them */
     struct dfs_buf *received;    /* of the request that is being handled */
 
+    bool is_posix;                    /* from the options or the cluster; final before the kernel is attached */
     struct dfs_files_attributes root; /* as last seen */
 
     char device[24]; /* of the file system, as mount_entry has it; "": nothing is mounted */

@@ -30,6 +30,7 @@ enum {
     CACHE,
     CACHE_SIZE,
     POSIX,
+    NO_POSIX,
     WRITEBACK,
     TIMED_COMMIT,
     WRITE_BEHIND,
@@ -65,6 +66,7 @@ static const struct dfs_option list[] = {
     [POSIX] = {"posix", 0, NULL,
                "show new files and truncations to other hosts at once, and let open files\n"
                "follow all changes; recommended wherever hosts share files"},
+    [NO_POSIX] = {"no-posix", 0, NULL, "do not use --posix, even if the cluster's setting mount_mode is posix"},
     [WRITEBACK] = {"writeback", 0, NULL,
                    "let the kernel batch small writes; safe only if hosts never use the same file at once"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
@@ -227,7 +229,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
     case CACHE_SIZE:
         return take_size(options, value);
     case POSIX:
-        options->is_posix = true;
+    case NO_POSIX:
+        options->has_mode = true;
+        options->is_posix = at == POSIX;
         return -1;
     case WRITEBACK:
         options->writeback = true;

@@ -28,6 +28,7 @@ struct mount_options {
     int durability; /* enum dfs_durability */
     bool read_only;
     bool foreground;
+    bool has_mode; /* --posix or --no-posix; otherwise the cluster decides */
     bool is_posix;
     bool writeback;
     bool commits_all_by_time;

@@ -5,6 +5,7 @@
 #include "core/files/cache/ahead.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/commit/compact.h"
+#include "core/files/calls/defaults.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/drain.h"
 #include "core/files/cache/evict.h"
@@ -310,6 +311,9 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         return;
     case DFS_FILES_SPACE:
         dfs_files_on_space(files, id, argument);
+        return;
+    case DFS_FILES_ADOPT_DEFAULTS:
+        dfs_files_on_adopt_defaults(files, id);
         return;
     case DFS_FILES_LEAVE:
         dfs_files_on_leave(files, id);

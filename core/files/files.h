@@ -56,6 +56,7 @@ struct dfs_files_config {
     bool has_kernel; /* the caller caches pages and inodes, and its names are arbitrary bytes; needs `runs_always` */
     bool has_writeback_cache; /* the kernel ignores remote changes of size, so each foreign version gets a new node */
     bool is_posix;            /* one inode has one content on all hosts (state/mode.h); needs `runs_always` */
+    bool adopts_mode;         /* ADOPT_DEFAULTS sets `is_posix` from the cluster's mount_mode */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
     uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
@@ -112,7 +113,9 @@ enum dfs_files_command {
     /* Before the STOP of a mount. Invalidates every node whose pages programs may have modified, and is answered after
      * the last INVALIDATED. From now on only the kernel's writeback and STOP are accepted; the rest, and the READs in
      * progress, end with ABORTED. The caller sends STOP once its kernel has no more WRITEs queued. */
-    DFS_FILES_DRAIN
+    DFS_FILES_DRAIN,
+    /* No argument -> is_posix. Before a mount opens anything, completes its configuration with the cluster's defaults. */
+    DFS_FILES_ADOPT_DEFAULTS
 };
 
 struct dfs_files_name {
@@ -261,6 +264,7 @@ struct dfs_files_result {
     bool keeps_data;    /* OPEN: cached pages of this node are still valid */
     bool is_direct;     /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
     bool has_no_handle; /* with UNAVAILABLE: too many files are open */
+    bool is_posix;      /* ADOPT_DEFAULTS: as in the configuration from now on */
     struct dfs_w_range lock;
     uint32_t pid; /* of the lock's holder; 0: it is on another host */
     const char *text;

@@ -53,7 +53,8 @@ struct dfs_data_secret {
     X(brake_nodes, brake_nodes, 0) \
     X(brake_release, brake_release_intervals, 0) \
     X(checkpoint_every, checkpoint_every_bytes, 0) \
-    X(checkpoint_copies, checkpoint_copies, 0)
+    X(checkpoint_copies, checkpoint_copies, 0) \
+    X(mount_mode, mount_mode, 0)
 
 enum dfs_meta_setting {
     DFS_META_SETTING_data_transport,
@@ -104,6 +105,7 @@ struct dfs_meta_config {
     dfs_duration_ns token_leeway_ns;
     uint32_t token_cache;
     uint64_t checkpoint_every_bytes;
+    enum dfs_mount_mode mount_mode;
     /* With a journal that several servers share (env.log). */
     struct dfs_id node;   /* this server */
     struct dfs_addr addr; /* where others reach it */

@@ -299,7 +299,10 @@
     /* Reads during inventories */ \
     MESSAGE(217, LOCATE, locate, V6, "A new leader asks a data server about blocks that readers are waiting for.") \
     MESSAGE(218, LOCATED, located, V6, "A data server lists which of those blocks it has.") \
-    EXTENDED(219, STATUS_2, STATUS, status, SUBSET, "The metadata server tells a client why it is unavailable.")
+    EXTENDED(219, STATUS_2, STATUS, status, SUBSET, "The metadata server tells a client why it is unavailable.") \
+    REQUEST(221, MOUNT_DEFAULTS, mount_defaults, V7, "A mount that starts asks which options the cluster sets for it.", \
+            MOUNT_DEFAULTS_DONE, ANY, DFS_QUIET, "get mount defaults") \
+    REPLY(222, MOUNT_DEFAULTS_DONE, mount_defaults_done, V7, "The options that the cluster sets for mounts.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -1087,6 +1090,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * DFS_ENTRY_RANGE inode numbers, for CREATE and MAKE. */
 #define DFS_FIELDS_M_WRITE_LEASED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, lease, lease) PART(S, item, item) PART(S, state, state) DFS_U64(NUM, S, first_entry)
+
+/* Version 7: defaults of mounts ------------------------------------------------------------------------------------- */
+
+#define DFS_FIELDS_M_MOUNT_DEFAULTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, reserved)
+/* mode: enum dfs_mount_mode. features: DFS_FEATURE_... */
+#define DFS_FIELDS_M_MOUNT_DEFAULTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, mode) DFS_U32(NUM, S, features)
 
 /* clang-format on */
 

@@ -115,6 +115,8 @@ enum dfs_xattr_action {
     DFS_XATTR_REMOVE,
     DFS_XATTR_LAST = DFS_XATTR_REMOVE
 };
+/* In the order of the words of the setting mount_mode. */
+enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 /* Features produce files that older clients cannot read. EXTENTS: versions may consist of slices and holes. */
 #define DFS_FEATURE_EXTENTS 1u
 #define DFS_FEATURES_ALL DFS_FEATURE_EXTENTS

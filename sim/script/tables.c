@@ -106,7 +106,7 @@ static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), P
 #define TYPE struct dfs_files_result
 const struct dfs_layout script_files_result =
     LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
-           NUM(has_no_handle), PART(lock, dfs_layout_range), NUM(pid), STRING(text), NUM(count),
+           NUM(has_no_handle), NUM(is_posix), PART(lock, dfs_layout_range), NUM(pid), STRING(text), NUM(count),
            LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
 #undef TYPE
 #define TYPE struct dfs_client_login
@@ -155,7 +155,7 @@ static const struct dfs_layout files_config =
            NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream), NUM(bounds.whole),
            NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole), NUM(bounds.folder_page),
            NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(writes_behind), NUM(is_posix),
-           PART(client, client_config));
+           NUM(adopts_mode), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(
@@ -245,6 +245,7 @@ static const struct script_command commands[] = {
     FILES(SEEK, files_seek, ""),
     FILES(GET_XATTRS, files_node, ""),
     FILES(SET_XATTR, files_xattr, "name="),
+    FILES(ADOPT_DEFAULTS, none, ""),
     FILES(LEAVE, none, ""),
     FILES(DRAIN, none, ""),
     FILES(STOP, none, ""),

@@ -231,6 +231,19 @@ def test_writeback() -> None:
             run_cases(cluster, [a, b], holes, cached_pages_are_data)
 
 
+def test_mount_mode() -> None:
+    """The cluster's setting decides the mode of a new mount, unless an option does."""
+    setting = "the cluster's setting mount_mode"
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        for value, options, line in (("default", (), f"default, from {setting}"),
+                                     ("default", ("--posix",), "posix, from --posix"),
+                                     ("posix", (), f"posix, from {setting}"),
+                                     ("posix", ("-o", "no-posix"), "default, from --no-posix")):
+            cluster.good("config", "set", "mount_mode", value)
+            with Mount(cluster, *options, name=f"{value}{len(options)}") as mount:
+                expect(line in mount.log(), f"{line!r} is missing from the log: {mount.log()}")
+
+
 def test_programs() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--xattrs") as mount:
         mount.programs("unusual_tree", "dpkg_deb", "git_clone_local", "ssh_keygen", "gpg", "fsx_variants")

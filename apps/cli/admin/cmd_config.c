@@ -192,6 +192,8 @@ static void print_change(json_t *setting)
     (void)printf("%s is now %s (source: ", name, value);
     print_source(setting);
     (void)printf(")\n");
+    if (strcmp(name, "mount_mode") == 0)
+        (void)printf("Running mounts keep their mode until they are remounted. Mounts older than 0.4 ignore it.\n");
     if (strcmp(name, "data_transport") != 0)
         return;
     if (strcmp(value, "sealed") == 0)

@@ -13,7 +13,7 @@ struct meta_intent meta_intent_features(struct dfs_m_features *body)
 {
     if (body->enable == 0)
         return (struct meta_intent){.is_admin = true};
-    return (struct meta_intent){.is_admin = true, .appends = META_APPENDS_ALWAYS, .format = META_FORMAT};
+    return (struct meta_intent){.is_admin = true, .appends = META_APPENDS_ALWAYS, .format = META_FORMAT_SESSIONS};
 }
 
 struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *request,
@@ -26,7 +26,7 @@ struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *
         return meta_status(DFS_REFUSED, "unknown feature; upgrade the metadata servers");
     if ((body->enable & ~meta->records->features) != 0) {
         meta_append_group(meta);
-        meta_append_format(meta);
+        meta_append_format(meta, META_FORMAT_SESSIONS);
         meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features | body->enable});
         meta_audit(meta, request->peer, "feature enabled", "extents", strlen("extents"));
     }

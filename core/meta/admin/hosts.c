@@ -94,8 +94,10 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, const cha
 
 struct meta_intent meta_intent_set_hosts(struct dfs_m_set_hosts *body)
 {
-    return (struct meta_intent){
-        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true, .format = META_FORMAT};
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .is_admin = true,
+                                .format = META_FORMAT_SESSIONS};
 }
 
 struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request *request,
@@ -123,7 +125,7 @@ struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request 
     audit(meta, request->peer, "control host removed", now, &next);
     audit(meta, request->peer, "control host added", &next, now);
     meta_append_group(meta);
-    meta_append_format(meta);
+    meta_append_format(meta, META_FORMAT_SESSIONS);
     meta_append(meta, META_RECORD_HOSTS, &next);
     meta_discovery_on_append(meta);
     return (struct meta_result){.is_applied = true, .version = next.revision};

@@ -1,10 +1,11 @@
 /*
- * settings.c - SETTINGS and SET_SETTING.
+ * settings.c - SETTINGS, SET_SETTING and MOUNT_DEFAULTS.
  */
 #include "core/meta/access/audit.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/servers.h"
@@ -27,6 +28,15 @@ struct meta_result meta_on_settings(struct dfs_meta *meta, struct meta_request *
     }
     return meta_answer(meta, request,
                        &(struct dfs_m_settings_done){.settings = listed, .settings_count = DFS_META_SETTING_COUNT});
+}
+
+struct meta_result meta_on_mount_defaults(struct dfs_meta *meta, struct meta_request *request,
+                                          const struct dfs_m_mount_defaults *body)
+{
+    (void)body;
+    return meta_answer(meta, request,
+                       &(struct dfs_m_mount_defaults_done){.mode = (uint8_t)meta->config.mount_mode,
+                                                           .features = meta->records->features});
 }
 
 /* NULL: all metadata servers could read sealed files. */
@@ -90,8 +100,13 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_
 
 struct meta_intent meta_intent_set_setting(struct dfs_m_set_setting *body)
 {
-    return (struct meta_intent){
-        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .is_admin = true, .format = META_FORMAT};
+    /* A server refuses a journal that names a setting which it does not know. */
+    const bool is_new = body->is_set != 0 && meta_setting_find(body->name) == DFS_META_SETTING_mount_mode;
+
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .is_admin = true,
+                                .format = is_new ? META_FORMAT_ACLS : META_FORMAT_SESSIONS};
 }
 
 struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_request *request,
@@ -111,7 +126,7 @@ struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_reques
     const struct meta_r_settings record = meta_settings_record(&next, values);
 
     meta_append_group(meta);
-    meta_append_format(meta);
+    meta_append_format(meta, request->intent.format);
     meta_append(meta, META_RECORD_SETTINGS, &record);
     meta_discovery_on_append(meta);
     audit(meta, request->peer, setting, before);

@@ -52,12 +52,18 @@
 #define META_RECORD_NUMBER_MAX 40
 #define META_RECORD_OPEN_FIRST 11
 
-/* The format that this build writes and the newest that it reads. 1: journals without FORMAT. 2: without folders; FILE and PLACE name whole paths. 3: without
- * sealed files. 4: without sessions, slices, hard links, special files, extended attributes, cluster-wide
- * settings, control hosts and quotas. A journal can go back to format 4
- * until it has one of those, and to format 3 if it
- * has never had a sealed file either. */
-#define META_FORMAT 5
+/*
+ * The newest format that this build reads. A journal names the oldest format that has all it has ever used:
+ *
+ *   2  the record FORMAT; FILE and PLACE still name whole paths
+ *   3  directories
+ *   4  sealed files
+ *   5  sessions, slices, hard links, special files, "user." attributes, stored settings, control hosts and quotas
+ *   6  ACLs, other extended attributes, and the setting mount_mode
+ */
+#define META_FORMAT 6
+#define META_FORMAT_ACLS 6
+#define META_FORMAT_SESSIONS 5
 #define META_FORMAT_SEALED 4
 #define META_FORMAT_UNSEALED 3
 

@@ -35,7 +35,7 @@ struct meta_intent meta_intent_link(struct dfs_m_link *body)
         .operation = &body->operation,
         .appends = META_APPENDS_ALWAYS,
         .session = &body->session,
-        .format = META_FORMAT,
+        .format = META_FORMAT_SESSIONS,
         .target = {.path = &body->path, .at = &body->at, .modes = "rw", .changes = true, .may_be_file = true},
         .to = {.path = &body->to_path,
                .at = &body->to_at,

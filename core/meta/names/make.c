@@ -131,7 +131,7 @@ struct meta_intent meta_intent_make_special(struct dfs_m_make_special *body)
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
                                 .session = &body->session,
-                                .format = META_FORMAT,
+                                .format = META_FORMAT_SESSIONS,
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "w",

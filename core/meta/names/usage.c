@@ -162,7 +162,7 @@ struct meta_intent meta_intent_set_quota(struct dfs_m_set_quota *body)
     return (struct meta_intent){
         .operation = &body->operation,
         .appends = META_APPENDS_ALWAYS,
-        .format = META_FORMAT,
+        .format = META_FORMAT_SESSIONS,
         .is_admin = body->is_account != 0,
         .target = {.path = body->is_account != 0 ? NULL : &body->path, .modes = "a", .reach = META_REACH_TREE}};
 }
@@ -179,7 +179,7 @@ struct meta_result meta_on_set_quota(struct dfs_meta *meta, struct meta_request 
     if (status != DFS_OK)
         return meta_status(status, words);
     meta_append_group(meta);
-    meta_append_format(meta);
+    meta_append_format(meta, META_FORMAT_SESSIONS);
     if (body->is_account != 0)
         limit_account(meta, request->peer, body);
     else

@@ -49,7 +49,7 @@ struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
                                 .session = &body->session,
-                                .format = META_FORMAT,
+                                .format = META_FORMAT_SESSIONS,
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "w",
@@ -76,7 +76,7 @@ struct meta_result meta_on_set_xattr(struct dfs_meta *meta, struct meta_request 
     attributes.xattrs = all.at;
     attributes.xattrs_bytes = all.count;
     meta_append_group(meta);
-    meta_append_format(meta);
+    meta_append_format(meta, META_FORMAT_SESSIONS);
     meta_attributes_append(meta, &found, &attributes);
     return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }

@@ -39,7 +39,8 @@
     X(key_lifetime, config->key_lifetime_ns) \
     X(lead_timeout, config->lead_timeout_ns) \
     X(checkpoint_copies, config->checkpoint_copies) \
-    X(journal_room, config->journal_room_bytes)
+    X(journal_room, config->journal_room_bytes) \
+    X(mount_mode, config->mount_mode)
 
 static const char *const names[] = {
 #define X(name, value) #name,

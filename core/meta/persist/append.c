@@ -58,8 +58,8 @@ void meta_append_node(struct dfs_meta *meta, const struct meta_node *node)
     meta_append(meta, META_RECORD_SERVER, &more);
 }
 
-void meta_append_format(struct dfs_meta *meta)
+void meta_append_format(struct dfs_meta *meta, uint32_t format)
 {
-    if (!meta->records->needs_format_5)
-        meta_append(meta, META_RECORD_FORMAT, &(struct meta_r_format){META_FORMAT, META_FORMAT});
+    if (meta->records->least_reader < format)
+        meta_append(meta, META_RECORD_FORMAT, &(struct meta_r_format){META_FORMAT, format});
 }

@@ -534,7 +534,8 @@ static enum dfs_status apply_format(struct dfs_meta *meta, const struct meta_r_f
 {
     if (record->format > meta->records->format)
         meta->records->format = record->format;
-    meta->records->needs_format_5 = meta->records->needs_format_5 || record->least_reader > META_FORMAT_SEALED;
+    if (record->least_reader > meta->records->least_reader)
+        meta->records->least_reader = record->least_reader;
     return record->least_reader <= META_FORMAT ? DFS_OK : DFS_REFUSED;
 }
 

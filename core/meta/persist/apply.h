@@ -37,7 +37,7 @@ struct meta_records {
     struct meta_r_backup backup; /* the newest that a client has finished */
     uint32_t format;             /* the newest that the journal names */
     bool seals;                  /* it has, or had, sealed files */
-    bool needs_format_5;         /* it may have sessions or other records that builds older than format 5 cannot read */
+    uint32_t least_reader;       /* it may have records that builds with an older format cannot read */
     uint32_t features;           /* DFS_FEATURE_... */
     uint32_t secret_used;        /* the highest number of a data secret that it names */
     uint32_t secret_missing;     /* a data secret that it names and metadata was not given; 0: none */

@@ -232,8 +232,8 @@ void meta_seal_log_unreadable(struct dfs_meta *meta)
 
 uint32_t meta_seal_format(const struct dfs_meta *meta)
 {
-    if (meta->records->needs_format_5)
-        return META_FORMAT;
+    if (meta->records->least_reader >= META_FORMAT_SESSIONS)
+        return meta->records->least_reader;
     return meta->records->seals || meta_seal_newest(meta) != 0 ? META_FORMAT_SEALED : META_FORMAT_UNSEALED;
 }
 

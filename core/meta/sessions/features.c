@@ -9,7 +9,7 @@
 
 bool meta_format_is_readable(const struct dfs_meta *meta, uint32_t format)
 {
-    for (uint32_t i = 0; i < meta->servers->count && !meta->records->needs_format_5; i++) {
+    for (uint32_t i = 0; i < meta->servers->count && meta->records->least_reader < format; i++) {
         const struct meta_server *server = &meta->servers->at[i];
 
         if (server->told.format < format && !dfs_id_equal(&server->id, &meta->config.node))

@@ -43,7 +43,8 @@ void meta_clients_start(struct dfs_meta *meta)
             meta_session_end(meta, session);
         session = meta_sessions_after(meta->sessions, id);
     }
-    if (meta->records->needs_format_5) /* the previous leader may have stopped while it ended a session */
+    if (meta->records->least_reader >=
+        META_FORMAT_SESSIONS) /* the previous leader may have stopped while it ended a session */
         meta_reservations_scan(meta);
 }
 

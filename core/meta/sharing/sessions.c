@@ -92,7 +92,7 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
 
     memcpy(record.bearer, peer->link.peer.fingerprint, sizeof record.bearer);
     meta_append_group(meta);
-    meta_append_format(meta);
+    meta_append_format(meta, META_FORMAT_SESSIONS);
     meta_append(meta, META_RECORD_SESSION, &record);
     meta_change_outcome(meta, &body->operation, 0); /* a delayed copy of the request must not revive it */
     struct meta_session *session = meta_sessions_find(meta->sessions, id);
@@ -107,8 +107,10 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
 
 struct meta_intent meta_intent_session_open(struct dfs_m_session_open *body)
 {
-    return (struct meta_intent){
-        .operation = &body->operation, .appends = META_APPENDS_ALWAYS, .answers_retry = true, .format = META_FORMAT};
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .answers_retry = true,
+                                .format = META_FORMAT_SESSIONS};
 }
 
 struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_request *request,

@@ -85,7 +85,7 @@ void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request
     if (replaced != NULL)
         meta_name_remove(meta, replaced, path, META_ENDS_REPLACED);
     if (content->special != 0)
-        meta_append_format(meta);
+        meta_append_format(meta, META_FORMAT_SESSIONS);
     if (content->is_reserved != 0)
         meta_folder_keep(meta, meta_folders_find(&meta->ns->folders, spot.folder));
     content->current = 1;
