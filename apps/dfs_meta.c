@@ -41,7 +41,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
                 "this waits for etcd; if etcd cannot start, use dfs control recover instead");
     dfs_setup_meta(&start->config->settings, &config);
     dfs_config_name(start->config, config.name);
-    config.initial_features = start->no_features ? 0 : DFS_FEATURES_ALL;
+    config.initial_features = start->no_features ? 0 : DFS_FEATURES_DEFAULT;
     (void)snprintf(config.auth_name, sizeof config.auth_name, "%s", start->auth.name);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);
     memcpy(config.data_secrets, start->data_secrets.list, sizeof config.data_secrets);

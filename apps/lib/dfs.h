@@ -540,6 +540,8 @@ enum dfs_status dfs_exchange(struct dfs *dfs, const char *path, const char *othe
 /*
  * Extended attributes of a regular file or a directory ("a/", as in dfs_stat). Unlike properties, they carry over to
  * new versions and hold arbitrary bytes. Names start with "user.". A file can have 32, with 4096 bytes in total.
+ * ACLs are the attributes "system.posix_acl_access" and "system.posix_acl_default", as Linux encodes them; setting one
+ * fails with DFS_REFUSED unless the cluster has the feature "acls", and with DFS_BAD_REQUEST if it is invalid.
  *
  * dfs_get_xattr    copies the value and returns its length. With `room` 0, it only returns the length.
  * dfs_list_xattrs  does the same for all names, each of which ends in a NUL.

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define CLASSES (DFS_XATTRS_USER | DFS_XATTRS_ACL)
+
 /* A file takes precedence over a directory with the same path. */
 static bool try_directory(struct lib_call *call, const struct dfs_client_result **result)
 {
@@ -31,9 +33,12 @@ void lib_take_xattrs(struct lib_call *call, const struct dfs_m_xattrs_done *done
     struct dfs_xattr xattr;
 
     if (call->lists_xattrs) {
-        for (struct dfs_text rest = done->xattrs; dfs_xattrs_next(&rest, &xattr);)
-            append(call, xattr.name, strlen(xattr.name) + 1);
-    } else if (dfs_xattrs_find(done->xattrs, call->texts[1], &xattr)) {
+        for (struct dfs_text rest = done->xattrs; dfs_xattrs_next(&rest, &xattr);) {
+            if ((dfs_xattr_class(xattr.name) & CLASSES) != 0)
+                append(call, xattr.name, strlen(xattr.name) + 1);
+        }
+    } else if ((dfs_xattr_class(call->texts[1]) & CLASSES) != 0 &&
+               dfs_xattrs_find(done->xattrs, call->texts[1], &xattr)) {
         append(call, xattr.value, xattr.value_bytes);
     } else {
         lib_call_refuse(call, DFS_NO_XATTR, NULL);
@@ -71,7 +76,9 @@ uint64_t dfs_start_set_xattr(struct dfs *dfs, const char *path, const char *name
 {
     struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_SET_XATTR, path, NULL, done, done_ctx);
     struct dfs_xattrs_text *text = dfs_alloc_zero(sizeof *text);
-    const enum dfs_status status = dfs_xattr_encode(name, value, action == DFS_XATTR_REMOVE ? 0 : count, text);
+    const enum dfs_status status = (dfs_xattr_class(name) & CLASSES) == 0
+                                       ? DFS_BAD_REQUEST
+                                       : dfs_xattr_encode(name, value, action == DFS_XATTR_REMOVE ? 0 : count, text);
     const uint8_t kind = lib_call_means_folder(call) ? DFS_KIND_FOLDER : DFS_KIND_FILE;
 
     if ((unsigned)action > DFS_XATTR_LAST)

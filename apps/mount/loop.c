@@ -146,6 +146,7 @@ struct first_answer {
     enum dfs_status status;
     char words[DFS_WORDS_BYTES_MAX];
     bool is_posix;
+    bool has_acls;
 };
 
 static void take_first(struct mount_call *call, const struct dfs_files_result *result)
@@ -156,6 +157,7 @@ static void take_first(struct mount_call *call, const struct dfs_files_result *r
     answer->status = result->status;
     (void)snprintf(answer->words, sizeof answer->words, "%s", result->words);
     answer->is_posix = result->is_posix;
+    answer->has_acls = result->has_acls;
 }
 
 /* Waits for the answer to a command, or for a signal. */
@@ -200,6 +202,7 @@ static int adopt_defaults(struct mount *mount)
     if (answer.status != DFS_OK)
         return fail(answer.status, answer.words);
     mount->is_posix = answer.is_posix;
+    mount->has_acls = answer.has_acls;
     return 0;
 }
 
@@ -207,8 +210,9 @@ static void log_mode(const struct mount *mount)
 {
     const char *option = mount->is_posix ? "--posix" : "--no-posix";
 
-    dfs_log(DFS_LOG_INFO, "mode", "%s, from %s", mount->is_posix ? "posix" : "default",
-            mount->options->has_mode ? option : "the cluster's setting mount_mode");
+    dfs_log(DFS_LOG_INFO, "mode", "%s, from %s%s", mount->is_posix ? "posix" : "default",
+            mount->options->has_mode ? option : "the cluster's setting mount_mode",
+            mount->has_acls ? "; ACLs are enforced" : "");
 }
 
 static void take_space(struct mount_call *call, const struct dfs_files_result *result)
@@ -251,7 +255,7 @@ static int open_session(struct mount *mount)
     char *list = session_options(mount->options);
     char *argv[] = {"mount.dfs", "-o", list, NULL};
     struct fuse_args arguments = FUSE_ARGS_INIT(3, argv);
-    const struct fuse_lowlevel_ops requests = mount_requests(mount->options);
+    const struct fuse_lowlevel_ops requests = mount_requests(mount);
 
     mount->session = fuse_session_new(&arguments, &requests, sizeof requests, mount);
     fuse_opt_free_args(&arguments);
@@ -369,6 +373,7 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
                                       .has_kernel = true,
                                       .is_posix = options->is_posix,
                                       .adopts_mode = !options->has_mode,
+                                      .has_acls = options->has_acls,
                                       .has_writeback_cache = options->writeback,
                                       .commits_all_by_time = options->commits_all_by_time,
                                       .writes_behind = options->writes_behind,

@@ -75,6 +75,7 @@ struct mount {
     struct dfs_buf *received;    /* of the request that is being handled */
 
     bool is_posix;                    /* from the options or the cluster; final before the kernel is attached */
+    bool has_acls;                    /* the same */
     struct dfs_files_attributes root; /* as last seen */
 
     char device[24]; /* of the file system, as mount_entry has it; "": nothing is mounted */
@@ -95,7 +96,7 @@ struct mount {
 /* Requests (requests.c, calls.c) ------------------------------------------------------------------------------------- */
 
 /* What libfuse calls for a request, on the loop. The context is the mount. */
-struct fuse_lowlevel_ops mount_requests(const struct mount_options *options);
+struct fuse_lowlevel_ops mount_requests(const struct mount *mount);
 
 /* A command on its way, and who waits for it. */
 struct mount_call {

@@ -51,7 +51,7 @@ struct dfs_files_make mount_make_of(fuse_req_t request, fuse_ino_t parent, const
     const struct fuse_ctx *who = fuse_req_ctx(request);
 
     return (struct dfs_files_make){
-        .parent = parent, .name = name, .mode = mode & 07777, .uid = who->uid, .gid = who->gid};
+        .parent = parent, .name = name, .mode = mode & 07777, .umask = who->umask, .uid = who->uid, .gid = who->gid};
 }
 
 static void on_mkdir(fuse_req_t request, fuse_ino_t parent, const char *name, mode_t mode)

@@ -36,6 +36,7 @@ enum {
     WRITE_BEHIND,
     CACHED_NAMES,
     XATTRS,
+    ACL,
     FOREGROUND,
     KERNEL,
     ENV_FILE,
@@ -78,6 +79,7 @@ static const struct dfs_option list[] = {
     [CACHED_NAMES] = {"cached-names", 0, "N",
                       "number of files and directories to cache, from 1000 to 2000000; default: 500000"},
     [XATTRS] = {"xattrs", 0, NULL, "support user.* extended attributes; slows down small writes"},
+    [ACL] = {"acl", 0, NULL, "enforce POSIX ACLs; implies --xattrs; default: on if the cluster has the feature acls"},
     [FOREGROUND] = {"foreground", 0, NULL, "stay in the foreground and log to standard error"},
     [KERNEL] = {"options", 'o', "LIST", "mount(8) options, such as ro,uid=1000,allow_other"},
     [ENV_FILE] = {"env-file", 0, "FILE",
@@ -245,6 +247,9 @@ static int take_option(struct mount_options *options, int at, const char *value)
         return take_cached_names(options, value);
     case XATTRS:
         options->has_xattrs = true;
+        return -1;
+    case ACL:
+        options->has_acls = true;
         return -1;
     case FOREGROUND:
         options->foreground = true;

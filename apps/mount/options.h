@@ -35,6 +35,7 @@ struct mount_options {
     bool writes_behind;
     uint32_t cached_names; /* 0: the default */
     bool has_xattrs;
+    bool has_acls;
     bool no_atime;
     bool only_checks;            /* mount(8) --fake */
     struct dfs_conf_text kernel; /* options for the kernel and libfuse, with commas between */

@@ -7,6 +7,7 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
     const unsigned wanted = FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_READDIRPLUS |
                             FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS |
                             FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS |
+                            (mount->has_acls ? FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK : 0) |
                             (mount->options->writeback ? FUSE_CAP_WRITEBACK_CACHE : 0);
 
     /* Not AUTO_INVAL_DATA: it misses a change that keeps size and time, so the machine invalidates pages itself. */
@@ -21,7 +22,7 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
 }
 
 /* libfuse answers ENOSYS to the rest, and the kernel does not ask again, as it would for xattrs before each write. */
-struct fuse_lowlevel_ops mount_requests(const struct mount_options *options)
+struct fuse_lowlevel_ops mount_requests(const struct mount *mount)
 {
     struct fuse_lowlevel_ops ops = {
         .init = on_init, .getlk = mount_on_getlk, .setlk = mount_on_setlk, .flock = mount_on_flock};
@@ -30,7 +31,7 @@ struct fuse_lowlevel_ops mount_requests(const struct mount_options *options)
     mount_directories_register(&ops);
     mount_handles_register(&ops);
     mount_names_register(&ops);
-    if (options->has_xattrs)
+    if (mount->options->has_xattrs || mount->has_acls)
         mount_xattrs_register(&ops);
     return ops;
 }

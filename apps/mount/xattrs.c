@@ -1,6 +1,7 @@
-/* Extended attributes. */
+/* Extended attributes, including ACLs. The kernel has checked that the caller may use the name. */
 #include "apps/mount/requests.h"
 
+#include "core/base/mem.h"
 #include "core/wire/xattrs.h"
 
 #include <errno.h>
@@ -8,13 +9,17 @@
 #include <string.h>
 #include <sys/xattr.h>
 
-/* The kernel asks for "security.capability" before writes, so other namespaces must not cost a round trip. */
+static unsigned classes_of(fuse_req_t request)
+{
+    const struct mount *mount = fuse_req_userdata(request);
+
+    return mount->has_acls ? DFS_XATTRS_ALL : DFS_XATTRS_ALL & ~DFS_XATTRS_ACL;
+}
+
 static bool accept_name(fuse_req_t request, const char *name)
 {
-    const size_t prefix_bytes = strlen(DFS_XATTR_PREFIX);
-    const int error = strncmp(name, DFS_XATTR_PREFIX, prefix_bytes) != 0 ? EOPNOTSUPP
-                      : name[prefix_bytes] == '\0'                       ? EINVAL
-                                                                         : 0;
+    const bool is_prefix = strcmp(name, DFS_XATTR_PREFIX) == 0;
+    const int error = (dfs_xattr_class(name) & classes_of(request)) != 0 ? 0 : is_prefix ? EINVAL : EOPNOTSUPP;
 
     if (error != 0)
         (void)fuse_reply_err(request, error);
@@ -46,6 +51,7 @@ static void reply_value(struct mount_call *call, const struct dfs_files_result *
 static void reply_names(struct mount_call *call, const struct dfs_files_result *result)
 {
     char names[DFS_XATTRS_MAX * (DFS_XATTR_NAME_BYTES_MAX + 1)] = "";
+    const unsigned listed = classes_of(call->request);
     struct dfs_text rest = result->xattrs;
     struct dfs_xattr xattr;
     char *end = names;
@@ -54,8 +60,10 @@ static void reply_names(struct mount_call *call, const struct dfs_files_result *
         mount_reply_status(call, result);
         return;
     }
-    for (size_t i = 0; i < DFS_XATTRS_MAX && dfs_xattrs_next(&rest, &xattr); i++)
-        end = mempcpy(end, xattr.name, strlen(xattr.name) + 1);
+    for (size_t i = 0; i < DFS_XATTRS_MAX && dfs_xattrs_next(&rest, &xattr); i++) {
+        if ((dfs_xattr_class(xattr.name) & listed) != 0)
+            end = mempcpy(end, xattr.name, strlen(xattr.name) + 1);
+    }
     reply_bytes(call, names, (size_t)(end - names));
 }
 
@@ -67,7 +75,7 @@ static void on_getxattr(fuse_req_t request, fuse_ino_t node, const char *name, s
 
     call->room = room;
     (void)snprintf(call->xattr, sizeof call->xattr, "%s", name);
-    mount_call_start(call, DFS_FILES_GET_XATTRS, &(struct dfs_files_node){node});
+    mount_call_start(call, DFS_FILES_GET_XATTRS, &(struct dfs_files_get_xattrs){node, dfs_xattr_class(name)});
 }
 
 static void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t room)
@@ -75,7 +83,7 @@ static void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t room)
     struct mount_call *call = mount_call_of(request, reply_names);
 
     call->room = room;
-    mount_call_start(call, DFS_FILES_GET_XATTRS, &(struct dfs_files_node){node});
+    mount_call_start(call, DFS_FILES_GET_XATTRS, &(struct dfs_files_get_xattrs){.node = node});
 }
 
 /* NO_SPACE is the limit of one file here, so it is not logged as a problem of the cluster. */
@@ -84,22 +92,41 @@ static void reply_set(struct mount_call *call, const struct dfs_files_result *re
     (void)fuse_reply_err(call->request, result->status == DFS_NO_SPACE ? ENOSPC : mount_errno(call->mount, result));
 }
 
+/* libfuse 3.14 does not pass on the kernel's request to clear set-group-ID, so the machine needs the caller's groups.
+ * If they cannot be read, only the primary one counts. The result is freed with dfs_free. */
+static uint32_t *groups_of(fuse_req_t request, size_t *ret_count)
+{
+    const int wanted = fuse_req_getgroups(request, 0, NULL);
+    const int room = wanted > 0 ? wanted : 0;
+    gid_t *groups = dfs_alloc_zero_array((size_t)room + 1, sizeof *groups);
+    const int found = room > 0 ? fuse_req_getgroups(request, room, groups + 1) : 0;
+
+    groups[0] = fuse_req_ctx(request)->gid;
+    *ret_count = 1 + (size_t)(found < 0 ? 0 : found < room ? found : room);
+    return groups;
+}
+
 /* The kernel has already refused a name over 255 bytes (ERANGE) and a value over 64 KiB (E2BIG). */
 static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, const char *value, size_t bytes,
                         int flags)
 {
-    const struct dfs_files_xattr argument = {.node = node,
-                                             .action = flags == XATTR_CREATE    ? DFS_XATTR_CREATE
-                                                       : flags == XATTR_REPLACE ? DFS_XATTR_REPLACE
-                                                                                : DFS_XATTR_SET,
-                                             .name = name,
-                                             .value = value,
-                                             .value_bytes = bytes};
+    struct dfs_files_xattr argument = {.node = node,
+                                       .action = flags == XATTR_CREATE    ? DFS_XATTR_CREATE
+                                                 : flags == XATTR_REPLACE ? DFS_XATTR_REPLACE
+                                                                          : DFS_XATTR_SET,
+                                       .name = name,
+                                       .value = value,
+                                       .value_bytes = bytes,
+                                       .is_unprivileged =
+                                           fuse_req_ctx(request)->uid != 0 && strcmp(name, DFS_XATTR_ACCESS_ACL) == 0};
+    uint32_t *groups = argument.is_unprivileged ? groups_of(request, &argument.groups_count) : NULL;
 
+    argument.groups = groups;
     if (flags == (XATTR_CREATE | XATTR_REPLACE))
         (void)fuse_reply_err(request, EINVAL);
     else if (accept_name(request, name))
         mount_call_start(mount_call_of(request, reply_set), DFS_FILES_SET_XATTR, &argument);
+    dfs_free(groups);
 }
 
 static void on_removexattr(fuse_req_t request, fuse_ino_t node, const char *name)

@@ -57,6 +57,7 @@ struct dfs_files_config {
     bool has_writeback_cache; /* the kernel ignores remote changes of size, so each foreign version gets a new node */
     bool is_posix;            /* one inode has one content on all hosts (state/mode.h); needs `runs_always` */
     bool adopts_mode;         /* ADOPT_DEFAULTS sets `is_posix` from the cluster's mount_mode */
+    bool has_acls;            /* the caller enforces ACLs; ADOPT_DEFAULTS sets it if the cluster has the feature */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind;       /* changes of names, and closes of new files, are answered before they are stored */
     uint32_t cached_names;    /* beyond so many nodes, the least recently used are evicted; 0: DFS_FILES_CACHED_NAMES */
@@ -108,13 +109,13 @@ enum dfs_files_command {
     DFS_FILES_MAKE_SPECIAL, /* dfs_files_make with `kind` -> attributes */
     DFS_FILES_LINK,         /* dfs_files_link -> attributes. Commits the file first */
     DFS_FILES_SEEK,         /* dfs_files_seek -> count: the offset. DFS_SIZE_UNKNOWN: there is none (ENXIO) */
-    DFS_FILES_GET_XATTRS,   /* dfs_files_node -> xattrs */
+    DFS_FILES_GET_XATTRS,   /* dfs_files_get_xattrs -> xattrs */
     DFS_FILES_SET_XATTR,    /* dfs_files_xattr; fails as the functions of core/wire/xattrs.h do */
     /* Before the STOP of a mount. Invalidates every node whose pages programs may have modified, and is answered after
      * the last INVALIDATED. From now on only the kernel's writeback and STOP are accepted; the rest, and the READs in
      * progress, end with ABORTED. The caller sends STOP once its kernel has no more WRITEs queued. */
     DFS_FILES_DRAIN,
-    /* No argument -> is_posix. Before a mount opens anything, completes its configuration with the cluster's defaults. */
+    /* No argument -> is_posix, has_acls. Before a mount opens anything, completes its configuration with the cluster's defaults. */
     DFS_FILES_ADOPT_DEFAULTS
 };
 
@@ -145,6 +146,7 @@ struct dfs_files_make {
     uint64_t parent;
     const char *name;
     uint32_t mode;
+    uint32_t umask; /* applies unless the directory has a default ACL */
     uint32_t uid;
     uint32_t gid;
     const char *target; /* of a link */
@@ -185,12 +187,22 @@ struct dfs_files_seek {
     bool wants_hole; /* SEEK_HOLE; otherwise SEEK_DATA */
 };
 
+struct dfs_files_get_xattrs {
+    uint64_t node;
+    /* The one class (DFS_XATTRS_...) that the caller will look at; 0: any. The kernel asks for ACLs in permission checks,
+     * so those are cached like the mode. */
+    unsigned class;
+};
 struct dfs_files_xattr {
     uint64_t node;
     enum dfs_xattr_action action;
     const char *name;
     const void *value;
     size_t value_bytes;
+    /* An access ACL clears set-group-ID if the caller is unprivileged, and the file's group is none of its groups. */
+    bool is_unprivileged;
+    const uint32_t *groups;
+    size_t groups_count;
 };
 struct dfs_files_open {
     uint64_t node;
@@ -265,6 +277,7 @@ struct dfs_files_result {
     bool is_direct;     /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
     bool has_no_handle; /* with UNAVAILABLE: too many files are open */
     bool is_posix;      /* ADOPT_DEFAULTS: as in the configuration from now on */
+    bool has_acls;      /* the same */
     struct dfs_w_range lock;
     uint32_t pid; /* of the lock's holder; 0: it is on another host */
     const char *text;

@@ -756,12 +756,13 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     LIST(S, states, state, DFS_LIST_PAGE_MAX) PART(S, lease, lease) \
     PART(S, folder, item) PART(S, folder_state, state) DFS_BOOL(NUM, S, is_filtered)
 /* Makes a folder or a symbolic link. Like the next three it is answered by MADE.
- * entry: an inode number from WRITE_LEASED, or 0. A directory that is made with one comes with its write lease. */
+ * entry: an inode number from WRITE_LEASED, or 0. A directory that is made with one comes with its write lease.
+ * umasked: the bits that the umask has removed from the mode. A default ACL of the parent gives them back. */
 #define DFS_FIELDS_M_MAKE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FOLDER, DFS_KIND_LINK) \
     PART(S, attributes, attributes) TEXT(S, target, DFS_TARGET_BYTES_MAX) DFS_BOOL(NUM, S, in_folder) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    DFS_U64(NUM, S, entry)
+    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777)
 /* sets: DFS_SETS_... entry: only if this is still at the path; 0: whatever is there. */
 #define DFS_FIELDS_M_SET_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) DFS_U64(NUM, S, entry) \
@@ -907,10 +908,10 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* Lists all versions that the client needs, in pages 0, 1, ...; the list replaces the previous one when its last page
  * arrives. A pin keeps that version and the newest one of its entry. epoch and stamp repeat a RENEWED that the client
  * received before it made the list: it will not open a version that was replaced before then, unless it is listed.
- * Nothing is journaled. */
+ * Nothing is journaled. has_acls: the mount enforces ACLs. */
 #define DFS_FIELDS_M_RENEW(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) DFS_U32(NUM, S, page) DFS_BOOL(NUM, S, last) \
-    LIST(S, pins, pin, DFS_PINS_PAGE_MAX)
+    LIST(S, pins, pin, DFS_PINS_PAGE_MAX) DFS_BOOL(NUM, S, has_acls)
 
 /* changed: the indexes of this page's pins that are no longer the newest version of their entry. */
 #define DFS_FIELDS_M_RENEWED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -932,12 +933,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* Makes an empty file that only the sessions which hold its reservation can see, until its first commit. Without
  * `exclusive`, it joins an existing reservation, or returns the file that is there. sequence: as in LOCK. With durability
- * async, a power failure of the metadata server may lose a new reservation. entry: as in MAKE. */
+ * async, a power failure of the metadata server may lose a new reservation. entry, umasked: as in MAKE. */
 #define DFS_FIELDS_M_CREATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, exclusive) PART(S, attributes, attributes) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) \
-    DFS_U64(NUM, S, entry)
+    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777)
 
 /* The file is removed when no session holds its reservation any more. sequence: as in LOCK. */
 #define DFS_FIELDS_M_ABANDON(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -983,10 +984,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* enable: DFS_FEATURE_..., which cannot be disabled again; 0 changes nothing. REFUSED: a standby is too old. */
 #define DFS_FIELDS_M_FEATURES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, enable)
-/* since_ms: the wall time at which this server became the leader. more: it has forgotten the least recent clients. */
+/* since_ms: the wall time at which this server became the leader. more: it has forgotten the least recent clients.
+ * clients: those that cannot read extents. mounts, more_mounts: likewise, the newer mounts that do not enforce ACLs. */
 #define DFS_FIELDS_M_FEATURES_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, features) DFS_U64(NUM, S, since_ms) DFS_BOOL(NUM, S, more) \
-    LIST(S, clients, old_client, DFS_OLD_CLIENTS_MAX)
+    LIST(S, clients, old_client, DFS_OLD_CLIENTS_MAX) \
+    DFS_BOOL(NUM, S, more_mounts) LIST(S, mounts, old_client, DFS_OLD_CLIENTS_MAX)
 /* Gives the file at `path` the additional name `to_path`. Needs 'r' and 'w' on the first, and 'w' on the second. */
 #define DFS_FIELDS_M_LINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \
@@ -995,20 +998,23 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_EXCHANGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at)
-/* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute. */
+/* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute. Clients
+ * before version 7 get only "user." attributes. may_pass: a directory above the scope is not refused, but shows only
+ * its ACLs. clears_set_group: setting an access ACL also clears the set-group-ID bit. */
 #define DFS_FIELDS_M_XATTRS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_BOOL(NUM, S, may_pass)
 #define DFS_FIELDS_M_XATTRS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
 #define DFS_FIELDS_M_SET_XATTR(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
     NUM(S, action, uint8_t, 1, 0, DFS_XATTR_LAST) TEXT(S, xattr, DFS_XATTRS_TEXT_BYTES) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_BOOL(NUM, S, clears_set_group)
 /* As MAKE. */
 #define DFS_FIELDS_M_MAKE_SPECIAL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FIFO, DFS_KIND_SOCKET) \
-    PART(S, attributes, attributes) DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    PART(S, attributes, attributes) DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
+    NUM(S, umasked, uint16_t, 2, 0, 0777)
 
 /* As STATUS, for UNAVAILABLE, to a client of version 7 or later. outage: enum dfs_outage (outage.h). */
 #define DFS_FIELDS_M_STATUS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -117,9 +117,12 @@ enum dfs_xattr_action {
 };
 /* In the order of the words of the setting mount_mode. */
 enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
-/* Features produce files that older clients cannot read. EXTENTS: versions may consist of slices and holes. */
+/* Features produce files that older clients cannot handle. EXTENTS: versions may consist of slices and holes.
+ * ACLS: files may have ACLs, and every mount that starts enforces them. */
 #define DFS_FEATURE_EXTENTS 1u
-#define DFS_FEATURES_ALL DFS_FEATURE_EXTENTS
+#define DFS_FEATURE_ACLS 2u
+#define DFS_FEATURES_ALL (DFS_FEATURE_EXTENTS | DFS_FEATURE_ACLS)
+#define DFS_FEATURES_DEFAULT DFS_FEATURE_EXTENTS /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
  * started its servers yet. Other bits are stored for the control agents. */

@@ -1,12 +1,20 @@
 #include "core/wire/xattrs.h"
 
+#include "core/base/assert.h"
 #include "core/base/hex.h"
 
 #include <string.h>
 
-static bool name_is_valid(const char *name)
+static bool is_in_namespace(const char *name, const char *prefix)
 {
-    return strlen(name) > strlen(DFS_XATTR_PREFIX) && strncmp(name, DFS_XATTR_PREFIX, strlen(DFS_XATTR_PREFIX)) == 0;
+    return strlen(name) > strlen(prefix) && strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+unsigned dfs_xattr_class(const char *name)
+{
+    if (is_in_namespace(name, DFS_XATTR_PREFIX))
+        return DFS_XATTRS_USER;
+    return strcmp(name, DFS_XATTR_ACCESS_ACL) == 0 || strcmp(name, DFS_XATTR_DEFAULT_ACL) == 0 ? DFS_XATTRS_ACL : 0;
 }
 
 static void put_part(struct dfs_xattrs_text *text, const uint8_t *bytes, size_t count, char end)
@@ -22,10 +30,16 @@ static void put(struct dfs_xattrs_text *text, const char *name, const void *valu
     put_part(text, value, value_bytes, ';');
 }
 
+void dfs_xattrs_append(struct dfs_xattrs_text *text, const struct dfs_xattr *xattr)
+{
+    DFS_ASSERT(2 * (strlen(xattr->name) + xattr->value_bytes + 1) <= sizeof text->at - text->count);
+    put(text, xattr->name, xattr->value, xattr->value_bytes);
+}
+
 enum dfs_status dfs_xattr_encode(const char *name, const void *value, size_t value_bytes,
                                  struct dfs_xattrs_text *ret_text)
 {
-    if (!name_is_valid(name))
+    if (dfs_xattr_class(name) == 0)
         return DFS_BAD_REQUEST;
     if (strlen(name) > DFS_XATTR_NAME_BYTES_MAX)
         return DFS_TOO_LARGE;
@@ -60,7 +74,7 @@ bool dfs_xattrs_next(struct dfs_text *rest, struct dfs_xattr *ret_xattr)
     if (!take_part(rest, '=', (uint8_t *)ret_xattr->name, DFS_XATTR_NAME_BYTES_MAX, &name_bytes))
         return false;
     ret_xattr->name[name_bytes] = '\0';
-    return strlen(ret_xattr->name) == name_bytes && name_is_valid(ret_xattr->name) &&
+    return strlen(ret_xattr->name) == name_bytes && dfs_xattr_class(ret_xattr->name) != 0 &&
            take_part(rest, ';', ret_xattr->value, sizeof ret_xattr->value, &ret_xattr->value_bytes);
 }
 

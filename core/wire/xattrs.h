@@ -8,8 +8,17 @@
 
 #include "core/wire/message.h"
 
-/* Only this namespace is stored. The others have access rules that the metadata server cannot enforce. */
 #define DFS_XATTR_PREFIX "user."
+#define DFS_XATTR_ACCESS_ACL "system.posix_acl_access"
+#define DFS_XATTR_DEFAULT_ACL "system.posix_acl_default"
+
+/* The kinds of name that are stored, as bits. Hosts enforce their access rules; the cluster checks only scopes. */
+#define DFS_XATTRS_USER 1u
+#define DFS_XATTRS_ACL 2u /* acl.h */
+#define DFS_XATTRS_ALL 3u
+
+/* The bit of this name; 0: it cannot be stored. */
+unsigned dfs_xattr_class(const char *name);
 
 struct dfs_xattr {
     char name[DFS_XATTR_NAME_BYTES_MAX + 1];
@@ -22,7 +31,12 @@ struct dfs_xattrs_text {
     uint32_t count;
 };
 
-/* Encodes one attribute. BAD_REQUEST: the name lacks the prefix, or has nothing after it. TOO_LARGE: the name is too
+static inline struct dfs_text dfs_xattrs_view(const struct dfs_xattrs_text *text)
+{
+    return (struct dfs_text){text->at, text->count};
+}
+
+/* Encodes one attribute. BAD_REQUEST: the name has no class. TOO_LARGE: the name is too
  * long. NO_SPACE: name and value exceed DFS_XATTRS_BYTES_MAX. */
 enum dfs_status dfs_xattr_encode(const char *name, const void *value, size_t value_bytes,
                                  struct dfs_xattrs_text *ret_text) DFS_MUST_CHECK;
@@ -31,8 +45,11 @@ enum dfs_status dfs_xattr_encode(const char *name, const void *value, size_t val
 bool dfs_xattrs_next(struct dfs_text *rest, struct dfs_xattr *ret_xattr) DFS_MUST_CHECK;
 bool dfs_xattrs_find(struct dfs_text all, const char *name, struct dfs_xattr *ret_xattr) DFS_MUST_CHECK;
 
+/* Appends an attribute, which must fit. */
+void dfs_xattrs_append(struct dfs_xattrs_text *text, const struct dfs_xattr *xattr);
+
 /* Applies a change of one encoded attribute to `all`. EXISTS, NO_XATTR: as the action demands. NO_SPACE: the result
- * would exceed a limit. BAD_REQUEST: `one` is malformed. */
+ * would exceed a limit. BAD_REQUEST: `one` is malformed. After NO_XATTR, the result equals `all`. */
 enum dfs_status dfs_xattrs_change(struct dfs_text all, struct dfs_text one, enum dfs_xattr_action action,
                                   struct dfs_xattrs_text *ret_all) DFS_MUST_CHECK;
 

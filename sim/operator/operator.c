@@ -33,7 +33,7 @@ static void poll_status(void *arg, struct sim_world *world)
 
 static void enable_features(void *arg, struct sim_world *world)
 {
-    static const struct dfs_m_features all = {.enable = DFS_FEATURES_ALL};
+    static const struct dfs_m_features all = {.enable = DFS_FEATURES_DEFAULT};
     struct sim_console *console = arg;
 
     if (console->run->over)

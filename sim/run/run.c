@@ -356,7 +356,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .metadata = (uint32_t)scenario->cluster.metadata,
         .has_auth2 = scenario->cluster.auth > 1,
         .one_address = scenario->cluster.one_address,
-        .features = scenario->cluster.features ? DFS_FEATURES_ALL : 0,
+        .features = scenario->cluster.features ? DFS_FEATURES_DEFAULT : 0,
         .clients = (uint32_t)scenario->cluster.clients,
         .mounts = sim_scenario_mounts(scenario),
         .has_libdfs = scenario->cluster.libdfs,

@@ -104,6 +104,8 @@ static void on_answer(void *arg, uint64_t id, const void *answer)
         take_client(arg, call, answer);
     if (call->code == DFS_CLIENT_GET || call->code == DFS_FILES_READ)
         script_put_data(call->result, call->data);
+    if (call->code == DFS_CLIENT_XATTRS || call->code == DFS_FILES_GET_XATTRS)
+        script_put_acls(call->result);
 }
 
 static void invalidate(void *arg, struct sim_world *world)
@@ -211,13 +213,15 @@ struct script_call *script_call(struct sim_script *script, struct sim_node *node
         return call;
     }
     void *argument = script_alloc(script, command.argument->bytes);
+    const char *acl = script_option(words, "acl", NULL);
 
     *call = (struct script_call){.next = script->calls,
                                  .node = node,
                                  .code = command.code,
                                  .id = script->calls != NULL ? script->calls->id + 1 : SIM_SCRIPT_COMMANDS,
                                  .fails = script_option(words, "fails", ""),
-                                 .data = script_data_parse(script, script_option(words, "data", ""))};
+                                 .data = acl != NULL ? script_acl_parse(script, acl)
+                                                     : script_data_parse(script, script_option(words, "data", ""))};
     script->calls = call;
     if (node->role == SCRIPT_CLIENT)
         attach_data(script, call, argument);

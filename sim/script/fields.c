@@ -127,7 +127,7 @@ void script_fields_set(struct sim_script *script, const struct dfs_layout *layou
 
         if (word[0] == '@' ? !assign_saved(script, layout, value, word + 1)
                            : strncmp(word, "data=", 5) != 0 && strncmp(word, "fails=", 6) != 0 &&
-                                 !assign(script, layout, value, word))
+                                 strncmp(word, "acl=", 4) != 0 && !assign(script, layout, value, word))
             script_fail(script, "unknown field in \"%s\"", word);
     }
 }

@@ -20,6 +20,7 @@
  *     values         12, 0644, 5s, 1MB, 'a text', a host or a status, $NAME.FIELD, {x*300} for 300 times x,
  *                    %7f for that byte
  *     data           runs of letters, with _ for zeros: a100_20b1
+ *     acl            in place of data, and in the results of XATTRS and GET_XATTRS: u::6,u:7:4,g::4,m::4,o::0
  */
 #ifndef DFS_SIM_SCRIPT_SCRIPT_H
 #define DFS_SIM_SCRIPT_SCRIPT_H

@@ -86,6 +86,8 @@ uint64_t script_number(struct sim_script *script, const char *text);
 struct sim_host *script_host(struct sim_script *script, const char *name);
 void script_bytes_write(struct script_bytes *bytes, size_t offset, const void *from, size_t count);
 struct script_bytes script_data_parse(struct sim_script *script, const char *text);
+struct script_bytes script_acl_parse(struct sim_script *script, const char *text);
+void script_put_acls(json_t *result); /* "acl" and "default_acl", from its "xattrs" */
 void script_put_data(json_t *result, struct script_bytes bytes);
 void script_put(json_t *result, const char *key, const char *text);
 void script_put_number(json_t *result, const char *key, uint64_t number);

@@ -54,8 +54,8 @@ static const struct dfs_layout files_access =
 #undef TYPE
 #define TYPE struct dfs_files_make
 static const struct dfs_layout files_make =
-    LAYOUT(NUM(parent), STRING(name), NUM(mode), NUM(uid), NUM(gid), STRING(target), NUM(kind), NUM(exclusive),
-           PART(access, files_access));
+    LAYOUT(NUM(parent), STRING(name), NUM(mode), NUM(umask), NUM(uid), NUM(gid), STRING(target), NUM(kind),
+           NUM(exclusive), PART(access, files_access));
 #undef TYPE
 #define TYPE struct dfs_files_set
 static const struct dfs_layout files_set =
@@ -72,8 +72,12 @@ static const struct dfs_layout files_link = LAYOUT(NUM(node), NUM(to_parent), ST
 #define TYPE struct dfs_files_seek
 static const struct dfs_layout files_seek = LAYOUT(NUM(handle), NUM(offset), NUM(wants_hole));
 #undef TYPE
+#define TYPE struct dfs_files_get_xattrs
+static const struct dfs_layout files_get_xattrs = LAYOUT(NUM(node), NUM(class));
+#undef TYPE
 #define TYPE struct dfs_files_xattr
-static const struct dfs_layout files_xattr = LAYOUT(NUM(node), NUM(action), STRING(name)); /* the value is `data` */
+/* The value is `data`. */
+static const struct dfs_layout files_xattr = LAYOUT(NUM(node), NUM(action), STRING(name), NUM(is_unprivileged));
 #undef TYPE
 #define TYPE struct dfs_files_open
 static const struct dfs_layout files_open = LAYOUT(NUM(node), PART(access, files_access));
@@ -106,8 +110,8 @@ static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), P
 #define TYPE struct dfs_files_result
 const struct dfs_layout script_files_result =
     LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
-           NUM(has_no_handle), NUM(is_posix), PART(lock, dfs_layout_range), NUM(pid), STRING(text), NUM(count),
-           LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
+           NUM(has_no_handle), NUM(is_posix), NUM(has_acls), PART(lock, dfs_layout_range), NUM(pid), STRING(text),
+           NUM(count), LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
 #undef TYPE
 #define TYPE struct dfs_client_login
 static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(password));
@@ -155,7 +159,7 @@ static const struct dfs_layout files_config =
            NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream), NUM(bounds.whole),
            NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole), NUM(bounds.folder_page),
            NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(writes_behind), NUM(is_posix),
-           NUM(adopts_mode), PART(client, client_config));
+           NUM(adopts_mode), NUM(has_acls), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(
@@ -243,7 +247,7 @@ static const struct script_command commands[] = {
     FILES(MAKE_SPECIAL, files_make, "parent=1 name= mode=0644 kind=4"),
     FILES(LINK, files_link, "to_parent=1 to_name="),
     FILES(SEEK, files_seek, ""),
-    FILES(GET_XATTRS, files_node, ""),
+    FILES(GET_XATTRS, files_get_xattrs, ""),
     FILES(SET_XATTR, files_xattr, "name="),
     FILES(ADOPT_DEFAULTS, none, ""),
     FILES(LEAVE, none, ""),

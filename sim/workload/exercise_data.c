@@ -189,8 +189,9 @@ static void change_xattr(struct file *file)
 
     if (!config_of(file)->runs_always)
         return;
-    EXPECT(file->mount, value == 0 && file->xattr == 0 ? DFS_NO_XATTR : DFS_OK, SET_XATTR, xattr, file->node,
-           value == 0 ? DFS_XATTR_REMOVE : DFS_XATTR_SET, "user.a", &value, 1);
+    EXPECT(file->mount, value == 0 && file->xattr == 0 ? DFS_NO_XATTR : DFS_OK, SET_XATTR, xattr, .node = file->node,
+           .action = value == 0 ? DFS_XATTR_REMOVE : DFS_XATTR_SET, .name = "user.a", .value = &value,
+           .value_bytes = 1);
     file->xattr = value;
 }
 
@@ -200,7 +201,7 @@ static void check_xattr(const struct file *file, struct exercise_mount *mount, u
 
     if (file->xattr != 0)
         (void)snprintf(expected, sizeof expected, "757365722e61=%02x;", file->xattr);
-    EXPECT(mount, DFS_OK, GET_XATTRS, node, node);
+    EXPECT(mount, DFS_OK, GET_XATTRS, get_xattrs, .node = node);
     exercise_equal(mount, "the number of files with wrong extended attributes", strcmp(mount->text, expected) != 0, 0);
 }
 

@@ -230,7 +230,7 @@ static void use_xattr(struct sim_kernel *kernel, struct sim_call *call)
 {
     if (!walk_to_node(kernel, call))
         return;
-    const struct dfs_files_node node = {.node = call->state.walks[0].node};
+    const struct dfs_files_get_xattrs node = {.node = call->state.walks[0].node};
     struct dfs_files_xattr xattr = {.node = node.node, .action = DFS_XATTR_REMOVE, .name = call->to_path};
 
     if (call->kind == SIM_CALL_SETXATTR) {

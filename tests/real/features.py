@@ -65,9 +65,10 @@ def enable(cluster: Cluster) -> None:
     expect(code == 2 and b"127.0.0.1" in err and b"--yes" in err, f"enable without --yes: {code} {err!r}")
     report = cluster.json("features")
     clients = [(client["account"], client["host"], client["protocol"]) for client in report["old_clients"]]
-    expect(clients == [("admin", "127.0.0.1", 5)] and report["features"] == {"extents": False}, f"{report}")
+    expect(clients == [("admin", "127.0.0.1", 5)] and report["features"] == {"extents": False, "acls": False}, f"{report}")
     expect(0 < report["since_ms"] <= report["old_clients"][0]["seen_ms"], f"{report}")
-    expect(cluster.json("features", "enable", "--yes")["features"] == {"extents": True}, "enable --yes")
+    expect(cluster.json("features", "enable", "--yes")["features"] == {"extents": True, "acls": False},
+           "enable --yes")
     expect(b"extents: enabled" in cluster.good("features", "enable"), "a second enable")
 
 
@@ -121,7 +122,7 @@ def test_upgrade() -> None:
             expect_readable(cluster, old, "sliced", b"replaced")
             old_clients_and_links(cluster, old, (source / "a").read_bytes())
         restart_metadata(cluster)
-        expect(cluster.json("features")["features"] == {"extents": True}, "the features after a restart")
+        expect(cluster.json("features")["features"]["extents"], "the features after a restart")
         expect(cluster.good("get", "sparse", "-") == sparse, "the sparse file after a restart")
 
 

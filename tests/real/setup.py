@@ -103,7 +103,8 @@ def test_a_cluster_without_features() -> None:
         site.start_first_host()
         site.login()
         for words, is_on in ((("features",), False), (("features", "enable"), True)):
-            expect(json.loads(site.dfs(*words, "--json"))["features"] == {"extents": is_on}, f"dfs {words}")
+            features = json.loads(site.dfs(*words, "--json"))["features"]
+            expect(features == {"extents": is_on, "acls": False}, f"dfs {words}")
 
 
 def test_a_cluster_by_six_commands() -> None:

@@ -1,10 +1,12 @@
-/* dfs features: file formats that old clients cannot read, and the old clients that the leader has seen. */
+/* dfs features: what old clients cannot handle, and the old clients that the leader has seen. */
 #include "apps/cli/admin/servers.h"
 #include "core/conf/words.h"
 #include "core/env/trouble.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define FEATURES "extents|acls"
 
 static json_t *client_json(const struct dfs_w_old_client *client)
 {
@@ -16,20 +18,28 @@ static json_t *client_json(const struct dfs_w_old_client *client)
                      cli_json_number(client->seen_ms));
 }
 
+static json_t *clients_json(const struct dfs_w_old_client *clients, uint32_t count)
+{
+    json_t *array = json_array();
+
+    for (uint32_t i = 0; i < count; i++)
+        (void)json_array_append_new(array, client_json(&clients[i]));
+    return array;
+}
+
 static void take_report(void *ctx, const struct dfs_client_result *result)
 {
     const struct dfs_m_features_done *done = result->message;
 
     if (result->status != DFS_OK || result->number != DFS_MSG_FEATURES_DONE)
         return;
-    json_t *clients = json_array();
-
-    for (uint32_t i = 0; i < done->clients_count; i++)
-        (void)json_array_append_new(clients, client_json(&done->clients[i]));
-    (void)json_object_update_new(ctx, json_pack("{s:{s:b}, s:o, s:o, s:b}", "features", "extents",
-                                                (done->features & DFS_FEATURE_EXTENTS) != 0, "since_ms",
-                                                cli_json_number(done->since_ms), "old_clients", clients,
-                                                "more_old_clients", done->more != 0));
+    (void)json_object_update_new(
+        ctx, json_pack("{s:{s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
+                       (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
+                       "since_ms", cli_json_number(done->since_ms), "old_clients",
+                       clients_json(done->clients, done->clients_count), "more_old_clients", done->more != 0,
+                       "mounts_without_acls", clients_json(done->mounts, done->mounts_count),
+                       "more_mounts_without_acls", done->more_mounts != 0));
 }
 
 /* Enables these features, if any, and updates the report. Returns the exit code. */
@@ -46,19 +56,17 @@ static int request(const struct cli_options *cli, uint32_t features, json_t *rep
     return rc;
 }
 
-static bool is_enabled(json_t *report)
+static bool is_enabled(json_t *report, const char *feature)
 {
-    return json_is_true(json_object_get(json_object_get(report, "features"), "extents"));
+    return json_is_true(json_object_get(json_object_get(report, "features"), feature));
 }
 
-static void print_clients(FILE *out, json_t *report)
+static void print_table(FILE *out, json_t *clients, json_t *has_more)
 {
-    json_t *clients = json_object_get(report, "old_clients");
     char account[CLI_SHOWN_BYTES];
     char when[CLI_TIME_BYTES];
 
-    (void)fprintf(out, "Old clients seen since %s, when the current leader took over:%s\n",
-                  cli_time(cli_number_of(report, "since_ms"), when), json_array_size(clients) == 0 ? " none" : "");
+    (void)fprintf(out, "%s\n", json_array_size(clients) == 0 ? " none" : "");
     if (json_array_size(clients) > 0)
         (void)fprintf(out, "%-16s  %-20s  %-8s  %s\n", "ACCOUNT", "HOST", "PROTOCOL", "LAST SEEN");
     for (size_t i = 0; i < json_array_size(clients); i++) {
@@ -68,27 +76,57 @@ static void print_clients(FILE *out, json_t *report)
                       cli_text_of(client, "host"), (unsigned long long)cli_number_of(client, "protocol"),
                       cli_time(cli_number_of(client, "seen_ms"), when));
     }
-    if (json_is_true(json_object_get(report, "more_old_clients")))
+    if (json_is_true(has_more))
         (void)fprintf(out, "Only the most recent clients are listed.\n");
+}
+
+static void print_clients(FILE *out, json_t *report)
+{
+    char when[CLI_TIME_BYTES];
+
+    (void)fprintf(out, "Old clients seen since %s, when the current leader took over:",
+                  cli_time(cli_number_of(report, "since_ms"), when));
+    print_table(out, json_object_get(report, "old_clients"), json_object_get(report, "more_old_clients"));
+}
+
+static void print_mounts(FILE *out, json_t *report)
+{
+    (void)fprintf(out, "Other mounts in use since then that do not enforce ACLs:");
+    print_table(out, json_object_get(report, "mounts_without_acls"),
+                json_object_get(report, "more_mounts_without_acls"));
 }
 
 static void print_report(json_t *report)
 {
-    (void)printf("extents: %s (sparse files, and small writes without rewriting blocks)\n\n",
-                 is_enabled(report) ? "enabled" : "disabled");
+    (void)printf("extents: %s (sparse files, and small writes without rewriting blocks)\n",
+                 is_enabled(report, "extents") ? "enabled" : "disabled");
+    (void)printf("acls: %s (POSIX ACLs, which every mount that starts then enforces)\n\n",
+                 is_enabled(report, "acls") ? "enabled" : "disabled");
     print_clients(stdout, report);
-    if (!is_enabled(report))
+    print_mounts(stdout, report);
+    if (!is_enabled(report, "extents"))
         (void)printf("\nOld clients cannot read files that use extents. Upgrade them, then run: dfs features enable\n");
 }
 
-static int enable(const struct cli_options *cli, bool yes, json_t *report)
+static int enable_extents(const struct cli_options *cli, bool yes, json_t *report)
 {
     if (yes || json_array_size(json_object_get(report, "old_clients")) == 0)
-        return request(cli, DFS_FEATURES_ALL, report);
+        return request(cli, DFS_FEATURE_EXTENTS, report);
     print_clients(stderr, report);
     return cli_bad_usage(cli,
                          "nothing was enabled, because these clients could no longer read files that are sparse or "
                          "modified in place; upgrade them, then use --yes. This cannot be undone");
+}
+
+static int enable_acls(const struct cli_options *cli, bool yes, json_t *report)
+{
+    if (yes || (json_array_size(json_object_get(report, "old_clients")) == 0 &&
+                json_array_size(json_object_get(report, "mounts_without_acls")) == 0))
+        return request(cli, DFS_FEATURE_ACLS, report);
+    print_clients(stderr, report);
+    print_mounts(stderr, report);
+    return cli_bad_usage(cli, "nothing was enabled, because these mounts would grant access that an ACL denies; "
+                              "upgrade them and remount with --acl, then use --yes. This cannot be undone");
 }
 
 static const struct dfs_option features_list[] = {
@@ -110,18 +148,22 @@ int cli_features(int argc, char **argv)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     const char *verb = cli.options.arguments_count > 0 ? cli.options.arguments[0] : "ls";
     const bool enables = strcmp(verb, "enable") == 0;
-    int rc = cli_check_arguments(&cli, 0, 1, "enable");
+    const char *feature = cli.options.arguments_count > 1 ? cli.options.arguments[1] : "extents";
+    int rc = cli_check_arguments(&cli, 0, enables ? 2 : 1, "enable");
 
     if (rc >= 0)
         return rc;
     if (!enables && strcmp(verb, "ls") != 0)
         return cli_bad_usage(&cli, "unknown command \"%s\"%s", dfs_quote_text(verb).text,
                              dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
+    if (dfs_words_find(FEATURES, feature) < 0)
+        return cli_bad_usage(&cli, "unknown feature \"%s\"%s", dfs_quote_text(feature).text,
+                             dfs_words_suggest_bars(feature, FEATURES).text);
     json_t *report = json_object();
 
     rc = request(&cli, 0, report);
-    if (rc == 0 && enables && !is_enabled(report))
-        rc = enable(&cli, yes, report);
+    if (rc == 0 && enables && !is_enabled(report, feature))
+        rc = strcmp(feature, "acls") == 0 ? enable_acls(&cli, yes, report) : enable_extents(&cli, yes, report);
     if (rc == 0 && cli.json)
         cli_print_json(json_incref(report));
     else if (rc == 0)

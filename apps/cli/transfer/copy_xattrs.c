@@ -13,6 +13,7 @@ struct run {
     const char *verb;
     dfs_done *on_stored; /* the cluster's attributes have been read */
     bool has_warned;
+    bool has_warned_acls;
 };
 
 struct copy {
@@ -22,6 +23,7 @@ struct copy {
     struct dfs_xattrs_text local;
     struct dfs_text to_remove; /* what is left to compare of `stored` */
     struct dfs_text to_set;    /* and of `local` */
+    bool sets_acl;             /* the request in flight does */
     int error;
 };
 
@@ -34,11 +36,6 @@ void copy_xattrs_add(struct transfer *list, const char *local, const char *path,
 
     transfer_add(list, local, directory != NULL ? directory : path, 0);
     dfs_free(directory);
-}
-
-static struct dfs_text text_of(const struct dfs_xattrs_text *xattrs)
-{
-    return (struct dfs_text){xattrs->at, xattrs->count};
 }
 
 static void finish(struct copy *take_copy, struct dfs_result *result)
@@ -67,7 +64,9 @@ static bool next_change(struct copy *copy, struct dfs_xattr *ret_xattr, enum dfs
 
     *ret_action = DFS_XATTR_SET;
     while (dfs_xattrs_next(&copy->to_remove, &stored)) {
-        if (!dfs_xattrs_find(text_of(&copy->local), stored.name, ret_xattr)) {
+        if (!dfs_xattrs_find(dfs_xattrs_view(&copy->local), stored.name, ret_xattr)) {
+            if (dfs_xattr_class(stored.name) != DFS_XATTRS_USER)
+                continue;
             *ret_xattr = stored;
             *ret_action = DFS_XATTR_REMOVE;
             return true;
@@ -76,7 +75,7 @@ static bool next_change(struct copy *copy, struct dfs_xattr *ret_xattr, enum dfs
             return true;
     }
     while (dfs_xattrs_next(&copy->to_set, ret_xattr)) {
-        if (!dfs_xattrs_find(text_of(&copy->stored), ret_xattr->name, &stored) ||
+        if (!dfs_xattrs_find(dfs_xattrs_view(&copy->stored), ret_xattr->name, &stored) ||
             ret_xattr->value_bytes > stored.value_bytes ||
             (ret_xattr->value_bytes == stored.value_bytes &&
              memcmp(ret_xattr->value, stored.value, stored.value_bytes) != 0))
@@ -94,12 +93,21 @@ static void put_next(void *ctx, struct dfs_result *result)
 
     if (result->fault.status == DFS_NO_XATTR) /* it was just removed under another name of the file */
         result->fault.status = DFS_OK;
-    if (result->fault.status == DFS_OK && (copy->error == 0 || copy->error == E2BIG) &&
-        next_change(copy, &xattr, &action))
-        job->job.id = dfs_start_set_xattr(job->dfs, job->file->path, xattr.name, xattr.value, xattr.value_bytes, action,
-                                          put_next, copy);
-    else
+    /* A server of 0.3 takes the name of an ACL for malformed. */
+    if (copy->sets_acl && (result->fault.status == DFS_REFUSED || result->fault.status == DFS_BAD_REQUEST)) {
+        transfer_warn_once(&copy->run->has_warned_acls, "ACLs were not copied",
+                           result->fault.status == DFS_REFUSED ? result->fault.words
+                                                               : "the metadata server is too old");
+        result->fault.status = DFS_OK;
+    }
+    if (result->fault.status != DFS_OK || (copy->error != 0 && copy->error != E2BIG) ||
+        !next_change(copy, &xattr, &action)) {
         finish(copy, result);
+        return;
+    }
+    copy->sets_acl = dfs_xattr_class(xattr.name) == DFS_XATTRS_ACL;
+    job->job.id = dfs_start_set_xattr(job->dfs, job->file->path, xattr.name, xattr.value, xattr.value_bytes, action,
+                                      put_next, copy);
 }
 
 static void put_all(void *ctx, struct dfs_result *result)
@@ -109,8 +117,8 @@ static void put_all(void *ctx, struct dfs_result *result)
     if (result->fault.status == DFS_DENIED) /* a write-only account can still add them */
         result->fault.status = DFS_OK;
     copy->error = dfs_file_read_xattrs(copy->job->file->local, &copy->local);
-    copy->to_remove = text_of(&copy->stored);
-    copy->to_set = text_of(&copy->local);
+    copy->to_remove = dfs_xattrs_view(&copy->stored);
+    copy->to_set = dfs_xattrs_view(&copy->local);
     put_next(copy, result);
 }
 
@@ -119,7 +127,7 @@ static void get_all(void *ctx, struct dfs_result *result)
     struct copy *copy = ctx;
 
     if (result->fault.status == DFS_OK)
-        copy->error = dfs_file_write_xattrs(copy->job->file->local, text_of(&copy->stored));
+        copy->error = dfs_file_write_xattrs(copy->job->file->local, dfs_xattrs_view(&copy->stored));
     else if (result->fault.status == DFS_DENIED) /* a directory above the account's scope */
         result->fault.status = DFS_OK;
     finish(copy, result);

@@ -1,4 +1,8 @@
-/* copy_xattrs.h - after a recursive copy, gives each target exactly the "user." extended attributes of its source. */
+/*
+ * copy_xattrs.h - after a recursive copy, gives each target exactly the "user." attributes of its source, and its ACLs.
+ *
+ * No ACL is removed: the target may have inherited it, and its mask would become the rights of the group.
+ */
 #ifndef DFS_APPS_CLI_COPY_XATTRS_H
 #define DFS_APPS_CLI_COPY_XATTRS_H
 

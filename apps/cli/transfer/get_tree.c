@@ -126,6 +126,8 @@ static size_t make_links(struct get_tree *tree)
             link_done(tree, &links.files[i]);
         else
             (void)cli_fail("get", status, why.text);
+        if (status == DFS_OK && links.files[i].entry->special != 0 && links.files[i].entry->has_xattrs)
+            copy_xattrs_add(&tree->xattrs, links.files[i].local, links.files[i].path, false, true);
         links.files[i].state = status == DFS_OK ? TRANSFER_DONE : TRANSFER_FAILED;
         failed += status != DFS_OK;
     }

@@ -204,7 +204,7 @@ static void add_xattrs(const struct put_tree *tree, struct transfer *list, const
     for (size_t i = 0; i < from->count; i++) {
         const struct transfer_file *file = &from->files[i];
 
-        if (file->state == TRANSFER_DONE && (are_directories || file->is_in_tree) &&
+        if (file->state == TRANSFER_DONE && (are_directories || from == &tree->links || file->is_in_tree) &&
             !(tree->if_absent && file->has_xattrs))
             copy_xattrs_add(list, file->local, file->path, are_directories, file->has_xattrs);
     }
@@ -219,6 +219,7 @@ int put_tree_end(struct put_tree *tree, struct cli_session *session, const struc
     if (tree->worst == 0 && !tree->if_absent)
         run(tree, session, &tree->folders, start_folder, NULL);
     add_xattrs(tree, &xattrs, files);
+    add_xattrs(tree, &xattrs, &tree->links); /* FIFOs and sockets can have ACLs */
     add_xattrs(tree, &xattrs, &tree->folders);
     const int rc = copy_xattrs_put(session, &xattrs);
 

@@ -22,13 +22,15 @@ static int list(const char *path, struct names *ret_names)
     return count >= 0 || errno == ENOTSUP ? 0 : errno;
 }
 
-static const char *next(struct names *names)
+#define COPIED (DFS_XATTRS_USER | DFS_XATTRS_ACL)
+
+static const char *next(struct names *names, unsigned classes)
 {
     while (names->at < names->count) {
         const char *name = names->all + names->at;
 
         names->at += strlen(name) + 1;
-        if (strncmp(name, DFS_XATTR_PREFIX, strlen(DFS_XATTR_PREFIX)) == 0)
+        if ((dfs_xattr_class(name) & classes) != 0)
             return name;
     }
     return NULL;
@@ -38,7 +40,7 @@ bool dfs_file_has_xattrs(const char *path)
 {
     struct names names;
 
-    return list(path, &names) != 0 || next(&names) != NULL; /* reading them reports the error */
+    return list(path, &names) != 0 || next(&names, COPIED) != NULL; /* reading them reports the error */
 }
 
 static int read_one(const char *path, const char *name, struct dfs_xattrs_text *all)
@@ -58,14 +60,14 @@ static int read_one(const char *path, const char *name, struct dfs_xattrs_text *
     return 0;
 }
 
-int dfs_file_read_xattrs(const char *path, struct dfs_xattrs_text *ret_all)
+/* Returns the first error, unless that is E2BIG and a later one is not. */
+static int read_class(const char *path, struct names *names, unsigned class, struct dfs_xattrs_text *all)
 {
-    struct names names;
-    int worst = list(path, &names);
+    int worst = 0;
 
-    ret_all->count = 0;
-    for (const char *name = next(&names); name != NULL; name = next(&names)) {
-        const int error = read_one(path, name, ret_all);
+    names->at = 0;
+    for (const char *name = next(names, class); name != NULL; name = next(names, class)) {
+        const int error = read_one(path, name, all);
 
         if (error == E2BIG)
             worst = error;
@@ -75,22 +77,46 @@ int dfs_file_read_xattrs(const char *path, struct dfs_xattrs_text *ret_all)
     return worst;
 }
 
+int dfs_file_read_xattrs(const char *path, struct dfs_xattrs_text *ret_all)
+{
+    struct names names;
+    int error = list(path, &names);
+
+    ret_all->count = 0;
+    if (error == 0) /* first, so that other attributes do not crowd them out */
+        error = read_class(path, &names, DFS_XATTRS_ACL, ret_all);
+    if (error != 0 && error != E2BIG)
+        return error;
+    const int later = read_class(path, &names, DFS_XATTRS_USER, ret_all);
+
+    return later != 0 ? later : error;
+}
+
+static int set_class(const char *path, struct dfs_text all, unsigned class)
+{
+    struct dfs_xattr xattr;
+
+    while (dfs_xattrs_next(&all, &xattr))
+        if (dfs_xattr_class(xattr.name) == class && lsetxattr(path, xattr.name, xattr.value, xattr.value_bytes, 0) != 0)
+            return errno;
+    return 0;
+}
+
 static int write_all(const char *path, struct dfs_text all)
 {
     struct dfs_xattr xattr;
     struct names names;
     const int error = list(path, &names);
 
-    for (const char *name = next(&names); name != NULL; name = next(&names))
+    for (const char *name = next(&names, DFS_XATTRS_USER); name != NULL; name = next(&names, DFS_XATTRS_USER))
         if (!dfs_xattrs_find(all, name, &xattr) && lremovexattr(path, name) != 0)
             return errno;
-    while (dfs_xattrs_next(&all, &xattr))
-        if (lsetxattr(path, xattr.name, xattr.value, xattr.value_bytes, 0) != 0)
-            return errno;
-    return error;
+    const int later = set_class(path, all, DFS_XATTRS_USER);
+
+    return later != 0 ? later : error;
 }
 
-int dfs_file_write_xattrs(const char *path, struct dfs_text all)
+static int write_user_xattrs(const char *path, struct dfs_text all)
 {
     int error = write_all(path, all);
     struct stat stat;
@@ -101,4 +127,12 @@ int dfs_file_write_xattrs(const char *path, struct dfs_text all)
         return error;
     error = write_all(path, all);
     return fchmodat(AT_FDCWD, path, stat.st_mode & 07777, AT_SYMLINK_NOFOLLOW) != 0 ? errno : error;
+}
+
+int dfs_file_write_xattrs(const char *path, struct dfs_text all)
+{
+    const int error = write_user_xattrs(path, all);
+    const int acl_error = set_class(path, all, DFS_XATTRS_ACL); /* last, because it may take write permission away */
+
+    return acl_error != 0 ? acl_error : error;
 }

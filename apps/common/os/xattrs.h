@@ -1,4 +1,4 @@
-/* xattrs.h - the "user." extended attributes of local files and directories. Symbolic links are not followed. */
+/* xattrs.h - the "user." attributes and ACLs of local files and directories. Symbolic links are not followed. */
 #ifndef DFS_APPS_COMMON_XATTRS_H
 #define DFS_APPS_COMMON_XATTRS_H
 
@@ -9,7 +9,7 @@ bool dfs_file_has_xattrs(const char *path);
 /* Returns 0 or errno. E2BIG: they exceed the cluster's limits, and the result has only those that fit. */
 int dfs_file_read_xattrs(const char *path, struct dfs_xattrs_text *ret_all);
 
-/* Sets these and removes all others. Returns 0 or errno. */
+/* Sets these and removes all other "user." attributes. Returns 0 or errno. */
 int dfs_file_write_xattrs(const char *path, struct dfs_text all);
 
 #endif

@@ -8,6 +8,8 @@
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/behind/write_leases.h"
+#include "core/files/cache/xattr_cache.h"
+#include "core/wire/acl.h"
 
 #include <string.h>
 
@@ -105,6 +107,16 @@ bool dfs_files_change_route(struct files_request *request, struct files_change *
     if (held < count && request->leases_asked++ < LEASES_MAX && dfs_files_write_lease_ask(request, folders[held]))
         return false;
     change->is_queued = count > 0 && held == count && will_succeed(files, change);
+    /* A new inode's mode and ACL depend on the default ACL of its directory. */
+    if (change->is_queued && creates(change) &&
+        !dfs_files_xattrs_cached(files, change->name->parent, FILES_CURRENT, &change->parent_xattrs)) {
+        change->is_queued = false;
+        if (!request->has_asked_acl && !request->node->is_unborn) {
+            request->has_asked_acl = true;
+            dfs_files_xattrs_fetch(request);
+            return false;
+        }
+    }
     if (change->is_queued)
         return dfs_files_queue_admits(request);
     if (creates(change))
@@ -130,6 +142,8 @@ static struct files_node *make_node(struct dfs_files *files, const struct files_
                                     struct dfs_m_made *made)
 {
     struct dfs_w_item *item = &made->item;
+    const struct files_node *parent = change->name->parent;
+    struct dfs_xattrs_text inherited;
 
     item->entry = files->write_leases.first_entry + files->write_leases.entries_used++;
     item->changed_ns = files->clock.wall - files->clock.wall % DFS_MILLISECONDS;
@@ -150,9 +164,14 @@ static struct files_node *make_node(struct dfs_files *files, const struct files_
         item->target = message->make.target;
     }
     item->attributes.modified_ns = files->clock.wall;
+    (void)dfs_acl_inherit(change->parent_xattrs, (enum dfs_kind)item->kind,
+                          change->code == DFS_CLIENT_CREATE ? message->create.umasked : message->make.umasked,
+                          &item->attributes.mode, &inherited);
+    made->state.has_xattrs = inherited.count > 0;
     struct files_node *node =
         dfs_files_observe(files, &(struct files_sighting){item, &made->state, ++files->nodes.turn, files->clock.now});
 
+    dfs_files_xattrs_keep(files, node, dfs_xattrs_view(&inherited), parent->lease.cache);
     node->is_listed = files->nodes.has_listed = true; /* so that the directory stays complete */
     if (node->kind == DFS_KIND_FOLDER)
         dfs_files_write_lease_assume(files, node);

@@ -19,6 +19,7 @@ struct files_change {
     const struct files_name *name; /* that comes or goes; or NULL */
     const struct files_name *to;   /* of a RENAME */
     bool is_queued;                /* see behind.h */
+    struct dfs_text parent_xattrs; /* of a queued creation; valid until it starts */
 };
 
 #define FILES_BEHIND_FAILED "write-behind could not store some changes; the mount's log names them"

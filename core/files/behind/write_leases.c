@@ -87,6 +87,7 @@ static void hold(struct write_lease *lease, const struct dfs_m_write_leased *rep
             &(struct files_sighting){&reply->item, &reply->state, request->turn, request->asked_at});
     if (folder->lease.id != reply->lease.id)
         dfs_files_dircache_drop(folder);
+    dfs_files_node_take_xattrs(folder, &reply->state); /* also if the directory was not observed */
     folder->lease.turn = ++request->files->nodes.turn; /* earlier questions may be answered from before the lease */
     folder->lease.is_exclusive = lease->is_held = true;
     lease->used_at = request->files->clock.now;

@@ -3,9 +3,6 @@
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
 
-/* A change that was given up after a timeout may still take effect, unnoticed by its own session. */
-#define CACHED_MAX_NS (60 * DFS_SECONDS)
-
 dfs_duration_ns dfs_files_lease_left(const struct dfs_files *files, const struct files_node *folder)
 {
     const struct files_lease *lease = &folder->lease;
@@ -22,7 +19,7 @@ dfs_duration_ns dfs_files_lease_left(const struct dfs_files *files, const struct
 dfs_duration_ns dfs_files_dircache_left(const struct dfs_files *files, const struct files_node *node)
 {
     if (!node->is_named || node->cache != node->parent->lease.cache || dfs_files_node_is_behind(node) ||
-        files->clock.now - node->cached_at >= CACHED_MAX_NS)
+        files->clock.now - node->cached_at >= FILES_CACHED_MAX_NS)
         return 0;
     return dfs_files_lease_left(files, node->parent);
 }
@@ -30,7 +27,7 @@ dfs_duration_ns dfs_files_dircache_left(const struct dfs_files *files, const str
 bool dfs_files_dircache_is_complete(const struct dfs_files *files, const struct files_node *folder)
 {
     return folder->lease.is_complete && dfs_files_lease_left(files, folder) > 0 &&
-           (folder->lease.is_exclusive || files->clock.now - folder->lease.complete_at < CACHED_MAX_NS);
+           (folder->lease.is_exclusive || files->clock.now - folder->lease.complete_at < FILES_CACHED_MAX_NS);
 }
 
 void dfs_files_dircache_set_complete(const struct dfs_files *files, struct files_node *folder)

@@ -8,6 +8,9 @@
 
 #include "core/files/state/request.h"
 
+/* A change that was given up after a timeout may still take effect, unnoticed by its own session. */
+#define FILES_CACHED_MAX_NS (60 * DFS_SECONDS)
+
 /* How much longer the node's name, version and attributes are known to be current; 0: they are not. */
 dfs_duration_ns dfs_files_dircache_left(const struct dfs_files *files, const struct files_node *node);
 

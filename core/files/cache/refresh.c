@@ -135,7 +135,7 @@ static struct files_node *freeze(struct dfs_files *files, struct files_node *nod
 static void take_entry_state(struct files_node *node, const struct dfs_w_state *state)
 {
     node->state.other_names = state->other_names;
-    node->state.has_xattrs = state->has_xattrs;
+    dfs_files_node_take_xattrs(node, state);
 }
 
 /* Returns the node that shows the file from now on, with a use; NULL: there are too many. */

@@ -113,6 +113,7 @@ static void send_page(struct dfs_files *files)
                                       .epoch = session->echoed.epoch,
                                       .stamp = session->echoed.stamp,
                                       .page = session->page,
+                                      .has_acls = files->config.has_acls,
                                       .last = left <= DFS_PINS_PAGE_MAX,
                                       .pins = left > 0 ? session->pins + first : NULL,
                                       .pins_count = left < DFS_PINS_PAGE_MAX ? left : DFS_PINS_PAGE_MAX};

@@ -7,13 +7,19 @@ static void on_defaults(struct files_call *call, const struct dfs_client_result 
     const struct dfs_m_mount_defaults_done *done = result->message;
 
     /* REFUSED: the server is too old to have any defaults. */
+    if (result->status == DFS_REFUSED && config->has_acls) {
+        dfs_files_end_status(request, DFS_REFUSED, "the metadata server is too old for --acl; upgrade it first");
+        return;
+    }
     if (result->status != DFS_OK && result->status != DFS_REFUSED) {
         dfs_files_end_status(request, result->status, result->words);
         return;
     }
     if (result->status == DFS_OK && config->adopts_mode)
         config->is_posix = done->mode == DFS_MOUNT_POSIX;
-    dfs_files_end(request, &(struct dfs_files_result){.is_posix = config->is_posix});
+    if (result->status == DFS_OK && (done->features & DFS_FEATURE_ACLS) != 0)
+        config->has_acls = true;
+    dfs_files_end(request, &(struct dfs_files_result){.is_posix = config->is_posix, .has_acls = config->has_acls});
 }
 
 void dfs_files_on_adopt_defaults(struct dfs_files *files, uint64_t id)

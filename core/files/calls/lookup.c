@@ -59,7 +59,8 @@ void dfs_files_attributes(const struct dfs_files *files, const struct files_node
 {
     const dfs_duration_ns leased_ns = node->kind == DFS_KIND_FOLDER ? dfs_files_dircache_left(files, node) : 0;
     /* The kernel does not know that a write to one sibling changes the others. A GETATTR confirms a move. */
-    const bool may_keep = dfs_list_empty(&node->siblings) && !node->is_moving && node->seen_at != 0;
+    const bool may_keep = dfs_list_empty(&node->siblings) && !node->is_moving && node->seen_at != 0 &&
+                          !(files->config.has_acls && node->has_stale_acl);
 
     *ret_attributes = (struct dfs_files_attributes){
         .node = dfs_files_node_alias(node),
@@ -113,7 +114,8 @@ struct dfs_w_attributes dfs_files_attributes_new(const struct files_node *folder
 {
     const uint32_t set_group = folder->attributes.mode & SET_GROUP;
 
-    return (struct dfs_w_attributes){.mode = (wanted->mode & 07777) | (is_folder ? set_group : 0),
+    return (struct dfs_w_attributes){.mode =
+                                         (wanted->mode & 07777 & ~(wanted->umask & 0777)) | (is_folder ? set_group : 0),
                                      .uid = wanted->uid,
                                      .gid = set_group != 0 ? folder->attributes.gid : wanted->gid};
 }
@@ -123,6 +125,7 @@ static void attributes_known(struct files_request *request, enum dfs_status stat
     struct files_node *node = request->node;
     const bool is_gone = status == DFS_NOT_FOUND && node != request->files->nodes.root;
 
+    node->has_stale_acl = false;
     /* An open file may have lost its last name, or the last one within the scope. */
     if (status == DFS_OK || ((is_gone || status == DFS_DENIED) && node->handles > 0))
         dfs_files_end_node(request, node, false);

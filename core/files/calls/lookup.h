@@ -23,4 +23,10 @@ struct dfs_w_attributes dfs_files_attributes_new(const struct files_node *folder
 
 #define FILES_TOO_MANY_NODES "this client has reached its limit of files and directories in use; close some, then retry"
 
+/* The bits that the umask has removed from the mode in those attributes. */
+static inline uint16_t dfs_files_umasked(const struct dfs_files_make *wanted)
+{
+    return (uint16_t)(wanted->mode & wanted->umask & 0777);
+}
+
 #endif

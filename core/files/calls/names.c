@@ -21,6 +21,7 @@ struct change {
     struct files_name name;
     struct files_name to;
     struct dfs_w_attributes attributes;
+    uint16_t umasked;
     bool if_absent;
     enum dfs_kind kind; /* of what is made */
     uint64_t linked;    /* LINK: the node, which the kernel keeps meanwhile */
@@ -213,6 +214,7 @@ static void make_go(struct files_request *request, enum dfs_status status, const
     const struct dfs_m_make make = {.path = dfs_text_of(address.path),
                                     .kind = (uint8_t)change->kind,
                                     .attributes = change->attributes,
+                                    .umasked = change->umasked,
                                     .target = dfs_text_of(request->text),
                                     .in_folder = true,
                                     .session = dfs_files_request_stamp(request),
@@ -225,6 +227,7 @@ static void make_go(struct files_request *request, enum dfs_status status, const
              &(struct dfs_m_make_special){.path = make.path,
                                           .kind = make.kind,
                                           .attributes = make.attributes,
+                                          .umasked = make.umasked,
                                           .in_folder = true,
                                           .session = make.session,
                                           .at = make.at},
@@ -240,6 +243,7 @@ void dfs_files_on_make(struct dfs_files *files, uint64_t id, uint32_t code, cons
     struct change *change = change_new(files, id, code, &name, make_go);
 
     change->attributes = dfs_files_attributes_new(name.parent, wanted, code == DFS_FILES_MAKE_FOLDER);
+    change->umasked = dfs_files_umasked(wanted);
     change->kind = code == DFS_FILES_MAKE_FOLDER ? DFS_KIND_FOLDER
                    : code == DFS_FILES_MAKE_LINK ? DFS_KIND_LINK
                                                  : wanted->kind;

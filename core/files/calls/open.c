@@ -16,6 +16,8 @@
 #include "core/files/calls/write.h"
 #include "core/files/commit/compact.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/cache/xattr_cache.h"
+#include "core/wire/acl.h"
 
 struct open {
     struct files_request base; /* node: the file; for CREATE the directory */
@@ -171,17 +173,33 @@ void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_fi
 
 /* CREATE --------------------------------------------------------------------------------------------------------------------- */
 
+static bool needs_acl(const struct open *open, const struct files_node *node)
+{
+    return open->base.files->config.has_acls && node->state.has_xattrs != 0 && open->make.uid != 0 &&
+           open->make.uid != node->attributes.uid;
+}
+
 /* The kernel checks no permissions after CREATE. If these do not obviously suffice, it must open the file itself. */
 static bool is_permitted(const struct open *open, const struct files_node *node)
 {
     const uint32_t wanted = (open->access.reads ? 4u : 0) | (open->access.writes || open->access.truncates ? 2u : 0);
     struct dfs_files_attributes has;
+    struct dfs_xattrs_text acls = {.count = 0};
+    struct dfs_text xattrs;
+    struct dfs_xattr acl;
 
     dfs_files_attributes(open->base.files, node, &has);
     if (open->make.uid == 0)
         return true;
     if (open->make.uid == has.uid)
         return (has.mode >> 6 & wanted) == wanted;
+    if (needs_acl(open, node)) {
+        if (!dfs_files_xattrs_cached(open->base.files, node, FILES_RECENT, &xattrs))
+            return false;
+        dfs_xattrs_select(xattrs, DFS_XATTRS_ACL, has.mode, &acls);
+    }
+    if (dfs_xattrs_find(dfs_xattrs_view(&acls), DFS_XATTR_ACCESS_ACL, &acl))
+        return dfs_acl_is_valid(&acl) && dfs_acl_surely_grants(&acl, has.gid, open->make.uid, open->make.gid, wanted);
     return (has.mode >> 3 & (open->make.gid == has.gid ? 7u : has.mode) & wanted) == wanted;
 }
 
@@ -189,6 +207,11 @@ static void created_current(struct files_request *request, enum dfs_status statu
 {
     struct open *open = dfs_container_of(request, struct open, base);
 
+    if (status == DFS_OK && needs_acl(open, request->node) && !request->has_asked_acl) {
+        request->has_asked_acl = true;
+        dfs_files_xattrs_fetch(request);
+        return;
+    }
     if (status != DFS_OK)
         dfs_files_end_status(request, status == DFS_NOT_FOUND ? DFS_EXISTS : status, words);
     else if (!is_permitted(open, request->node))
@@ -226,6 +249,7 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
     }
     open->base.other = folder;
     open->base.node = node;
+    open->base.has_asked_acl = false;
     open->base.go = created_current;
     if (made->is_new != 0)
         dfs_files_lost_names_remove(&files->lost_names, &open->name);
@@ -263,6 +287,7 @@ static void reserve(struct files_request *request, enum dfs_status status, const
                                         .at = address.at,
                                         .sequence = ++files->session.sequence,
                                         .exclusive = open->make.exclusive,
+                                        .umasked = dfs_files_umasked(&open->make),
                                         .durability = (uint8_t)files->config.durability,
                                         .attributes = dfs_files_attributes_new(open->name.parent, &open->make, false)};
 

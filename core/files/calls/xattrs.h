@@ -6,7 +6,7 @@
 
 #include "core/files/state/request.h"
 
-void dfs_files_on_get_xattrs(struct dfs_files *files, uint64_t id, const struct dfs_files_node *wanted);
+void dfs_files_on_get_xattrs(struct dfs_files *files, uint64_t id, const struct dfs_files_get_xattrs *wanted);
 void dfs_files_on_set_xattr(struct dfs_files *files, uint64_t id, const struct dfs_files_xattr *wanted);
 
 #endif

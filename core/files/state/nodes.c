@@ -49,11 +49,21 @@ void dfs_files_nodes_init(struct files_nodes *nodes, const char *root_path, uint
     nodes->root->attributes = (struct dfs_w_attributes){.mode = 0755, .uid = DFS_NOBODY, .gid = DFS_NOBODY};
 }
 
+void dfs_files_node_drop_xattrs(struct files_nodes *nodes, struct files_node *node)
+{
+    if (node->xattrs == NULL)
+        return;
+    nodes->xattrs_bytes -= sizeof *node->xattrs + node->xattrs->count;
+    dfs_free(node->xattrs);
+    node->xattrs = NULL;
+}
+
 static void node_free(struct files_nodes *nodes, struct files_node *node)
 {
     (void)dfs_map_remove(&nodes->by_number, &node->number);
     dfs_list_remove(&node->link);
     dfs_list_remove(&node->lease.link);
+    dfs_files_node_drop_xattrs(nodes, node);
     dfs_free(node->name);
     dfs_free(node->target);
     dfs_free(node);
@@ -400,8 +410,19 @@ const char *dfs_files_path_said(const struct files_nodes *nodes, const struct fi
 
 /* What metadata says -------------------------------------------------------------------------------------------------------- */
 
+void dfs_files_node_take_xattrs(struct files_node *node, const struct dfs_w_state *state)
+{
+    const bool may_have_changed = !node->lease.is_exclusive && (node->state.has_xattrs != 0 || state->has_xattrs != 0);
+
+    node->state.has_xattrs = state->has_xattrs;
+    node->has_stale_acl = node->has_stale_acl || (may_have_changed && node->looks > 0);
+    if (may_have_changed && node->xattrs != NULL)
+        node->xattrs->is_current = false;
+}
+
 void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item, const struct dfs_w_state *state)
 {
+    dfs_files_node_take_xattrs(node, state);
     node->is_synced = node->is_synced && dfs_id_equal(&node->file, &item->file);
     node->is_unsynced = node->is_unsynced && dfs_id_equal(&node->file, &item->file);
     node->file = item->file;

@@ -42,6 +42,15 @@ struct files_lease {
     struct dfs_list link;    /* nodes->leased */
 };
 
+/* The extended attributes of a node, as they were last fetched (cache/xattr_cache.h). */
+struct files_xattrs {
+    dfs_time_ns at;
+    uint64_t tag;    /* the node's `cache` at that time, if it was valid; or 0 */
+    bool is_current; /* no reply since then may have shown another host's change */
+    uint32_t count;
+    char text[];
+};
+
 struct files_node {
     uint64_t number;
     struct dfs_list link;     /* nodes->all, least recently used first */
@@ -89,6 +98,9 @@ struct files_node {
     dfs_time_ns looked_at; /* when a lookup last returned it */
     uint64_t newest_seen;  /* a version that is known to exist; higher than `version`: the node is behind */
 
+    struct files_xattrs *xattrs; /* NULL: not cached */
+    bool has_stale_acl;          /* the kernel may have cached an older one, which it drops at a GETATTR */
+
     bool was_behind;    /* when a lookup last returned it */
     bool is_refreshing; /* in the background */
     bool is_exclusive;  /* its reservation is */
@@ -129,7 +141,8 @@ struct files_nodes {
     struct files_node *root;
     const char *root_path;
     uint64_t number_last;
-    uint64_t turn; /* orders the questions to the metadata server, and this machine's changes */
+    uint64_t turn;       /* orders the questions to the metadata server, and this machine's changes */
+    size_t xattrs_bytes; /* cached in all nodes */
     uint32_t most;
     bool has_listed; /* some may be `is_listed` */
     uint32_t wanted; /* evictions begin beyond this */
@@ -183,6 +196,10 @@ static inline bool dfs_files_node_is_behind(const struct files_node *node)
 
 /* Takes over all that the metadata server says, except the entry and the name. */
 void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item, const struct dfs_w_state *state);
+
+/* The part of that which concerns extended attributes. Replies only tell whether there are any. */
+void dfs_files_node_take_xattrs(struct files_node *node, const struct dfs_w_state *state);
+void dfs_files_node_drop_xattrs(struct files_nodes *nodes, struct files_node *node);
 
 /* A name as it is stored. false: no file can have it. */
 struct files_name {

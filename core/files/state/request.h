@@ -59,6 +59,7 @@ struct files_request {
     uint64_t session; /* in which it was asked */
     uint64_t change;  /* of the dirty file, that has to be committed */
     uint32_t leases_asked;
+    bool has_asked_acl; /* for that of `node`, which it does only once */
     bool is_interrupted;
     bool is_sync; /* on stable storage */
 };

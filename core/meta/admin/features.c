@@ -13,33 +13,52 @@ struct meta_intent meta_intent_features(struct dfs_m_features *body)
 {
     if (body->enable == 0)
         return (struct meta_intent){.is_admin = true};
-    return (struct meta_intent){.is_admin = true, .appends = META_APPENDS_ALWAYS, .format = META_FORMAT_SESSIONS};
+    return (struct meta_intent){.is_admin = true,
+                                .appends = META_APPENDS_ALWAYS,
+                                .format =
+                                    (body->enable & DFS_FEATURE_ACLS) != 0 ? META_FORMAT_ACLS : META_FORMAT_SESSIONS};
+}
+
+static void enable(struct dfs_meta *meta, const struct meta_request *request, uint32_t features)
+{
+    meta_append_group(meta);
+    meta_append_format(meta, request->intent.format);
+    meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features | features});
+    if ((features & DFS_FEATURE_EXTENTS) != 0)
+        meta_audit(meta, request->peer, "feature enabled", "extents", strlen("extents"));
+    if ((features & DFS_FEATURE_ACLS) != 0)
+        meta_audit(meta, request->peer, "feature enabled", "acls", strlen("acls"));
+}
+
+static void list(const struct meta_old_clients *clients, struct dfs_w_old_client ret_listed[DFS_OLD_CLIENTS_MAX])
+{
+    for (uint32_t i = 0; i < clients->count; i++) {
+        const struct meta_old_client *old = &clients->at[i];
+
+        ret_listed[i] =
+            (struct dfs_w_old_client){dfs_text_of(old->user), old->addr, old->version, old->seen_at / DFS_MILLISECONDS};
+    }
 }
 
 struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *request,
                                     const struct dfs_m_features *body)
 {
     const struct meta_clients *clients = meta->clients;
-    struct dfs_w_old_client listed[DFS_OLD_CLIENTS_MAX];
+    struct dfs_w_old_client listed[2][DFS_OLD_CLIENTS_MAX];
 
     if ((body->enable & ~DFS_FEATURES_ALL) != 0)
         return meta_status(DFS_REFUSED, "unknown feature; upgrade the metadata servers");
-    if ((body->enable & ~meta->records->features) != 0) {
-        meta_append_group(meta);
-        meta_append_format(meta, META_FORMAT_SESSIONS);
-        meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features | body->enable});
-        meta_audit(meta, request->peer, "feature enabled", "extents", strlen("extents"));
-    }
-    for (uint32_t i = 0; i < clients->old_count; i++) {
-        const struct meta_old_client *old = &clients->old[i];
-
-        listed[i] =
-            (struct dfs_w_old_client){dfs_text_of(old->user), old->addr, old->version, old->seen_at / DFS_MILLISECONDS};
-    }
+    if ((body->enable & ~meta->records->features) != 0)
+        enable(meta, request, body->enable & ~meta->records->features);
+    list(&clients->without_extents, listed[0]);
+    list(&clients->without_acls, listed[1]);
     return meta_answer(meta, request,
                        &(struct dfs_m_features_done){.features = meta->records->features,
                                                      .since_ms = clients->begun_wall / DFS_MILLISECONDS,
-                                                     .more = clients->has_more_old,
-                                                     .clients = listed,
-                                                     .clients_count = clients->old_count});
+                                                     .more = clients->without_extents.has_more,
+                                                     .clients = listed[0],
+                                                     .clients_count = clients->without_extents.count,
+                                                     .more_mounts = clients->without_acls.has_more,
+                                                     .mounts = listed[1],
+                                                     .mounts_count = clients->without_acls.count});
 }

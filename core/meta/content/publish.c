@@ -9,6 +9,7 @@
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
+#include "core/wire/acl.h"
 
 #include <string.h>
 
@@ -137,18 +138,35 @@ static bool keeps_inode(const struct dfs_meta *meta, const struct meta_upload *u
     return follows_regular(commit) && (!upload->separates_links || meta_inode_names(meta->ns, commit->previous) == 1);
 }
 
+/* The result may point into `room`. */
+static struct meta_attributes attributes_of(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                            const struct meta_commit *commit, struct dfs_xattrs_text *room)
+{
+    const struct dfs_m_put_commit *body = commit->body;
+    struct meta_attributes attributes =
+        follows_regular(commit)
+            ? meta_version_attributes(meta->ns, commit->previous)
+            : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
+
+    attributes.modified_ns = meta->wall;
+    attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
+    if (follows_regular(commit))
+        return attributes;
+    (void)meta_path_inherit(meta->ns, (struct dfs_text){upload->path, upload->path_bytes}, DFS_KIND_FILE,
+                            (body->sets & DFS_SETS_MODE) != 0 ? 0 : 0666 & ~META_MODE_FILE, &attributes.mode, room);
+    attributes.xattrs = room->at;
+    attributes.xattrs_bytes = room->count;
+    return attributes;
+}
+
 static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct meta_upload *upload,
-                                      const struct meta_commit *commit)
+                                      const struct meta_commit *commit, struct dfs_xattrs_text *room)
 {
     const struct meta_version *previous = commit->previous;
     const struct dfs_m_put_commit *body = commit->body;
     const bool is_same = follows_regular(commit);
-    struct meta_attributes attributes =
-        is_same ? meta_version_attributes(meta->ns, previous)
-                : (struct meta_attributes){.mode = META_MODE_FILE, .uid = META_NOBODY, .gid = META_NOBODY};
+    const struct meta_attributes attributes = attributes_of(meta, upload, commit, room);
 
-    attributes.modified_ns = meta->wall;
-    attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
     return (struct meta_r_file_2){
         .file = upload->file,
         .created_ms = created_ms(meta, commit),
@@ -204,7 +222,8 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
 {
     const struct dfs_m_put_commit *body = commit->body;
-    struct meta_r_file_2 file = record_of(meta, upload, commit);
+    struct dfs_xattrs_text xattrs;
+    struct meta_r_file_2 file = record_of(meta, upload, commit, &xattrs);
     const bool is_hidden = file.is_spilled != 0 || (commit->previous != NULL && commit->previous->trash != 0);
     const bool compacts = body->edit.kind == DFS_EDIT_COMPACT;
     struct meta_r_outcome outcome = {.operation = upload->file,

@@ -42,7 +42,10 @@ static void reserve(struct dfs_meta *meta, const struct meta_request *request, c
                     const struct dfs_id *file)
 {
     struct meta_r_file_2 content = meta_content_without_blocks(meta, file, &body->attributes);
+    struct dfs_xattrs_text xattrs;
 
+    (void)meta_path_inherit(meta->ns, body->path, DFS_KIND_FILE, body->umasked, &content.mode, &xattrs);
+    content.xattrs = dfs_xattrs_view(&xattrs);
     content.durability = DFS_DURABILITY_SYNC;
     content.touched_ns = content.created_ms * DFS_MILLISECONDS;
     content.is_reserved = 1;

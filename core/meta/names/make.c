@@ -39,7 +39,11 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
 
 static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
 {
-    const struct meta_spot spot = meta_spot_make(meta, body->path);
+    uint32_t mode = body->attributes.mode;
+    struct dfs_xattrs_text xattrs;
+
+    (void)meta_path_inherit(meta->ns, body->path, DFS_KIND_FOLDER, body->umasked, &mode, &xattrs);
+    const struct meta_spot spot = meta_spot_make_for_new(meta, body->path);
     /* One that is not shown, because it has removed versions only, becomes the new one. */
     const struct meta_folder *before = meta_namespace_folder(meta->ns, body->path.at, body->path.count);
     const uint64_t fresh = meta->ns->folders.newest + 1;
@@ -52,7 +56,8 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
                                          .parent = spot.folder,
                                          .name = spot.name,
                                          .made = 1,
-                                         .mode = body->attributes.mode,
+                                         .mode = mode,
+                                         .xattrs = dfs_xattrs_view(&xattrs),
                                          .uid = body->attributes.uid,
                                          .gid = body->attributes.gid,
                                          .modified_ns = meta->wall,
@@ -68,7 +73,10 @@ static void make_blockless(struct dfs_meta *meta, const struct meta_request *req
                            const struct dfs_id *file)
 {
     struct meta_r_file_2 content = meta_content_without_blocks(meta, file, &body->attributes);
+    struct dfs_xattrs_text xattrs;
 
+    (void)meta_path_inherit(meta->ns, body->path, (enum dfs_kind)body->kind, body->umasked, &content.mode, &xattrs);
+    content.xattrs = dfs_xattrs_view(&xattrs);
     if (body->kind == DFS_KIND_LINK)
         content.mode = 0777;
     else
@@ -147,6 +155,7 @@ struct meta_result meta_on_make_special(struct dfs_meta *meta, struct meta_reque
                                     .path = body->path,
                                     .kind = body->kind,
                                     .attributes = body->attributes,
+                                    .umasked = body->umasked,
                                     .in_folder = body->in_folder,
                                     .session = body->session};
 

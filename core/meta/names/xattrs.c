@@ -3,45 +3,110 @@
  */
 #include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/tree/directory.h"
-#include "core/wire/xattrs.h"
+#include "core/meta/tree/scope.h"
+#include "core/wire/acl.h"
 
 struct meta_intent meta_intent_xattrs(struct dfs_m_xattrs *body)
 {
-    return (struct meta_intent){.session = &body->session,
-                                .session_rule = META_SESSION_OPTIONAL,
-                                .target = {.path = &body->path, .at = &body->at, .modes = "r", .may_be_file = true}};
+    return (struct meta_intent){
+        .session = &body->session,
+        .session_rule = META_SESSION_OPTIONAL,
+        .target = {
+            .path = &body->path, .at = &body->at, .modes = "r", .may_be_file = true, .may_pass = body->may_pass}};
 }
 
 struct meta_result meta_on_xattrs(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_xattrs *body)
 {
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
+    const bool only_passes = !meta_scope_allows(request->peer, "r", body->path);
+    const unsigned known = request->peer->version >= DFS_PROTOCOL_7 ? DFS_XATTRS_ALL : DFS_XATTRS_USER;
+    struct dfs_xattrs_text shown;
 
+    if (only_passes && found.folder == NULL)
+        return meta_denied(meta);
     if (!meta_found_is_any(&found))
         return meta_status(DFS_NOT_FOUND, NULL);
     const struct meta_attributes attributes = meta_found_attributes(meta, &found);
 
-    return meta_answer(meta, request, &(struct dfs_m_xattrs_done){{attributes.xattrs, attributes.xattrs_bytes}});
+    dfs_xattrs_select((struct dfs_text){attributes.xattrs, attributes.xattrs_bytes},
+                      only_passes ? known & DFS_XATTRS_ACL : known, attributes.mode, &shown);
+    return meta_answer(meta, request, &(struct dfs_m_xattrs_done){dfs_xattrs_view(&shown)});
 }
 
-static enum dfs_status change(const struct dfs_meta *meta, const struct dfs_m_set_xattr *body,
-                              const struct meta_found *found, struct dfs_xattrs_text *ret_all, const char **ret_words)
+/* What SET_XATTR is about to store. */
+struct change {
+    struct dfs_xattr xattr;
+    struct meta_attributes attributes;
+    struct dfs_xattrs_text all;
+    const char *words;
+};
+
+static enum dfs_status refuse(struct change *change, enum dfs_status status, const char *words)
 {
-    if (!meta_found_is_any(found))
-        return DFS_NOT_FOUND;
-    if (found->version != NULL && !meta_version_is_regular(found->version)) {
-        *ret_words = "only regular files and directories can have extended attributes";
-        return DFS_BAD_REQUEST;
-    }
-    const struct meta_attributes before = meta_found_attributes(meta, found);
-    const enum dfs_status status = dfs_xattrs_change((struct dfs_text){before.xattrs, before.xattrs_bytes}, body->xattr,
-                                                     (enum dfs_xattr_action)body->action, ret_all);
+    change->words = words;
+    return status;
+}
+
+static enum dfs_status apply(struct change *change, struct dfs_text one, enum dfs_xattr_action action)
+{
+    const struct dfs_text before = {change->attributes.xattrs, change->attributes.xattrs_bytes};
+    const enum dfs_status status = dfs_xattrs_change(before, one, action, &change->all);
 
     if (status == DFS_NO_SPACE)
-        *ret_words = "a file or directory can have at most 32 extended attributes, totalling 4096 bytes";
+        change->words = "a file or directory can have at most 32 extended attributes, totalling 4096 bytes";
     else if (status == DFS_EXISTS)
-        *ret_words = "the extended attribute already exists";
+        change->words = "the extended attribute already exists";
     return status;
+}
+
+/* As in Linux, CREATE and REPLACE mean nothing for an ACL, and removing one that is absent succeeds. */
+static enum dfs_status apply_acl(const struct dfs_meta *meta, const struct dfs_m_set_xattr *body,
+                                 const struct meta_found *found, struct change *change)
+{
+    const struct dfs_xattr *acl = &change->xattr;
+    const bool is_default = strcmp(acl->name, DFS_XATTR_DEFAULT_ACL) == 0;
+    const bool sets = body->action != DFS_XATTR_REMOVE;
+
+    if (found->version != NULL && (found->version->file.flags & META_FILE_LINK) != 0)
+        return refuse(change, DFS_BAD_REQUEST, "a symbolic link cannot have an ACL");
+    if (sets && is_default && found->folder == NULL)
+        return refuse(change, DFS_BAD_REQUEST, "only a directory can have a default ACL");
+    if (sets && !dfs_acl_is_valid(acl))
+        return refuse(change, DFS_BAD_REQUEST,
+                      "invalid ACL: it needs entries for the owner, the group and others, in the order of getfacl, "
+                      "and a mask if it names users or groups");
+    if (sets && is_default && dfs_acl_entries(acl) > DFS_ACL_DEFAULT_ENTRIES_MAX)
+        return refuse(change, DFS_NO_SPACE, "a default ACL can have at most 252 entries; name groups instead of users");
+    const bool stores = sets && (is_default || !dfs_acl_is_minimal(acl));
+
+    if (stores && (meta->records->features & DFS_FEATURE_ACLS) == 0)
+        return refuse(change, DFS_REFUSED, "ACLs are disabled; an administrator can run: dfs features enable acls");
+    if (sets && !is_default)
+        change->attributes.mode = dfs_acl_mode(acl, change->attributes.mode, body->clears_set_group != 0);
+    const enum dfs_status status = apply(change, body->xattr, stores ? DFS_XATTR_SET : DFS_XATTR_REMOVE);
+
+    return status == DFS_NO_XATTR ? DFS_OK : status;
+}
+
+static enum dfs_status decide(const struct dfs_meta *meta, const struct dfs_m_set_xattr *body,
+                              const struct meta_found *found, struct change *change)
+{
+    struct dfs_text rest = body->xattr;
+
+    if (!meta_found_is_any(found))
+        return DFS_NOT_FOUND;
+    if (!dfs_xattrs_next(&rest, &change->xattr))
+        return DFS_BAD_REQUEST;
+    const unsigned class = dfs_xattr_class(change->xattr.name);
+
+    change->attributes = meta_found_attributes(meta, found);
+    if (class == DFS_XATTRS_ACL)
+        return apply_acl(meta, body, found, change);
+    if (class == DFS_XATTRS_USER && found->version != NULL && !meta_version_is_regular(found->version))
+        return refuse(change, DFS_BAD_REQUEST, "only regular files and directories can have extended attributes");
+    return apply(change, body->xattr, (enum dfs_xattr_action)body->action);
 }
 
 struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
@@ -62,21 +127,16 @@ struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
 struct meta_result meta_on_set_xattr(struct dfs_meta *meta, struct meta_request *request,
                                      const struct dfs_m_set_xattr *body)
 {
-    struct dfs_xattrs_text all;
-    const char *words = NULL;
-
-    (void)request;
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
-    const enum dfs_status status = change(meta, body, &found, &all, &words);
+    struct change change = {.words = NULL};
+    const enum dfs_status status = decide(meta, body, &found, &change);
 
     if (status != DFS_OK)
-        return meta_status(status, words);
-    struct meta_attributes attributes = meta_found_attributes(meta, &found);
-
-    attributes.xattrs = all.at;
-    attributes.xattrs_bytes = all.count;
+        return meta_status(status, change.words);
+    change.attributes.xattrs = change.all.at;
+    change.attributes.xattrs_bytes = change.all.count;
     meta_append_group(meta);
-    meta_append_format(meta, META_FORMAT_SESSIONS);
-    meta_attributes_append(meta, &found, &attributes);
+    meta_append_format(meta, request->intent.format);
+    meta_attributes_append(meta, &found, &change.attributes);
     return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }

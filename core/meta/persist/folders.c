@@ -1,8 +1,12 @@
 #include "core/meta/persist/folders.h"
 
 #include "core/meta/persist/append.h"
+#include "core/wire/acl.h"
 
 #include <string.h>
+
+/* The bits that META_MODE_FOLDER lacks. */
+#define IMPLIED_UMASK 022
 
 void meta_folder_record(const struct meta_namespace *ns, const struct meta_folder *folder,
                         struct meta_r_folder *ret_record)
@@ -34,22 +38,78 @@ struct meta_spot meta_spot_of(const struct meta_namespace *ns, const struct meta
                               .name = {.at = path->text, .count = path->text_bytes}};
 }
 
+static const struct meta_folder *parent_of(const struct meta_namespace *ns, const struct meta_folder *folder)
+{
+    return meta_folder_at(&ns->folders, meta_path_at(&ns->paths, folder->path)->folder);
+}
+
+/* The deepest directory above the path, which may be one that only its trash keeps. */
+static const struct meta_folder *deepest_above(const struct meta_namespace *ns, struct dfs_text path)
+{
+    struct meta_place place;
+
+    meta_namespace_follow(ns, path.at, path.count, &place);
+    return meta_folder_at(&ns->folders, place.folder);
+}
+
+static bool is_gone(const struct meta_folder *folder)
+{
+    return folder->path != 0 && !meta_folder_is_shown(folder);
+}
+
+/* Directories in between are about to be implied, and then have the same default ACL. */
+bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, enum dfs_kind kind, uint32_t umasked,
+                       uint32_t *mode, struct dfs_xattrs_text *ret_xattrs)
+{
+    const struct meta_folder *folder = deepest_above(ns, path);
+
+    while (is_gone(folder))
+        folder = parent_of(ns, folder);
+    return dfs_acl_inherit((struct dfs_text){folder->attributes.xattrs, folder->attributes.xattrs_bytes}, kind, umasked,
+                           mode, ret_xattrs);
+}
+
+struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path)
+{
+    const struct meta_folder *folder = deepest_above(meta->ns, path);
+    const struct meta_spot spot = meta_spot_make(meta, path);
+    uint32_t mode = META_MODE_FOLDER;
+    struct dfs_xattrs_text xattrs;
+    struct meta_r_folder record;
+
+    if (!is_gone(folder) || !meta_path_inherit(meta->ns, path, DFS_KIND_FOLDER, IMPLIED_UMASK, &mode, &xattrs))
+        return spot;
+    for (; is_gone(folder); folder = parent_of(meta->ns, folder)) {
+        meta_folder_record(meta->ns, folder, &record);
+        record.mode = mode;
+        record.xattrs = dfs_xattrs_view(&xattrs);
+        meta_append(meta, META_RECORD_FOLDER, &record);
+    }
+    return spot;
+}
+
 struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)
 {
     struct meta_place place;
     struct meta_spot spot;
     const char *slash;
+    uint32_t mode = META_MODE_FOLDER;
+    struct dfs_xattrs_text xattrs;
 
     meta_append_group(meta);
     meta_namespace_follow(meta->ns, path.at, path.count, &place);
     spot = (struct meta_spot){.folder = meta_folder_at(&meta->ns->folders, place.folder)->number,
                               .name = {.at = place.name, .count = (uint32_t)place.name_bytes}};
+    if (memchr(spot.name.at, '/', spot.name.count) == NULL)
+        return spot;
+    (void)meta_path_inherit(meta->ns, path, DFS_KIND_FOLDER, IMPLIED_UMASK, &mode, &xattrs);
     while ((slash = memchr(spot.name.at, '/', spot.name.count)) != NULL) {
         const uint32_t bytes = (uint32_t)(slash - spot.name.at);
         const struct meta_r_folder record = {.number = meta->ns->folders.newest + 1,
                                              .parent = spot.folder,
                                              .name = {.at = spot.name.at, .count = bytes},
-                                             .mode = META_MODE_FOLDER,
+                                             .mode = mode,
+                                             .xattrs = dfs_xattrs_view(&xattrs),
                                              .uid = META_NOBODY,
                                              .gid = META_NOBODY,
                                              .modified_ns = meta->wall,

@@ -7,6 +7,7 @@
 #include "core/meta/journal/record.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
+#include "core/wire/xattrs.h"
 
 /* The folder as it is now; its name points into the namespace. */
 void meta_folder_record(const struct meta_namespace *ns, const struct meta_folder *folder,
@@ -24,6 +25,13 @@ struct meta_spot meta_spot_of(const struct meta_namespace *ns, const struct meta
  * The caller fills the spot in the same group: a replay that ended in between would drop the empty folders, while other
  * servers keep them. */
 struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path);
+
+/* The same for a new inode. Directories that only their trash has kept are new to users too, so they inherit ACLs. */
+struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path);
+
+/* dfs_acl_inherit for a new inode at this path, whose parent need not exist yet. */
+bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, enum dfs_kind kind, uint32_t umasked,
+                       uint32_t *mode, struct dfs_xattrs_text *ret_xattrs);
 
 /* Appends: the folder stays when the last name in it goes. */
 void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder);

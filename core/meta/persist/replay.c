@@ -121,7 +121,8 @@ void meta_epoch_begin(struct dfs_meta *meta)
                                        .ended_ms = meta->served_ms,
                                        .restoring = meta->admits_newer});
     if (is_new_cluster && meta->config.initial_features != 0) {
-        meta_append_format(meta, META_FORMAT_SESSIONS);
+        meta_append_format(meta, (meta->config.initial_features & DFS_FEATURE_ACLS) != 0 ? META_FORMAT_ACLS
+                                                                                         : META_FORMAT_SESSIONS);
         meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->config.initial_features});
     }
     if (meta->restored)

@@ -12,4 +12,7 @@ bool meta_format_is_readable(const struct dfs_meta *meta, uint32_t format);
 /* Remembers a client that has logged in, if it cannot read sliced files. */
 void meta_features_note_client(struct dfs_meta *meta, const struct meta_peer *peer);
 
+/* Remembers a mount that does not enforce ACLs. */
+void meta_features_note_mount(struct dfs_meta *meta, const struct meta_peer *peer);
+
 #endif

@@ -35,6 +35,12 @@ struct meta_old_client {
     dfs_wall_ns seen_at;
 };
 
+struct meta_old_clients {
+    struct meta_old_client *at;
+    uint32_t count;
+    bool has_more; /* the least recent were forgotten */
+};
+
 /* A circular pass over the versions numbered 1 to `end` (reservations.h). */
 struct meta_reservation_scan {
     uint32_t at; /* the last one that was examined */
@@ -56,9 +62,8 @@ struct meta_clients {
     struct meta_turn turns[META_TURNS]; /* by hash of the entry; a collision only costs a turn */
     struct meta_reservation_scan scan;
     dfs_wall_ns begun_wall;
-    struct meta_old_client *old; /* features.h */
-    uint32_t old_count;
-    bool has_more_old;
+    struct meta_old_clients without_extents; /* features.h */
+    struct meta_old_clients without_acls;
 };
 
 void meta_clients_init(struct dfs_meta *meta);

@@ -6,6 +6,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/sessions/features.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/scope.h"
@@ -210,6 +211,8 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
     struct meta_session *session = request->session;
     struct dfs_m_renewed renewed = {.epoch = meta->epoch, .stamp = meta->now, .features = meta->records->features};
 
+    if (session->is_mount && body->has_acls == 0)
+        meta_features_note_mount(meta, request->peer);
     /* It was delayed on an earlier connection, and its list may lack files that have been opened since. */
     if (session->echoed != 0 && (body->epoch != meta->epoch || body->stamp < session->echoed))
         return meta_answer(meta, request, &renewed);

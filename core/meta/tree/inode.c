@@ -80,7 +80,7 @@ void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request
     DFS_ASSERT(content->entry == 0 || meta_namespace_entry(meta->ns, content->entry) == NULL);
     if (replaced != NULL)
         meta_name_prefer(meta, replaced, path);
-    const struct meta_spot spot = meta_spot_make(meta, path);
+    const struct meta_spot spot = meta_spot_make_for_new(meta, path);
 
     if (replaced != NULL)
         meta_name_remove(meta, replaced, path, META_ENDS_REPLACED);

@@ -38,7 +38,7 @@ static void start(bool writes_behind)
     r.options.settings.block_min_bytes = defaults.block_min_bytes;
     r.options.settings.block_max_bytes = defaults.block_max_bytes;
     r.options.settings.frame_bytes = defaults.frame_bytes;
-    r.options.features = DFS_FEATURES_ALL;
+    r.options.features = DFS_FEATURES_DEFAULT;
     r.config.bounds = DFS_FILES_BOUNDS;
     r.config.memory_bytes = r.config.stage_bytes;
     r.config.writes_behind = writes_behind;

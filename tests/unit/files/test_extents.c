@@ -82,7 +82,7 @@ static void change(const struct host_file *file)
 
 static void start(void)
 {
-    const struct dfs_m_features enable = {DFS_FEATURES_ALL};
+    const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
 
     files_rig_init(&r, seed);
     r.config.runs_always = r.config.has_kernel = seed % 4 != 0;
@@ -180,7 +180,7 @@ static uint64_t slices_count(const char *path)
 
 static void start_mounts(void)
 {
-    const struct dfs_m_features enable = {DFS_FEATURES_ALL};
+    const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
 
     files_rig_init(&r, 1);
     r.config.runs_always = r.config.has_kernel = true;
