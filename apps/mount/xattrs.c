@@ -18,7 +18,7 @@ static unsigned classes_of(fuse_req_t request)
 
 static bool accept_name(fuse_req_t request, const char *name)
 {
-    const bool is_prefix = strcmp(name, DFS_XATTR_PREFIX) == 0;
+    const bool is_prefix = strcmp(name, DFS_XATTR_PREFIX) == 0 || strcmp(name, DFS_XATTR_TRUSTED_PREFIX) == 0;
     const int error = (dfs_xattr_class(name) & classes_of(request)) != 0 ? 0 : is_prefix ? EINVAL : EOPNOTSUPP;
 
     if (error != 0)
@@ -51,7 +51,9 @@ static void reply_value(struct mount_call *call, const struct dfs_files_result *
 static void reply_names(struct mount_call *call, const struct dfs_files_result *result)
 {
     char names[DFS_XATTRS_MAX * (DFS_XATTR_NAME_BYTES_MAX + 1)] = "";
-    const unsigned listed = classes_of(call->request);
+    /* The kernel does not hide these. libfuse does not pass CAP_SYS_ADMIN on, so root stands for it. */
+    const unsigned hidden = fuse_req_ctx(call->request)->uid != 0 ? DFS_XATTRS_TRUSTED : 0;
+    const unsigned listed = classes_of(call->request) & ~hidden;
     struct dfs_text rest = result->xattrs;
     struct dfs_xattr xattr;
     char *end = names;

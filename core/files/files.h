@@ -189,8 +189,8 @@ struct dfs_files_seek {
 
 struct dfs_files_get_xattrs {
     uint64_t node;
-    /* The one class (DFS_XATTRS_...) that the caller will look at; 0: any. The kernel asks for ACLs in permission checks,
-     * so those are cached like the mode. */
+    /* The one class (DFS_XATTRS_...) that the caller will look at; 0: any. The kernel asks for ACLs and capabilities
+     * in its own checks, so those are cached like the mode. */
     unsigned class;
 };
 struct dfs_files_xattr {

@@ -14,6 +14,10 @@ unsigned dfs_xattr_class(const char *name)
 {
     if (is_in_namespace(name, DFS_XATTR_PREFIX))
         return DFS_XATTRS_USER;
+    if (is_in_namespace(name, DFS_XATTR_TRUSTED_PREFIX))
+        return DFS_XATTRS_TRUSTED;
+    if (strcmp(name, DFS_XATTR_CAPABILITY) == 0)
+        return DFS_XATTRS_CAPABILITY;
     return strcmp(name, DFS_XATTR_ACCESS_ACL) == 0 || strcmp(name, DFS_XATTR_DEFAULT_ACL) == 0 ? DFS_XATTRS_ACL : 0;
 }
 

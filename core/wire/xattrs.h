@@ -9,13 +9,17 @@
 #include "core/wire/message.h"
 
 #define DFS_XATTR_PREFIX "user."
+#define DFS_XATTR_TRUSTED_PREFIX "trusted."
+#define DFS_XATTR_CAPABILITY "security.capability"
 #define DFS_XATTR_ACCESS_ACL "system.posix_acl_access"
 #define DFS_XATTR_DEFAULT_ACL "system.posix_acl_default"
 
 /* The kinds of name that are stored, as bits. Hosts enforce their access rules; the cluster checks only scopes. */
 #define DFS_XATTRS_USER 1u
 #define DFS_XATTRS_ACL 2u /* acl.h */
-#define DFS_XATTRS_ALL 3u
+#define DFS_XATTRS_TRUSTED 4u
+#define DFS_XATTRS_CAPABILITY 8u /* any change of the content removes it */
+#define DFS_XATTRS_ALL 15u
 
 /* The bit of this name; 0: it cannot be stored. */
 unsigned dfs_xattr_class(const char *name);

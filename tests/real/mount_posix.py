@@ -10,6 +10,7 @@ import os
 import signal
 import socket
 import stat
+import struct
 import sys
 import threading
 
@@ -218,11 +219,41 @@ def xattr_limits(place: Place) -> None:
     expect_error(errno.ENOSPC, lambda: os.setxattr(path, "user.32", b""), "attribute 33")
 
 
+def privileged_xattrs(place: Place) -> None:
+    if os.geteuid() != 0:
+        return
+    name, capability = "security.capability", struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
+    with open(place.a("f"), "wb", buffering=0) as file:
+        file.write(b"program")
+        os.setxattr(file.fileno(), name, capability)
+    os.setxattr(place.a("f"), "trusted.x", b"1")
+    for what, change in (("append", lambda: write(place.a("f"), b"x", "ab")),
+                         ("overwrite", lambda: write(place.a("f"), b"x", "r+b")),
+                         ("truncate", lambda: os.truncate(place.a("f"), 1)),
+                         ("chown", lambda: os.chown(place.a("f"), 1, 1)),
+                         ("put", lambda: place.cluster.good("put", "-", place.name("f"), stdin=b"x"))):
+        for host in (place.a, place.b):
+            expect_equal(os.getxattr(host("f"), name), capability, f"the capability before {what}")
+        change()
+        for host in (place.a, place.b):
+            expect_error(errno.ENODATA, lambda: os.getxattr(host("f"), name), f"the capability after {what}")
+            expect_equal(os.listxattr(host("f")), ["trusted.x"], f"attributes after {what}")
+        os.setxattr(place.b("f"), name, capability)
+    with open(place.b("f"), "rb") as reader:
+        os.seteuid(65534)
+        try:
+            expect_equal(os.listxattr(reader.fileno()), [name], "the attributes that a user sees")
+        finally:
+            os.seteuid(0)
+    expect_error(errno.EOPNOTSUPP, lambda: os.setxattr(place.a("f"), "security.other", b""), "another security name")
+
+
 def test_calls() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         with Mount(cluster, "--xattrs", name="a") as a, Mount(cluster, "--xattrs", name="b") as b:
             run_cases(cluster, [a, b], hard_links, link_limit, special_files, exchanged_names, times, holes,
-                      cached_pages_are_data, scattered_writes, largest_file, xattrs, xattr_limits)
+                      cached_pages_are_data, scattered_writes, largest_file, xattrs, xattr_limits,
+                      privileged_xattrs)
 
 
 def test_writeback() -> None:

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/files/cache/dircache.h"
+#include "core/wire/xattrs.h"
 
 #include <string.h>
 
@@ -15,6 +16,8 @@ static bool is_cached(const struct dfs_files *files, const struct files_node *no
     const bool is_leased = dfs_files_dircache_left(files, node) > 0;
     const dfs_duration_ns keep_ns = freshness == FILES_RECENT ? files->config.keep_ns : 0;
 
+    if (freshness == FILES_ANY)
+        return node->state.has_xattrs == 0 || cached != NULL;
     if (node->state.has_xattrs == 0)
         return is_exclusive || is_leased || (node->seen_at != 0 && files->clock.now - node->seen_at < keep_ns);
     if (cached == NULL)
@@ -36,6 +39,7 @@ bool dfs_files_xattrs_cached(const struct dfs_files *files, const struct files_n
 void dfs_files_xattrs_keep(struct dfs_files *files, struct files_node *node, struct dfs_text xattrs, uint64_t tag)
 {
     const size_t bytes = sizeof *node->xattrs + xattrs.count;
+    struct dfs_xattr capability;
 
     dfs_files_node_drop_xattrs(&files->nodes, node);
     if (xattrs.count > 0)
@@ -46,6 +50,7 @@ void dfs_files_xattrs_keep(struct dfs_files *files, struct files_node *node, str
     node->xattrs = dfs_alloc(bytes);
     *node->xattrs =
         (struct files_xattrs){.at = files->clock.now, .tag = tag, .is_current = true, .count = xattrs.count};
+    node->xattrs->has_capability = dfs_xattrs_find(xattrs, DFS_XATTR_CAPABILITY, &capability);
     if (xattrs.count > 0)
         memcpy(node->xattrs->text, xattrs.at, xattrs.count);
 }

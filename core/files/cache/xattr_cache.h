@@ -11,7 +11,8 @@
 
 enum files_freshness {
     FILES_CURRENT, /* a lease proves it */
-    FILES_RECENT   /* or they are as new as the node's mode, and at most `keep_ns` old */
+    FILES_RECENT,  /* or they are as new as the node's mode, and at most `keep_ns` old */
+    FILES_ANY      /* whatever was last seen */
 };
 
 /* false: the server must be asked. The text is valid until the node changes. */

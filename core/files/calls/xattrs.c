@@ -45,9 +45,15 @@ static void on_got(struct files_call *call, const struct dfs_client_result *resu
 
 static bool is_cached(const struct getting *getting, struct dfs_text *ret_xattrs)
 {
-    const enum files_freshness freshness = getting->class == DFS_XATTRS_ACL ? FILES_RECENT : FILES_CURRENT;
+    const struct dfs_files *files = getting->base.files;
+    const struct files_node *node = getting->base.node;
+    const bool is_checked = getting->class == DFS_XATTRS_ACL || getting->class == DFS_XATTRS_CAPABILITY;
 
-    return dfs_files_xattrs_cached(getting->base.files, getting->base.node, freshness, ret_xattrs);
+    if (getting->class != DFS_XATTRS_CAPABILITY || node->writers == 0)
+        return dfs_files_xattrs_cached(files, node, is_checked ? FILES_RECENT : FILES_CURRENT, ret_xattrs);
+    /* The kernel asks before each write, only to remove it. That must not depend on the server, and a stale answer is
+     * safe because the commit removes it too. A file gets none before its first commit. */
+    return dfs_files_xattrs_cached(files, node, FILES_ANY, ret_xattrs) || node->state.is_reserved != 0;
 }
 
 static void get_go(struct files_request *request, enum dfs_status status, const char *words)
@@ -97,6 +103,9 @@ static void on_set(struct files_call *call, const struct dfs_client_result *resu
     struct files_request *request = &setting->base;
     struct dfs_files *files = request->files;
     struct files_node *node = request->node;
+    /* A write would fail if a commit has removed the capability that the kernel has just seen. */
+    const bool is_done = result->status == DFS_NO_XATTR && setting->action == DFS_XATTR_REMOVE && node->writers > 0 &&
+                         dfs_xattr_class(setting->xattr.name) == DFS_XATTRS_CAPABILITY;
 
     dfs_files_session_check(files, request->session, result->status);
     dfs_files_dircache_end_change(files, request->other, result->number == DFS_MSG_MADE);
@@ -110,7 +119,7 @@ static void on_set(struct files_call *call, const struct dfs_client_result *resu
             node->attributes.mode = dfs_acl_mode(&setting->xattr, node->attributes.mode, setting->clears_set_group);
         node = dfs_files_node_sibling(node);
     } while (node != request->node);
-    end(request, result->status, result->words, dfs_text_of(""));
+    end(request, is_done ? DFS_OK : result->status, result->words, dfs_text_of(""));
 }
 
 /* Whether a later commit of what is pending would undo the change. */
@@ -120,6 +129,8 @@ static bool must_commit_first(const struct setting *setting)
 
     if (setting->has_committed || !dfs_files_has_changes(node))
         return false;
+    if (dfs_xattr_class(setting->xattr.name) == DFS_XATTRS_CAPABILITY)
+        return setting->action != DFS_XATTR_REMOVE;
     return setting->sets_mode &&
            ((node->dirty->sets & DFS_SETS_MODE) != 0 || node->dirty->phase == FILES_DIRTY_UPLOADING);
 }
@@ -140,7 +151,8 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         return;
     if (must_commit_first(setting)) {
         setting->has_committed = true;
-        dfs_files_commit(node->dirty, request, node->dirty->change, false);
+        dfs_files_commit(node->dirty, request, node->dirty->change,
+                         !setting->sets_mode); /* or a later fsync would commit again */
         return;
     }
     const struct dfs_m_set_xattr set = {.path = dfs_text_of(address.path),

@@ -423,6 +423,8 @@ void dfs_files_node_take_xattrs(struct files_node *node, const struct dfs_w_stat
 void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item, const struct dfs_w_state *state)
 {
     dfs_files_node_take_xattrs(node, state);
+    if (node->xattrs != NULL && node->xattrs->has_capability && !dfs_id_equal(&node->file, &item->file))
+        node->xattrs->tag = 0; /* this host's own commit removes it, and recalls no lease */
     node->is_synced = node->is_synced && dfs_id_equal(&node->file, &item->file);
     node->is_unsynced = node->is_unsynced && dfs_id_equal(&node->file, &item->file);
     node->file = item->file;

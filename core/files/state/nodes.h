@@ -47,6 +47,7 @@ struct files_xattrs {
     dfs_time_ns at;
     uint64_t tag;    /* the node's `cache` at that time, if it was valid; or 0 */
     bool is_current; /* no reply since then may have shown another host's change */
+    bool has_capability;
     uint32_t count;
     char text[];
 };

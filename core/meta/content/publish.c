@@ -150,10 +150,13 @@ static struct meta_attributes attributes_of(const struct dfs_meta *meta, const s
 
     attributes.modified_ns = meta->wall;
     attributes = meta_attributes_merge(attributes, &body->attributes, body->sets);
+    /* The kernel removes a capability at a buffered write, but not at a direct one, nor for other clients. */
     if (follows_regular(commit))
-        return attributes;
-    (void)meta_path_inherit(meta->ns, (struct dfs_text){upload->path, upload->path_bytes}, DFS_KIND_FILE,
-                            (body->sets & DFS_SETS_MODE) != 0 ? 0 : 0666 & ~META_MODE_FILE, &attributes.mode, room);
+        dfs_xattrs_select((struct dfs_text){attributes.xattrs, attributes.xattrs_bytes},
+                          DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY, attributes.mode, room);
+    else
+        (void)meta_path_inherit(meta->ns, (struct dfs_text){upload->path, upload->path_bytes}, DFS_KIND_FILE,
+                                (body->sets & DFS_SETS_MODE) != 0 ? 0 : 0666 & ~META_MODE_FILE, &attributes.mode, room);
     attributes.xattrs = room->at;
     attributes.xattrs_bytes = room->count;
     return attributes;

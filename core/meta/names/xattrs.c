@@ -109,12 +109,23 @@ static enum dfs_status decide(const struct dfs_meta *meta, const struct dfs_m_se
     return apply(change, body->xattr, (enum dfs_xattr_action)body->action);
 }
 
+/* An older server would drop the names that it does not know. For ACLs, the feature has raised the format already. */
+static uint32_t format_of(const struct dfs_m_set_xattr *body)
+{
+    struct dfs_text rest = body->xattr;
+    struct dfs_xattr xattr;
+    const unsigned class =
+        body->action != DFS_XATTR_REMOVE && dfs_xattrs_next(&rest, &xattr) ? dfs_xattr_class(xattr.name) : 0;
+
+    return class == DFS_XATTRS_TRUSTED || class == DFS_XATTRS_CAPABILITY ? META_FORMAT_ACLS : META_FORMAT_SESSIONS;
+}
+
 struct meta_intent meta_intent_set_xattr(struct dfs_m_set_xattr *body)
 {
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,
                                 .session = &body->session,
-                                .format = META_FORMAT_SESSIONS,
+                                .format = format_of(body),
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "w",

@@ -77,7 +77,7 @@ static void malformed_attributes_are_refused(void **state)
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         assert_int_equal(dfs_xattrs_change(dfs_text_of(""), dfs_text_of(texts[i]), DFS_XATTR_SET, &all),
                          DFS_BAD_REQUEST);
-    assert_int_equal(dfs_xattr_encode("trusted.a", "", 0, &all), DFS_BAD_REQUEST);
+    assert_int_equal(dfs_xattr_encode("security.a", "", 0, &all), DFS_BAD_REQUEST);
 }
 
 int main(void)
