@@ -68,6 +68,7 @@ static void on_create(fuse_req_t request, fuse_ino_t parent, const char *name, m
 
     argument.access = access_of(request, file);
     argument.exclusive = (file->flags & O_EXCL) != 0;
+    argument.is_unnamed = (file->flags & O_TMPFILE) == O_TMPFILE; /* see receiver.c */
     call->file = *file;
     mount_call_start(call, DFS_FILES_CREATE, &argument);
 }

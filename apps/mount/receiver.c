@@ -28,6 +28,11 @@
 /* Then the loop looks at its connections. */
 #define READS_PER_TURN 16u
 
+/* From the kernel's protocol. The opcode follows the length of a request. */
+#define OPCODE_OFFSET 4u
+#define OPCODE_CREATE 35u
+#define OPCODE_TMPFILE 51u
+
 static void watch(struct mount *mount);
 
 /* Free slots --------------------------------------------------------------------------------------------------------- */
@@ -75,6 +80,16 @@ struct dfs_buf *mount_receiver_copy(struct mount *mount, const void *bytes, size
 
 /* Requests ----------------------------------------------------------------------------------------------------------- */
 
+/* libfuse 3.14 does not know TMPFILE. It has the layout of CREATE, and its flags tell the two apart. */
+static void translate_tmpfile(uint8_t *request)
+{
+    uint32_t opcode;
+
+    memcpy(&opcode, request + OPCODE_OFFSET, sizeof opcode);
+    if (opcode == OPCODE_TMPFILE)
+        memcpy(request + OPCODE_OFFSET, &(const uint32_t){OPCODE_CREATE}, sizeof opcode);
+}
+
 /* On the loop. */
 static void handle(void *ctx)
 {
@@ -84,6 +99,7 @@ static void handle(void *ctx)
 
     if (mount->is_over)
         return;
+    translate_tmpfile(request.mem);
     mount->received = slot->buf;
     fuse_session_process_buf(mount->session, &request);
     mount->received = NULL;

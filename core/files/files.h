@@ -154,6 +154,7 @@ struct dfs_files_make {
     /* CREATE fails with EXISTS if the name is taken. Without runs_always, so does the first commit. */
     bool exclusive;
     struct dfs_files_access access; /* CREATE */
+    bool is_unnamed; /* CREATE in a mount, for O_TMPFILE: `name` is not used, and only LINK keeps the file */
 };
 #define DFS_FILES_SETS_SIZE (1u << 8) /* beside DFS_SETS_... */
 struct dfs_files_set {

@@ -933,12 +933,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* Makes an empty file that only the sessions which hold its reservation can see, until its first commit. Without
  * `exclusive`, it joins an existing reservation, or returns the file that is there. sequence: as in LOCK. With durability
- * async, a power failure of the metadata server may lose a new reservation. entry, umasked: as in MAKE. */
+ * async, a power failure of the metadata server may lose a new reservation. entry, umasked: as in MAKE.
+ * is_unnamed: makes an empty file without a name instead, as if it had been removed from `path`. It lasts while a
+ * session pins it. */
 #define DFS_FIELDS_M_CREATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, exclusive) PART(S, attributes, attributes) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) \
-    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777)
+    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777) DFS_BOOL(NUM, S, is_unnamed)
 
 /* The file is removed when no session holds its reservation any more. sequence: as in LOCK. */
 #define DFS_FIELDS_M_ABANDON(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -990,10 +992,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U32(NUM, S, features) DFS_U64(NUM, S, since_ms) DFS_BOOL(NUM, S, more) \
     LIST(S, clients, old_client, DFS_OLD_CLIENTS_MAX) \
     DFS_BOOL(NUM, S, more_mounts) LIST(S, mounts, old_client, DFS_OLD_CLIENTS_MAX)
-/* Gives the file at `path` the additional name `to_path`. Needs 'r' and 'w' on the first, and 'w' on the second. */
+/* Gives the file at `path` the additional name `to_path`. Needs 'r' and 'w' on the first, and 'w' on the second.
+ * is_unnamed: the file `at` was created without a name, and may get its first. */
 #define DFS_FIELDS_M_LINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \
-    DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at)
+    DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at) \
+    DFS_BOOL(NUM, S, is_unnamed)
 /* Both paths must exist, and may be of different kinds. The reply has no item. */
 #define DFS_FIELDS_M_EXCHANGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, to_path, DFS_PATH_BYTES_MAX) \

@@ -55,7 +55,7 @@ static const struct dfs_layout files_access =
 #define TYPE struct dfs_files_make
 static const struct dfs_layout files_make =
     LAYOUT(NUM(parent), STRING(name), NUM(mode), NUM(umask), NUM(uid), NUM(gid), STRING(target), NUM(kind),
-           NUM(exclusive), PART(access, files_access));
+           NUM(exclusive), NUM(is_unnamed), PART(access, files_access));
 #undef TYPE
 #define TYPE struct dfs_files_set
 static const struct dfs_layout files_set =

@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterator
 import harness
 from harness import Cluster, expect, program, run, wait_until
 from mount import login
+from mount_posix import link_open_file
 from mount_released import released
 from mount_rig import Mount, expect_content, expect_error, skip_without_fuse, write
 from releases import THIRD
@@ -90,6 +91,11 @@ def local_directory(cluster: Cluster, name: str) -> str:
     return path
 
 
+def create_unnamed(path: str, mode: int) -> None:
+    with open(os.open(os.path.dirname(path) or ".", os.O_TMPFILE | os.O_WRONLY, mode), "wb") as file:
+        link_open_file(file.fileno(), path)
+
+
 def draw_acl(rng: random.Random) -> str:
     def rights() -> int:
         return rng.choice((7, 7, 7, 5, 6, rng.randrange(8)))
@@ -117,6 +123,7 @@ def draw_step(rng: random.Random, local: str) -> tuple[str, str, int, Callable[[
     steps: list[tuple[int, str, str, int, Callable[[], object]]] = [
         (3, f"mkdir {mode:o}", new, user, lambda: os.mkdir(new, mode)),
         (4, f"create {mode:o} {flags}", new, user, lambda: os.close(os.open(new, flags | os.O_CREAT, mode))),
+        (1, f"O_TMPFILE {mode:o}", new, user, lambda: create_unnamed(new, mode)),
         (1, f"mkfifo {mode:o}", new, user, lambda: os.mkfifo(new, mode)),
         (6, f"setfacl {name} {acl}", old, owner, lambda: os.setxattr(old, name, encode(acl))),
         (1, f"removefacl {name}", old, owner, lambda: os.removexattr(old, name)),

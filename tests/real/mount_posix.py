@@ -7,6 +7,7 @@ import ctypes
 import errno
 import mmap
 import os
+import re
 import signal
 import socket
 import stat
@@ -23,7 +24,7 @@ COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/conten
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 KEEP_SIZE, PUNCH_HOLE, COLLAPSE_RANGE, ZERO_RANGE = 1, 2, 8, 16
-AT_FDCWD, RENAME_EXCHANGE = -100, 2
+AT_FDCWD, AT_SYMLINK_FOLLOW, RENAME_EXCHANGE = -100, 0x400, 2
 MIB = 1 << 20
 
 
@@ -88,6 +89,33 @@ def special_files(place: Place) -> None:
         expect_error(errno.ECONNREFUSED, lambda: client.connect(place.b("s")), "connect from another host")
         client.connect(place.a("s"))
     expect_error(errno.EPERM, lambda: os.mknod(place.a("null"), stat.S_IFCHR, os.makedev(1, 3)), "a device")
+
+
+def link_open_file(file: int, path: str) -> None:
+    libc("linkat", AT_FDCWD, b"/proc/self/fd/%d" % file, AT_FDCWD, os.fsencode(path), AT_SYMLINK_FOLLOW)
+
+
+def unnamed_files(place: Place) -> None:
+    if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 1):
+        return  # FUSE has no O_TMPFILE
+    for content in (b"", b"small", os.urandom(3 * MIB)):
+        name = str(len(content))
+        with open(os.open(place.a(), os.O_TMPFILE | os.O_RDWR, 0o600), "r+b", buffering=0) as file:
+            file.write(content)
+            os.fchmod(file.fileno(), 0o640)
+            before = os.fstat(file.fileno())
+            expect_equal((before.st_nlink, os.listdir(place.a()), os.listdir(place.b())), (0, [], []), "links and names")
+            expect_content(f"/proc/self/fd/{file.fileno()}", content)
+            link_open_file(file.fileno(), place.a(name))
+            after = os.stat(place.b(name))
+            expect_equal((after.st_ino, after.st_nlink, after.st_mode & 0o777), (before.st_ino, 1, 0o640), "the file")
+            expect_content(place.b(name), content)
+            file.write(b"more")
+        for host in (place.a, place.b):
+            expect_content(host(name), content + b"more")
+        os.unlink(place.a(name))
+    with open(os.open(place.a(), os.O_TMPFILE | os.O_WRONLY | os.O_EXCL), "wb") as writer:
+        expect_error(errno.ENOENT, lambda: link_open_file(writer.fileno(), place.a("f")), "linking after O_EXCL")
 
 
 def exchanged_names(place: Place) -> None:
@@ -253,13 +281,13 @@ def test_calls() -> None:
         with Mount(cluster, "--xattrs", name="a") as a, Mount(cluster, "--xattrs", name="b") as b:
             run_cases(cluster, [a, b], hard_links, link_limit, special_files, exchanged_names, times, holes,
                       cached_pages_are_data, scattered_writes, largest_file, xattrs, xattr_limits,
-                      privileged_xattrs)
+                      privileged_xattrs, unnamed_files)
 
 
 def test_writeback() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         with Mount(cluster, "--writeback", name="a") as a, Mount(cluster, name="b") as b:
-            run_cases(cluster, [a, b], holes, cached_pages_are_data)
+            run_cases(cluster, [a, b], holes, cached_pages_are_data, unnamed_files)
 
 
 def test_mount_mode() -> None:

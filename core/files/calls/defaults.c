@@ -15,6 +15,7 @@ static void on_defaults(struct files_call *call, const struct dfs_client_result 
         dfs_files_end_status(request, result->status, result->words);
         return;
     }
+    request->files->lacks_unnamed = result->status == DFS_REFUSED;
     if (result->status == DFS_OK && config->adopts_mode)
         config->is_posix = done->mode == DFS_MOUNT_POSIX;
     if (result->status == DFS_OK && (done->features & DFS_FEATURE_ACLS) != 0)

@@ -469,6 +469,13 @@ static void on_linked(struct files_call *call, const struct dfs_client_result *r
         node->cache = 0;
         node->seen_at = 0;
     }
+    /* Without a reply it may have the name too, so later writes must be stored. */
+    if (node != NULL && node->is_unnamed) {
+        node->is_unnamed = result->status != DFS_OK;
+        node->is_scratch = node->is_scratch && result->status != DFS_OK && result->number == DFS_MSG_MADE;
+        if (node->dirty != NULL)
+            dfs_files_dirty_due(node->dirty);
+    }
     on_made(call, result);
 }
 
@@ -489,6 +496,7 @@ static void link_go(struct files_request *request, enum dfs_status status, const
                                     .in_folder = true,
                                     .session = dfs_files_request_stamp(request),
                                     .at = node->entry,
+                                    .is_unnamed = node->is_unnamed,
                                     .to_at = to.at};
 
     send(change, DFS_CLIENT_LINK, &link, on_linked);

@@ -19,6 +19,9 @@
 #include "core/files/cache/xattr_cache.h"
 #include "core/wire/acl.h"
 
+/* The scope of an unnamed file is checked against this name in its directory. */
+#define UNNAMED "#unnamed"
+
 struct open {
     struct files_request base; /* node: the file; for CREATE the directory */
     struct dfs_files_access access;
@@ -268,6 +271,31 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
     }
 }
 
+static void on_unnamed(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct open *open = dfs_container_of(call, struct open, base.call);
+    struct dfs_files *files = open->base.files;
+    const struct dfs_m_made *made = result->message;
+
+    dfs_files_session_check(files, open->base.session, result->status);
+    if (result->status != DFS_OK || made->item.kind != DFS_KIND_FILE || open->base.session != files->session.id) {
+        dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED, result->words);
+        return;
+    }
+    const struct files_sighting seen = {&made->item, &made->state, ++files->nodes.turn, open->base.asked_at};
+    struct files_node *node = dfs_files_observe(files, &seen);
+
+    if (node == NULL) {
+        dfs_files_end_status(&open->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
+        return;
+    }
+    node->is_unnamed = node->is_scratch = true;
+    open->base.other = node;
+    open->access.truncates = false;
+    if (may_open(open))
+        opened(open, node, false);
+}
+
 static void reserve(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct open *open = dfs_container_of(request, struct open, base);
@@ -288,11 +316,17 @@ static void reserve(struct files_request *request, enum dfs_status status, const
                                         .sequence = ++files->session.sequence,
                                         .exclusive = open->make.exclusive,
                                         .umasked = dfs_files_umasked(&open->make),
+                                        .is_unnamed = open->make.is_unnamed,
                                         .durability = (uint8_t)files->config.durability,
                                         .attributes = dfs_files_attributes_new(open->name.parent, &open->make, false)};
 
     struct files_change change = {.code = DFS_CLIENT_CREATE, .message = &create, .name = &open->name};
 
+    if (create.is_unnamed != 0) {
+        if (dfs_files_barrier_for(request, open->name.parent))
+            dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_CREATE, &create, on_unnamed);
+        return;
+    }
     if (!dfs_files_change_route(request, &change))
         return;
     open->name.parent->lease.creating++;
@@ -348,7 +382,12 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
 {
     struct files_name name;
 
-    if (!dfs_files_name_of_new(files, id, wanted->parent, wanted->name, &name))
+    if (wanted->is_unnamed && (files->lacks_unnamed || !files->config.runs_always)) {
+        dfs_files_answer_status(files, id, DFS_REFUSED,
+                                "O_TMPFILE needs a mount and a metadata server of 0.4 or later");
+        return;
+    }
+    if (!dfs_files_name_of_new(files, id, wanted->parent, wanted->is_unnamed ? UNNAMED : wanted->name, &name))
         return;
     struct open *open = dfs_files_request_new(files, id, DFS_FILES_CREATE, sizeof *open);
 

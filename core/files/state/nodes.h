@@ -106,6 +106,7 @@ struct files_node {
     bool is_refreshing; /* in the background */
     bool is_exclusive;  /* its reservation is */
     bool is_scratch;    /* it was removed here before its first commit, so closing it commits nothing */
+    bool is_unnamed;    /* it was created without a name, and is a scratch file until it gets one */
     bool is_synced;     /* this version is on stable storage for certain */
     bool is_unsynced;   /* this host has committed it without a sync */
     uint64_t pin_round;

@@ -206,6 +206,15 @@ enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_pee
     return decide(&change, ret_words);
 }
 
+enum dfs_status meta_quota_first_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                      const struct meta_version *version, const char **ret_words)
+{
+    struct change change = {.meta = meta, .peer = peer};
+
+    add_at_path(&change, path, (struct meta_usage){.files = 1, .bytes = version->size_bytes}, false);
+    return decide(&change, ret_words);
+}
+
 enum dfs_status meta_quota_link(struct dfs_meta *meta, const struct meta_peer *peer, const char **ret_words)
 {
     const struct meta_account *account = account_of(meta, peer);

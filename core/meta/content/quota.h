@@ -20,6 +20,10 @@ enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_pee
                                     const struct meta_version *version, bool keeps_inode,
                                     const char **ret_words) DFS_MUST_CHECK;
 
+/* LINK: a hidden version, which no directory counts yet, gets its first name. */
+enum dfs_status meta_quota_first_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
+                                      const struct meta_version *version, const char **ret_words) DFS_MUST_CHECK;
+
 /* LINK: the peer's account makes another hard link. */
 enum dfs_status meta_quota_link(struct dfs_meta *meta, const struct meta_peer *peer,
                                 const char **ret_words) DFS_MUST_CHECK;

@@ -1,6 +1,7 @@
 /*
  * CREATE: reserves a name for a mount. The reservation is an empty current version that is marked as reserved, so every
- * other change finds the name taken, and only lookups and listings have to hide it.
+ * other change finds the name taken, and only lookups and listings have to hide it. For O_TMPFILE, it creates an
+ * unnamed file instead.
  */
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
@@ -38,8 +39,8 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_se
                                                                                                      : DFS_OK;
 }
 
-static void reserve(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_create *body,
-                    const struct dfs_id *file)
+static void create(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_create *body,
+                   const struct dfs_id *file)
 {
     struct meta_r_file_2 content = meta_content_without_blocks(meta, file, &body->attributes);
     struct dfs_xattrs_text xattrs;
@@ -48,10 +49,13 @@ static void reserve(struct dfs_meta *meta, const struct meta_request *request, c
     content.xattrs = dfs_xattrs_view(&xattrs);
     content.durability = DFS_DURABILITY_SYNC;
     content.touched_ns = content.created_ms * DFS_MILLISECONDS;
-    content.is_reserved = 1;
+    content.is_reserved = body->is_unnamed == 0;
     content.account = dfs_text_of(request->peer->claims.subject);
     content.entry = body->entry;
-    meta_inode_create(meta, request, body->path, &content);
+    if (body->is_unnamed != 0)
+        meta_inode_create_unnamed(meta, body->path, &content);
+    else
+        meta_inode_create(meta, request, body->path, &content);
 }
 
 static void hold_reservation(struct dfs_meta *meta, uint64_t session, uint64_t entry)
@@ -125,7 +129,8 @@ struct meta_result meta_on_create(struct dfs_meta *meta, struct meta_request *re
     if (body->sequence > session->sequence) /* an older ABANDON must not end this reservation */
         session->sequence = body->sequence;
     (void)meta_reservations_reclaim(meta, body->path, body->session);
-    const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
+    const struct meta_found found =
+        body->is_unnamed != 0 ? (struct meta_found){.folder = NULL} : meta_find(meta, body->path, DFS_KIND_ANY);
     enum dfs_status status = refusal(meta, session, body, &found, &words);
 
     if (status == DFS_OK && found.version == NULL)
@@ -136,8 +141,8 @@ struct meta_result meta_on_create(struct dfs_meta *meta, struct meta_request *re
         return meta_status(status, words);
     meta_append_group(meta);
     if (found.version == NULL)
-        reserve(meta, request, body, &file);
-    const struct meta_version *version = meta_namespace_current(meta->ns, body->path.at, body->path.count);
+        create(meta, request, body, &file);
+    const struct meta_version *version = found.version != NULL ? found.version : meta_namespace_file(meta->ns, &file);
 
     if (version == NULL) /* the journal has failed, and the server is about to close all connections */
         return META_ANSWERED;

@@ -1,11 +1,16 @@
 /*
- * LINK: a file gets another name.
+ * LINK: a file gets another name, or an unnamed file its first.
  */
 #include "core/meta/access/audit.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/inode.h"
+
+static bool is_first_name(const struct dfs_m_link *body, const struct meta_version *source)
+{
+    return body->is_unnamed != 0 && source != NULL && meta_version_is_hidden(source) && meta_version_is_regular(source);
+}
 
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_link *body,
                                const struct meta_found *source, const char **ret_words)
@@ -20,7 +25,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_l
     if (source->version != NULL && meta_version_is_reserved(source->version))
         return DFS_PRECONDITION_FAILED;
     *ret_words = NULL;
-    if (source->version == NULL || source->version->trash != 0)
+    if (source->version == NULL || (source->version->trash != 0 && !is_first_name(body, source->version)))
         return DFS_NOT_FOUND;
     if (meta_found_is_any(&target))
         return DFS_EXISTS;
@@ -49,6 +54,7 @@ struct meta_intent meta_intent_link(struct dfs_m_link *body)
 struct meta_result meta_on_link(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_link *body)
 {
     const struct meta_found source = meta_find_for(meta, body->session, body->at, body->path, DFS_KIND_ANY);
+    const bool is_first = is_first_name(body, source.version);
     const char *words;
     enum dfs_status status = refusal(meta, body, &source, &words);
     struct dfs_id id;
@@ -58,14 +64,18 @@ struct meta_result meta_on_link(struct dfs_meta *meta, struct meta_request *requ
         status = words != NULL ? DFS_DENIED : DFS_OK;
     }
     if (status == DFS_OK)
-        status = meta_quota_new_name(meta, request->peer, body->to_path, source.version, false, &words);
-    if (status == DFS_OK)
+        status = is_first ? meta_quota_first_name(meta, request->peer, body->to_path, source.version, &words)
+                          : meta_quota_new_name(meta, request->peer, body->to_path, source.version, false, &words);
+    if (status == DFS_OK && !is_first)
         status = meta_quota_link(meta, request->peer, &words);
     if (status == DFS_OK && !meta_file_id_draw(meta, &id))
         status = DFS_INTERNAL;
     if (status != DFS_OK)
         return meta_status(status, words);
-    meta_name_add(meta, request, body->path, body->to_path, &id);
+    if (is_first)
+        meta_name_add_first(meta, request, source.version, body->to_path, &id);
+    else
+        meta_name_add(meta, request, body->path, body->to_path, &id);
     meta_audit(meta, request->peer, "hard link created", body->to_path.at, body->to_path.count);
     return (struct meta_result){
         .is_applied = true, .version = meta->ns->sequence, .found = meta_find(meta, body->to_path, DFS_KIND_FILE)};

@@ -73,6 +73,16 @@ static uint32_t clone_runs(struct dfs_meta *meta, const struct meta_version *ver
     return count;
 }
 
+void meta_clone_record(struct dfs_meta *meta, const struct meta_version *version, const struct dfs_id *id,
+                       struct meta_r_file_2 *ret_record)
+{
+    meta_version_record(meta, version, ret_record);
+    ret_record->file = *id;
+    ret_record->serial = meta->ns->sequence + 1;
+    ret_record->blocks = 0;
+    ret_record->runs = clone_runs(meta, version, id);
+}
+
 /* `alias` NULL: the clone is listed, at the version's own path. Otherwise it is hidden, at the path of the alias. */
 static bool clone_append(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *alias,
                          struct dfs_id *ret_clone)
@@ -83,22 +93,18 @@ static bool clone_append(struct dfs_meta *meta, const struct meta_version *versi
 
     if (!id_choose(meta, version, ret_clone))
         return false;
-    meta_version_record(meta, version, &record);
+    meta_clone_record(meta, version, ret_clone, &record);
     if (alias != NULL) {
         const struct meta_spot spot = meta_spot_of(meta->ns, meta_version_path(meta->ns, alias));
 
         record.folder = spot.folder;
         record.name = spot.name;
     }
-    record.file = *ret_clone;
     record.current = 0;
-    record.serial = meta->ns->sequence + 1;
     record.entry = meta_entry_of(record.serial);
     record.removed_ms = meta->wall / DFS_MILLISECONDS;
     record.touched_ns = alias == NULL ? meta->wall : 0;
-    record.blocks = 0;
     record.account = dfs_text_of(""); /* removing a name must not raise any usage */
-    record.runs = clone_runs(meta, version, ret_clone);
     meta_append_group(meta);
     meta_append(meta, META_RECORD_FILE_2, &record);
     meta_append(

@@ -7,6 +7,7 @@
 #ifndef DFS_CORE_META_TREE_CLONE_H
 #define DFS_CORE_META_TREE_CLONE_H
 
+#include "core/meta/journal/record.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 
@@ -20,6 +21,10 @@ bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *versi
 
 /* Likewise, but the clone is hidden at the path of an alias, and lasts only while a session needs it. */
 void meta_clone_hide_at(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *alias);
+
+/* Describes a version with this ID and the same content, and appends its runs. The caller appends the record. */
+void meta_clone_record(struct dfs_meta *meta, const struct meta_version *version, const struct dfs_id *id,
+                       struct meta_r_file_2 *ret_record);
 
 /* Iterates over the clones of a version, wherever they are now; begin with *cursor 0. Returns NULL past the end. */
 const struct meta_version *meta_clone_next(const struct meta_namespace *ns, const struct meta_version *version,

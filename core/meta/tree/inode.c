@@ -94,6 +94,21 @@ void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request
         meta_trace_committed(meta, &content->file, path, content->size_bytes, content->version);
 }
 
+static void append_hidden(struct dfs_meta *meta, struct meta_spot spot, struct meta_r_file_2 *content)
+{
+    content->removed_ms = meta->wall / DFS_MILLISECONDS;
+    append_version(meta, spot, content);
+    meta_append(meta, META_RECORD_TRASHED,
+                &(struct meta_r_trashed){.file = content->file, .served_ms = meta_served_ms(meta), .is_hidden = 1});
+}
+
+void meta_inode_create_unnamed(struct dfs_meta *meta, struct dfs_text path, struct meta_r_file_2 *content)
+{
+    DFS_ASSERT(content->is_reserved == 0);
+    content->touched_ns = 0;
+    append_hidden(meta, meta_spot_make(meta, path), content);
+}
+
 void meta_inode_keep_readable(struct dfs_meta *meta, struct dfs_text path)
 {
     const struct meta_version *version = meta_namespace_current(meta->ns, path.at, path.count);
@@ -132,11 +147,8 @@ void meta_inode_add_hidden(struct dfs_meta *meta, const struct meta_version *ino
 {
     DFS_ASSERT(content->is_spilled != 0 || inode->trash != 0);
     content->entry = inode->entry;
-    content->removed_ms = meta->wall / DFS_MILLISECONDS;
     meta_append_group(meta);
-    append_version(meta, meta_spot_of(meta->ns, meta_version_path(meta->ns, inode)), content);
-    meta_append(meta, META_RECORD_TRASHED,
-                &(struct meta_r_trashed){.file = content->file, .served_ms = meta_served_ms(meta), .is_hidden = 1});
+    append_hidden(meta, meta_spot_of(meta->ns, meta_version_path(meta->ns, inode)), content);
 }
 
 bool meta_inode_reverts(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,

@@ -52,6 +52,9 @@ struct meta_r_file_2 meta_content_without_blocks(const struct dfs_meta *meta, co
 void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                        struct meta_r_file_2 *content);
 
+/* Creates an inode without names, whose version is hidden in the trash of `path`. */
+void meta_inode_create_unnamed(struct dfs_meta *meta, struct dfs_text path, struct meta_r_file_2 *content);
+
 /* Call this before the records of new content for the file at `path`. The present version will go to the trash of that
  * path. Sessions that may read only another name can then go on reading it, whatever becomes of the links. Beyond the
  * first 16 names, that holds only while the links exist. */
@@ -82,6 +85,10 @@ uint64_t meta_inode_revive(struct dfs_meta *meta, const struct meta_request *req
 /* Adds the name `to_path`, which is free, to the file at `path`. `id`: an unused file ID. */
 void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                    struct dfs_text to_path, const struct dfs_id *id);
+
+/* Gives an inode without names, whose version is hidden, the name `to_path`, which is free. `id`: as above. */
+void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *request, const struct meta_version *inode,
+                         struct dfs_text to_path, const struct dfs_id *id);
 
 /* The file at `path` loses this name, and the trash of `path` keeps its content. */
 void meta_name_drop(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path);

@@ -2,6 +2,7 @@
  * name.c - the operations of inode.h on names.
  */
 #include "core/meta/persist/append.h"
+#include "core/meta/tree/clone.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/links.h"
 #include "core/meta/tree/trace.h"
@@ -36,6 +37,30 @@ void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, st
     meta_append(meta, META_RECORD_FILE_2, &alias);
     meta_name_take(meta, inode, inode, alias.version);
     meta_trace_change(meta, DFS_TRACE_LINKED, &inode->file.id, path, to_path, inode->size_bytes, alias.version);
+}
+
+/* A hidden version never becomes visible again, so a clone takes over the entry. */
+void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *request, const struct meta_version *inode,
+                         struct dfs_text to_path, const struct dfs_id *id)
+{
+    struct meta_r_file_2 clone;
+
+    DFS_ASSERT(meta_request_changes(request, to_path) && meta_version_is_hidden(inode) &&
+               !meta_version_is_reserved(inode));
+    DFS_ASSERT(meta_namespace_current(meta->ns, to_path.at, to_path.count) == NULL);
+    meta_append_group(meta);
+    meta_clone_record(meta, inode, id, &clone);
+    const struct meta_spot spot = meta_spot_make(meta, to_path);
+
+    clone.folder = spot.folder;
+    clone.name = spot.name;
+    clone.current = 1;
+    clone.version = clone.serial;
+    clone.removed_ms = 0;
+    clone.changed_s = (uint32_t)(meta->wall / DFS_SECONDS);
+    clone.touched_ns = meta->wall;
+    meta_append(meta, META_RECORD_FILE_2, &clone);
+    meta_trace_committed(meta, id, to_path, clone.size_bytes, clone.version);
 }
 
 void meta_name_drop(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path)
