@@ -146,7 +146,6 @@ struct dfs_files_make {
     uint64_t parent;
     const char *name;
     uint32_t mode;
-    uint32_t umask; /* applies unless the directory has a default ACL */
     uint32_t uid;
     uint32_t gid;
     const char *target; /* of a link */
@@ -154,6 +153,7 @@ struct dfs_files_make {
     /* CREATE fails with EXISTS if the name is taken. Without runs_always, so does the first commit. */
     bool exclusive;
     struct dfs_files_access access; /* CREATE */
+    uint32_t umask;                 /* applies unless the directory has a default ACL */
     bool is_unnamed; /* CREATE in a mount, for O_TMPFILE: `name` is not used, and only LINK keeps the file */
 };
 #define DFS_FILES_SETS_SIZE (1u << 8) /* beside DFS_SETS_... */

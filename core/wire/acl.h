@@ -33,7 +33,7 @@ bool dfs_acl_surely_grants(const struct dfs_xattr *acl, uint32_t file_gid, uint3
 void dfs_xattrs_select(struct dfs_text all, unsigned classes, uint32_t mode, struct dfs_xattrs_text *ret_selected);
 
 /* Gives a new inode its attributes, from those of its directory. A default ACL there limits *mode in place of the
- * umask, which has removed the bits `umasked`. false: nothing is inherited; the result is empty and the mode unchanged. */
+ * umask, which has removed the bits `umasked`. false: there is none; the result is empty, the mode unchanged. */
 bool dfs_acl_inherit(struct dfs_text parent, enum dfs_kind kind, uint32_t umasked, uint32_t *mode,
                      struct dfs_xattrs_text *ret_xattrs);
 

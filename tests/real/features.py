@@ -65,7 +65,7 @@ def enable(cluster: Cluster) -> None:
     expect(code == 2 and b"127.0.0.1" in err and b"--yes" in err, f"enable without --yes: {code} {err!r}")
     report = cluster.json("features")
     clients = [(client["account"], client["host"], client["protocol"]) for client in report["old_clients"]]
-    expect(clients == [("admin", "127.0.0.1", 5)] and report["features"] == {"extents": False, "acls": False}, f"{report}")
+    expect(clients == [("admin", "127.0.0.1", 5)] and not any(report["features"].values()), f"{report}")
     expect(0 < report["since_ms"] <= report["old_clients"][0]["seen_ms"], f"{report}")
     expect(cluster.json("features", "enable", "--yes")["features"] == {"extents": True, "acls": False},
            "enable --yes")

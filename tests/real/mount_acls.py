@@ -156,7 +156,8 @@ def compare(seed: int, steps: int, local: str, mounts: list[Mount]) -> collectio
         checks = [(user, host, call), (0, host ^ (rng.random() < switches / 2), lambda: describe(path))]
         for number, (caller, where, check) in enumerate(checks):
             wanted, found = (outcome(caller, top, check, umask) for top in (local, tops[where]))
-            expect(found == wanted, "\n".join([f"seed {seed}:", *history[-30:], f"mount {where}: {found}", f"local: {wanted}"]))
+            expect(found == wanted,
+                   "\n".join([f"seed {seed}:", *history[-30:], f"mount {where}: {found}", f"local: {wanted}"]))
             if number == 0:
                 counts["refused" if wanted in ("EACCES", "EPERM", False) else "other"] += 1
             elif isinstance(wanted, tuple):
@@ -179,6 +180,10 @@ def test_random_calls() -> None:
     expect(counts["refused"] > 0 and counts["with an ACL"] > 0, f"the calls tested too little: {counts}")
 
 
+def protocols_without_acls(cluster: Cluster) -> list[int]:
+    return sorted(mount["protocol"] for mount in cluster.json("features")["mounts_without_acls"])
+
+
 def test_feature() -> None:
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         local_directory(cluster, "local")
@@ -187,8 +192,7 @@ def test_feature() -> None:
             write(early.file("f"), b"content")
             expect_error(errno.EOPNOTSUPP, lambda: os.setxattr(early.file("f"), ACCESS, encode(SHARED)), "no feature")
             with open(old.file("f"), "rb"), open(plain.file("f"), "rb"):
-                wait_until(lambda: sorted(mount["protocol"] for mount in cluster.json("features")["mounts_without_acls"])
-                           == [6, 7], 5, "both mounts are listed")
+                wait_until(lambda: protocols_without_acls(cluster) == [6, 7], 5, "both mounts are listed")
             cluster.bad(2, '"acls"', "features", "enable", "acl")
             code, _, err = cluster.dfs("features", "enable", "acls")
             expect(code == 2 and b"127.0.0.1" in err and b"--yes" in err, f"enable without --yes: {code} {err!r}")

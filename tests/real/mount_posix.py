@@ -104,7 +104,7 @@ def unnamed_files(place: Place) -> None:
             file.write(content)
             os.fchmod(file.fileno(), 0o640)
             before = os.fstat(file.fileno())
-            expect_equal((before.st_nlink, os.listdir(place.a()), os.listdir(place.b())), (0, [], []), "links and names")
+            expect_equal((before.st_nlink, os.listdir(place.a()), os.listdir(place.b())), (0, [], []), "names")
             expect_content(f"/proc/self/fd/{file.fileno()}", content)
             link_open_file(file.fileno(), place.a(name))
             after = os.stat(place.b(name))

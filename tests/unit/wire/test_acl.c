@@ -1,6 +1,14 @@
 /* The validation of ACLs, and who certainly has access. */
 #include "core/wire/acl.h"
 
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
 #define NONE UINT32_MAX
 #define ACL(...) acl_of((const struct entry[]){__VA_ARGS__, {0, 0, 0}})
 
