@@ -10,28 +10,40 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define POLL_NS (200 * DFS_MILLISECONDS)
+
+/* The signal of a thread that cannot be inspected counts as fatal after this time, which outlasts a failover. */
+#define UNSEEN_NS (30 * DFS_SECONDS)
 
 static uint64_t bit(int signal)
 {
     return UINT64_C(1) << (unsigned)(signal - 1);
 }
 
-/* Also true for a thread that cannot be inspected: it must remain possible to kill it. */
-static bool is_being_killed(pid_t thread)
+/* NULL: the thread is hidden, or /proc shows another PID namespace, where its number means something else. */
+static FILE *open_status(pid_t thread)
+{
+    char text[64] = "";
+
+    if (thread == 0 || readlink("/proc/self", text, sizeof text - 1) < 0 || strtol(text, NULL, 10) != getpid())
+        return NULL;
+    (void)snprintf(text, sizeof text, "/proc/%ld/status", (long)thread);
+    return fopen(text, "re");
+}
+
+static bool is_being_killed(const struct mount_call *call)
 {
     uint64_t harmless = bit(SIGCHLD) | bit(SIGCONT) | bit(SIGURG) | bit(SIGWINCH) | bit(SIGSTOP) | bit(SIGTSTP) |
                         bit(SIGTTIN) | bit(SIGTTOU);
     uint64_t pending = 0;
     char line[256];
     const size_t label = strlen("SigPnd:");
-
-    (void)snprintf(line, sizeof line, "/proc/%ld/status", (long)thread);
-    FILE *status = fopen(line, "re");
+    FILE *status = open_status(call->thread);
 
     if (status == NULL)
-        return true;
+        return dfs_real_mono() - call->signalled_at >= UNSEEN_NS;
     while (fgets(line, sizeof line, status) != NULL) {
         if (strncmp(line, "SigPnd:", label) == 0 || strncmp(line, "ShdPnd:", label) == 0)
             pending |= strtoull(line + label, NULL, 16);
@@ -48,8 +60,10 @@ void mount_on_interrupt(fuse_req_t request, void *ctx)
     struct mount_call *call = ctx;
 
     call->thread = fuse_req_ctx(request)->pid;
-    if (!dfs_list_linked(&call->interrupted))
+    if (!dfs_list_linked(&call->interrupted)) {
+        call->signalled_at = dfs_real_mono();
         dfs_list_push(&call->mount->interrupted, &call->interrupted);
+    }
     call->mount->interrupts_due = 0;
 }
 
@@ -61,13 +75,14 @@ int mount_interrupts_tend(struct mount *mount)
         mount->interrupts_due = dfs_real_mono() + POLL_NS;
         dfs_list_each(at, &mount->interrupted)
         {
-            const struct mount_call *call = dfs_container_of(at, struct mount_call, interrupted);
-            const struct dfs_files_interrupt interrupt = {.command = call->id};
+            struct mount_call *call = dfs_container_of(at, struct mount_call, interrupted);
+            const struct dfs_files_interrupt interrupt = {.command = call->id, .is_fatal = is_being_killed(call)};
 
-            if (call->is_lock_wait || is_being_killed(call->thread)) {
-                dfs_list_remove(at);
+            if (call->is_lock_wait || interrupt.is_fatal)
                 mount_send_later(mount, DFS_FILES_INTERRUPT, &interrupt, sizeof interrupt);
-            }
+            call->is_lock_wait = false; /* if the lock was granted already, only a fatal signal ends the rest */
+            if (interrupt.is_fatal)
+                dfs_list_remove(at);
         }
     }
     return (int)(POLL_NS / DFS_MILLISECONDS);

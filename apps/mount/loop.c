@@ -365,6 +365,7 @@ static int make_machine(struct mount *mount, const struct lib_account *account)
     const struct mount_options *options = mount->options;
     struct dfs_files_config config = {.root = options->folder,
                                       .durability = (enum dfs_durability)options->durability,
+                                      .outage = (enum dfs_files_outage)options->outage,
                                       .stage_bytes = mount->stage.bytes,
                                       .uid = (uint32_t)options->uid,
                                       .gid = (uint32_t)options->gid,

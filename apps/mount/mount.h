@@ -113,7 +113,8 @@ struct mount_call {
     void *ctx;                  /* for `reply` */
     fuse_ino_t node;            /* READ */
     struct dfs_list interrupted;
-    pid_t thread;      /* that has received a signal */
+    pid_t thread;      /* that has received a signal; 0: it is outside the mount's PID namespace */
+    dfs_time_ns signalled_at;
     bool is_lock_wait; /* any signal ends it */
 
     char xattr[DFS_XATTR_NAME_BYTES_MAX + 1]; /* GET_XATTRS: the wanted name */

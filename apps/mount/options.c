@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
+#include "core/files/files.h"
 #include "core/meta/state/namespace.h"
 #include "core/wire/schema.h"
 
@@ -31,6 +32,8 @@ enum {
     CACHE_SIZE,
     POSIX,
     NO_POSIX,
+    HARD,
+    SOFT,
     WRITEBACK,
     TIMED_COMMIT,
     WRITE_BEHIND,
@@ -68,6 +71,8 @@ static const struct dfs_option list[] = {
                "show new files and truncations to other hosts at once, and let open files\n"
                "follow all changes; recommended wherever hosts share files"},
     [NO_POSIX] = {"no-posix", 0, NULL, "do not use --posix, even if the cluster's setting mount_mode is posix"},
+    [HARD] = {"hard", 0, NULL, "let calls wait through outages of any length; the default with --posix"},
+    [SOFT] = {"soft", 0, NULL, "let calls fail after two minutes without progress; the default without --posix"},
     [WRITEBACK] = {"writeback", 0, NULL,
                    "let the kernel batch small writes; safe only if hosts never use the same file at once"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
@@ -235,6 +240,10 @@ static int take_option(struct mount_options *options, int at, const char *value)
     case NO_POSIX:
         options->has_mode = true;
         options->is_posix = at == POSIX;
+        return -1;
+    case HARD:
+    case SOFT:
+        options->outage = at == HARD ? DFS_FILES_OUTAGE_HARD : DFS_FILES_OUTAGE_SOFT;
         return -1;
     case WRITEBACK:
         options->writeback = true;

@@ -26,6 +26,7 @@ struct mount_options {
     int64_t uid;                         /* owner of files without one */
     int64_t gid;
     int durability; /* enum dfs_durability */
+    int outage;     /* enum dfs_files_outage */
     bool read_only;
     bool foreground;
     bool has_mode; /* --posix or --no-posix; otherwise the cluster decides */

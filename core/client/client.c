@@ -267,3 +267,8 @@ dfs_time_ns dfs_client_step(struct dfs_client *client, const struct dfs_event *e
     client->stall.deadline = deadline;
     return deadline;
 }
+
+void dfs_client_set_hard(struct dfs_client *client, bool is_hard)
+{
+    client->commands.is_hard = is_hard;
+}

@@ -205,6 +205,10 @@ bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct df
 /* What a running GET reads, without texts. NULL: no such command runs, or it is not known yet, or metadata did not say it. */
 const struct dfs_w_item *dfs_client_item(const struct dfs_client *client, uint64_t id);
 
+/* While this is set, and once any command has succeeded, none gives up for lack of progress. It does not step the
+ * client. */
+void dfs_client_set_hard(struct dfs_client *client, bool is_hard);
+
 /* The blocks of this version are being replaced. It does not step the client. */
 void dfs_client_forget_plans(struct dfs_client *client, const struct dfs_id *file);
 

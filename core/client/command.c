@@ -2,6 +2,7 @@
 #include "core/client/command.h"
 
 #include "core/base/assert.h"
+#include "core/env/trace.h"
 
 void dfs_client_commands_init(struct client_commands *commands, const struct dfs_env *env,
                               const struct dfs_client_config *config, struct client_clock *clock)
@@ -76,6 +77,22 @@ static dfs_duration_ns timeout_ns(const struct client_command *command)
     return is_unreached ? dfs_client_unreached_ns(config) : config->give_up_after_ns;
 }
 
+/* No program gets an error, so only the log can say why they hang. One line per timeout covers all commands. */
+static void keep_waiting(struct client_command *command)
+{
+    struct client_commands *commands = command->commands;
+    const dfs_duration_ns interval_ns = commands->config->give_up_after_ns;
+    char words[CLIENT_WORDS_BYTES];
+
+    dfs_client_timer_set_after(&command->give_up, interval_ns);
+    if (commands->noted_at != 0 && commands->clock->now - commands->noted_at < interval_ns)
+        return;
+    commands->noted_at = commands->clock->now;
+    dfs_client_say(words, "still waiting: %s",
+                   command->error != DFS_OK ? command->error_words : "check the metadata server and the network");
+    dfs_trace_note(commands->env, command->error != DFS_OK ? command->error : DFS_TIMEOUT, words);
+}
+
 static void on_give_up(struct client_timer *timer)
 {
     struct client_command *command = dfs_container_of(timer, struct client_command, give_up);
@@ -92,6 +109,10 @@ static void on_give_up(struct client_timer *timer)
     }
     if (command->kind->note_wait != NULL)
         command->kind->note_wait(command);
+    if (dfs_client_commands_are_hard(command->commands)) {
+        keep_waiting(command);
+        return;
+    }
     if (command->error != DFS_OK)
         dfs_client_say(words, "%s (gave up after too long without progress)", command->error_words);
     else

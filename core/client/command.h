@@ -26,6 +26,8 @@ struct client_commands {
     struct dfs_list all;
     size_t count;
     bool has_succeeded;     /* some command has */
+    bool is_hard;           /* see dfs_client_set_hard */
+    dfs_time_ns noted_at;   /* when the log last said that a command keeps waiting */
     struct dfs_map by_id;   /* those whose id is not 0 */
     struct dfs_list ready;  /* those that may have a block to start, in turn */
     struct dfs_list urgent; /* the same for those that need no slot */
@@ -90,6 +92,12 @@ void dfs_client_command_ready(struct client_command *command); /* it may have a 
 /* Takes the command off the lists and answers it. The caller frees its memory afterwards. */
 void dfs_client_command_end(struct client_command *command, const struct dfs_client_result *result);
 void dfs_client_command_forget(struct client_command *command); /* the same without an answer */
+
+/* Whether commands wait through outages of any length. */
+static inline bool dfs_client_commands_are_hard(const struct client_commands *commands)
+{
+    return commands->is_hard && commands->has_succeeded;
+}
 
 /* How long a command may take to reach its server for the first time. */
 dfs_duration_ns dfs_client_unreached_ns(const struct dfs_client_config *config);

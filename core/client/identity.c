@@ -208,6 +208,7 @@ static void relogin_failed(struct client_identity *identity, const struct dfs_au
 {
     const bool is_final = !answer->unanswered && answer->status != DFS_RATE_LIMITED;
 
+    identity->is_undecided = !is_final;
     dfs_trace_note(identity->env, answer->status,
                    is_final ? "the auth server rejected the saved login; log in again with: dfs login USER"
                             : "cannot renew the login: the auth server is unreachable or busy; retrying");
@@ -226,6 +227,7 @@ static void refresh_ended(struct client_identity *identity, const struct dfs_aut
     const bool was_relogin = identity->relogin_running;
 
     identity->relogin_running = false;
+    identity->is_undecided = answer->status != DFS_OK && !dfs_client_is_about_token(answer->status);
     if (dfs_client_is_about_token(answer->status) && !was_relogin && dfs_client_identity_can_login(identity)) {
         dfs_auth_client_close(&identity->auth);
         relogin_start(identity);
@@ -297,8 +299,9 @@ bool dfs_client_identity_renew(struct client_identity *identity, uint64_t *refre
     if (identity->login_running)
         return true;
     const bool is_running = identity->refresh_running && *refresh == identity->refreshes;
+    const bool persists = identity->is_undecided && dfs_client_commands_are_hard(identity->commands);
 
-    if ((!identity->renewable && !dfs_client_identity_can_login(identity)) || (*refresh != 0 && !is_running))
+    if ((!identity->renewable && !dfs_client_identity_can_login(identity)) || (*refresh != 0 && !is_running && !persists))
         return false;
     if (!identity->refresh_running) {
         refresh_start(identity);

@@ -39,6 +39,7 @@ struct client_identity {
     bool login_running;
     bool refresh_running; /* never both */
     bool relogin_running; /* the refresh that runs asks for a new login */
+    bool is_undecided;    /* the last refresh got neither a token nor a refusal */
     uint64_t refreshes;   /* begun so far */
     struct client_relogin relogin;
     struct dfs_m_keep keep; /* lent to `auth` */

@@ -158,7 +158,8 @@ bool dfs_client_put_may_wait(struct client_put *put, const struct client_status 
         put->lacks_since = client->clock.now;
         put->lack_tries = 0;
     }
-    if (client->clock.now - put->lacks_since >= timeout_ns)
+    if (client->clock.now - put->lacks_since >= timeout_ns &&
+        (answer->status == DFS_NO_SPACE || !dfs_client_commands_are_hard(&client->commands)))
         return false;
     dfs_client_command_error(&put->base, answer->status, answer->words);
     *ret_wait_ns = dfs_client_back_off(&client->env, put->lack_tries++);
@@ -183,7 +184,7 @@ static bool may_begin_again(struct client_put *put)
         put->losses_since = client->clock.now;
         put->losses = 0;
     }
-    return client->clock.now - put->losses_since <= timeout_ns;
+    return client->clock.now - put->losses_since <= timeout_ns || dfs_client_commands_are_hard(&client->commands);
 }
 
 /* A new operation id for each upload, so that a late plan of the one before is not taken for a plan of this one. */

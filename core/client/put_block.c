@@ -282,7 +282,11 @@ static void block_failed(struct client_put_block *block, enum dfs_status status,
     dfs_client_say(said, "block %u was not stored by data server %s: %.200s", (unsigned)block->index,
                    dfs_addr_text(&block->granted.replicas[0].addr, host), words);
     start_over(block);
-    if (++block->tries > TRIES_MAX) {
+    /* A hard mount repeats a failed upload, unless it has dropped the bytes that are stored. */
+    const bool must_persist =
+        dfs_client_commands_are_hard(&client->commands) && !put->can_begin_again && dfs_client_is_outage(status);
+
+    if (++block->tries > TRIES_MAX && !must_persist) {
         dfs_client_put_fail(put, status, said);
         return;
     }

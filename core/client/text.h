@@ -37,4 +37,10 @@ bool dfs_client_is_status(const struct dfs_incoming *in, struct client_status *r
 /* The status refuses the token on the connection, not the request. */
 bool dfs_client_is_about_token(enum dfs_status status);
 
+/* A server could not be reached, or could not serve for now. ABORTED is a connection that broke. */
+static inline bool dfs_client_is_outage(enum dfs_status status)
+{
+    return status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_UNAVAILABLE || status == DFS_ABORTED;
+}
+
 #endif

@@ -220,7 +220,7 @@ static bool is_told(struct dfs_files *files, uint32_t code, const void *argument
         dfs_files_on_release(files, argument);
         return true;
     case DFS_FILES_INTERRUPT:
-        dfs_files_interrupt(files, ((const struct dfs_files_interrupt *)argument)->command);
+        dfs_files_interrupt(files, argument);
         return true;
     case DFS_FILES_INVALIDATED:
         dfs_files_on_invalidated(files, argument);
@@ -387,6 +387,7 @@ dfs_time_ns dfs_files_step(struct dfs_files *files, const struct dfs_event *even
 {
     files->clock.now = event->mono;
     files->clock.wall = event->wall;
+    dfs_client_set_hard(files->adapter.client, dfs_files_is_hard(files)); /* the cluster can set the mode */
     step_event(files, event);
     dfs_client_clock_fire(&files->clock);
     settle(files, event);

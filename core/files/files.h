@@ -38,11 +38,15 @@
 /* READ gives at most so many bytes at a time. */
 #define DFS_FILES_READ_BYTES_MAX DFS_FRAME_BULK_BYTES_MAX
 
+/* Whether calls wait through an outage of any length (hard), or fail after the client's timeout (soft). */
+enum dfs_files_outage { DFS_FILES_OUTAGE_BY_MODE, DFS_FILES_OUTAGE_HARD, DFS_FILES_OUTAGE_SOFT };
+
 struct dfs_files_config {
     struct dfs_client_config client;
     const char *root; /* the folder that is DFS_NODE_ROOT, "": all; copied */
     enum dfs_ack ack; /* of what is stored */
     enum dfs_durability durability;
+    enum dfs_files_outage outage; /* by mode: hard with `is_posix` */
     /* Written data that waits. When there is more, writes wait while something is being stored, and otherwise end with NO_SPACE. */
     uint64_t stage_bytes;
     uint64_t memory_bytes; /* written data that waits in memory, and data that is read ahead */
@@ -239,6 +243,7 @@ struct dfs_files_read_folder {
 };
 struct dfs_files_interrupt {
     uint64_t command;
+    bool is_fatal; /* the program is being killed, so that writes and all lock calls end too */
 };
 
 struct dfs_files_attributes {
@@ -276,6 +281,7 @@ struct dfs_files_result {
     uint64_t handle;
     bool keeps_data;    /* OPEN: cached pages of this node are still valid */
     bool is_direct;     /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
+    bool is_presumed;   /* LOOKUP: the server did not respond, and this directory had the name before */
     bool has_no_handle; /* with UNAVAILABLE: too many files are open */
     bool is_posix;      /* ADOPT_DEFAULTS: as in the configuration from now on */
     bool has_acls;      /* the same */

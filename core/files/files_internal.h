@@ -177,4 +177,11 @@ struct dfs_files {
     char stop_words[DFS_WORDS_BYTES_MAX];
 };
 
+static inline bool dfs_files_is_hard(const struct dfs_files *files)
+{
+    const struct dfs_files_config *config = &files->config;
+
+    return config->outage == DFS_FILES_OUTAGE_BY_MODE ? config->is_posix : config->outage == DFS_FILES_OUTAGE_HARD;
+}
+
 #endif

@@ -179,6 +179,7 @@ struct sim_mount_words {
     int64_t queue;
     bool write_behind;
     bool timed_commit;
+    bool hard;
     bool all_calls;
     bool unmount;
 };

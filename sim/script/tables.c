@@ -97,7 +97,7 @@ static const struct dfs_layout files_write =
 static const struct dfs_layout files_read_folder = LAYOUT(NUM(handle), NUM(cookie), NUM(most), NUM(looks));
 #undef TYPE
 #define TYPE struct dfs_files_interrupt
-static const struct dfs_layout files_interrupt = LAYOUT(NUM(command));
+static const struct dfs_layout files_interrupt = LAYOUT(NUM(command), NUM(is_fatal));
 #undef TYPE
 #define TYPE struct dfs_files_attributes
 static const struct dfs_layout files_attributes =
@@ -110,7 +110,7 @@ static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), P
 #define TYPE struct dfs_files_result
 const struct dfs_layout script_files_result =
     LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
-           NUM(has_no_handle), NUM(is_posix), NUM(has_acls), PART(lock, dfs_layout_range), NUM(pid), STRING(text),
+           NUM(is_presumed), NUM(has_no_handle), NUM(is_posix), NUM(has_acls), PART(lock, dfs_layout_range), NUM(pid), STRING(text),
            NUM(count), LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
 #undef TYPE
 #define TYPE struct dfs_client_login
@@ -155,7 +155,7 @@ static const struct dfs_layout client_config =
 #define TYPE struct dfs_files_config
 /* The client comes last, because it has a bounds.nodes too. */
 static const struct dfs_layout files_config =
-    LAYOUT(STRING(root), NUM(durability), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns), NUM(has_writeback_cache),
+    LAYOUT(STRING(root), NUM(durability), NUM(outage), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns), NUM(has_writeback_cache),
            NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream), NUM(bounds.whole),
            NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole), NUM(bounds.folder_page),
            NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(writes_behind), NUM(is_posix),

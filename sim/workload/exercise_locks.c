@@ -75,7 +75,7 @@ static void wait_for_lock(struct owner *owners, struct owner *owner, struct dfs_
         exercise_sleep(mount, DFS_MILLISECONDS << exercise_draw(mount, 8));
         exercise_equal(mount, "the number of processes waiting for a lock", mount->background.command != 0, 1);
         if (exercise_draw(mount, 3) == 0) {
-            exercise_notify(mount, DFS_FILES_INTERRUPT, ARGUMENT(interrupt, mount->background.command));
+            exercise_notify(mount, DFS_FILES_INTERRUPT, ARGUMENT(interrupt, .command = mount->background.command));
             exercise_status(mount, "an interrupted F_SETLKW", exercise_wait(mount, &mount->background), DFS_ABORTED);
             exercise_sleep(mount, DFS_LEASE_NS); /* the request can still be granted until its withdrawal arrives */
             return;

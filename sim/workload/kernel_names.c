@@ -457,7 +457,7 @@ void sim_names_answered(struct sim_kernel *kernel, struct sim_call *call, const 
     const struct sim_walk *walk = &call->state.walks[0];
     const uint32_t code = call->state.code;
 
-    sim_names_report(kernel, call, result->status, &result->attributes);
+    sim_names_report(kernel, call, result->is_presumed ? DFS_TIMEOUT : result->status, &result->attributes);
     if (result->status != DFS_OK && (code != DFS_FILES_LOOKUP || result->status != DFS_NOT_FOUND)) {
         failed(kernel, call, result->status);
         return;

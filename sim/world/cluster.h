@@ -61,6 +61,7 @@ struct sim_cluster_mount {
     uint32_t queue;
     bool writes_behind;
     bool commits_all_by_time;
+    bool is_hard;
 };
 
 struct sim_cluster_options {

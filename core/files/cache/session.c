@@ -345,6 +345,10 @@ bool dfs_files_session_admits(struct files_request *request)
     struct dfs_files *files = request->files;
 
     files->session.used_at = files->clock.now;
+    if (dfs_files_request_is_abandoned(request)) { /* its program may have lost its locks by exiting */
+        request->go(request, DFS_ABORTED, NULL);
+        return false;
+    }
     if (!files->config.runs_always || dfs_files_session_is_usable(files))
         return true;
     dfs_files_session_await(request);
@@ -355,6 +359,11 @@ void dfs_files_session_check(struct dfs_files *files, uint64_t session, enum dfs
 {
     if (status == DFS_SESSION_ENDED && session != 0 && session == files->session.id)
         files->session.is_lost = true;
+}
+
+bool dfs_files_session_repeats(const struct files_request *request, enum dfs_status status)
+{
+    return status == DFS_SESSION_ENDED && dfs_files_is_hard(request->files);
 }
 
 void dfs_files_session_doubt(struct dfs_files *files)

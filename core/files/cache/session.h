@@ -28,6 +28,10 @@ bool dfs_files_session_admits(struct files_request *request);
 /* A request of this session has ended with `status`, which may mean that the session has. */
 void dfs_files_session_check(struct dfs_files *files, uint64_t session, enum dfs_status status);
 
+/* Whether a hard mount sends the request again, because its session ended while it waited. Call this after
+ * dfs_files_session_check; dfs_files_session_admits then waits for the next session. */
+bool dfs_files_session_repeats(const struct files_request *request, enum dfs_status status);
+
 /* The account may have changed: changes wait for the next RENEW. */
 void dfs_files_session_doubt(struct dfs_files *files);
 

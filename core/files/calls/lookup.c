@@ -93,20 +93,27 @@ static bool is_renaming(struct dfs_files *files)
     return false;
 }
 
-void dfs_files_end_node(struct files_request *request, struct files_node *node, bool looks)
+static void end_with(struct files_request *request, struct files_node *node, bool looks, bool is_presumed)
 {
     struct dfs_files *files = request->files;
-    struct dfs_files_result result = {.status = DFS_OK};
+    struct dfs_files_result result = {.status = DFS_OK, .is_presumed = is_presumed};
 
     if (looks && request->id != 0 && files->config.has_kernel)
         dfs_files_node_offer(node, request->node, dfs_files_node_has_moved(node, request->node) && is_renaming(files));
     dfs_files_attributes(files, node, &result.attributes);
+    if (is_presumed)
+        result.attributes.keep_ns = result.attributes.name_keep_ns = 0;
     (void)dfs_files_node_use(node);
     node->looks += looks && request->id != 0;
     dfs_files_node_touch(&files->nodes, node);
     node->was_behind = looks ? dfs_files_node_is_behind(node) : node->was_behind;
     dfs_files_end(request, &result);
     dfs_files_node_leave(&files->nodes, node);
+}
+
+void dfs_files_end_node(struct files_request *request, struct files_node *node, bool looks)
+{
+    end_with(request, node, looks, false);
 }
 
 struct dfs_w_attributes dfs_files_attributes_new(const struct files_node *folder, const struct dfs_files_make *wanted,
@@ -224,6 +231,14 @@ static void found(struct lookup *lookup, const struct dfs_m_looked *looked)
     dfs_files_node_leave(&files->nodes, node);
 }
 
+/* Up to Linux 6.12 at least, an error makes the kernel drop the name, and detach all that is mounted below it. The
+ * call fails all the same, at its next step that needs the server. */
+static bool is_presumed(const struct dfs_files *files, const struct files_node *known, enum dfs_status status)
+{
+    return files->config.has_kernel && known != NULL && known->kind == DFS_KIND_FOLDER && known->looks > 0 &&
+           dfs_client_is_outage(status) && !files->is_stopping;
+}
+
 static void looked_up(struct files_call *call, const struct dfs_client_result *result)
 {
     struct lookup *lookup = dfs_container_of(call, struct lookup, base.call);
@@ -243,6 +258,8 @@ static void looked_up(struct files_call *call, const struct dfs_client_result *r
             ask(lookup, DFS_KIND_ANY, looked_up);
         else
             end_absent(lookup);
+    } else if (is_presumed(files, known, result->status)) {
+        end_with(&lookup->base, known, true, true);
     } else {
         dfs_files_end_status(&lookup->base, result->status, result->words);
     }

@@ -30,6 +30,7 @@ struct change {
     bool must_commit;  /* the server has refused to replace a file with a reserved one */
     bool has_committed;
     uint64_t tag;                 /* of the directory that gets the name, when the change was sent */
+    void (*done)(struct files_call *call, const struct dfs_client_result *result); /* of the message in flight */
     struct files_node *bystander; /* see bystander_of; with a use, while the server is asked */
 };
 
@@ -83,28 +84,6 @@ static struct files_node *bystander_of(const struct change *change)
     return victim != NULL && victim->kind == DFS_KIND_FOLDER ? victim : NULL;
 }
 
-static void send(struct change *change, enum dfs_client_command code, const void *message,
-                 void (*done)(struct files_call *call, const struct dfs_client_result *result))
-{
-    struct files_request *request = &change->base;
-
-    struct files_change routed = {.code = code,
-                                  .message = message,
-                                  .name = &change->name,
-                                  .to = request->other != NULL ? &change->to : NULL,
-                                  .node = dfs_files_node_at(&request->files->nodes, &change->name)};
-
-    if (!dfs_files_change_route(request, &routed))
-        return;
-    change->tag = (request->other != NULL ? request->other : request->node)->lease.cache;
-    dfs_files_dircache_begin_change(request->node);
-    dfs_files_dircache_begin_change(request->other);
-    change->bystander = request->files->config.writes_behind ? bystander_of(change) : NULL;
-    if (change->bystander != NULL)
-        dfs_files_dircache_begin_change(dfs_files_node_use(change->bystander));
-    dfs_files_change_start(request, &routed, done);
-}
-
 /* Takes note of the reply. Returns it if the change was made, and otherwise NULL. */
 static const struct dfs_m_made *replied(struct change *change, const struct dfs_client_result *result)
 {
@@ -124,6 +103,41 @@ static const struct dfs_m_made *replied(struct change *change, const struct dfs_
             folders[i]->seen_at = 0; /* it has other times now */
     }
     return made;
+}
+
+static void on_reply(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct change *change = dfs_container_of(call, struct change, base.call);
+
+    if (!dfs_files_session_repeats(&change->base, result->status)) {
+        change->done(call, result);
+        return;
+    }
+    (void)replied(change, result);
+    change->base.go(&change->base, DFS_OK, NULL);
+}
+
+static void send(struct change *change, enum dfs_client_command code, const void *message,
+                 void (*done)(struct files_call *call, const struct dfs_client_result *result))
+{
+    struct files_request *request = &change->base;
+
+    struct files_change routed = {.code = code,
+                                  .message = message,
+                                  .name = &change->name,
+                                  .to = request->other != NULL ? &change->to : NULL,
+                                  .node = dfs_files_node_at(&request->files->nodes, &change->name)};
+
+    if (!dfs_files_change_route(request, &routed))
+        return;
+    change->tag = (request->other != NULL ? request->other : request->node)->lease.cache;
+    dfs_files_dircache_begin_change(request->node);
+    dfs_files_dircache_begin_change(request->other);
+    change->bystander = request->files->config.writes_behind ? bystander_of(change) : NULL;
+    if (change->bystander != NULL)
+        dfs_files_dircache_begin_change(dfs_files_node_use(change->bystander));
+    change->done = done;
+    dfs_files_change_start(request, &routed, on_reply);
 }
 
 /* The node that has the name now, with a use; NULL: the reply to a retry does not say, or there are too many. */

@@ -235,7 +235,10 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
     if (result->status != DFS_OK || made->item.kind != DFS_KIND_FILE || open->base.session != files->session.id) {
         if (result->status != DFS_BAD_REQUEST) /* the name may have a file that the cache does not know of */
             dfs_files_folder_gap(folder);
-        dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED, result->words);
+        if (dfs_files_session_repeats(&open->base, result->status))
+            open->base.go(&open->base, DFS_OK, NULL);
+        else
+            dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED, result->words);
         return;
     }
     if (made->lease.entry != folder->entry) /* the reply to a retry does not say where the file is now */

@@ -165,6 +165,12 @@ static void set_there(struct files_call *call, const struct dfs_client_result *r
 
     dfs_files_session_check(files, set->base.session, result->status);
     dfs_files_dircache_end_change(files, set->base.other, result->number == DFS_MSG_MADE);
+    if (dfs_files_session_repeats(&set->base, result->status)) {
+        dfs_files_node_leave(&files->nodes, set->base.other);
+        set->base.other = NULL;
+        set->base.go(&set->base, DFS_OK, NULL);
+        return;
+    }
     if (result->status == DFS_OK) {
         const struct dfs_m_made *made = result->message;
         const struct files_sighting seen = {&made->item, &made->state, ++files->nodes.turn, files->clock.now};

@@ -123,6 +123,7 @@ static void on_written(struct files_join *join)
     dirty->pins--;
     dfs_files_dirty_due(dirty);
     write->base.go = written;
+    write->base.written_bytes = join->status == DFS_OK ? write->wanted.bytes : 0;
     if (join->status != DFS_OK || !write->wanted.appends || !dirty->files->config.has_kernel ||
         append_is_visible(write))
         written(&write->base, join->status, NULL);
@@ -209,6 +210,8 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
                                  : "earlier writes to this file were lost; see the mount's log");
         return;
     }
+    if (dfs_files_request_is_abandoned(request))
+        status = DFS_ABORTED;
     if (status == DFS_OK && !dfs_files_barrier_for_content(request, request->node)) {
         write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
         return;

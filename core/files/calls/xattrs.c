@@ -109,6 +109,12 @@ static void on_set(struct files_call *call, const struct dfs_client_result *resu
 
     dfs_files_session_check(files, request->session, result->status);
     dfs_files_dircache_end_change(files, request->other, result->number == DFS_MSG_MADE);
+    if (dfs_files_session_repeats(request, result->status)) {
+        dfs_files_node_leave(&files->nodes, request->other);
+        request->other = NULL;
+        request->go(request, DFS_OK, NULL);
+        return;
+    }
     do { /* the attributes and the ctime are stale */
         node->turn = ++files->nodes.turn;
         node->cache = 0;

@@ -361,14 +361,28 @@ static bool is_locked(const struct files_node *node)
     return at->lockers > 0;
 }
 
+/* A hard mount repeats an upload that an outage has ended. The server no longer accepts the old commit, but may have
+ * applied it, which matters only for appends. */
+static bool outlasts(const struct files_upload *upload, const struct dfs_client_result *result)
+{
+    const bool is_expired = result->status == DFS_LEASE_EXPIRED || result->status == DFS_SESSION_ENDED;
+
+    if (!dfs_files_is_hard(upload->dirty->files) || upload->dirty->sent_to > 0)
+        return false;
+    if (result->may_be_committed)
+        return is_expired && upload->size_bytes <= upload->edits.append_from;
+    return is_expired || dfs_client_is_outage(result->status);
+}
+
 static void upload_failed(struct files_upload *upload, const struct dfs_client_result *result)
 {
     struct files_dirty *dirty = upload->dirty;
     struct dfs_files *files = dirty->files;
-    const bool is_unknown = upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
+    const bool is_repeated = outlasts(upload, result);
+    const bool is_unknown = !is_repeated && upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
     const bool appends = upload->size_bytes > upload->edits.append_from;
     const bool upload_lacked_file = !files->config.runs_always && upload->by_entry && result->status == DFS_NOT_FOUND;
-    const bool is_again = !is_unknown && (may_retry(dirty, upload, result->status) ||
+    const bool is_again = !is_unknown && (is_repeated || may_retry(dirty, upload, result->status) ||
                                           (upload->by_entry && dfs_files_by_path_takes_over(dirty, result->status)));
     const bool is_final = !is_again && files->config.runs_always &&
                           (result->status == DFS_PRECONDITION_FAILED || result->status == DFS_NOT_FOUND);

@@ -312,6 +312,8 @@ static void answered(struct files_lock_request *request, enum dfs_status status,
     const dfs_time_ns now = request->base.files->clock.now;
     const struct dfs_w_range *range;
 
+    if (dfs_files_session_repeats(&request->base, status))
+        return; /* it stays in the queue, whose requests ask again in the next session */
     if (locked == NULL) {
         end_status(&request->base, status == DFS_NOT_FOUND ? DFS_PRECONDITION_FAILED : status, words);
     } else if (locked->conflicts_count == 0 && request->base.code == DFS_FILES_TEST_LOCK) {
@@ -410,7 +412,7 @@ static void advance_queue(struct files_locks *locks)
 
 static void cancel(struct files_request *base)
 {
-    if (request_of(base)->wanted.waits)
+    if (request_of(base)->wanted.waits || base->is_killed)
         end_status(base, DFS_ABORTED, "interrupted while waiting for a lock");
 }
 
@@ -427,7 +429,7 @@ static void enqueue(struct files_request *base, enum dfs_status status, const ch
 
     base->go = enqueue;
     base->cancel = NULL;
-    if (status == DFS_OK && base->is_interrupted && request->wanted.waits)
+    if (status == DFS_OK && base->is_interrupted && (request->wanted.waits || base->is_killed))
         status = DFS_ABORTED;
     if (status != DFS_OK) {
         end_status(base, status, words);

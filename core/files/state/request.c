@@ -49,8 +49,11 @@ static void on_patience(struct client_timer *timer)
         patience_begin(request);
         return;
     }
-    dfs_files_answer_status(request->files, request->id, DFS_ABORTED,
-                            "interrupted while waiting for the servers to respond");
+    if (request->written_bytes > 0)
+        dfs_files_answer(request->files, request->id, &(struct dfs_files_result){.count = request->written_bytes});
+    else
+        dfs_files_answer_status(request->files, request->id, DFS_ABORTED,
+                                "interrupted while waiting for the servers to respond");
     request->id = 0;
 }
 
@@ -99,20 +102,23 @@ void dfs_files_end_status(struct files_request *request, enum dfs_status status,
     dfs_files_end(request, &result);
 }
 
-void dfs_files_interrupt(struct dfs_files *files, uint64_t command)
+void dfs_files_interrupt(struct dfs_files *files, const struct dfs_files_interrupt *wanted)
 {
     dfs_list_each(at, &files->requests)
     {
         struct files_request *request = dfs_container_of(at, struct files_request, link);
 
-        /* What was written is there: a program that hears of an error would write it once more. */
-        if (command == 0 || request->id != command || request->code == DFS_FILES_WRITE)
+        if (wanted->command == 0 || request->id != wanted->command)
             continue;
+        if (request->code == DFS_FILES_WRITE && !wanted->is_fatal)
+            return;
         request->is_interrupted = true;
+        request->is_killed = wanted->is_fatal;
+        /* A program that lives on must not hold a lock that it does not know of. */
+        if (request->code != DFS_FILES_LOCK || wanted->is_fatal)
+            patience_begin(request);
         if (request->cancel != NULL)
             request->cancel(request);
-        else if (request->code != DFS_FILES_LOCK) /* or it would hold a lock that the program does not know of */
-            patience_begin(request);
         return;
     }
 }

@@ -60,7 +60,9 @@ struct files_request {
     uint64_t change;  /* of the dirty file, that has to be committed */
     uint32_t leases_asked;
     bool has_asked_acl; /* for that of `node`, which it does only once */
+    size_t written_bytes; /* of a WRITE that has taken effect, which an INTERRUPT must not report as failed */
     bool is_interrupted;
+    bool is_killed; /* by a fatal INTERRUPT */
     bool is_sync; /* on stable storage */
 };
 
@@ -88,7 +90,12 @@ static inline bool dfs_files_is_ending(const struct dfs_files *files)
  * the case for mapped pages, because munmap reports no errors. */
 void dfs_files_note_loss(struct dfs_files *files, const struct files_node *node);
 
-void dfs_files_interrupt(struct dfs_files *files, uint64_t command);
+void dfs_files_interrupt(struct dfs_files *files, const struct dfs_files_interrupt *wanted);
+/* Its program was told that it has failed, so it must not begin a change any more. */
+static inline bool dfs_files_request_is_abandoned(const struct files_request *request)
+{
+    return request->is_interrupted && request->id == 0;
+}
 void dfs_files_requests_drop(struct dfs_files *files); /* all, without an answer */
 
 /* Calls `go` of all that wait there. They may wait there again. */
