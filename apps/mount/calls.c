@@ -90,8 +90,18 @@ static void enlist(struct mount_call *call, enum dfs_files_command code)
         fuse_req_interrupt_func(call->request, mount_on_interrupt, call);
 }
 
+static void set_caller(struct mount *mount, uint32_t uid)
+{
+    if (uid == mount->caller)
+        return;
+    mount->caller = uid;
+    dfs_real_command(mount->real, 0, DFS_FILES_SET_CALLER, &(struct dfs_files_caller){uid});
+}
+
 void mount_call_start(struct mount_call *call, enum dfs_files_command code, const void *argument)
 {
+    if (call->request != NULL)
+        set_caller(call->mount, fuse_req_ctx(call->request)->uid);
     enlist(call, code);
     dfs_real_command(call->mount->real, call->id, (uint32_t)code, argument);
 }

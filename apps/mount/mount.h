@@ -72,6 +72,7 @@ struct mount {
     struct dfs_list interrupted;  /* those whose program has received a signal */
     dfs_time_ns interrupts_due;
     struct dfs_list empty_reads; /* calls beyond the end of a file, which wait for the reads before them */
+    uint32_t caller;             /* the user whom the machine was last told of */
     struct dfs_buf *received;    /* of the request that is being handled */
 
     bool is_posix;                    /* from the options or the cluster; final before the kernel is attached */

@@ -39,7 +39,9 @@ static void note_fenced(struct dfs_files *files, const struct files_node *node)
 
 static void mark_handles(struct dfs_files *files)
 {
-    if (files->fenced == 0 && files->clock.now >= files->lost_names.until)
+    uint32_t noted = 0;
+
+    if (files->fences.count == 0 && files->clock.now >= files->lost_names.until)
         dfs_files_lost_names_clear(&files->lost_names);
     dfs_list_each(at, &files->handles_all)
     {
@@ -53,24 +55,29 @@ static void mark_handles(struct dfs_files *files)
         }
         if (is_reserved(node) && node->is_exclusive && node->parent != NULL)
             dfs_files_lost_names_add(&files->lost_names, node->parent->entry, node->name);
+        if (node->lockers > 0)
+            dfs_files_locks_fences(files, node->entry, &files->fences);
+        if (is_reserved(node) && node->is_exclusive)
+            dfs_files_fences_add(&files->fences, dfs_files_fence_of(files, node->entry, handle->uid, true));
         if (has_lost_lock && !handle->is_fenced) {
             handle->is_fenced = true;
-            if (files->fenced++ < NOTED_MAX)
+            if (noted++ < NOTED_MAX)
                 note_fenced(files, node);
             dfs_files_pages_stale(files, node);
         }
     }
 }
 
-static void discard_writes(struct dfs_files *files, bool had_locks)
+static void discard_writes(struct dfs_files *files, const struct files_fences *lost)
 {
     dfs_list_each(at, &files->dirty_files)
     {
         struct files_dirty *dirty = dfs_container_of(at, struct files_dirty, link);
         struct files_node *node = dirty->node;
+        const bool is_fenced = dfs_files_fences_stop(lost, &dirty->authors, node->entry);
 
-        if (had_locks || is_reserved(node))
-            dfs_files_writeback_discard(dirty, DFS_SESSION_ENDED, had_locks ? dfs_files_fenced_words : LOST_WORDS);
+        if (is_fenced || is_reserved(node))
+            dfs_files_writeback_discard(dirty, DFS_SESSION_ENDED, is_fenced ? dfs_files_fenced_words : LOST_WORDS);
         if (is_reserved(node)) {
             node->state.is_removed = 1;
             dfs_files_node_unname(&files->nodes, node);
@@ -78,17 +85,28 @@ static void discard_writes(struct dfs_files *files, bool had_locks)
     }
 }
 
-/* A lock can outlive its handles for a moment, while their writes are committed. */
-static bool has_locked_writes(const struct dfs_files *files)
+/* The locks under which uncommitted writes may have been made. The caller clears the result. */
+static struct files_fences lost_locks(const struct dfs_files *files)
 {
+    const struct files_session *session = &files->session;
+    struct files_fences lost = {.count = 0};
+
+    for (uint32_t i = 0; i < files->fences.count; i++)
+        dfs_files_fences_add(&lost, files->fences.at[i]);
+    /* A program that resumes after a pause may unlock before the mount learns that the lock was lost. */
+    for (uint32_t i = 0; session->unlocked_at != 0 && i < session->unlocked.count; i++)
+        dfs_files_fences_add(&lost, session->unlocked.at[i]);
     for (const struct dfs_list *at = files->dirty_files.next; at != &files->dirty_files; at = at->next) {
         const struct files_dirty *dirty = dfs_container_of_const(at, struct files_dirty, link);
+        const uint64_t entry = dirty->node->entry;
 
-        if (dirty->node->lockers > 0 ||
-            (dirty->mapped_change > dirty->committed && dfs_map_find(&files->locks, &dirty->node->entry) != NULL))
-            return true;
+        /* A lock can outlive its handles for a moment, while their writes are committed. */
+        dfs_files_locks_fences(files, entry, &lost);
+        /* Mapped pages are committed after the unlock, when it is no longer known whose lock it was. */
+        if (dirty->mapped_change > dirty->committed && dfs_map_find(&files->locks, &entry) != NULL)
+            dfs_files_fences_add(&lost, dfs_files_fence_of(files, entry, dirty->authors.uids[0], true));
     }
-    return false;
+    return lost;
 }
 
 void dfs_files_fence_advance(struct dfs_files *files)
@@ -102,15 +120,15 @@ void dfs_files_fence_advance(struct dfs_files *files)
         mark_handles(files);
         dfs_trace_note(
             &files->env, DFS_SESSION_ENDED,
-            files->fenced > 0
+            files->fences.count > 0
                 ? dfs_files_fenced_words
                 : "the session with the metadata server has timed out or was ended; a new one will be opened");
-        /* A program that resumes after a pause may unlock before the mount learns that the lock was lost. */
-        const bool had_locks = files->fenced > 0 || files->session.unlocked_at != 0 || has_locked_writes(files);
+        struct files_fences lost = lost_locks(files);
 
         dfs_files_queue_abort(files);
         dfs_files_locks_forget(files);
-        discard_writes(files, had_locks);
+        discard_writes(files, &lost);
+        dfs_files_fences_clear(&lost);
         dfs_files_write_leases_forget(files);
     }
     dfs_files_wake(&files->session.waiting, DFS_OK, NULL);

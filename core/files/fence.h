@@ -1,9 +1,10 @@
 /*
  * fence.h - what follows when the session has ended unexpectedly.
  *
- * If programs held locks or exclusive reservations, the whole mount is fenced, because locks also guard other files: it
- * drops all uncommitted writes, and refuses changes until the affected handles are closed. Otherwise only new files
- * that were never committed are lost, and everything else continues in a new session.
+ * Locks also guard other files, so a lost lock fences its file and its user: their uncommitted writes are dropped, and
+ * their changes are refused until the file's handles are closed. An exclusive lock or reservation fences all users; in
+ * POSIX mode only if it was root's. New files that were never committed are lost, and everything else continues in a
+ * new session.
  */
 #ifndef DFS_CORE_FILES_FENCE_H
 #define DFS_CORE_FILES_FENCE_H

@@ -125,6 +125,7 @@ void dfs_files_free(struct dfs_files *files)
     dfs_files_released_free(files);
     DFS_ASSERT(dfs_list_empty(&files->released));
     dfs_files_lost_names_clear(&files->lost_names);
+    dfs_files_fences_clear(&files->fences);
     dfs_files_nodes_close(&files->nodes);
     dfs_files_adapter_close(&files->adapter);
     dfs_files_stages_close(&files->stages);
@@ -221,6 +222,9 @@ static bool is_told(struct dfs_files *files, uint32_t code, const void *argument
         return true;
     case DFS_FILES_INTERRUPT:
         dfs_files_interrupt(files, argument);
+        return true;
+    case DFS_FILES_SET_CALLER:
+        files->caller = ((const struct dfs_files_caller *)argument)->uid;
         return true;
     case DFS_FILES_INVALIDATED:
         dfs_files_on_invalidated(files, argument);

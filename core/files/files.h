@@ -120,7 +120,12 @@ enum dfs_files_command {
      * progress, end with ABORTED. The caller sends STOP once its kernel has no more WRITEs queued. */
     DFS_FILES_DRAIN,
     /* No argument -> is_posix, has_acls. Before a mount opens anything, completes its configuration with the cluster's defaults. */
-    DFS_FILES_ADOPT_DEFAULTS
+    DFS_FILES_ADOPT_DEFAULTS,
+    DFS_FILES_SET_CALLER /* dfs_files_caller: whose commands follow, at first root's; no answer */
+};
+
+struct dfs_files_caller {
+    uint32_t uid;
 };
 
 struct dfs_files_name {

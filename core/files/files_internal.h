@@ -9,6 +9,7 @@
 
 #include "core/client/timer.h"
 #include "core/files/state/adapter.h"
+#include "core/files/state/fences.h"
 #include "core/files/state/lost_names.h"
 #include "core/files/state/nodes.h"
 #include "core/files/state/stage.h"
@@ -51,6 +52,7 @@ struct files_session {
     struct files_stamp newest;
     struct files_stamp echoed;
     dfs_time_ns unlocked_at; /* of the last unlock; 0 once a later RENEW has proved that the lock was held */
+    struct files_fences unlocked; /* what the loss of those locks would fence, without their files */
     uint64_t sequence;       /* of the last LOCK, CREATE or ABANDON */
     uint32_t block_bytes;
     bool is_refused; /* the last SESSION_OPEN was: some metadata server is too old */
@@ -137,7 +139,8 @@ struct dfs_files {
     struct dfs_map handles;
     struct dfs_list handles_all;
     uint64_t handle_last;
-    uint32_t fenced; /* handles that have lost a lock; while there are any, nothing can be changed */
+    uint32_t caller;            /* the user whose commands arrive */
+    struct files_fences fences; /* each lasts while a fenced handle has its file open */
     struct files_lost_names lost_names;
 
     struct dfs_list dirty_files;

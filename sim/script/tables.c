@@ -96,6 +96,9 @@ static const struct dfs_layout files_write =
 #define TYPE struct dfs_files_read_folder
 static const struct dfs_layout files_read_folder = LAYOUT(NUM(handle), NUM(cookie), NUM(most), NUM(looks));
 #undef TYPE
+#define TYPE struct dfs_files_caller
+static const struct dfs_layout files_caller = LAYOUT(NUM(uid));
+#undef TYPE
 #define TYPE struct dfs_files_interrupt
 static const struct dfs_layout files_interrupt = LAYOUT(NUM(command), NUM(is_fatal));
 #undef TYPE
@@ -242,6 +245,7 @@ static const struct script_command commands[] = {
     FILES(READ_FOLDER, files_read_folder, "most=100"),
     FILES(SPACE, none, ""),
     FILES(INTERRUPT, files_interrupt, ""),
+    FILES(SET_CALLER, files_caller, ""),
     FILES(LOCK, files_lock, "owner=1 type=2 last=-1"),
     FILES(TEST_LOCK, files_lock, "owner=1 type=2 last=-1"),
     FILES(MAKE_SPECIAL, files_make, "parent=1 name= mode=0644 kind=4"),

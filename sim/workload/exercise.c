@@ -48,7 +48,7 @@ static const char *leak_of(const struct dfs_files *files)
 {
     if (!dfs_list_empty(&files->requests))
         return "a request";
-    if (files->handles.count > 0 || !dfs_list_empty(&files->released) || files->fenced > 0)
+    if (files->handles.count > 0 || !dfs_list_empty(&files->released) || files->fences.count > 0)
         return "a file handle";
     if (!dfs_list_empty(&files->dirty_files) || files->stages.bytes > 0 || files->stages.memory > 0)
         return "a write buffer";

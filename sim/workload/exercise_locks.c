@@ -150,6 +150,16 @@ static void check_fenced(struct exercise_mount *mount, uint64_t guard, uint64_t 
     EXPECT(mount, DFS_SESSION_ENDED, REMOVE, name, mount->top, "data");
 }
 
+/* The lost lock was root's, so another user is fenced only if it was exclusive. */
+static void check_other_user(struct exercise_mount *mount, enum dfs_status expected)
+{
+    exercise_notify(mount, DFS_FILES_SET_CALLER, ARGUMENT(caller, 1000));
+    EXPECT(mount, expected, MAKE_FOLDER, make, .parent = mount->top, .name = "other");
+    if (expected == DFS_OK)
+        EXPECT(mount, DFS_OK, REMOVE_FOLDER, name, mount->top, "other");
+    exercise_notify(mount, DFS_FILES_SET_CALLER, ARGUMENT(caller, 0));
+}
+
 /* The lock file now belongs to the other host. */
 static void check_lost_name(struct exercise_mount *mount)
 {
@@ -167,7 +177,7 @@ static void check_lost_name(struct exercise_mount *mount)
 
 void exercise_fencing(struct exercise_mount *mount)
 {
-    enum { NEW_FILE, LOCK_FILE, RANGE_LOCK, WAYS };
+    enum { NEW_FILE, LOCK_FILE, RANGE_LOCK, SHARED_LOCK, WAYS };
     const uint32_t way = exercise_draw(mount, WAYS);
     const struct dfs_w_range range = {.type = DFS_LOCK_EXCLUSIVE};
     const uint64_t data = exercise_create(mount, "data", false);
@@ -178,17 +188,18 @@ void exercise_fencing(struct exercise_mount *mount)
     EXPECT(mount, DFS_OK, SYNC, handle, .handle = data);
     exercise_sleep(mount, 2 * DFS_LEASE_NS); /* a recent unlock would count as a lock */
     guard.handle = exercise_create(mount, NAME, way == LOCK_FILE);
-    if (way == RANGE_LOCK) {
+    if (way >= RANGE_LOCK) {
         EXPECT(mount, DFS_OK, SYNC, handle, .handle = guard.handle);
-        try_lock(&guard, range, false);
+        try_lock(&guard, (struct dfs_w_range){.type = way == SHARED_LOCK ? DFS_LOCK_SHARED : DFS_LOCK_EXCLUSIVE}, false);
     }
     write_text(mount, data, "new", DFS_OK);
     end_session(mount);
-    heir.handle = exercise_create(heir.mount, NAME, way != RANGE_LOCK);
+    heir.handle = exercise_create(heir.mount, NAME, way < RANGE_LOCK);
     try_lock(&heir, range, false);
     exercise_status(heir.mount, "closing a locked file", exercise_close(heir.mount, heir.handle), DFS_OK);
     if (way != NEW_FILE)
         check_fenced(mount, guard.handle, data);
+    check_other_user(mount, way == NEW_FILE || way == SHARED_LOCK ? DFS_OK : DFS_SESSION_ENDED);
     exercise_status(mount, "closing a file whose lock or reserved name was lost", exercise_close(mount, guard.handle),
                     DFS_SESSION_ENDED);
     exercise_status(mount, "closing a file after the session ended", exercise_close(mount, data),

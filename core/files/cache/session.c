@@ -17,7 +17,7 @@
 #define RETRY_REFUSED_NS (60 * DFS_SECONDS)
 
 const char dfs_files_fenced_words[] =
-    "this mount has lost its file locks; it rejects all changes until programs close the files that they had locked";
+    "this mount has lost its file locks; it rejects all changes that they may have guarded until programs close the files that they had locked";
 
 static struct dfs_files *files_of(struct files_session *session)
 {
@@ -285,6 +285,7 @@ void dfs_files_session_init(struct dfs_files *files)
 void dfs_files_session_free(struct dfs_files *files)
 {
     (void)dfs_files_session_leave(files);
+    dfs_files_fences_clear(&files->session.unlocked);
     dfs_free(files->session.pins);
     dfs_free(files->session.watchers);
 }
@@ -313,7 +314,7 @@ bool dfs_files_session_is_fresh(const struct dfs_files *files, dfs_duration_ns a
 bool dfs_files_session_is_usable(const struct dfs_files *files)
 {
     /* After a long silence, such as a suspend, it may have ended. The change would then fail needlessly. */
-    return files->fenced == 0 && dfs_files_session_is_fresh(files, DFS_SESSION_TIMEOUT_NS / 2);
+    return !dfs_files_fences_are_total(&files->fences) && dfs_files_session_is_fresh(files, DFS_SESSION_TIMEOUT_NS / 2);
 }
 
 void dfs_files_session_await(struct files_request *request)
@@ -323,7 +324,7 @@ void dfs_files_session_await(struct files_request *request)
 
     DFS_ASSERT(!dfs_files_session_is_usable(files));
     session->used_at = files->clock.now;
-    if (files->fenced > 0) {
+    if (dfs_files_fences_are_total(&files->fences)) {
         request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
         return;
     }
@@ -347,6 +348,10 @@ bool dfs_files_session_admits(struct files_request *request)
     files->session.used_at = files->clock.now;
     if (dfs_files_request_is_abandoned(request)) { /* its program may have lost its locks by exiting */
         request->go(request, DFS_ABORTED, NULL);
+        return false;
+    }
+    if (dfs_files_request_is_fenced(request)) {
+        request->go(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
         return false;
     }
     if (!files->config.runs_always || dfs_files_session_is_usable(files))

@@ -42,7 +42,7 @@ static bool may_open(struct open *open)
         dfs_files_end_status(request, DFS_ABORTED, FILES_STOPPING_WORDS);
     else if (files->handles.count >= files->config.bounds.handles)
         dfs_files_end(request, FILES_NO_HANDLE);
-    else if (files->fenced > 0 && open->access.truncates)
+    else if (open->access.truncates && dfs_files_request_is_fenced(request))
         dfs_files_end_status(request, DFS_SESSION_ENDED, dfs_files_fenced_words);
     else
         return true;
@@ -78,6 +78,13 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     struct dfs_files_result result = {.status = DFS_OK, .handle = handle->number};
 
     handle->access = access;
+    handle->uid = open->base.uid;
+    if (node->handles == 1)
+        node->openers.count = 0;
+    if (access.writes)
+        dfs_files_users_add(&node->openers, handle->uid);
+    if (is_new || access.truncates)
+        dfs_files_dirty_note_authors(dfs_files_dirty_of(files, node), &(struct files_users){1, {handle->uid}});
     handle->has_overwritten = is_new; /* all earlier versions are its own */
     count_handle(handle, true);
     node->may_be_mapped = node->may_be_mapped || (access.reads && access.writes);
@@ -507,6 +514,20 @@ void dfs_files_on_flush(struct dfs_files *files, uint64_t id, uint32_t code, con
         flush_go(request, DFS_OK, NULL);
 }
 
+/* Any descriptor of the file may be the one through which its program relies on the lock. */
+static void lift_fences(struct dfs_files *files, uint64_t entry)
+{
+    dfs_list_each(at, &files->handles_all)
+    {
+        const struct files_handle *other = dfs_container_of(at, struct files_handle, link);
+
+        if (other->is_fenced && other->node->entry == entry)
+            return;
+    }
+    dfs_files_fences_lift(&files->fences, entry);
+    files->lost_names.until = files->clock.now + FILES_LOST_NAMES_KEEP_NS;
+}
+
 void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle *wanted)
 {
     struct files_handle *handle = dfs_map_remove(&files->handles, &wanted->handle);
@@ -526,9 +547,8 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
     handle->node->handles--;
     if (handle->node->kind == DFS_KIND_FILE)
         count_handle(handle, false);
-    files->fenced -= handle->is_fenced;
     if (handle->is_fenced)
-        files->lost_names.until = files->clock.now + FILES_LOST_NAMES_KEEP_NS;
+        lift_fences(files, handle->node->entry);
     handle->is_released = true;
     dfs_files_handle_target(files, handle, NULL);
 }

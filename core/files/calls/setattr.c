@@ -81,8 +81,10 @@ static void truncate_node(struct set *set)
 
     if ((node->is_closing || node->state.is_reserved == 0) && !dfs_files_barrier(&set->base))
         return;
-    if (files->fenced > 0 || (has_handle && handle->is_broken)) {
-        set_end(&set->base, DFS_SESSION_ENDED, files->fenced > 0 ? dfs_files_fenced_words : NULL);
+    const bool is_fenced = dfs_files_request_is_fenced(&set->base);
+
+    if (is_fenced || (has_handle && handle->is_broken)) {
+        set_end(&set->base, DFS_SESSION_ENDED, is_fenced ? dfs_files_fenced_words : NULL);
         return;
     }
     struct files_dirty *dirty = dfs_files_dirty_of(files, node);
@@ -94,6 +96,7 @@ static void truncate_node(struct set *set)
     }
     if (set->wanted.zeros.to > 0 && !dfs_files_writeback_admits(dirty, &set->base))
         return;
+    dfs_files_dirty_note_authors(dirty, &(struct files_users){1, {set->base.uid}});
     if (change_content(set, dirty) && (!has_handle || !handle->has_overwritten))
         dirty->edits.keeps_previous = true;
     if ((set->wanted.sets & DFS_SETS_ALL) != 0)
@@ -213,6 +216,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         /* The time belongs to the content that is being written, and so does all else until the first commit. */
         const uint32_t later = node->state.is_reserved != 0 ? DFS_SETS_ALL : node->dirty->sets | DFS_SETS_MODIFIED;
 
+        dfs_files_dirty_note_authors(node->dirty, &(struct files_users){1, {request->uid}});
         dfs_files_dirty_set(node->dirty, there.sets & later, &there.attributes);
         request->change = node->dirty->change;
         there.sets &= node->state.is_reserved != 0 ? 0 : ~DFS_SETS_MODIFIED;

@@ -203,10 +203,14 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     /* Appends continue after lost writes, which fsync or close reports. Other files must not commit with a hole. */
     const enum dfs_status error =
         write->wanted.appends && !request->handle->is_broken ? DFS_OK : request->handle->error;
+    const struct files_users authors = dfs_files_is_writeback(files, &write->wanted)
+                                           ? request->node->openers
+                                           : (struct files_users){1, {request->uid}};
+    const bool is_fenced = dfs_files_fences_stop(&files->fences, &authors, request->node->entry);
 
-    if (files->fenced > 0 || error != DFS_OK) {
+    if (is_fenced || error != DFS_OK) {
         answer(request, error != DFS_OK ? error : DFS_SESSION_ENDED,
-               files->fenced > 0 ? dfs_files_fenced_words
+               is_fenced ? dfs_files_fenced_words
                                  : "earlier writes to this file were lost; see the mount's log");
         return;
     }
@@ -238,6 +242,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     }
     const bool overwrites = placed.offset < dirty->base_bytes;
 
+    dfs_files_dirty_note_authors(dirty, &authors);
     write->dirty = dirty;
     write->join = (struct files_join){.open = 1, .done = on_written};
     dfs_files_writeback_before_change(dirty, placed.offset);

@@ -68,6 +68,7 @@ struct files_dirty {
     uint64_t committed;        /* the last change that other hosts can see */
     uint64_t mapped_change;    /* the last one that came through mmap */
     uint64_t failed;           /* this change could not be committed or spilled; 0: none */
+    struct files_users authors; /* of the changes since it last had none */
     dfs_time_ns unreserved_at; /* when the server was asked and said that its reservation is gone; or 0 */
 
     bool was_created_empty; /* with O_TRUNC: the first write at an offset makes it a replacement */
@@ -136,6 +137,14 @@ void dfs_files_dirty_schedule_commit(struct files_dirty *dirty);
 static inline bool dfs_files_has_changes(const struct files_node *node)
 {
     return node->dirty != NULL && node->dirty->change != node->dirty->committed;
+}
+
+/* Call this before a change, so that a fence can tell whose it is. */
+static inline void dfs_files_dirty_note_authors(struct files_dirty *dirty, const struct files_users *users)
+{
+    if (dirty->change == dirty->committed)
+        dirty->authors.count = 0;
+    dfs_files_users_add_all(&dirty->authors, users);
 }
 
 /* Its commit will not depend on the newest version, or cannot be applied to another one. */

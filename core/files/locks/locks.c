@@ -27,6 +27,7 @@ struct owner {
     uint64_t id;
     uint8_t lock_class;
     uint32_t pid;
+    uint32_t uid;
     uint64_t handle;
     struct files_node *node; /* used */
     struct dfs_ranges ranges;
@@ -63,9 +64,46 @@ static struct owner *owner_find(const struct files_locks *locks, uint64_t id, ui
     return NULL;
 }
 
+struct files_fence dfs_files_fence_of(const struct dfs_files *files, uint64_t entry, uint32_t uid, bool is_exclusive)
+{
+    /* Root often takes a lock on behalf of a service that runs as another user. */
+    return (struct files_fence){entry, uid, .is_total = is_exclusive && (!files->config.is_posix || uid == 0)};
+}
+
+static struct files_fence fence_of(const struct files_locks *locks, const struct owner *owner)
+{
+    bool is_exclusive = false;
+
+    for (uint32_t i = 0; i < owner->ranges.count; i++)
+        is_exclusive |= owner->ranges.at[i].type == DFS_LOCK_EXCLUSIVE;
+    return dfs_files_fence_of(locks->files, locks->entry, owner->uid, is_exclusive);
+}
+
+/* Until the next renewal, it is not known whether the owner's ranges were still valid when it gave them up. */
+static void note_unlock(const struct files_locks *locks, const struct owner *owner)
+{
+    struct files_session *session = &locks->files->session;
+    struct files_fence fence = fence_of(locks, owner);
+
+    if (session->unlocked_at == 0)
+        session->unlocked.count = 0;
+    session->unlocked_at = locks->files->clock.now;
+    fence.entry = 0;
+    dfs_files_fences_add(&session->unlocked, fence);
+}
+
+void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, struct files_fences *fences)
+{
+    const struct files_locks *locks = dfs_map_find(&files->locks, &entry);
+
+    if (locks == NULL)
+        return;
+    for (const struct dfs_list *at = locks->owners.next; at != &locks->owners; at = at->next)
+        dfs_files_fences_add(fences, fence_of(locks, dfs_container_of_const(at, struct owner, link)));
+}
+
 static void owner_free(struct files_locks *locks, struct owner *owner)
 {
-    locks->files->session.unlocked_at = locks->files->clock.now;
     owner->node->lockers--;
     dfs_files_node_leave(&locks->files->nodes, owner->node);
     dfs_ranges_clear(&owner->ranges);
@@ -250,6 +288,8 @@ static void refreshed(struct files_request *base, enum dfs_status status, const 
             settle(base, DFS_OK, NULL);
         return;
     }
+    if (owner != NULL)
+        note_unlock(request->locks, owner);
     if (owner != NULL && dfs_ranges_cover_all(&request->locks->granted, &request->before))
         dfs_ranges_assign(&owner->ranges, &request->before);
     else if (owner != NULL)
@@ -291,7 +331,10 @@ static void grant(struct files_lock_request *request)
     }
     dequeue(request);
     owner->pid = request->wanted.pid;
+    owner->uid = request->base.uid;
     owner->handle = request->wanted.handle;
+    if (owner->ranges.count > 0 && request->wanted.range.type == DFS_LOCK_SHARED) /* it may be a downgrade */
+        note_unlock(locks, owner);
     dfs_ranges_assign(&request->before, &owner->ranges);
     dfs_ranges_set(&owner->ranges, &request->wanted.range);
     owners_changed(locks);
@@ -524,6 +567,7 @@ static void release(struct files_request *base, enum dfs_status status, const ch
     struct owner *owner = weakened(request);
 
     if (owner != NULL && (range.type == DFS_LOCK_NONE || range.lock_class == DFS_LOCK_FLOCK)) {
+        note_unlock(request->locks, owner);
         range.type = DFS_LOCK_NONE;
         dfs_ranges_set(&owner->ranges, &range);
         owners_changed(request->locks);
@@ -660,7 +704,7 @@ void dfs_files_locks_forget(struct dfs_files *files)
             dfs_list_push(&waiting, at);
         }
         dfs_files_grants_forget(locks);
-        dfs_files_wake(&waiting, DFS_OK, NULL); /* they ask again in the next session, unless the mount is fenced */
+        dfs_files_wake(&waiting, DFS_OK, NULL); /* they ask again in the next session, unless they are fenced */
     }
 }
 

@@ -29,4 +29,10 @@ void dfs_files_locks_recall(struct dfs_files *files, uint64_t entry);
 /* Works off files->due_locks. */
 void dfs_files_locks_advance(struct dfs_files *files);
 
+/* What the loss of such a lock fences (fence.h). */
+struct files_fence dfs_files_fence_of(const struct dfs_files *files, uint64_t entry, uint32_t uid, bool is_exclusive);
+
+/* Adds that for each lock that programs hold on this file. */
+void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, struct files_fences *fences);
+
 #endif

@@ -16,6 +16,7 @@
 #include "core/base/list.h"
 #include "core/base/map.h"
 #include "core/files/files.h"
+#include "core/files/state/fences.h"
 
 struct files_dirty;
 
@@ -68,6 +69,7 @@ struct files_node {
     uint32_t followers;  /* that read and append */
     uint32_t lockers;    /* lock owners, not handles */
     bool may_be_mapped;  /* for writing: it has had a handle that reads and writes */
+    struct files_users openers; /* for writing, since it last had no handles; the kernel's writeback is theirs */
 
     /* The last known name. */
     struct files_node *parent;

@@ -64,6 +64,7 @@ void *dfs_files_request_new(struct dfs_files *files, uint64_t id, uint32_t code,
     request->files = files;
     request->id = id;
     request->code = code;
+    request->uid = files->caller;
     request->turn = files->nodes.turn;
     request->asked_at = files->clock.now;
     dfs_list_init(&request->waits);
@@ -133,6 +134,12 @@ void dfs_files_requests_drop(struct dfs_files *files)
         dfs_files_call_drop(&files->adapter, &request->call);
         request_free(request);
     }
+}
+
+bool dfs_files_request_is_fenced(const struct files_request *request)
+{
+    return dfs_files_fences_stop(&request->files->fences, &(struct files_users){1, {request->uid}},
+                                 request->node->entry);
 }
 
 void dfs_files_wake(struct dfs_list *waiting, enum dfs_status status, const char *words)

@@ -20,6 +20,7 @@ struct files_handle {
     struct files_node *target; /* where its writes go: `node`, or a sibling for appends; NULL: it has no changes */
     uint32_t uses;             /* by requests */
     struct dfs_files_access access;
+    uint32_t uid; /* who has opened it */
     bool has_overwritten;
     uint64_t change;          /* of the target's dirty file: the last that this handle has made */
     uint64_t content;         /* of the node, when the kernel dropped its pages for this handle; 0: it kept them */
@@ -38,6 +39,7 @@ struct files_request {
     struct dfs_files *files;
     uint64_t id; /* 0: it was answered, or nobody asked */
     uint32_t code;
+    uint32_t uid; /* of the caller, if it is a command */
     struct client_timer patience; /* after an INTERRUPT */
     /* A figure that changes while the work gets on; then an interrupted program waits on. NULL: none. */
     uint64_t (*progress)(const struct files_request *request);
@@ -97,6 +99,9 @@ static inline bool dfs_files_request_is_abandoned(const struct files_request *re
     return request->is_interrupted && request->id == 0;
 }
 void dfs_files_requests_drop(struct dfs_files *files); /* all, without an answer */
+
+/* Whether a lost lock forbids the request's user to change request->node, or the names in it. */
+bool dfs_files_request_is_fenced(const struct files_request *request);
 
 /* Calls `go` of all that wait there. They may wait there again. */
 void dfs_files_wake(struct dfs_list *waiting, enum dfs_status status, const char *words);
