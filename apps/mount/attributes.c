@@ -1,9 +1,13 @@
 /* stat, chmod, chown, truncate, utimensat and statfs. */
 #include "apps/mount/requests.h"
 
+#include "apps/mount/thread.h"
+
+#include <errno.h>
 #include <limits.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 /* Both f_frsize and f_bsize of statfs: many programs multiply the counts by the latter. */
 #define SPACE_UNIT_BYTES 4096
@@ -81,6 +85,33 @@ static void on_getattr(fuse_req_t request, fuse_ino_t node, struct fuse_file_inf
     mount_call_start(mount_call_of(request, reply_attributes), DFS_FILES_GET_ATTRIBUTES, &argument);
 }
 
+static void reply_executable(struct mount_call *call, const struct dfs_files_result *result)
+{
+    const struct dfs_files_attributes *has = &result->attributes;
+
+    if (result->status != DFS_OK)
+        mount_reply_status(call, result);
+    else
+        (void)fuse_reply_err(call->request, has->kind == DFS_KIND_FOLDER || (has->mode & 0111) != 0 ? 0 : EACCES);
+}
+
+/* Only without default_permissions, where the mounting user may do what root may: execute files with any x bit. */
+static void on_access(fuse_req_t request, fuse_ino_t node, int wanted)
+{
+    if ((wanted & X_OK) == 0)
+        (void)fuse_reply_err(request, 0);
+    else
+        mount_call_start(mount_call_of(request, reply_executable), DFS_FILES_GET_ATTRIBUTES,
+                         &(struct dfs_files_node){node});
+}
+
+/* When an extending O_DIRECT write fails, the kernel truncates the file to the size that it knows, which would erase
+ * what other hosts have appended. The request is the same as that of ftruncate. */
+static bool undoes_failed_write(fuse_req_t request, uint32_t sets, const struct fuse_file_info *file)
+{
+    return sets == DFS_FILES_SETS_SIZE && file != NULL && mount_thread_is_writing(fuse_req_ctx(request)->pid);
+}
+
 static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted, int sets, struct fuse_file_info *file)
 {
     struct dfs_files_set argument = {.node = node,
@@ -98,7 +129,8 @@ static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted,
     argument.sets |= (sets & (FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_MTIME_NOW)) != 0 ? DFS_SETS_MODIFIED : 0;
     if ((sets & FUSE_SET_ATTR_MTIME_NOW) != 0)
         argument.attributes.modified_ns = dfs_real_wall();
-    if (argument.sets == 0) /* only the time of the last read, which nobody keeps */
+    /* No access time is kept, but setting it changes the ctime. */
+    if ((argument.sets == 0 && (sets & FUSE_SET_ATTR_ATIME) == 0) || undoes_failed_write(request, argument.sets, file))
         on_getattr(request, node, file);
     else
         mount_call_start(mount_call_of(request, reply_attributes), DFS_FILES_SET_ATTRIBUTES, &argument);
@@ -131,6 +163,7 @@ static void on_statfs(fuse_req_t request, fuse_ino_t node)
 
 void mount_attributes_register(struct fuse_lowlevel_ops *ops)
 {
+    ops->access = on_access;
     ops->getattr = on_getattr;
     ops->setattr = on_setattr;
     ops->statfs = on_statfs;

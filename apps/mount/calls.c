@@ -121,6 +121,22 @@ bool mount_calls_are_writing(const struct mount *mount)
     return false;
 }
 
+bool mount_calls_delay_writeback(const struct mount *mount, uint64_t node)
+{
+    unsigned transfers = 0;
+
+    for (const struct dfs_list *at = mount->running.next; at != &mount->running; at = at->next) {
+        const struct mount_call *call = dfs_container_of_const(at, struct mount_call, link);
+
+        if (call->written_back == node)
+            return true;
+        transfers += call->code == DFS_FILES_READ || call->code == DFS_FILES_WRITE || call->code == DFS_FILES_SYNC;
+    }
+    for (const struct dfs_list *at = mount->empty_reads.next; at != &mount->empty_reads; at = at->next)
+        transfers++;
+    return transfers >= MOUNT_BACKGROUND;
+}
+
 static bool follows_a_read(const struct mount_call *call)
 {
     dfs_list_each(at, &call->mount->running)
@@ -158,7 +174,7 @@ void mount_on_answer(void *ctx, uint64_t id, const void *answer)
     if (lib_keeper_on_answer(&mount->login.keeper, id, answer))
         return;
     if (id == DFS_FILES_INVALIDATE) {
-        mount_invalidate(mount, result->attributes.node, result->attributes.size_bytes);
+        mount_invalidate(mount, result->attributes.node, result->attributes.size_bytes, result->awaits_writes);
         return;
     }
     if (id == DFS_FILES_EVICT) {

@@ -44,7 +44,6 @@ static void forget_entries(struct mount *mount, const struct dfs_files_result *r
 static void reply_folder(struct mount_call *call, const struct dfs_files_result *result)
 {
     static const char *const own[OWN_ENTRIES] = {".", ".."};
-    const struct dfs_files_attributes folder = {.entry = 1, .kind = DFS_KIND_FOLDER};
     struct listing listing = {.call = call, .bytes = dfs_alloc(call->room)};
     size_t taken = 0;
     bool fits = true;
@@ -55,7 +54,9 @@ static void reply_folder(struct mount_call *call, const struct dfs_files_result 
         return;
     }
     for (uint64_t i = call->offset; i < OWN_ENTRIES && fits; i++)
-        fits = add_entry(&listing, own[i], &folder, i + 1);
+        fits =
+            add_entry(&listing, own[i],
+                      &(struct dfs_files_attributes){.entry = result->own_entries[i], .kind = DFS_KIND_FOLDER}, i + 1);
     for (; fits && taken < result->entries_count; taken += fits) {
         const struct dfs_files_entry *entry = &result->entries[taken];
 

@@ -169,7 +169,7 @@ static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, siz
                                              .is_unprivileged = fuse_req_ctx(request)->uid != 0,
                                              .is_mapped = file->writepage && !call->mount->options->writeback};
 
-    (void)node;
+    call->written_back = file->writepage ? node : 0;
     call->file = *file;
     call->room = count;
     mount_call_start(call, DFS_FILES_WRITE, &argument);

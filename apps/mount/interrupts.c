@@ -6,53 +6,18 @@
  */
 #include "apps/mount/mount.h"
 
-#include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
+#include "apps/mount/thread.h"
 
 #define POLL_NS (200 * DFS_MILLISECONDS)
 
 /* The signal of a thread that cannot be inspected counts as fatal after this time, which outlasts a failover. */
 #define UNSEEN_NS (30 * DFS_SECONDS)
 
-static uint64_t bit(int signal)
-{
-    return UINT64_C(1) << (unsigned)(signal - 1);
-}
-
-/* NULL: the thread is hidden, or /proc shows another PID namespace, where its number means something else. */
-static FILE *open_status(pid_t thread)
-{
-    char text[64] = "";
-
-    if (thread == 0 || readlink("/proc/self", text, sizeof text - 1) < 0 || strtol(text, NULL, 10) != getpid())
-        return NULL;
-    (void)snprintf(text, sizeof text, "/proc/%ld/status", (long)thread);
-    return fopen(text, "re");
-}
-
 static bool is_being_killed(const struct mount_call *call)
 {
-    uint64_t harmless = bit(SIGCHLD) | bit(SIGCONT) | bit(SIGURG) | bit(SIGWINCH) | bit(SIGSTOP) | bit(SIGTSTP) |
-                        bit(SIGTTIN) | bit(SIGTTOU);
-    uint64_t pending = 0;
-    char line[256];
-    const size_t label = strlen("SigPnd:");
-    FILE *status = open_status(call->thread);
+    const enum mount_thread_fate fate = mount_thread_fate(call->thread);
 
-    if (status == NULL)
-        return dfs_real_mono() - call->signalled_at >= UNSEEN_NS;
-    while (fgets(line, sizeof line, status) != NULL) {
-        if (strncmp(line, "SigPnd:", label) == 0 || strncmp(line, "ShdPnd:", label) == 0)
-            pending |= strtoull(line + label, NULL, 16);
-        else if (strncmp(line, "SigBlk:", label) == 0 || strncmp(line, "SigIgn:", label) == 0 ||
-                 strncmp(line, "SigCgt:", label) == 0)
-            harmless |= strtoull(line + label, NULL, 16);
-    }
-    (void)fclose(status);
-    return (pending & ~harmless) != 0;
+    return fate == MOUNT_THREAD_HIDDEN ? dfs_real_mono() - call->signalled_at >= UNSEEN_NS : fate == MOUNT_THREAD_DIES;
 }
 
 void mount_on_interrupt(fuse_req_t request, void *ctx)

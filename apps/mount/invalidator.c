@@ -18,7 +18,9 @@ struct job {
     struct dfs_files_node argument; /* first: the loop frees the job by this address */
     struct dfs_list link;
     uint64_t grown_to; /* 0: the file has not grown */
-    bool evicts;       /* `name` in that directory */
+    struct mount *mount;
+    bool awaits_writes;
+    bool evicts; /* `name` in that directory */
     char name[];
 };
 
@@ -34,12 +36,14 @@ static void raise_size(struct fuse_session *session, uint64_t node, uint64_t siz
     (void)!writev(fuse_session_fd(session), parts, sizeof parts / sizeof parts[0]);
 }
 
-static void invalidate(struct fuse_session *session, const struct job *job)
+static void invalidate(struct mount_invalidator *pool, const struct job *job)
 {
+    struct fuse_session *session = pool->mount->session;
     const uint64_t node = job->argument.node;
 
     if (job->evicts) {
-        (void)fuse_lowlevel_notify_inval_entry(session, node, job->name, strlen(job->name));
+        if (!mount_submounts_have(&pool->submounts, pool->mount->device, job->name))
+            (void)fuse_lowlevel_notify_inval_entry(session, node, job->name, strlen(job->name));
         return;
     }
     if (job->grown_to != 0) {
@@ -49,6 +53,35 @@ static void invalidate(struct fuse_session *session, const struct job *job)
     }
     /* It fails only if the kernel does not have the inode, and then nothing is cached. */
     (void)fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+}
+
+/* On the loop. Up to Linux 6.12 at least, an invalidation does not wait for WRITEs that were queued earlier. */
+static void await_writes(void *ctx)
+{
+    struct job *job = ctx;
+
+    if (job->mount->is_over)
+        dfs_free(job);
+    else
+        dfs_list_push(&job->mount->invalidated, &job->link);
+}
+
+bool mount_invalidations_tend(struct mount *mount)
+{
+    if (dfs_list_empty(&mount->invalidated))
+        return false;
+    if (!mount_receiver_is_idle(mount))
+        return true;
+    dfs_list_each(at, &mount->invalidated)
+    {
+        struct job *job = dfs_container_of(at, struct job, link);
+
+        if (!mount_calls_delay_writeback(mount, job->argument.node)) {
+            dfs_list_remove(at);
+            dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
+        }
+    }
+    return !dfs_list_empty(&mount->invalidated);
 }
 
 static void *work(void *ctx)
@@ -67,11 +100,13 @@ static void *work(void *ctx)
         struct job *job = dfs_container_of(link, struct job, link);
 
         (void)pthread_mutex_unlock(&pool->mutex);
-        invalidate(mount->session, job);
+        invalidate(pool, job);
         (void)pthread_mutex_lock(&pool->mutex);
         pool->unfinished--;
         if (pool->is_closing || job->evicts)
             dfs_free(job);
+        else if (job->awaits_writes)
+            dfs_real_call(mount->real, await_writes, job);
         else
             dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
     }
@@ -130,13 +165,15 @@ void mount_evict(struct mount *mount, uint64_t parent, const char *name)
     (void)pthread_cond_signal(&pool->has_work);
 }
 
-void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to)
+void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to, bool awaits_writes)
 {
     struct mount_invalidator *pool = &mount->invalidator;
     struct job *job = dfs_alloc_zero(sizeof *job);
 
     job->argument.node = node;
     job->grown_to = grown_to;
+    job->mount = mount;
+    job->awaits_writes = awaits_writes;
     if (pool->threads_count == 0) { /* not mounted yet */
         dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
         return;
@@ -184,6 +221,7 @@ static void pool_close(const struct mount *mount, struct mount_invalidator *pool
         refuse_request(fuse_session_fd(mount->session));
     while (pool->threads_count > 0)
         (void)pthread_join(pool->threads[--pool->threads_count], NULL);
+    mount_submounts_close(&pool->submounts);
     (void)pthread_cond_destroy(&pool->has_work);
     (void)pthread_mutex_destroy(&pool->mutex);
 }
@@ -192,4 +230,5 @@ void mount_invalidator_close(struct mount *mount)
 {
     pool_close(mount, &mount->invalidator);
     pool_close(mount, &mount->evictor);
+    dfs_list_each(at, &mount->invalidated) dfs_free(dfs_container_of(at, struct job, link));
 }

@@ -6,6 +6,7 @@
 #ifndef DFS_APPS_MOUNT_INVALIDATOR_H
 #define DFS_APPS_MOUNT_INVALIDATOR_H
 
+#include "apps/mount/submounts.h"
 #include "core/base/list.h"
 
 #include <pthread.h>
@@ -25,6 +26,7 @@ struct mount_invalidator {
     bool is_closing;
     pthread_t threads[MOUNT_INVALIDATOR_THREADS];
     unsigned threads_count;
+    struct mount_submounts submounts; /* of the evictor's only thread */
 };
 
 /* Starts the first threads. Returns 0, or the error number of pthread_create. */
@@ -34,9 +36,12 @@ int mount_invalidator_open(struct mount *mount);
 void mount_invalidator_close(struct mount *mount);
 
 /* Sends DFS_FILES_INVALIDATED to the machine when it is done. `grown_to`: the new size of the file, or 0. */
-void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to);
+void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to, bool awaits_writes);
 
-/* Asks the kernel to drop a name, unless too many such requests are waiting. */
+/* On the loop, after each poll: completes those with `awaits_writes`. Returns whether some still wait. */
+bool mount_invalidations_tend(struct mount *mount);
+
+/* Asks the kernel to drop a name, unless it is a mount point or too many such requests are waiting. */
 void mount_evict(struct mount *mount, uint64_t parent, const char *name);
 
 #endif

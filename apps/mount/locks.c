@@ -2,15 +2,33 @@
 #include "apps/mount/mount.h"
 
 #include "apps/common/log.h"
+#include "apps/mount/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
 
+static void reply_lock(struct mount_call *call, const struct dfs_files_result *result);
+
+/* FUSE does not tell OFD locks from others, and finding out is worthwhile only now. */
+static void wait_as_ofd(const struct mount_call *refused)
+{
+    struct mount_call *call = mount_call_new(refused->mount, refused->request, reply_lock);
+
+    call->lock = refused->lock;
+    call->lock.is_ofd = call->is_lock_wait = true;
+    mount_call_start_later(call, DFS_FILES_LOCK, &call->lock, sizeof call->lock);
+}
+
 static void reply_lock(struct mount_call *call, const struct dfs_files_result *result)
 {
     int error;
 
+    if (result->status == DFS_REFUSED && call->lock.waits && !call->lock.is_ofd &&
+        mount_thread_waits_for_ofd_lock(fuse_req_ctx(call->request)->pid)) {
+        wait_as_ofd(call);
+        return;
+    }
     if (result->status == DFS_REFUSED)
         error = EDEADLK;
     else if (result->status == DFS_QUOTA_EXCEEDED)
@@ -59,6 +77,7 @@ static void start_lock(fuse_req_t request, const struct dfs_files_lock *lock)
 {
     struct mount_call *call = mount_call_new(fuse_req_userdata(request), request, reply_lock);
 
+    call->lock = *lock;
     call->is_lock_wait = lock->waits && lock->range.type != DFS_LOCK_NONE;
     mount_call_start(call, DFS_FILES_LOCK, lock);
 }

@@ -20,7 +20,7 @@
 /* The loop looks at its login after this time, also when nothing happens. */
 #define IDLE_MS 3600000
 
-/* During the shutdown, it looks this often whether the kernel has more to write. */
+/* While it collects modified pages, it looks this often whether the kernel has more to write. */
 #define DRAIN_MS 10
 
 /* The kernel reads this much ahead, so that its requests are large. */
@@ -43,7 +43,7 @@ static void on_log(void *ctx, enum dfs_real_level level, const char *text)
 static void poll_once(struct mount *mount)
 {
     const int interrupts_ms = mount_interrupts_tend(mount);
-    const int wait_ms = mount->is_drained ? DRAIN_MS : interrupts_ms;
+    const int wait_ms = mount_invalidations_tend(mount) || mount->is_drained ? DRAIN_MS : interrupts_ms;
 
     if (mount->receiver.watch != NULL && mount_spin(&mount->spin, mount->real))
         (void)dfs_real_poll(mount->real, 0);
@@ -456,6 +456,7 @@ int mount_run(const struct mount_options *options, const char *place, const stru
     dfs_list_init(&mount->running);
     dfs_list_init(&mount->empty_reads);
     dfs_list_init(&mount->interrupted);
+    dfs_list_init(&mount->invalidated);
     dfs_map_init(&mount->calls, offsetof(struct mount_call, id), sizeof(uint64_t), 0);
     if (mount_stage_open(&mount->stage, options, place, &why) != DFS_OK) {
         (void)fprintf(stderr, "dfs: mount: cannot use the cache directory: %s; specify another one with --cache\n",

@@ -7,6 +7,7 @@
 #include "apps/common/os/program.h"
 #include "apps/mount/env_file.h"
 #include "apps/mount/place.h"
+#include "apps/mount/remount.h"
 #include "core/base/mem.h"
 
 #include <errno.h>
@@ -165,8 +166,8 @@ static int run(const struct mount_options *options)
 
     if (place == NULL)
         return refuse(why.text, "specify an accessible directory, or create one with mkdir -p");
-    rc = check_place(place);
-    if (rc == 0 && !options->only_checks) {
+    rc = options->remounts ? mount_remount(options, place) : check_place(place);
+    if (rc == 0 && !options->only_checks && !options->remounts) {
         if (!options->foreground)
             fork_mount();
         dfs_log_open("dfs-mount", waiting >= 0 ? DFS_LOG_ERROR : DFS_LOG_INFO, DFS_LOG_TEXT);

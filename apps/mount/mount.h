@@ -25,6 +25,9 @@
 /* The kernel's largest write and read. It fills the largest buffer. */
 #define MOUNT_TRANSFER_BYTES DFS_FRAME_BULK_BYTES_MAX
 
+/* Requests for read-ahead and writeback that the kernel releases at a time. It queues the others. */
+#define MOUNT_BACKGROUND 64
+
 /* Requests that may wait between thread and loop. The rest waits in the kernel. */
 #define MOUNT_SLOTS 8
 
@@ -73,6 +76,7 @@ struct mount {
     dfs_time_ns interrupts_due;
     struct dfs_list empty_reads; /* calls beyond the end of a file, which wait for the reads before them */
     uint32_t caller;             /* the user whom the machine was last told of */
+    struct dfs_list invalidated; /* jobs of the invalidator that wait for the kernel's queued WRITEs */
     struct dfs_buf *received;    /* of the request that is being handled */
 
     bool is_posix;                    /* from the options or the cluster; final before the kernel is attached */
@@ -111,12 +115,14 @@ struct mount_call {
     size_t room;                /* READ, READ_FOLDER, GET_XATTRS: of the answer. WRITE: its bytes */
     uint64_t offset;            /* READ, READ_FOLDER */
     bool has_attributes;        /* READ_FOLDER: the kernel wants them */
+    fuse_ino_t written_back;    /* WRITE: the node, if the kernel writes its pages back */
     void *ctx;                  /* for `reply` */
     fuse_ino_t node;            /* READ */
     struct dfs_list interrupted;
-    pid_t thread;      /* that has received a signal; 0: it is outside the mount's PID namespace */
+    pid_t thread; /* that has received a signal; 0: it is outside the mount's PID namespace */
     dfs_time_ns signalled_at;
-    bool is_lock_wait; /* any signal ends it */
+    struct dfs_files_lock lock; /* LOCK */
+    bool is_lock_wait;          /* any signal ends it */
 
     char xattr[DFS_XATTR_NAME_BYTES_MAX + 1]; /* GET_XATTRS: the wanted name */
 };
@@ -132,6 +138,9 @@ void mount_call_start_later(struct mount_call *take_call, enum dfs_files_command
 
 /* Whether a WRITE has not been answered yet. */
 bool mount_calls_are_writing(const struct mount *mount);
+
+/* Whether the kernel may hold back a WRITE of this node's pages, or one has not been answered yet. */
+bool mount_calls_delay_writeback(const struct mount *mount, uint64_t node);
 
 /* env.local.answer of the machine. */
 void mount_on_answer(void *ctx, uint64_t id, const void *answer);

@@ -119,6 +119,9 @@ static const char *const ignored[] = {"defaults",   "rw",          "auto",      
                                       "norelatime", "comment",     "lazytime",      "silent",   "loud",      "mand",
                                       "nomand",     "strictatime", "nostrictatime", "diratime", "nodiratime"};
 
+/* For a remount, mount(8) adds what the kernel reports of the mount. */
+static const char *const reported[] = {"user_id", "group_id", "max_read", "seclabel"};
+
 void mount_options_help(void)
 {
     (void)printf("usage: dfs mount [DIRECTORY] MOUNTPOINT [OPTION...]\n"
@@ -314,9 +317,12 @@ static int take_listed(struct mount_options *options, const char *name, const ch
     }
     if (strcmp(name, "noatime") == 0 || strcmp(name, "atime") == 0) /* libfuse 3.15 and later reject "atime" */
         options->no_atime = name[0] == 'n';
+    else if (strcmp(name, "remount") == 0)
+        options->remounts = true;
     else if (is_in(passed, sizeof passed / sizeof passed[0], name))
         dfs_conf_text_add(&options->kernel, ",%s%s%s", name, value != NULL ? "=" : "", value != NULL ? value : "");
-    else if (!is_in(ignored, sizeof ignored / sizeof ignored[0], name) && strncmp(name, "x-", 2) != 0 && !is_sloppy)
+    else if (!is_in(ignored, sizeof ignored / sizeof ignored[0], name) && strncmp(name, "x-", 2) != 0 && !is_sloppy &&
+             !is_in(reported, sizeof reported / sizeof reported[0], name))
         return refuse_unknown(name);
     return -1;
 }

@@ -38,6 +38,7 @@ struct mount_options {
     bool has_xattrs;
     bool has_acls;
     bool no_atime;
+    bool remounts;
     bool only_checks;            /* mount(8) --fake */
     struct dfs_conf_text kernel; /* options for the kernel and libfuse, with commas between */
 };

@@ -37,19 +37,33 @@ static void unescape(char *text)
 }
 
 /* 36 35 0:52 / /mnt/albums rw,nosuid - fuse.dfs dfs:/albums rw,user_id=0 */
-static bool parse(const char *line, const char *path, struct mount_entry *entry)
+static bool parse(const char *line, struct mount_entry *entry)
 {
-    char place[PATH_MAX];
+    char *rest;
     char type[64] = "";
     const char *behind = strstr(line, " - ");
 
-    if (behind == NULL || sscanf(line, "%*u %*u %23s %*s %4095s", entry->device, place) != 2)
+    entry->id = strtoull(line, &rest, 10);
+    entry->parent = strtoull(rest, &rest, 10);
+    if (behind == NULL || sscanf(rest, "%23s %*s %4095s", entry->device, entry->place) != 2)
         return false;
-    unescape(place);
+    unescape(entry->place);
     (void)sscanf(behind, " - %63s", type);
     entry->is_dfs = strcmp(type, "fuse.dfs") == 0;
     entry->writes_behind = strstr(strrchr(behind, ' '), MOUNT_WRITE_BEHIND_MARK) != NULL;
-    return strcmp(place, path) == 0;
+    return true;
+}
+
+bool mount_next(FILE *table, struct mount_entry *ret_entry)
+{
+    bool found = false;
+    char *line = NULL;
+    size_t room = 0;
+
+    while (!found && getline(&line, &room, table) > 0)
+        found = parse(line, ret_entry);
+    free(line);
+    return found;
 }
 
 bool mount_find(const char *path, struct mount_entry *ret_entry)
@@ -57,15 +71,12 @@ bool mount_find(const char *path, struct mount_entry *ret_entry)
     FILE *file = fopen("/proc/self/mountinfo", "re");
     struct mount_entry entry;
     bool found = false;
-    char *line = NULL;
-    size_t room = 0;
 
-    while (file != NULL && getline(&line, &room, file) > 0)
-        if (parse(line, path, &entry)) { /* the last one is on top */
+    while (file != NULL && mount_next(file, &entry))
+        if (strcmp(entry.place, path) == 0) { /* the last one is on top */
             *ret_entry = entry;
             found = true;
         }
-    free(line);
     if (file != NULL)
         (void)fclose(file);
     return found;

@@ -5,17 +5,26 @@
 #include "core/base/status.h"
 #include "core/conf/text.h"
 
+#include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
 
 /* Marks a mount with --write-behind in the mount table, which is readable even if the mount hangs or has died. FUSE has
  * no custom options, so this one is set to the limit that applies anyway. Users cannot pass it. */
 #define MOUNT_WRITE_BEHIND_MARK ",max_read="
 
 struct mount_entry {
+    uint64_t id;
+    uint64_t parent; /* the ID of the mount that has its mount point */
+    char place[PATH_MAX];
     char device[24]; /* "0:52", as in /sys/class/bdi */
     bool is_dfs;
     bool writes_behind;
 };
+
+/* Reads the next entry of a /proc/PID/mountinfo. false: there is none. */
+bool mount_next(FILE *table, struct mount_entry *ret_entry);
 
 /* The mount at this place that programs see, from /proc/self/mountinfo. It asks no file system, so it never waits. `path` is absolute, without links. */
 bool mount_find(const char *path, struct mount_entry *ret_entry);

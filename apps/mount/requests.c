@@ -16,7 +16,7 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
     if (mount->options->writes_behind) /* libfuse requires the same value as in MOUNT_WRITE_BEHIND_MARK */
         kernel->max_read = MOUNT_TRANSFER_BYTES;
     kernel->max_readahead = MOUNT_TRANSFER_BYTES;
-    kernel->max_background = 64;
+    kernel->max_background = MOUNT_BACKGROUND;
     kernel->congestion_threshold = 48;
     mount->is_answering = true;
 }

@@ -301,7 +301,8 @@ bool dfs_client_identity_renew(struct client_identity *identity, uint64_t *refre
     const bool is_running = identity->refresh_running && *refresh == identity->refreshes;
     const bool persists = identity->is_undecided && dfs_client_commands_are_hard(identity->commands);
 
-    if ((!identity->renewable && !dfs_client_identity_can_login(identity)) || (*refresh != 0 && !is_running && !persists))
+    if ((!identity->renewable && !dfs_client_identity_can_login(identity)) ||
+        (*refresh != 0 && !is_running && !persists))
         return false;
     if (!identity->refresh_running) {
         refresh_start(identity);

@@ -17,6 +17,7 @@
  * - Each use of a path looks up every name, except for as long as `name_keep_ns` allows. OPEN does not check the name.
  * - An answer with the id DFS_FILES_INVALIDATE asks the caller to write back modified pages of `attributes.node`, drop
  *   its pages and attributes, and then send INVALIDATED. Meanwhile it must keep passing on READs and WRITEs.
+ *   With `awaits_writes`, it must first pass on the WRITEs that it has queued for the node, and get their answers.
  *   If the size that it has cached is below `attributes.size_bytes`, it must also raise it to that.
  */
 #ifndef DFS_CORE_FILES_FILES_H
@@ -224,6 +225,7 @@ struct dfs_files_lock {
     uint32_t pid;             /* reported by TEST_LOCK */
     struct dfs_w_range range; /* type NONE unlocks; an flock covers 0..UINT64_MAX */
     bool waits;
+    bool is_ofd; /* many threads can act for its owner, so a cycle of waits through it is no deadlock */
 };
 struct dfs_files_read {
     uint64_t handle;
@@ -286,6 +288,7 @@ struct dfs_files_result {
     uint64_t handle;
     bool keeps_data;    /* OPEN: cached pages of this node are still valid */
     bool is_direct;     /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
+    bool awaits_writes; /* INVALIDATE: see above */
     bool is_presumed;   /* LOOKUP: the server did not respond, and this directory had the name before */
     bool has_no_handle; /* with UNAVAILABLE: too many files are open */
     bool is_posix;      /* ADOPT_DEFAULTS: as in the configuration from now on */
@@ -299,6 +302,7 @@ struct dfs_files_result {
     size_t pieces_count;
     const struct dfs_files_entry *entries;
     size_t entries_count;
+    uint64_t own_entries[2]; /* READ_FOLDER: of "." and ".." */
     uint64_t capacity_bytes;
     uint64_t usable_bytes;
     uint64_t files;

@@ -51,9 +51,9 @@ struct files_session {
     dfs_time_ns retry_at; /* readers do not try to open one before this */
     struct files_stamp newest;
     struct files_stamp echoed;
-    dfs_time_ns unlocked_at; /* of the last unlock; 0 once a later RENEW has proved that the lock was held */
+    dfs_time_ns unlocked_at;      /* of the last unlock; 0 once a later RENEW has proved that the lock was held */
     struct files_fences unlocked; /* what the loss of those locks would fence, without their files */
-    uint64_t sequence;       /* of the last LOCK, CREATE or ABANDON */
+    uint64_t sequence;            /* of the last LOCK, CREATE or ABANDON */
     uint32_t block_bytes;
     bool is_refused; /* the last SESSION_OPEN was: some metadata server is too old */
     bool is_lost;    /* it has ended, or must end; fence.c has yet to draw the consequences */

@@ -333,10 +333,31 @@ static void check_stage(struct recount *recount, const struct files_stage *stage
     EQUAL(stage->staying, staying);
 }
 
+static bool has_fence(const struct files_fences *fences, uint64_t entry)
+{
+    for (uint32_t i = 0; i < fences->count; i++) {
+        if (fences->at[i].entry == entry)
+            return true;
+    }
+    return false;
+}
+
+static bool has_fenced_handle(const struct dfs_files *files, uint64_t entry)
+{
+    dfs_list_each(at, &files->handles_all)
+    {
+        const struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
+
+        if (handle->is_fenced && handle->node->entry == entry)
+            return true;
+    }
+    return false;
+}
+
 static void check_handles(struct recount *recount, const struct dfs_files *files)
 {
     struct {
-        uint64_t handles, readers, positioned, followers, fenced;
+        uint64_t handles, readers, positioned, followers;
     } cached = {0}, counted = {0};
 
     dfs_list_each(at, &files->nodes.all)
@@ -359,10 +380,12 @@ static void check_handles(struct recount *recount, const struct dfs_files *files
         counted.readers += access->reads;
         counted.positioned += handle->listing == NULL && !(access->writes && access->appends);
         counted.followers += access->reads && access->writes && access->appends;
-        counted.fenced += handle->is_fenced;
+        if (handle->is_fenced)
+            EQUAL(has_fence(&files->fences, handle->node->entry), true);
     }
     EQUAL(files->handles.count, counted.handles);
-    EQUAL(files->fenced, counted.fenced);
+    for (uint32_t i = 0; i < files->fences.count; i++)
+        EQUAL(has_fenced_handle(files, files->fences.at[i].entry), true);
     EQUAL(cached.handles, counted.handles);
     EQUAL(cached.readers, counted.readers);
     EQUAL(cached.positioned, counted.positioned);

@@ -228,7 +228,8 @@ struct script_call *script_call(struct sim_script *script, struct sim_node *node
     (void)script_split(script, command.defaults, &defaults);
     script_fields_set(script, command.argument, argument, &defaults);
     script_fields_set(script, command.argument, argument, words);
-    if (call->code == DFS_FILES_FORGET || call->code == DFS_FILES_RELEASE || call->code == DFS_FILES_INTERRUPT || call->code == DFS_FILES_SET_CALLER)
+    if (call->code == DFS_FILES_FORGET || call->code == DFS_FILES_RELEASE || call->code == DFS_FILES_INTERRUPT ||
+        call->code == DFS_FILES_SET_CALLER)
         call->result = json_object(); /* they have no answer */
     if (script->error[0] == '\0' &&
         !sim_host_command(node->host, call->result != NULL ? 0 : call->id, call->code,

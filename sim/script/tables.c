@@ -84,7 +84,7 @@ static const struct dfs_layout files_open = LAYOUT(NUM(node), PART(access, files
 #undef TYPE
 #define TYPE struct dfs_files_lock
 static const struct dfs_layout files_lock =
-    LAYOUT(NUM(handle), NUM(owner), NUM(pid), NUM(waits), PART(range, dfs_layout_range));
+    LAYOUT(NUM(handle), NUM(owner), NUM(pid), NUM(waits), NUM(is_ofd), PART(range, dfs_layout_range));
 #undef TYPE
 #define TYPE struct dfs_files_read
 static const struct dfs_layout files_read = LAYOUT(NUM(handle), NUM(offset), NUM(bytes));
@@ -113,8 +113,9 @@ static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), P
 #define TYPE struct dfs_files_result
 const struct dfs_layout script_files_result =
     LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
-           NUM(is_presumed), NUM(has_no_handle), NUM(is_posix), NUM(has_acls), PART(lock, dfs_layout_range), NUM(pid), STRING(text),
-           NUM(count), LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
+           NUM(is_presumed), NUM(has_no_handle), NUM(is_posix), NUM(has_acls), PART(lock, dfs_layout_range), NUM(pid),
+           STRING(text), NUM(count), LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files),
+           TEXT(xattrs));
 #undef TYPE
 #define TYPE struct dfs_client_login
 static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(password));
@@ -157,12 +158,12 @@ static const struct dfs_layout client_config =
 #undef TYPE
 #define TYPE struct dfs_files_config
 /* The client comes last, because it has a bounds.nodes too. */
-static const struct dfs_layout files_config =
-    LAYOUT(STRING(root), NUM(durability), NUM(outage), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns), NUM(has_writeback_cache),
-           NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream), NUM(bounds.whole),
-           NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole), NUM(bounds.folder_page),
-           NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(writes_behind), NUM(is_posix),
-           NUM(adopts_mode), NUM(has_acls), PART(client, client_config));
+static const struct dfs_layout files_config = LAYOUT(
+    STRING(root), NUM(durability), NUM(outage), NUM(stage_bytes), NUM(memory_bytes), NUM(keep_ns),
+    NUM(has_writeback_cache), NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream),
+    NUM(bounds.whole), NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole),
+    NUM(bounds.folder_page), NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(writes_behind),
+    NUM(is_posix), NUM(adopts_mode), NUM(has_acls), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(

@@ -190,7 +190,8 @@ void exercise_fencing(struct exercise_mount *mount)
     guard.handle = exercise_create(mount, NAME, way == LOCK_FILE);
     if (way >= RANGE_LOCK) {
         EXPECT(mount, DFS_OK, SYNC, handle, .handle = guard.handle);
-        try_lock(&guard, (struct dfs_w_range){.type = way == SHARED_LOCK ? DFS_LOCK_SHARED : DFS_LOCK_EXCLUSIVE}, false);
+        try_lock(&guard, (struct dfs_w_range){.type = way == SHARED_LOCK ? DFS_LOCK_SHARED : DFS_LOCK_EXCLUSIVE},
+                 false);
     }
     write_text(mount, data, "new", DFS_OK);
     end_session(mount);

@@ -346,7 +346,8 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
                                                  const struct dfs_client_config *client)
 {
     return (struct dfs_files_config){.client = *client,
-                                     .outage = cluster->options.mount.is_hard ? DFS_FILES_OUTAGE_HARD : DFS_FILES_OUTAGE_SOFT,
+                                     .outage =
+                                         cluster->options.mount.is_hard ? DFS_FILES_OUTAGE_HARD : DFS_FILES_OUTAGE_SOFT,
                                      .root = "",
                                      .bounds = mount_bounds(&cluster->options.mount),
                                      .ack = DFS_ACK_DEFAULT,

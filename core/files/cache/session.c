@@ -17,7 +17,8 @@
 #define RETRY_REFUSED_NS (60 * DFS_SECONDS)
 
 const char dfs_files_fenced_words[] =
-    "this mount has lost its file locks; it rejects all changes that they may have guarded until programs close the files that they had locked";
+    "this mount has lost its file locks; it rejects all changes that they may have guarded until "
+    "programs close the files that they had locked";
 
 static struct dfs_files *files_of(struct files_session *session)
 {

@@ -252,7 +252,10 @@ static void end(struct reading *reading, struct dfs_files_result *result)
 {
     struct files_listing *listing = reading->base.handle->listing;
     struct dfs_list *at = dfs_list_pop(&listing->waiting);
+    const struct files_node *folder = reading->base.node;
 
+    result->own_entries[0] = dfs_files_inode_number(folder);
+    result->own_entries[1] = dfs_files_inode_number(folder->parent != NULL ? folder->parent : folder);
     listing->is_busy = false;
     dfs_files_end(&reading->base, result);
     if (at != NULL)

@@ -54,6 +54,11 @@ static uint64_t data_bytes(const struct files_node *node)
     return dfs_min(dfs_min(stored, dirty->base_bytes) + dirty->edits.written.bytes, dirty->size_bytes);
 }
 
+uint64_t dfs_files_inode_number(const struct files_node *node)
+{
+    return node->entry != 0 ? node->entry : NO_ENTRY - node->number;
+}
+
 void dfs_files_attributes(const struct dfs_files *files, const struct files_node *node,
                           struct dfs_files_attributes *ret_attributes)
 {
@@ -64,7 +69,7 @@ void dfs_files_attributes(const struct dfs_files *files, const struct files_node
 
     *ret_attributes = (struct dfs_files_attributes){
         .node = dfs_files_node_alias(node),
-        .entry = node->entry != 0 ? node->entry : NO_ENTRY - node->number,
+        .entry = dfs_files_inode_number(node),
         .kind = node->kind,
         .mode = node->attributes.mode,
         .uid = node->attributes.uid == DFS_NOBODY ? files->config.uid : node->attributes.uid,

@@ -29,4 +29,6 @@ static inline uint16_t dfs_files_umasked(const struct dfs_files_make *wanted)
     return (uint16_t)(wanted->mode & wanted->umask & 0777);
 }
 
+uint64_t dfs_files_inode_number(const struct files_node *node); /* st_ino */
+
 #endif

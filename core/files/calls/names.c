@@ -29,7 +29,7 @@ struct change {
     bool is_unchecked; /* in a sticky directory, the kernel saw no target whose owner it could check */
     bool must_commit;  /* the server has refused to replace a file with a reserved one */
     bool has_committed;
-    uint64_t tag;                 /* of the directory that gets the name, when the change was sent */
+    uint64_t tag; /* of the directory that gets the name, when the change was sent */
     void (*done)(struct files_call *call, const struct dfs_client_result *result); /* of the message in flight */
     struct files_node *bystander; /* see bystander_of; with a use, while the server is asked */
 };

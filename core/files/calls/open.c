@@ -245,7 +245,8 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
         if (dfs_files_session_repeats(&open->base, result->status))
             open->base.go(&open->base, DFS_OK, NULL);
         else
-            dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED, result->words);
+            dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED,
+                                 result->words);
         return;
     }
     if (made->lease.entry != folder->entry) /* the reply to a retry does not say where the file is now */
@@ -288,6 +289,10 @@ static void on_unnamed(struct files_call *call, const struct dfs_client_result *
     const struct dfs_m_made *made = result->message;
 
     dfs_files_session_check(files, open->base.session, result->status);
+    if (dfs_files_session_repeats(&open->base, result->status)) {
+        open->base.go(&open->base, DFS_OK, NULL);
+        return;
+    }
     if (result->status != DFS_OK || made->item.kind != DFS_KIND_FILE || open->base.session != files->session.id) {
         dfs_files_end_status(&open->base, result->status != DFS_OK ? result->status : DFS_SESSION_ENDED, result->words);
         return;

@@ -129,10 +129,6 @@ void dfs_files_on_seek(struct dfs_files *files, uint64_t id, const struct dfs_fi
     seek->start = seek->offset = wanted->offset;
     seek->wants_hole = wanted->wants_hole;
     seek->base.go = begin;
-    if (kernel_may_have_data(files, handle->node)) {
-        dfs_files_pages_stale(files, handle->node);
-        if (!dfs_files_pages_are_valid(&seek->base))
-            return;
-    }
-    begin(&seek->base, DFS_OK, NULL);
+    if (!kernel_may_have_data(files, handle->node) || dfs_files_pages_are_written(&seek->base))
+        begin(&seek->base, DFS_OK, NULL);
 }

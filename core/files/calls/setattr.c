@@ -221,7 +221,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         request->change = node->dirty->change;
         there.sets &= node->state.is_reserved != 0 ? 0 : ~DFS_SETS_MODIFIED;
     }
-    if (there.sets == 0) {
+    if (there.sets == 0 && (dfs_files_has_changes(node) || !files->config.runs_always)) { /* or it sets the ctime */
         set_end(request, DFS_OK, NULL);
         return;
     }

@@ -110,6 +110,15 @@ static void written(struct files_request *request, enum dfs_status status, const
         answer(request, status, words);
 }
 
+/* A direct handle overwrites after fcntl has cleared O_APPEND. Linux 6.1 then keeps the old pages of readers. */
+static bool may_miss_pages(const struct write *write)
+{
+    const struct dfs_files *files = write->base.files;
+
+    return files->config.has_kernel &&
+           (write->wanted.appends || (dfs_files_is_direct(files, write->base.handle) && !write->wanted.is_mapped));
+}
+
 static void on_written(struct files_join *join)
 {
     struct write *write = dfs_container_of(join, struct write, join);
@@ -124,8 +133,7 @@ static void on_written(struct files_join *join)
     dfs_files_dirty_due(dirty);
     write->base.go = written;
     write->base.written_bytes = join->status == DFS_OK ? write->wanted.bytes : 0;
-    if (join->status != DFS_OK || !write->wanted.appends || !dirty->files->config.has_kernel ||
-        append_is_visible(write))
+    if (join->status != DFS_OK || !may_miss_pages(write) || append_is_visible(write))
         written(&write->base, join->status, NULL);
 }
 
@@ -210,8 +218,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
 
     if (is_fenced || error != DFS_OK) {
         answer(request, error != DFS_OK ? error : DFS_SESSION_ENDED,
-               is_fenced ? dfs_files_fenced_words
-                                 : "earlier writes to this file were lost; see the mount's log");
+               is_fenced ? dfs_files_fenced_words : "earlier writes to this file were lost; see the mount's log");
         return;
     }
     if (dfs_files_request_is_abandoned(request))

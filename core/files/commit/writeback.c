@@ -379,7 +379,8 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
     struct files_dirty *dirty = upload->dirty;
     struct dfs_files *files = dirty->files;
     const bool is_repeated = outlasts(upload, result);
-    const bool is_unknown = !is_repeated && upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
+    const bool is_unknown =
+        !is_repeated && upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
     const bool appends = upload->size_bytes > upload->edits.append_from;
     const bool upload_lacked_file = !files->config.runs_always && upload->by_entry && result->status == DFS_NOT_FOUND;
     const bool is_again = !is_unknown && (is_repeated || may_retry(dirty, upload, result->status) ||

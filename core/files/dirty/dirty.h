@@ -64,12 +64,12 @@ struct files_dirty {
     uint32_t sets; /* DFS_SETS_... that go with the next commit */
     uint32_t pins; /* reads and writes of the stage that are under way */
 
-    uint64_t change;           /* grows with each change */
-    uint64_t committed;        /* the last change that other hosts can see */
-    uint64_t mapped_change;    /* the last one that came through mmap */
-    uint64_t failed;           /* this change could not be committed or spilled; 0: none */
+    uint64_t change;            /* grows with each change */
+    uint64_t committed;         /* the last change that other hosts can see */
+    uint64_t mapped_change;     /* the last one that came through mmap */
+    uint64_t failed;            /* this change could not be committed or spilled; 0: none */
     struct files_users authors; /* of the changes since it last had none */
-    dfs_time_ns unreserved_at; /* when the server was asked and said that its reservation is gone; or 0 */
+    dfs_time_ns unreserved_at;  /* when the server was asked and said that its reservation is gone; or 0 */
 
     bool was_created_empty; /* with O_TRUNC: the first write at an offset makes it a replacement */
     bool has_refused_write; /* the last write found no room, so the file is incomplete and must not be committed */

@@ -16,7 +16,8 @@ static void invalidate(struct dfs_files *files, struct files_node *node)
         return;
     if (node->has_grown && !files->config.has_writeback_cache)
         notice.attributes.size_bytes = dfs_files_visible_size(node);
-    node->has_grown = false;
+    notice.awaits_writes = node->wants_writes;
+    node->has_grown = node->wants_writes = false;
     dfs_files_node_use(node)->invalidating = node->content;
     dfs_files_answer(files, DFS_FILES_INVALIDATE, &notice);
 }
@@ -40,6 +41,13 @@ static bool are_valid(struct files_request *request, struct files_node *node)
 
 bool dfs_files_pages_are_valid(struct files_request *request)
 {
+    return are_valid(request, request->node);
+}
+
+bool dfs_files_pages_are_written(struct files_request *request)
+{
+    request->node->content++;
+    request->node->wants_writes = true;
     return are_valid(request, request->node);
 }
 

@@ -12,7 +12,11 @@ void dfs_files_pages_stale(struct dfs_files *files, struct files_node *node);
 /* true: the pages of request->node are valid. Otherwise request->go is called when they are. */
 bool dfs_files_pages_are_valid(struct files_request *request);
 
-/* The same for its siblings, which a commit through request->node has changed. request->go must ask again. */
+/* Invalidates the pages of request->node, so that the kernel writes back those that programs have modified. true: there
+ * is no kernel. Otherwise request->go is called when the machine has all of them. */
+bool dfs_files_pages_are_written(struct files_request *request);
+
+/* As dfs_files_pages_are_valid for its siblings, which a commit through it has changed. request->go must ask again. */
 bool dfs_files_sibling_pages_are_valid(struct files_request *request);
 
 /* The handle has read, so the kernel has finished opening it. */

@@ -216,8 +216,7 @@ static void flush_mapped(struct files_locks *locks)
     flush->base.node = dfs_files_node_use(locks->node);
     flush->base.go = mapped_written;
     locks->flushing = &flush->base;
-    locks->node->content++;
-    if (dfs_files_pages_are_valid(&flush->base))
+    if (dfs_files_pages_are_written(&flush->base))
         mapped_written(&flush->base, DFS_OK, NULL);
 }
 

@@ -163,6 +163,11 @@ static const struct owner *blocker_of(const struct files_lock_request *request, 
     return NULL;
 }
 
+static bool can_deadlock(const struct dfs_files_lock *wanted)
+{
+    return wanted->waits && wanted->range.lock_class == DFS_LOCK_POSIX && !wanted->is_ofd;
+}
+
 /* The POSIX lock that this owner is waiting for, or NULL. */
 static const struct files_lock_request *wait_of(const struct dfs_files *files, uint64_t owner)
 {
@@ -173,8 +178,7 @@ static const struct files_lock_request *wait_of(const struct dfs_files *files, u
             const struct files_lock_request *waiting =
                 dfs_container_of_const(at, struct files_lock_request, base.waits);
 
-            if (waiting->wanted.owner == owner && waiting->wanted.waits &&
-                waiting->wanted.range.lock_class == DFS_LOCK_POSIX)
+            if (waiting->wanted.owner == owner && can_deadlock(&waiting->wanted))
                 return waiting;
         }
     }
@@ -186,7 +190,7 @@ static bool would_deadlock(const struct files_lock_request *request)
     const struct files_lock_request *waiting = request;
     const struct dfs_w_range *range;
 
-    if (!request->wanted.waits || request->wanted.range.lock_class != DFS_LOCK_POSIX)
+    if (!can_deadlock(&request->wanted))
         return false;
     for (unsigned depth = 0; depth < DEADLOCK_DEPTH && waiting != NULL; depth++) {
         const struct owner *blocker = blocker_of(waiting, &range);

@@ -64,11 +64,11 @@ struct files_node {
     /* Handles. */
     uint32_t handles;
     uint32_t readers;
-    uint32_t writers;    /* whose writes go to this node, and requests that truncate it */
-    uint32_t positioned; /* that do not append: they depend on the offsets of this generation */
-    uint32_t followers;  /* that read and append */
-    uint32_t lockers;    /* lock owners, not handles */
-    bool may_be_mapped;  /* for writing: it has had a handle that reads and writes */
+    uint32_t writers;           /* whose writes go to this node, and requests that truncate it */
+    uint32_t positioned;        /* that do not append: they depend on the offsets of this generation */
+    uint32_t followers;         /* that read and append */
+    uint32_t lockers;           /* lock owners, not handles */
+    bool may_be_mapped;         /* for writing: it has had a handle that reads and writes */
     struct files_users openers; /* for writing, since it last had no handles; the kernel's writeback is theirs */
 
     /* The last known name. */
@@ -127,6 +127,7 @@ struct files_node {
     uint64_t touched;      /* the value at which it last read or wrote any; 0: it has none */
     uint64_t invalidating; /* the value for which an invalidation is in progress; 0: none is */
     bool has_grown;        /* without the kernel's knowledge, so the next invalidation carries the size */
+    bool wants_writes;     /* the next invalidation collects the pages that programs have modified */
     struct dfs_list awaiting_pages;
 
     /* Of a directory. */

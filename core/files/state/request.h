@@ -39,7 +39,7 @@ struct files_request {
     struct dfs_files *files;
     uint64_t id; /* 0: it was answered, or nobody asked */
     uint32_t code;
-    uint32_t uid; /* of the caller, if it is a command */
+    uint32_t uid;                 /* of the caller, if it is a command */
     struct client_timer patience; /* after an INTERRUPT */
     /* A figure that changes while the work gets on; then an interrupted program waits on. NULL: none. */
     uint64_t (*progress)(const struct files_request *request);
@@ -61,11 +61,11 @@ struct files_request {
     uint64_t session; /* in which it was asked */
     uint64_t change;  /* of the dirty file, that has to be committed */
     uint32_t leases_asked;
-    bool has_asked_acl; /* for that of `node`, which it does only once */
+    bool has_asked_acl;   /* for that of `node`, which it does only once */
     size_t written_bytes; /* of a WRITE that has taken effect, which an INTERRUPT must not report as failed */
     bool is_interrupted;
     bool is_killed; /* by a fatal INTERRUPT */
-    bool is_sync; /* on stable storage */
+    bool is_sync;   /* on stable storage */
 };
 
 /* `bytes` of the struct that has it in front; all zeros behind it. */

@@ -1,0 +1,22 @@
+/*
+ * thread.h - what FUSE does not say about a thread that waits for a reply, as far as /proc shows it.
+ *
+ * It does not for threads outside the mount's PID namespace, whose number is 0. System calls are visible only to a
+ * mount that may trace the thread.
+ */
+#ifndef DFS_APPS_MOUNT_THREAD_H
+#define DFS_APPS_MOUNT_THREAD_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+enum mount_thread_fate { MOUNT_THREAD_HIDDEN, MOUNT_THREAD_LIVES, MOUNT_THREAD_DIES };
+
+/* Whether a pending signal will terminate it. */
+enum mount_thread_fate mount_thread_fate(pid_t thread);
+
+/* These return false if that is not known. */
+bool mount_thread_is_writing(pid_t thread);
+bool mount_thread_waits_for_ofd_lock(pid_t thread);
+
+#endif
