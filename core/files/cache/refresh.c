@@ -77,6 +77,8 @@ static bool must_freeze(const struct dfs_files *files, const struct files_node *
 
     if (!files->config.runs_always || is_restored)
         return true;
+    if (node->is_unnamed) /* the version that LINK has published has the same content */
+        return false;
     if (files->config.has_writeback_cache)
         return node->size_bytes > 0 || seen->item->size_bytes > 0;
     if (seen->state->generation == node->state.generation || node->lockers > 0 || node->followers > 0)

@@ -477,20 +477,26 @@ void dfs_files_on_rename(struct dfs_files *files, uint64_t id, const struct dfs_
 static void on_linked(struct files_call *call, const struct dfs_client_result *result)
 {
     const struct change *change = dfs_container_of(call, struct change, base.call);
-    struct files_node *node = dfs_files_node_find(&change->base.files->nodes, change->linked);
+    struct files_nodes *nodes = &change->base.files->nodes;
+    struct files_node *node = dfs_files_node_find(nodes, change->linked);
 
-    if (node != NULL) { /* its link count may have changed, whatever the reply says */
-        node->cache = 0;
-        node->seen_at = 0;
+    if (node == NULL) {
+        on_made(call, result);
+        return;
     }
+    /* Its link count may have changed, whatever the reply says. */
+    node->cache = 0;
+    node->seen_at = 0;
     /* Without a reply it may have the name too, so later writes must be stored. */
-    if (node != NULL && node->is_unnamed) {
-        node->is_unnamed = result->status != DFS_OK;
-        node->is_scratch = node->is_scratch && result->status != DFS_OK && result->number == DFS_MSG_MADE;
+    if (node->is_unnamed && (result->status == DFS_OK || result->number != DFS_MSG_MADE)) {
+        node->is_scratch = false;
         if (node->dirty != NULL)
             dfs_files_dirty_due(node->dirty);
     }
+    (void)dfs_files_node_use(node);
     on_made(call, result);
+    node->is_unnamed = node->is_unnamed && result->status != DFS_OK;
+    dfs_files_node_leave(nodes, node);
 }
 
 /* Programs publish a complete file by linking it, as they do by renaming it. */
