@@ -89,8 +89,8 @@ NOT_IN_HANDLERS = (
     (r"META_RECORD_(FILE_2|PLACE_2|TRASHED)|meta_name_prefer", "core/meta/tree/inode.h", ()),
     (r"meta_(admit|finish|resolve|claims_hold|change_must_wait|format_is_readable|paths_are_full|recall_for_\w+)",
      "the request's intent", ()),
-    # These two learn what they change from the server's state.
-    (r"meta_admit_again", "the request's intent", ("content/put_commit.c", "admin/forget.c")),
+    # These learn what they change from the server's state.
+    (r"meta_admit_again", "the request's intent", ("content/put_commit.c", "sharing/lock.c", "admin/forget.c")),
     # An upload remembers its session, and a retry of SESSION_OPEN looks for the one that it began.
     (r"meta_session_find", "the request's intent", ("content/edit.c", "sharing/sessions.c")),
     # An upload's outcome is stored under its file ID. CREATE and SESSION_OPEN answer retries themselves.

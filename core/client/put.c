@@ -959,7 +959,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     /* The version has to be known before a message is chosen. */
     put->open.least = wanted->in_folder || put->parts != NULL ? DFS_PROTOCOL_5 : wanted->sets != 0 ? DFS_PROTOCOL_1 : 0;
     if (wanted->entry != 0 || wanted->is_patch)
-        put->open.least = DFS_PROTOCOL_6;
+        put->open.least = wanted->edit.kind == DFS_EDIT_REBASE ? DFS_PROTOCOL_7 : DFS_PROTOCOL_6;
     put->commit.least = put->open.least;
     put->wants_spare =
         wanted->is_awaited && put->parts == NULL && put->size_wanted > 0 && put->size_wanted <= CLIENT_SPARE_BYTES;

@@ -300,6 +300,8 @@
     MESSAGE(217, LOCATE, locate, V6, "A new leader asks a data server about blocks that readers are waiting for.") \
     MESSAGE(218, LOCATED, located, V6, "A data server lists which of those blocks it has.") \
     EXTENDED(219, STATUS_2, STATUS, status, SUBSET, "The metadata server tells a client why it is unavailable.") \
+    REQUEST(220, TRUNCATING, truncating, V7, "A mount announces that it has truncated a file, and will commit that later.", \
+            STATUS, INTENT, DFS_QUIET, "announce truncation") \
     REQUEST(221, MOUNT_DEFAULTS, mount_defaults, V7, "A mount that starts asks which options the cluster sets for it.", \
             MOUNT_DEFAULTS_DONE, ANY, DFS_QUIET, "get mount defaults") \
     REPLY(222, MOUNT_DEFAULTS_DONE, mount_defaults_done, V7, "The options that the cluster sets for mounts.")
@@ -827,13 +829,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX)
 /* As PUT_DONE. item: as it is now, if this version is still the current one, or the commit was an edit; otherwise zeros.
  * previous: the version to which an edit was applied; zeros in the reply to a repeated commit.
- * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. words: may explain a refusal. */
+ * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. words: may explain a refusal.
+ * touched_ns: the new time of the directory, in which the file has become visible; or 0. */
 #define DFS_FIELDS_M_PUT_DONE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) ID(S, file) \
     DFS_U64(NUM, S, version) DFS_U32(NUM, S, blocks) DFS_U8(NUM, S, replicas_durable) LIST(S, lost, number, 1024) \
     PART(S, item, item) PART(S, state, state) ID(S, previous) \
     DFS_BOOL(NUM, S, may_compact) \
-    TEXT(S, words, DFS_WORDS_BYTES_MAX)
+    TEXT(S, words, DFS_WORDS_BYTES_MAX) DFS_U64(NUM, S, touched_ns)
 /* As GET_OPEN. file: this one, wherever it is now, also in the trash; zeros: what is at the path. offset: the page begins with the block that has this byte,
  * and first_block is not used; 0: it is. A sliced version is always paged by offset, and not beyond `end` unless that is 0. */
 #define DFS_FIELDS_M_GET_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -941,6 +944,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, exclusive) PART(S, attributes, attributes) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) \
     DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777) DFS_BOOL(NUM, S, is_unnamed)
+
+/* The mount has truncated the file to zero bytes, or has created it with O_TRUNC. Another session's append or exclusive
+ * lock commits that truncation first, as an empty version with dfs_generation_truncated(generation). The announcement
+ * is not journaled, and ends with the session's next commit to the file, or with `withdraws`. generation, was_empty: of
+ * the version that was truncated. PRECONDITION_FAILED: the file is no longer like that. */
+#define DFS_FIELDS_M_TRUNCATING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, was_empty) \
+    DFS_BOOL(NUM, S, withdraws)
 
 /* The file is removed when no session holds its reservation any more. sequence: as in LOCK. */
 #define DFS_FIELDS_M_ABANDON(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -93,8 +93,16 @@ enum dfs_edit {
     DFS_EDIT_APPEND,  /* the upload goes after the end of the newest version */
     DFS_EDIT_SPILL,   /* it becomes a hidden version that the writer's next commit can reuse; the file is unchanged */
     DFS_EDIT_COMPACT, /* it has the same bytes as `base`, and replaces their extents; no version is created */
-    DFS_EDIT_LAST = DFS_EDIT_COMPACT
+    DFS_EDIT_REBASE,  /* as SPILL, but its patches go onto `expected`, or with zeros there onto the newest version */
+    DFS_EDIT_LAST = DFS_EDIT_REBASE
 };
+
+/* A generation has 24 bits, and a replacement adds one. This step therefore tells a mount that its announced truncation
+ * was committed for it (TRUNCATING). */
+static inline uint32_t dfs_generation_truncated(uint32_t generation)
+{
+    return (generation + 0x800000u) % 0xffffffu + 1;
+}
 
 /* A spare upload has one placed block but no file yet, so it cannot be committed. */
 enum dfs_spare {
@@ -331,7 +339,10 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
  *
  * An upload with `is_patch` takes the first keep_bytes of `base`, extends them with a hole to least_bytes, applies the
  * commit's patches, and appends the uploaded bytes that those have not used. merges: a CHANGE starts from the newest
- * version instead, provided that it has this generation. */
+ * version instead, provided that it has this generation.
+ *
+ * For TRUNCATING, `merges` means two more things. A REPLACE conflicts if the newest version has this generation. A CHANGE
+ * without patches only appends, although it sends the whole file. */
 #define DFS_FIELDS_EDIT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, kind, uint8_t, 1, 0, DFS_EDIT_LAST) ID(S, base) ID(S, expected) DFS_U32(NUM, S, appended) \
     DFS_BOOL(NUM, S, keeps_previous) DFS_U64(NUM, S, changed_ns) \

@@ -357,7 +357,7 @@ static bool has_fenced_handle(const struct dfs_files *files, uint64_t entry)
 static void check_handles(struct recount *recount, const struct dfs_files *files)
 {
     struct {
-        uint64_t handles, readers, positioned, followers;
+        uint64_t handles, readers, viewers, followers;
     } cached = {0}, counted = {0};
 
     dfs_list_each(at, &files->nodes.all)
@@ -366,7 +366,7 @@ static void check_handles(struct recount *recount, const struct dfs_files *files
 
         cached.handles += node->handles;
         cached.readers += node->readers;
-        cached.positioned += node->positioned;
+        cached.viewers += node->viewers;
         cached.followers += node->followers;
         if (files->handles.count == 0 && dfs_list_empty(&files->requests))
             EQUAL(node->writers + node->lease.changing, 0);
@@ -378,7 +378,7 @@ static void check_handles(struct recount *recount, const struct dfs_files *files
 
         counted.handles++;
         counted.readers += access->reads;
-        counted.positioned += handle->listing == NULL && !(access->writes && access->appends);
+        counted.viewers += handle->listing == NULL && !access->writes;
         counted.followers += access->reads && access->writes && access->appends;
         if (handle->is_fenced)
             EQUAL(has_fence(&files->fences, handle->node->entry), true);
@@ -388,7 +388,7 @@ static void check_handles(struct recount *recount, const struct dfs_files *files
         EQUAL(has_fenced_handle(files, files->fences.at[i].entry), true);
     EQUAL(cached.handles, counted.handles);
     EQUAL(cached.readers, counted.readers);
-    EQUAL(cached.positioned, counted.positioned);
+    EQUAL(cached.viewers, counted.viewers);
     EQUAL(cached.followers, counted.followers);
 }
 

@@ -10,6 +10,8 @@
  * Only runs that ask for folders have it. Elsewhere each path is a register, and `linearizable` judges it.
  */
 #include "core/base/mem.h"
+#include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/tree_watch.h"
 #include "sim/model/trees.h"
@@ -25,6 +27,7 @@ struct asked {
     bool is_passed; /* a later one was answered: this answer is lost, or late */
     bool may_wait;  /* metadata reads no more from a client to which it owes many answers: it may have got this later */
     bool is_composed;
+    bool has_happened;     /* no request has asked for it, so it gets no answer */
     bool may_detach;       /* it may give its name another inode: a RESTORE, or the COMMIT of an old client */
     uint64_t arrival;      /* counts requests */
     bool is_parked;        /* after the previous step */
@@ -61,6 +64,12 @@ struct upload {
     char path[];
 };
 
+/* The metadata server may commit it within another session's request, and no reply says so. */
+struct truncation {
+    uint64_t entry;
+    uint32_t generation; /* that the file then has */
+};
+
 struct state {
     bool is_on;
     struct sim_trees trees;
@@ -72,6 +81,8 @@ struct state {
     struct dfs_map uploads_by_file;
     uint64_t arrivals;
     struct sim_watch watch;
+    struct truncation *truncations;
+    size_t truncations_count;
     bool may_leave;      /* an ABANDON or RENEW has arrived in this step */
     dfs_time_ns left_at; /* when metadata began to run on an older copy of its directory */
 };
@@ -111,6 +122,7 @@ static void close_state(struct sim_run *run, void *arg)
         dfs_free(dfs_container_of(at, struct upload, link));
     dfs_map_close(&state->operations_by_id);
     dfs_map_close(&state->uploads_by_file);
+    dfs_free(state->truncations);
     sim_trees_close(&state->trees);
     sim_watch_close(&state->watch);
 }
@@ -191,9 +203,10 @@ static void commit_asked(struct sim_run *run, struct state *state, const struct 
     if (upload->entry != 0) {
         asks.verb = SIM_TREE_EDIT;
         asks.at = upload->entry;
-        if (m->edit.kind == DFS_EDIT_CHANGE)
+        if (m->edit.kind == DFS_EDIT_CHANGE || m->edit.merges != 0)
             asks.expected = m->edit.expected;
-        if (m->edit.kind != DFS_EDIT_SPILL && m->edit.kind != DFS_EDIT_COMPACT) /* these change no name */
+        if (m->edit.kind != DFS_EDIT_SPILL && m->edit.kind != DFS_EDIT_REBASE &&
+            m->edit.kind != DFS_EDIT_COMPACT) /* these change no name */
             asked_add(run, state, seen, &asks, m->edit.kind != DFS_EDIT_REPLACE || upload->is_composed);
         return;
     }
@@ -490,7 +503,40 @@ static void on_left(void *arg, const struct sim_tree_request *leave)
 
     while (before->prev != all && dfs_container_of(before->prev, struct asked, link)->is_new)
         before = before->prev;
-    dfs_list_insert(before, &asked_new(leaving->run, leave)->link);
+    struct asked *asked = asked_new(leaving->run, leave);
+
+    asked->has_happened = true;
+    dfs_list_insert(before, &asked->link);
+}
+
+static void on_truncating(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_truncating *m = sim_seen_body(run, seen);
+    struct state *state = arg;
+
+    (void)when;
+    if (m == NULL || m->withdraws != 0)
+        return;
+    state->truncations = dfs_grow_array(state->truncations, state->truncations_count, sizeof *state->truncations);
+    state->truncations[state->truncations_count++] =
+        (struct truncation){m->entry, dfs_generation_truncated(m->generation)};
+}
+
+/* The checkers of programs judge whether it was right to commit one. */
+static void find_truncations(struct sim_run *run, struct state *state, const struct dfs_meta *meta)
+{
+    for (size_t i = state->truncations_count; i-- > 0;) {
+        const struct truncation truncation = state->truncations[i];
+        const struct meta_version *newest = meta_namespace_entry(meta->ns, truncation.entry);
+
+        if (newest != NULL && newest->generation == truncation.generation && newest->size_bytes == 0 &&
+            newest->trash == 0)
+            on_left(&(struct leaving){run, state}, &(struct sim_tree_request){.verb = SIM_TREE_EDIT,
+                                                                              .at = truncation.entry,
+                                                                              .operation = newest->file.id});
+        if (newest == NULL || newest->generation == truncation.generation)
+            state->truncations[i] = state->truncations[--state->truncations_count];
+    }
 }
 
 /* Parked requests are dispatched after the one that has just arrived, in the order of their own arrival. */
@@ -528,12 +574,13 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     parked_move_last(state);
     sim_watch_step(&state->watch, meta, state->may_leave, on_left, &(struct leaving){run, state});
     state->may_leave = false;
+    find_truncations(run, state, meta);
     dfs_list_each(at, &state->asked)
     {
         struct asked *asked = dfs_container_of(at, struct asked, link);
 
         asked->is_parked = asked->is_new && sim_watch_is_parked(meta, asked->request, &asked->asks.operation);
-        asked->is_undecided = (asked->is_new || asked->is_undecided) && asked->asks.verb != SIM_TREE_LEAVE &&
+        asked->is_undecided = (asked->is_new || asked->is_undecided) && !asked->has_happened &&
                               !sim_watch_is_decided(meta, &asked->asks.operation);
         asked->is_accepted |=
             asked->is_new && asked->asks.verb == SIM_TREE_OPEN && sim_watch_has_upload(meta, &asked->asks.operation);
@@ -687,7 +734,7 @@ static void pass_earlier(struct sim_run *run, struct state *state, struct asked 
         at = at->next;
         if (asked->is_parked)
             continue;
-        if (asked->asks.verb == SIM_TREE_LEAVE) {
+        if (asked->has_happened) {
             sim_trees_happened(&state->trees, &asked->asks);
             sim_trees_note(&state->trees, asked->at, sim_world_now(run->world));
             dfs_list_remove(&asked->link);
@@ -958,6 +1005,7 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_PUT_OPEN, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_PUT_COMMIT, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_CREATE, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_TRUNCATING, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_truncating},
     {.number = DFS_MSG_ABANDON, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_leaving},
     {.number = DFS_MSG_RENEW, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_leaving},
     {.number = DFS_MSG_MAKE, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},

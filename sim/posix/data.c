@@ -14,6 +14,7 @@
 #define EDIT_APPEARS_NS (1000 * SIM_POSIX_MS)
 #define APPEND_LANDS_NS (5000 * SIM_POSIX_MS)
 #define APPEND_STALL_NS (1000 * SIM_POSIX_MS)
+#define ANNOUNCE_NS (200 * SIM_POSIX_MS) /* the metadata server knows of a truncation by then */
 #define APPEND_BYTES_MAX 65536u
 
 #define PAGE_BYTES 4096u
@@ -29,8 +30,7 @@ struct change {
     uint64_t may_at;     /* from then on, other hosts may see it */
     uint64_t certain_at; /* by then it was committed */
     bool is_doubtful;    /* it may be lost, or committed at any time */
-    /* Another host may have replaced the file meanwhile. Then this commits the whole old content as a replacement. */
-    bool may_revive;
+    bool may_revive;     /* libdfs commits the whole content that it has opened as a replacement */
 };
 
 struct check {
@@ -103,7 +103,7 @@ static bool may_be_frozen(const struct check *check, const struct sim_posix_call
 {
     const uint64_t since = revalidated_at(check->history, call);
 
-    for (size_t i = 0; i < check->count; i++) {
+    for (size_t i = 0; i < check->count && !call->is_posix; i++) {
         const struct change *other = check->file[i];
 
         if (is_replacement(other) && !is_same_node(other->call, call) && other->may_at < until &&
@@ -200,6 +200,10 @@ static struct change change_of(const struct sim_posix_history *history, const st
     change.is_doubtful |= commit != NULL ? commit->result != SIM_POSIX_OK : has_failed_since(history, call);
     if (commit != NULL && !change.is_doubtful && !may_be_scratch(history, commit))
         change.certain_at = commit->ended;
+    if ((change.kind == TRUNCATION || change.kind == PUNCH) && sim_posix_shows_at_once(history, call)) {
+        change.is_doubtful = call->entry == 0;
+        change.certain_at = call->ended;
+    }
     return change;
 }
 
@@ -215,15 +219,42 @@ static bool has_only_appends(const struct check *check, const struct change *app
     return true;
 }
 
-static void apply_append_timer(struct check *check)
+static void apply_timer(struct check *check)
 {
     for (size_t i = 0; i < check->count; i++) {
         struct change *change = check->file[i];
         const uint64_t due = change->call->ended + APPEND_LANDS_NS;
 
-        if (change->kind == APPEND && !change->call->uses_library && due < change->certain_at &&
-            due < check->history->delays_from && has_only_appends(check, change, due))
+        if (change->kind != PUT && !change->call->uses_library && due < change->certain_at &&
+            due < check->history->delays_from &&
+            (change->call->is_posix || (change->kind == APPEND && has_only_appends(check, change, due))))
             change->certain_at = due;
+    }
+}
+
+/* Whether another host's call makes the metadata server commit a truncation to zero bytes. */
+static bool needs_truncation(const struct sim_posix_history *history, const struct sim_posix_call *call)
+{
+    if (call->request.kind == SIM_POSIX_LOCK)
+        return (call->request.flags & SIM_POSIX_EXCLUSIVE) != 0;
+    return call->request.kind == SIM_POSIX_WRITE && (sim_posix_open_flags(history, call) & SIM_POSIX_APPENDS) != 0;
+}
+
+/* An earlier lock may still be held or cached, and an earlier append may be committed later. */
+static void apply_needed_truncations(struct check *check)
+{
+    const struct sim_posix_history *history = check->history;
+
+    for (size_t i = 0; i < check->count; i++) {
+        struct change *change = check->file[i];
+
+        for (size_t j = 0; j < history->calls_count && change->kind == TRUNCATION && change->from == 0; j++) {
+            const struct sim_posix_call *call = &history->calls[j];
+
+            if (call->entry == change->call->entry && !is_local(change, call) && needs_truncation(history, call) &&
+                call->began < change->may_at)
+                change->may_at = later(call->began, change->call->began);
+        }
     }
 }
 
@@ -236,22 +267,6 @@ static bool is_committed_with(const struct check *check, const struct change *ch
            ((change->kind == APPEND) == (seen->kind == APPEND) ||
             !(may_be_frozen(check, change->call, SIM_POSIX_NEVER) ||
               may_be_frozen(check, seen->call, SIM_POSIX_NEVER)));
-}
-
-/* Each revival is a replacement too, and may freeze further inodes. */
-static void find_revivals(struct check *check)
-{
-    for (bool has_found = true; has_found;) {
-        has_found = false;
-        for (size_t i = 0; i < check->count; i++) {
-            struct change *change = check->file[i];
-
-            if (change->kind == APPEND || is_replacement(change))
-                continue;
-            change->may_revive = may_be_frozen(check, change->call, change->certain_at);
-            has_found |= change->may_revive;
-        }
-    }
 }
 
 /* Sources ---------------------------------------------------------------------------------------------------------- */
@@ -315,6 +330,17 @@ static enum sim_posix_verdict check_source(const struct check *check, const stru
 
 /* What a reader must see ------------------------------------------------------------------------------------------- */
 
+/* A descriptor that only reads keeps the old content for its whole kernel inode, so writes go past it. */
+static bool may_have_viewer(const struct check *check, const struct sim_posix_call *read)
+{
+    for (const struct sim_posix_call *call = check->history->calls; call < read; call++) {
+        if (call->request.kind == SIM_POSIX_OPEN && is_same_node(call, read) &&
+            (call->request.flags & SIM_POSIX_WRITES) == 0)
+            return true;
+    }
+    return false;
+}
+
 static bool must_be_seen(const struct check *check, const struct change *change, const struct view *view)
 {
     const struct sim_posix_call *read = view->call;
@@ -328,7 +354,7 @@ static bool must_be_seen(const struct check *check, const struct change *change,
         sim_posix_is_handed_over(check->history, change->call, read))
         return true;
     if (is_same_node(change->call, read) && change->call->ended < read->began)
-        return change->kind != APPEND || !may_be_frozen(check, read, read->ended);
+        return !may_be_frozen(check, read, read->ended) || (change->kind != APPEND && !may_have_viewer(check, read));
     for (size_t i = 0; i < read->runs_count && view->is_atomic; i++) {
         const struct change *seen = source_of(check, &read->runs[i]);
 
@@ -337,6 +363,25 @@ static bool must_be_seen(const struct check *check, const struct change *change,
             return true;
     }
     return false;
+}
+
+/* A truncation spares the later appends of other hosts, even if it is committed after them. That does not hold if the
+ * file was also replaced meanwhile, or for a host that uploads its changes early. */
+static bool spares(const struct check *check, const struct change *truncation, const struct change *append)
+{
+    if (truncation->kind != TRUNCATION || truncation->from != 0 || truncation->may_revive || truncation->is_doubtful ||
+        append->kind != APPEND || is_local(truncation, append->call) || truncation->call->has_uploaded_early ||
+        append->call->began < truncation->call->ended + ANNOUNCE_NS ||
+        truncation->certain_at >= check->history->delays_from)
+        return false;
+    for (size_t i = 0; i < check->count; i++) {
+        const struct change *other = check->file[i];
+
+        if (other != truncation && is_replacement(other) && other->call->began < truncation->certain_at &&
+            other->certain_at > check->history->calls[truncation->call->open].began)
+            return false;
+    }
+    return true;
 }
 
 enum eraser { REVIVAL, CUT, ANY_EDIT };
@@ -351,7 +396,7 @@ static bool may_be_undone(const struct check *check, const struct change *change
         const bool cuts = other->kind == PUT || (other->kind == TRUNCATION && other->from <= offset);
 
         if ((other->may_revive || (eraser == CUT && cuts) || (eraser == ANY_EDIT && other->kind != APPEND)) &&
-            other != change && may_be_seen(other, view->call) &&
+            other != change && may_be_seen(other, view->call) && !spares(check, other, change) &&
             (!is_before(other, change) ||
              (other->may_revive && change->kind == APPEND && other->certain_at > change->call->began)))
             return true;
@@ -563,7 +608,7 @@ static enum sim_posix_verdict check_old_content(const struct check *check, const
     const struct sim_posix_call *read = view->call;
     const uint64_t pinned = pinned_at(check->history, read);
 
-    if (may_be_replaced_locally(check, read))
+    if (read->is_posix || may_be_replaced_locally(check, read))
         return SIM_POSIX_HOLDS;
     if (pinned < read->began && view->ends_file && view->to == 0)
         return sim_posix_violated(
@@ -664,8 +709,8 @@ static void select_file(struct check *check, uint64_t entry)
         if (change->kind != NO_CHANGE && (change->call->entry == entry || change->call->entry == 0))
             check->file[check->count++] = change;
     }
-    apply_append_timer(check);
-    find_revivals(check);
+    apply_timer(check);
+    apply_needed_truncations(check);
 }
 
 enum sim_posix_verdict sim_posix_check_data(const struct sim_posix_history *history, struct sim_posix_violation *ret)

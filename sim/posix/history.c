@@ -134,6 +134,22 @@ static bool may_write_through(const struct sim_posix_history *history, const str
     return false;
 }
 
+/* The timer commits a write that extends the file, if its descriptor has committed before. */
+static bool may_be_timed(const struct sim_posix_history *history, const struct sim_posix_call *write, uint64_t since)
+{
+    if (write->request.kind != SIM_POSIX_WRITE || write->uses_library)
+        return false;
+    const struct sim_posix_call *next = sim_posix_next_commit(history, write);
+
+    if (next != NULL && next->result == SIM_POSIX_OK && next->ended < since)
+        return false;
+    for (const struct sim_posix_call *call = history->calls + write->open; call < write; call++) {
+        if (call->request.kind == SIM_POSIX_FSYNC && call->open == write->open)
+            return true;
+    }
+    return false;
+}
+
 uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32_t host, uint64_t entry, uint64_t since)
 {
     bool has_locked = false;
@@ -147,6 +163,10 @@ uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32
         /* A rename commits a new file, and need not find the entry that was looked up before it. */
         if (call->host != host || (call->entry != entry && !renames))
             continue;
+        if (call->is_posix)
+            return since;
+        if (may_be_timed(history, call, since))
+            return call->began > since ? call->began : since;
         has_locked |= kind == SIM_POSIX_LOCK;
         const bool commits = kind == SIM_POSIX_CLOSE
                                  ? has_locked || (sim_posix_open_flags(history, call) & SIM_POSIX_WRITES) != 0

@@ -46,6 +46,7 @@ struct sim_posix_call {
     bool is_torn;            /* READ: the file changed meanwhile */
     bool has_uploaded_early; /* its host has uploaded large changes before their commit */
     bool uses_library;       /* libdfs: `node` is one version, and all changes but appends are replacements */
+    bool is_posix;           /* its mount has --posix */
     struct sim_posix_run *runs;
     size_t runs_count;
 };
@@ -75,6 +76,7 @@ struct sim_posix_history {
     uint64_t delays_from;   /* before this, the time limits of the contract hold */
     uint64_t losses_from;   /* write-behind has lost changes since then, so later names and data are not judged */
     bool has_timed_commits; /* of all writes, not only of appends */
+    bool has_write_behind;
     uint64_t clock;
 };
 
@@ -128,6 +130,12 @@ static inline unsigned sim_posix_open_flags(const struct sim_posix_history *hist
     return history->calls[call->open].request.flags;
 }
 
+/* Whether other hosts see this creation or truncation when its call returns. */
+static inline bool sim_posix_shows_at_once(const struct sim_posix_history *history, const struct sim_posix_call *call)
+{
+    return call->is_posix && !history->has_write_behind && call->result == SIM_POSIX_OK;
+}
+
 static inline bool sim_posix_is_file_stat(const struct sim_posix_call *call)
 {
     return call->request.kind == SIM_POSIX_STAT && call->result == SIM_POSIX_OK &&
@@ -135,7 +143,7 @@ static inline bool sim_posix_is_file_stat(const struct sim_posix_call *call)
 }
 
 /* The earliest time from `since` on at which this host may have committed the entry, other than by the timer of
- * appends. */
+ * appends, or because another host has needed a truncation. */
 uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32_t host, uint64_t entry,
                                  uint64_t since);
 

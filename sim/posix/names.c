@@ -404,7 +404,12 @@ static void add_reservation(struct search *search, const struct event *create)
     if (!create->is_optional) {
         struct event *publish = reservation_event(search, PUBLISH, create);
 
-        publish->step.began = earlier(publish->step.began, may_publish_at(history, &create->step));
+        const struct sim_posix_call *open = &history->calls[create->step.call];
+
+        publish->step.began =
+            earlier(publish->step.began, open->is_posix ? create->step.began : may_publish_at(history, &create->step));
+        if (sim_posix_shows_at_once(history, open))
+            commit = open;
         /* An unlock commits only if something was written. */
         while (commit != NULL && commit->request.kind == SIM_POSIX_UNLOCK && commit->result == SIM_POSIX_OK)
             commit = sim_posix_next_commit(history, commit);

@@ -17,6 +17,7 @@ struct sim_posix_process {
     uint32_t block_bytes; /* offsets favor the edges of blocks and pages */
     bool has_mount;       /* otherwise it runs only `dfs` commands */
     bool has_library;     /* and, with this, opens existing files through libdfs */
+    bool is_posix;        /* its mount has --posix */
     bool has_all_calls;   /* also links, special files, attributes and holes */
     const char *script;   /* what is left of it; NULL: random calls */
 

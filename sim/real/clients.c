@@ -493,7 +493,8 @@ void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_re
                                          .ended = program_ended,
                                          .ledger = &clients->ledger,
                                          .has_all_calls = scenario->cluster.mount.all_calls,
-                                         .has_timed_commits = scenario->cluster.mount.timed_commit,
+                                         .has_timed_commits =
+                                             scenario->cluster.mount.timed_commit || scenario->cluster.mount.posix > 0,
                                          .release_ns = RELEASE_NS};
 
     *clients = (struct sim_real_clients){.site = site, .scenario = scenario, .seed = seed, .violations = json_array()};

@@ -55,8 +55,10 @@ enum dfs_status sim_real_mounts_init(struct sim_real_mounts *mounts, const struc
 {
     const uint32_t used = sim_real_mounts_used(scenario);
 
-    *mounts = (struct sim_real_mounts){
-        .site = site, .has_timed_commits = scenario->cluster.mount.timed_commit, .count = used == 0 ? 0 : used + 1};
+    *mounts = (struct sim_real_mounts){.site = site,
+                                       .has_timed_commits = scenario->cluster.mount.timed_commit,
+                                       .posix = (uint32_t)scenario->cluster.mount.posix,
+                                       .count = used == 0 ? 0 : used + 1};
     if (used == 0 || access("/dev/fuse", R_OK | W_OK) == 0)
         return DFS_OK;
     dfs_why_set(ret_why, "--real needs FUSE for the mounts of this scenario: /dev/fuse: %s", strerror(errno));
@@ -103,7 +105,16 @@ static bool start(struct sim_real_mounts *mounts, uint32_t number, struct dfs_wh
     char path[SIM_REAL_PATH_BYTES];
     char cache[SIM_REAL_PATH_BYTES];
     char log[SIM_REAL_PATH_BYTES];
-    const char *words[] = {"dfs", "mount", path, "--foreground", "--cache", cache, "--timed-commit", timed, NULL};
+    const char *words[] = {"dfs",
+                           "mount",
+                           path,
+                           "--foreground",
+                           "--cache",
+                           cache,
+                           "--timed-commit",
+                           timed,
+                           number < mounts->posix ? "--posix" : NULL,
+                           NULL};
 
     sim_real_mount_path(site, number, path);
     sim_real_path(site, cache, "cache-%u", number + 1);

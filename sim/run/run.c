@@ -369,6 +369,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
                   .queue = (uint32_t)scenario->cluster.mount.queue,
                   .writes_behind = scenario->cluster.mount.write_behind,
                   .is_hard = scenario->cluster.mount.hard,
+                  .posix = (uint32_t)scenario->cluster.mount.posix,
                   .commits_all_by_time = scenario->cluster.mount.timed_commit,
                   .keep_ns = (dfs_duration_ns)scenario->cluster.mount.names_kept_ns},
         .zones = (uint32_t)scenario->cluster.zones,

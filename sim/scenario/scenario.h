@@ -180,6 +180,7 @@ struct sim_mount_words {
     bool write_behind;
     bool timed_commit;
     bool hard;
+    int64_t posix; /* so many of the mounts */
     bool all_calls;
     bool unmount;
 };

@@ -95,6 +95,7 @@ bool sim_swarm_mounts(struct swarm *swarm)
     cluster->clients = cluster->mounts + 1;
     cluster->libdfs = chance(swarm, DRAW_MOUNTS, 7, 50);
     cluster->mount.timed_commit = chance(swarm, DRAW_MOUNTS, 6, 20);
+    cluster->mount.posix = chance(swarm, DRAW_MOUNTS, 40, 50) ? between(swarm, DRAW_MOUNTS, 41, 1, cluster->mounts) : 0;
     cluster->mount.exercise = theme == LOST_SESSIONS ? 0 : 8;
     cluster->mount.bursts = theme == LOST_SESSIONS ? 0 : 3;
     if (chance(swarm, DRAW_MOUNTS, 3, SMALL_STAGE_PERCENT)) {

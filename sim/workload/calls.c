@@ -293,6 +293,7 @@ static void begin_call(struct process *process)
         process->opens[request->descriptor] = process->index;
     *call = (struct sim_posix_call){.request = *request, .host = process->host, .open = process->index, .began = began};
     call->uses_library = process->chooser.has_library;
+    call->is_posix = process->chooser.is_posix;
     if (sim_posix_uses_descriptor(request->kind)) {
         call->open = process->opens[request->descriptor];
         call->entry = process->files[request->descriptor].entry;
@@ -692,6 +693,8 @@ static struct sim_posix_process chooser_of(const struct sim_run *run, const stru
         .block_bytes = (uint32_t)run->cluster->options.settings.block_max_bytes,
         .has_mount = operation->client < run->cluster->options.mounts,
         .has_library = operation->client >= run->cluster->options.mounts && run->cluster->options.has_libdfs,
+        .is_posix =
+            operation->client < run->cluster->options.mounts && operation->client < run->cluster->options.mount.posix,
         .has_all_calls = has_all_calls,
         .script = script[0] != '\0' ? script : NULL};
 }
@@ -776,6 +779,7 @@ static void check_directory(struct sim_run *run, struct directory *directory)
     struct sim_posix_history *history = &directory->history;
 
     history->has_timed_commits = run->scenario->cluster.mount.timed_commit;
+    history->has_write_behind = run->scenario->cluster.mount.write_behind;
     history->faults_from = first_fault_at(run);
     history->delays_from = is_prompt(run->scenario) ? history->faults_from : 0;
     for (size_t i = 0; i < sizeof checkers / sizeof checkers[0]; i++) {

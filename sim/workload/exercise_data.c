@@ -244,8 +244,8 @@ static void check_committed(const struct file *file)
 static void commit(struct file *file)
 {
     const struct dfs_files_config *config = config_of(file);
-    const bool is_timed =
-        config->runs_always && file->has_written && (file->has_only_appended || config->commits_all_by_time);
+    const bool is_timed = config->runs_always && file->has_written &&
+                          (file->has_only_appended || config->commits_all_by_time || config->is_posix);
 
     file->has_written = false;
     if (is_timed && exercise_draw(file->mount, 3) == 0)

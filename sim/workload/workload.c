@@ -537,7 +537,8 @@ static void mounts_init(struct sim_workload *workload)
                                          .ended = program_ended,
                                          .ledger = &run->ledger,
                                          .has_all_calls = run->scenario->cluster.mount.all_calls,
-                                         .has_timed_commits = run->scenario->cluster.mount.timed_commit,
+                                         .has_timed_commits = run->scenario->cluster.mount.timed_commit ||
+                                                              run->scenario->cluster.mount.posix > 0,
                                          .release_ns = SIM_RELEASE_NS};
 
     workload->mounts = sim_scenario_mounts(run->scenario);

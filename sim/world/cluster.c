@@ -489,6 +489,8 @@ static void configure(struct sim_cluster *cluster)
                                                              : library_config(cluster, &config);
         else
             node->config.client = config;
+        if (i < cluster->options.mounts && i < cluster->options.mount.posix)
+            node->config.files.is_posix = true;
     }
 }
 

@@ -62,6 +62,7 @@ struct sim_cluster_mount {
     bool writes_behind;
     bool commits_all_by_time;
     bool is_hard;
+    uint32_t posix; /* so many of the mounts have `is_posix` */
 };
 
 struct sim_cluster_options {

@@ -1,10 +1,12 @@
 #include "core/files/cache/refresh.h"
 
-#include "core/files/dirty/by_path.h"
-#include "core/files/state/barrier.h"
+#include "core/base/minmax.h"
 #include "core/files/cache/dircache.h"
+#include "core/files/dirty/by_path.h"
 #include "core/files/dirty/fill.h"
 #include "core/files/dirty/pages.h"
+#include "core/files/state/barrier.h"
+#include "core/files/state/mode.h"
 
 #include <string.h>
 
@@ -74,6 +76,7 @@ static void follow(struct dfs_files *files, struct files_node *node, const struc
 static bool must_freeze(const struct dfs_files *files, const struct files_node *node, const struct files_sighting *seen)
 {
     const bool is_restored = seen->item->version < node->version; /* from an older backup */
+    const bool has_old_bytes = (node->dirty != NULL ? node->dirty->base_bytes : node->size_bytes) > 0;
 
     if (!files->config.runs_always || is_restored)
         return true;
@@ -81,13 +84,19 @@ static bool must_freeze(const struct dfs_files *files, const struct files_node *
         return false;
     if (files->config.has_writeback_cache)
         return node->size_bytes > 0 || seen->item->size_bytes > 0;
-    if (seen->state->generation == node->state.generation || node->lockers > 0 || node->followers > 0)
+    if (!dfs_files_mode_freezes(files) || seen->state->generation == node->state.generation || !has_old_bytes ||
+        node->lockers > 0 || node->followers > 0)
         return false;
-    return node->positioned > 0 || (node->dirty != NULL && node->dirty->edits.has_offsets);
+    if (node->dirty == NULL || !node->dirty->edits.has_offsets)
+        return node->readers > 0;
+    /* A writer should see its changes, so only viewers count. The changes then need a node without any. */
+    const struct files_node *primary = dfs_files_node_primary(&files->nodes, node->entry);
+
+    return node->viewers > 0 && (primary == node || (primary != NULL && primary->dirty == NULL));
 }
 
-/* Uncommitted appends belong to the file, not to its old content. */
-static void move_appends(struct dfs_files *files, struct files_node *from, struct files_node *to)
+/* Uncommitted changes belong to the file, not to its old content. */
+static void move_changes(struct dfs_files *files, struct files_node *from, struct files_node *to)
 {
     struct files_dirty *dirty = from->dirty;
 
@@ -98,7 +107,7 @@ static void move_appends(struct dfs_files *files, struct files_node *from, struc
         if (handle->target == from && (handle->access.appends || handle->change > dirty->committed))
             dfs_files_handle_target(files, handle, to);
     }
-    to->attributes.modified_ns = from->attributes.modified_ns;
+    dfs_files_attributes_take(&to->attributes, dirty->sets | DFS_SETS_MODIFIED, &from->attributes);
     to->dirty = dirty;
     from->dirty = NULL;
     dirty->node = dfs_files_node_use(to);
@@ -126,10 +135,11 @@ static struct files_node *freeze(struct dfs_files *files, struct files_node *nod
     node->is_frozen = files->config.has_kernel;
     if (!node->is_frozen || !dfs_files_has_changes(node))
         return next;
-    if (node->dirty->edits.has_offsets)
+    /* These changes cannot be applied to the other version: it is older, or the kernel has merged them into pages. */
+    if (node->dirty->edits.has_offsets && (files->config.has_writeback_cache || seen->item->version < node->version))
         node->dirty->edits.replaces = true;
     else if (next->dirty == NULL)
-        move_appends(files, node, next);
+        move_changes(files, node, next);
     return next;
 }
 
@@ -144,13 +154,16 @@ static void take_entry_state(struct files_node *node, const struct dfs_w_state *
 static struct files_node *update(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
 {
     const struct dfs_w_item *item = seen->item;
-    const struct files_dirty *dirty = node->dirty;
+    struct files_dirty *dirty = node->dirty;
 
     (void)dfs_files_node_use(node);
     if (seen->turn < node->turn && item->version <= node->version)
         return node; /* the reply was overtaken */
     if (node->queued > 0 && files->queue.answering != node && (node->is_unborn || node->kind == DFS_KIND_FOLDER))
         return node; /* the server is behind */
+    if (dirty != NULL && dirty->truncation.is_announced && dirty->upload == NULL && !dirty->is_spilled &&
+        seen->state->generation == dfs_generation_truncated(dirty->truncation.generation))
+        dfs_files_dirty_forget_truncation(dirty);
     if (node->kind == DFS_KIND_FOLDER) {
         take(node, seen);
     } else if (dfs_id_equal(&item->file, &node->file)) {
@@ -296,6 +309,21 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
     dfs_files_dirty_rebase(dirty, &node->file, node->size_bytes, false);
 }
 
+void dfs_files_observe_rebase(struct files_dirty *dirty, const struct files_sighting *seen, const struct dfs_id *spill,
+                              uint64_t size_bytes)
+{
+    struct files_node *node = dirty->node;
+    const uint64_t size_before = dirty->size_bytes;
+
+    take(node, seen);
+    node->newest_seen = 0;
+    dfs_files_fills_drop(dirty);
+    dfs_files_dirty_rebase(dirty, spill, size_bytes, true);
+    node->has_grown |= dirty->size_bytes > size_before;
+    dfs_files_pages_stale(dirty->files, node);
+    dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
+}
+
 /* Asking ----------------------------------------------------------------------------------------------------------- */
 
 /* A commit of libdfs has looked at its file, or at its path. Appends go to what it has found. */
@@ -325,6 +353,35 @@ static void root_seen(struct dfs_files *files, const struct files_sighting *seen
     take(root, seen);
 }
 
+void dfs_files_reunite(struct dfs_files *files, struct files_node *node)
+{
+    struct files_node *primary = dfs_files_node_primary(&files->nodes, node->entry);
+
+    if (primary == node || (primary != NULL && (primary->handles > 0 || primary->dirty != NULL)))
+        return;
+    if (primary != NULL)
+        dfs_files_node_unname(&files->nodes, primary);
+    dfs_files_node_promote(&files->nodes, node, node->entry);
+}
+
+/* A frozen node is about to be changed or opened. `primary` shows what the reply says, or something newer. */
+static void leave_old_content(struct files_request *request, struct files_node *primary,
+                              const struct files_sighting *seen)
+{
+    struct dfs_files *files = request->files;
+    struct files_node *node = request->node;
+
+    if (request->refresh == FILES_REFRESH_PRIMARY) {
+        dfs_files_node_leave(&files->nodes, request->other);
+        request->other = dfs_files_node_use(primary);
+    } else if (request->refresh == FILES_REFRESH_THAW && (node->dirty == NULL || node->dirty->upload == NULL)) {
+        node->is_frozen = false;
+        follow(files, node, seen);
+        node->newest_seen = dfs_max(primary->version, primary->newest_seen);
+        dfs_files_reunite(files, node);
+    }
+}
+
 /* The reply is about the entry, so it also tells whether the node still has its name. */
 static void entry_seen(struct files_request *request, const struct dfs_m_looked *looked,
                        const struct files_sighting *seen)
@@ -334,7 +391,11 @@ static void entry_seen(struct files_request *request, const struct dfs_m_looked 
     const struct dfs_text name = looked->item.name;
     const bool is_secondary = !node->is_primary && !node->is_frozen;
 
-    dfs_files_node_leave(&files->nodes, dfs_files_observe(files, seen));
+    struct files_node *primary = dfs_files_observe(files, seen);
+
+    if (node->is_frozen && primary != NULL)
+        leave_old_content(request, primary, seen);
+    dfs_files_node_leave(&files->nodes, primary);
     if (is_secondary)
         dfs_files_node_leave(&files->nodes, update(files, node, seen));
     node->looked_at = files->clock.now;

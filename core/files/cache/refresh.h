@@ -2,7 +2,7 @@
  * refresh.h - what the metadata server says about a file becomes the state of its node.
  *
  * A node follows other hosts' edits, and its own uncommitted edits are applied on top. It also follows a replacement,
- * unless a handle depends on the old content: then it is frozen, and a new node takes its place.
+ * unless a handle reads the old content: then it is frozen, and a new node takes its place.
  */
 #ifndef DFS_CORE_FILES_CACHE_REFRESH_H
 #define DFS_CORE_FILES_CACHE_REFRESH_H
@@ -29,16 +29,25 @@ struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct fi
 void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen,
                               bool has_foreign_part);
 
+/* The spill of this file has been applied to the item, with the result `spill`. */
+void dfs_files_observe_rebase(struct files_dirty *dirty, const struct files_sighting *seen, const struct dfs_id *spill,
+                              uint64_t size_bytes);
+
 /* A directory was seen under its own lease, which therefore covers its attributes too. */
 void dfs_files_observe_folder(struct dfs_files *files, struct files_node *folder, const struct files_sighting *seen);
 
 /* A reserved file that this machine has given up, but which the server may still show to it. */
 bool dfs_files_is_abandoned(const struct dfs_files *files, uint64_t entry, bool is_reserved);
 
+/* A node that was frozen takes the name back, unless programs use the one that has replaced it. */
+void dfs_files_reunite(struct dfs_files *files, struct files_node *node);
+
 enum files_refresh {
     FILES_REFRESH_ATTRIBUTES, /* the content may stay behind while a commit is in flight */
     FILES_REFRESH_CONTENT,    /* waits for such a commit */
-    FILES_REFRESH_CONFLICT    /* for the commit itself: never answered from the cache */
+    FILES_REFRESH_CONFLICT,   /* for the commit itself: never answered from the cache */
+    FILES_REFRESH_THAW,       /* a frozen node follows the file again */
+    FILES_REFRESH_PRIMARY     /* a frozen node stays so, and request->other becomes the primary one */
 };
 
 /* Brings request->node up to date, and calls request->go. NOT_FOUND: the file or directory is gone. */

@@ -85,6 +85,8 @@ static void pin_node(struct dfs_files *files, struct files_node *node)
     pin(session, &node->file, files->config.runs_always && !node->is_frozen ? node->number : 0);
     if (dirty != NULL && dirty->is_spilled)
         pin(session, &dirty->base, 0);
+    if (dirty != NULL)
+        pin(session, &dirty->rebased, 0);
     /* If the reply to a commit is lost, its version proves to a late retry that it was applied. */
     if (dirty != NULL && dirty->upload != NULL &&
         dfs_client_put_file(files->adapter.client, dirty->upload->call.number, &file))
@@ -172,6 +174,8 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
         send_page(files);
         return;
     }
+    if (session->newest.epoch != renewed->epoch) /* it has to learn of their truncations */
+        dfs_list_each(at, &files->dirty_files) dfs_files_dirty_due(dfs_container_of(at, struct files_dirty, link));
     session->newest = (struct files_stamp){.epoch = renewed->epoch, .stamp = renewed->stamp, .at = files->clock.now};
     session->alive_at = session->sent_at;
     if (session->unlocked_at < session->sent_at)

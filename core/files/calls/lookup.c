@@ -111,6 +111,7 @@ static void end_with(struct files_request *request, struct files_node *node, boo
     (void)dfs_files_node_use(node);
     node->looks += looks && request->id != 0;
     dfs_files_node_touch(&files->nodes, node);
+    node->offered_at = looks ? files->clock.now : node->offered_at;
     node->was_behind = looks ? dfs_files_node_is_behind(node) : node->was_behind;
     dfs_files_end(request, &result);
     dfs_files_node_leave(&files->nodes, node);

@@ -2,21 +2,23 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/files/dirty/by_path.h"
-#include "core/files/state/barrier.h"
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
-#include "core/files/calls/folder.h"
-#include "core/files/locks/locks.h"
-#include "core/files/calls/lookup.h"
-#include "core/files/dirty/pages.h"
-#include "core/files/calls/read.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/cache/xattr_cache.h"
+#include "core/files/calls/current.h"
+#include "core/files/calls/folder.h"
+#include "core/files/calls/lookup.h"
+#include "core/files/calls/read.h"
 #include "core/files/calls/write.h"
 #include "core/files/commit/compact.h"
 #include "core/files/commit/writeback.h"
-#include "core/files/cache/xattr_cache.h"
+#include "core/files/dirty/by_path.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/locks/locks.h"
+#include "core/files/state/barrier.h"
+#include "core/files/state/mode.h"
 #include "core/wire/acl.h"
 
 /* The scope of an unnamed file is checked against this name in its directory. */
@@ -25,8 +27,11 @@
 struct open {
     struct files_request base; /* node: the file; for CREATE the directory */
     struct dfs_files_access access;
-    bool was_behind;        /* the node, when OPEN arrived; a concurrent OPEN may reset its flag */
-    struct files_name name; /* CREATE only, as are the rest */
+    bool was_behind;           /* the node, when OPEN arrived; a concurrent OPEN may reset its flag */
+    bool has_lookup;           /* the kernel had just looked it up */
+    bool is_retry;             /* an open of the node had just been refused */
+    bool has_committed_others; /* it has tried to commit the changes before its truncation */
+    struct files_name name;    /* CREATE only, as are the rest */
     struct dfs_files_make make;
 };
 
@@ -56,7 +61,7 @@ static void count_handle(const struct files_handle *handle, bool opens)
     const uint32_t by = opens ? 1 : UINT32_MAX; /* which wraps around to one less */
 
     node->readers += access->reads ? by : 0;
-    node->positioned += !access->appends || !access->writes ? by : 0;
+    node->viewers += !access->writes ? by : 0;
     node->followers += access->reads && access->writes && access->appends ? by : 0;
 }
 
@@ -69,13 +74,47 @@ static void truncate_at_open(struct files_dirty *dirty, const struct dfs_files_a
     dfs_files_dirty_truncate(dirty, 0);
 }
 
+/* Frees the request. */
+static void answer_handle(struct open *open, struct files_handle *handle)
+{
+    struct dfs_files *files = open->base.files;
+    struct files_node *node = handle->node;
+    struct dfs_files_result result = {.status = DFS_OK, .handle = handle->number};
+
+    if (handle->access.writes)
+        node->touched = node->content;
+    result.keeps_data = node->pages == node->content;
+    result.is_direct = dfs_files_is_direct(files, handle);
+    handle->content = result.keeps_data ? 0 : node->content;
+    if (open->base.code == DFS_FILES_CREATE) {
+        node->looks++;
+        node->offered_at = files->clock.now;
+    }
+    dfs_files_attributes(files, node, &result.attributes);
+    dfs_files_end(&open->base, &result);
+}
+
+/* The creation or truncation has been committed. If not, or if nobody waits any more, the handle is closed again. */
+static void shown(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct files_handle *handle = request->handle;
+
+    if (status == DFS_OK && request->id != 0 && !handle->is_released) {
+        answer_handle(dfs_container_of(request, struct open, base), handle);
+        return;
+    }
+    if (status != DFS_OK && handle->target != NULL && handle->target->dirty != NULL)
+        dfs_files_writeback_discard(handle->target->dirty, status, words);
+    dfs_files_on_release(request->files, &(struct dfs_files_handle){.handle = handle->number});
+    dfs_files_end_status(request, status == DFS_OK ? DFS_ABORTED : status, words);
+}
+
 /* Answers with a new handle, and frees the request. `is_new`: closing the handle commits the file, even unchanged. */
 static void opened(struct open *open, struct files_node *node, bool is_new)
 {
     struct dfs_files *files = open->base.files;
     const struct dfs_files_access access = open->access;
     struct files_handle *handle = dfs_files_handle_new(files, node);
-    struct dfs_files_result result = {.status = DFS_OK, .handle = handle->number};
 
     handle->access = access;
     handle->uid = open->base.uid;
@@ -98,15 +137,34 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
     }
     if (is_new || access.truncates)
         handle->change = node->dirty->change;
-    if (access.writes)
-        node->touched = node->content;
-    result.keeps_data = node->pages == node->content;
-    result.is_direct = dfs_files_is_direct(files, handle);
-    handle->content = result.keeps_data ? 0 : node->content;
-    node->looks += open->base.code == DFS_FILES_CREATE;
-    dfs_files_attributes(files, node, &result.attributes);
+    if (is_new && dfs_files_mode_times_all(files))
+        dfs_files_dirty_schedule_commit(node->dirty);
     dfs_files_session_touch(files);
-    dfs_files_end(&open->base, &result);
+    if (handle->change == 0 || !dfs_files_mode_shows_at_once(files, node)) {
+        answer_handle(open, handle);
+        return;
+    }
+    open->base.handle = handle;
+    handle->uses++;
+    open->base.go = shown;
+    dfs_files_commit(node->dirty, &open->base, handle->change, false);
+}
+
+/* Returns whether the file can be truncated now. Otherwise request->go is called, and must ignore a failure. Other
+ * writers' changes are committed first, because they would have to be discarded with a truncation that fails. */
+static bool may_truncate(struct open *open)
+{
+    struct files_request *request = &open->base;
+    const struct files_node *node = request->node;
+
+    if (!dfs_files_barrier_for_content(request, node))
+        return false;
+    if (!open->access.truncates || open->has_committed_others || !dfs_files_has_changes(node) ||
+        !dfs_files_mode_shows_at_once(request->files, node))
+        return true;
+    open->has_committed_others = true;
+    dfs_files_commit(node->dirty, request, node->dirty->change, false);
+    return false;
 }
 
 /* OPEN ----------------------------------------------------------------------------------------------------------------------- */
@@ -116,7 +174,7 @@ static void open_now(struct files_request *request, enum dfs_status status, cons
     struct open *open = dfs_container_of(request, struct open, base);
 
     (void)status, (void)words;
-    if ((!open->access.truncates || dfs_files_barrier_for_content(request, request->node)) && may_open(open))
+    if ((!open->access.truncates || may_truncate(open)) && may_open(open))
         opened(open, request->node, false);
 }
 
@@ -132,6 +190,17 @@ static void open_when_valid(struct open *open)
         open_now(request, DFS_OK, NULL);
 }
 
+/* An open of a frozen node fails once, so that the kernel looks up the current one. If it comes back, its path is a bind
+ * mount or a link in /proc, and the viewers of the old content have to give way. */
+static bool must_look_again(const struct open *open)
+{
+    const struct files_node *node = open->base.node;
+
+    if (open->has_lookup || open->base.files->config.has_writeback_cache)
+        return open->was_behind || node->was_behind; /* the replacement was committed before that lookup */
+    return node->viewers > 0 && !open->is_retry;
+}
+
 static void open_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct open *open = dfs_container_of(request, struct open, base);
@@ -141,15 +210,16 @@ static void open_go(struct files_request *request, enum dfs_status status, const
         dfs_files_end_status(request, DFS_PRECONDITION_FAILED, "the file was deleted after its name was looked up");
     } else if (status != DFS_OK) {
         dfs_files_end_status(request, status, words);
-    } else if (request->node->is_frozen && (open->was_behind || request->node->was_behind)) {
-        request->node->was_behind = false; /* the replacement was committed before that lookup */
+    } else if (request->node->is_frozen && must_look_again(open)) {
+        request->node->was_behind = false;
+        request->node->refused_at = request->files->clock.now;
         dfs_files_end_status(request, DFS_PRECONDITION_FAILED,
                              "another host replaced the file while it was being opened; try again");
     } else if (changes && request->node->state.is_read_only != 0) { /* shells ignore an error at close */
         request->node->cache = 0;                                   /* the scope may change */
         dfs_files_end_status(request, DFS_DENIED,
                              "cannot open the file for writing: the account has no write permission for this path");
-    } else {
+    } else if (open->has_lookup || dfs_files_current_for_open(request)) {
         open_when_valid(open);
     }
 }
@@ -167,7 +237,12 @@ void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_fi
         return;
     }
     struct open *open = dfs_files_request_new(files, id, DFS_FILES_OPEN, sizeof *open);
-    const bool is_current = files->clock.now - node->looked_at < FILES_UNPINNED_NS && !dfs_files_node_is_behind(node);
+    const dfs_time_ns now = files->clock.now;
+
+    open->has_lookup = node->offered_at != 0 && now - node->offered_at < FILES_UNPINNED_NS;
+    open->is_retry = node->refused_at != 0 && now - node->refused_at < FILES_UNPINNED_NS;
+    const bool is_current =
+        now - node->looked_at < FILES_UNPINNED_NS && open->has_lookup && !dfs_files_node_is_behind(node);
 
     open->base.node = dfs_files_node_use(node);
     open->base.go = open_go;
@@ -213,6 +288,34 @@ static bool is_permitted(const struct open *open, const struct files_node *node)
     return (has.mode >> 3 & (open->make.gid == has.gid ? 7u : has.mode) & wanted) == wanted;
 }
 
+static void refuse_existing(struct files_request *request, enum dfs_status status, const char *words)
+{
+    dfs_files_end_status(request, status == DFS_OK ? DFS_EXISTS : status, words);
+}
+
+/* The kernel can check a file only after a lookup has found it, so one that is still reserved is committed. */
+static void leave_to_kernel(struct files_request *request)
+{
+    struct files_node *node = request->node;
+
+    request->go = refuse_existing;
+    if (node->state.is_reserved == 0 || dfs_files_has_changes(node)) {
+        refuse_existing(request, DFS_OK, NULL);
+        return;
+    }
+    dfs_files_dirty_set(dfs_files_dirty_of(request->files, node), 0, &node->attributes);
+    dfs_files_commit(node->dirty, request, node->dirty->change, false);
+}
+
+static void created_now(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct open *open = dfs_container_of(request, struct open, base);
+
+    (void)status, (void)words;
+    if (may_truncate(open) && may_open(open))
+        opened(open, request->node, request->node->state.is_reserved != 0);
+}
+
 static void created_current(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct open *open = dfs_container_of(request, struct open, base);
@@ -222,12 +325,13 @@ static void created_current(struct files_request *request, enum dfs_status statu
         dfs_files_xattrs_fetch(request);
         return;
     }
+    request->go = created_now;
     if (status != DFS_OK)
         dfs_files_end_status(request, status == DFS_NOT_FOUND ? DFS_EXISTS : status, words);
-    else if (!is_permitted(open, request->node))
-        dfs_files_end_status(request, DFS_EXISTS, NULL);
-    else if (dfs_files_barrier_for_content(request, request->node) && may_open(open))
-        opened(open, request->node, request->node->state.is_reserved != 0);
+    else if (is_permitted(open, request->node))
+        created_now(request, DFS_OK, NULL);
+    else
+        leave_to_kernel(request);
 }
 
 static void on_reserved(struct files_call *call, const struct dfs_client_result *result)
@@ -447,6 +551,10 @@ static void flushed(struct files_request *request, enum dfs_status status, const
         return;
     const enum dfs_status error = dfs_files_handle_take_error(request->handle);
 
+    request->handle->has_committed |= status == DFS_OK && request->handle->change != 0;
+    if (status == DFS_OK || request->code == DFS_FILES_FLUSH)
+        request->handle->has_failed_close = status != DFS_OK;
+
     if (status == DFS_OK && error != DFS_OK)
         dfs_files_end_status(request, error, "earlier writes to this file were lost; see the mount's log");
     else if (status == DFS_OK && request->code == DFS_FILES_SYNC && request->id != 0 && reports_queue(request))
@@ -544,6 +652,8 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
     dfs_list_remove(&handle->link);
     dfs_list_push(&files->released, &handle->link);
     dfs_files_write_is_complete(handle);
+    if (handle->has_failed_close && files->config.runs_always)
+        dfs_files_writeback_retract(handle);
     dfs_files_unlock_handle(files, handle);
     for (size_t i = 0; i < 2; i++) {
         if (nodes[i] != NULL && nodes[i]->dirty != NULL)
@@ -552,6 +662,8 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
     handle->node->handles--;
     if (handle->node->kind == DFS_KIND_FILE)
         count_handle(handle, false);
+    if (handle->node->handles == 0)
+        dfs_files_current_for_nobody(files, handle->node);
     if (handle->is_fenced)
         lift_fences(files, handle->node->entry);
     handle->is_released = true;

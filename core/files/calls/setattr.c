@@ -1,47 +1,49 @@
 #include "core/files/calls/setattr.h"
 
 #include "core/base/minmax.h"
-#include "core/files/state/barrier.h"
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
-#include "core/files/calls/lookup.h"
-#include "core/files/dirty/pages.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/calls/current.h"
+#include "core/files/calls/lookup.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/state/barrier.h"
+#include "core/files/state/mode.h"
 
 struct set {
-    struct files_request base; /* other: the directory, while the server is asked */
+    struct files_request base; /* other: the directory while the server is asked, or as in current.h */
     struct dfs_files_set wanted;
-    bool is_writer;       /* it counts as one until it is answered */
-    uint64_t sole_change; /* the truncation, if the file had no other uncommitted change; or 0 */
+    struct files_node *edited; /* while its truncation is committed, the request counts as a writer of it; or NULL */
+    uint64_t last_change;      /* the truncation, if it may be discarded with all changes before it; or 0 */
+    bool has_committed_others; /* it has tried to commit the changes before its truncation */
 };
 
 static void set_end(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct set *set = dfs_container_of(request, struct set, base);
-    struct files_node *node = request->node;
+    struct files_node *edited = set->edited;
 
-    if (set->is_writer && status == DFS_OK && !dfs_files_sibling_pages_are_valid(request))
+    if (edited != NULL && status == DFS_OK && !dfs_files_sibling_pages_are_valid(request))
         return;
-    /* Otherwise another writer's close would commit a truncation that has failed. */
-    if (status != DFS_OK && dfs_files_has_changes(node) && node->dirty->change == set->sole_change)
-        dfs_files_writeback_discard(node->dirty, status, words);
-    if (set->is_writer) {
-        node->writers--;
-        if (node->dirty != NULL)
-            dfs_files_dirty_due(node->dirty);
+    if (edited != NULL) {
+        /* Otherwise another writer's close would commit a truncation that has failed. */
+        if (status != DFS_OK && edited->dirty != NULL && edited->dirty->change == set->last_change)
+            dfs_files_writeback_discard(edited->dirty, status, words);
+        edited->writers--;
+        if (edited->dirty != NULL)
+            dfs_files_dirty_due(edited->dirty);
     }
     if (status == DFS_OK)
-        dfs_files_end_node(request, node, false);
+        dfs_files_end_node(request, request->node, false);
     else
         dfs_files_end_status(request, status == DFS_NOT_FOUND ? DFS_PRECONDITION_FAILED : status, words);
 }
 
 /* Such a change cuts nothing off, not even what another host writes before the commit. */
-static bool extends(const struct set *set)
+static bool extends(const struct set *set, const struct files_node *node)
 {
-    const struct files_node *node = set->base.node;
     const uint64_t size_bytes = dfs_files_visible_size(node);
 
     return set->wanted.size_bytes > size_bytes ||
@@ -54,7 +56,7 @@ static bool change_content(const struct set *set, struct files_dirty *dirty)
     const struct dfs_files_set *wanted = &set->wanted;
     const uint64_t base_bytes = dirty->base_bytes;
 
-    if (extends(set)) {
+    if (extends(set, dirty->node)) {
         dfs_files_writeback_before_hole(dirty, wanted->size_bytes);
         dfs_files_dirty_extend(dirty, wanted->size_bytes);
     } else if (!wanted->only_extends) {
@@ -72,14 +74,55 @@ static bool change_content(const struct set *set, struct files_dirty *dirty)
     return wanted->zeros.from < base_bytes;
 }
 
+static void truncate_node(struct set *set);
+
+/* A failed truncation can only be discarded with all other changes. One that shortens the file may make them fit. */
+static void others_committed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct set *set = dfs_container_of(request, struct set, base);
+    const bool may_help = (status == DFS_QUOTA_EXCEEDED || status == DFS_NO_SPACE) && !set->wanted.only_extends &&
+                          !extends(set, request->other != NULL ? request->other : request->node);
+
+    if (status == DFS_OK || may_help)
+        truncate_node(set);
+    else
+        set_end(request, status, words);
+}
+
+/* Returns whether the truncation can be applied now. `commits`: at once, and not with the handle's writes. */
+static bool is_ready(struct set *set, struct files_dirty *dirty, bool commits)
+{
+    if ((extends(set, dirty->node) || set->wanted.zeros.to > 0) &&
+        !dfs_files_dirty_fits(dirty, set->wanted.size_bytes)) {
+        set_end(&set->base, DFS_TOO_LARGE, "the file would be too large, or have too many extents");
+        return false;
+    }
+    if (commits && dirty->files->config.runs_always && dfs_files_has_changes(dirty->node) &&
+        !set->has_committed_others) {
+        set->has_committed_others = true;
+        set->base.go = others_committed;
+        dfs_files_commit(dirty, &set->base, dirty->change, false);
+        return false;
+    }
+    return set->wanted.zeros.to == 0 || dfs_files_writeback_admits(dirty, &set->base);
+}
+
+static void truncate_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    if (status == DFS_OK)
+        truncate_node(dfs_container_of(request, struct set, base));
+    else
+        set_end(request, status, words);
+}
+
 static void truncate_node(struct set *set)
 {
     struct dfs_files *files = set->base.files;
-    struct files_node *node = set->base.node;
     struct files_handle *handle = dfs_files_handle_find(files, set->wanted.handle);
-    const bool has_handle = handle != NULL && handle->access.writes && handle->node == node;
+    const bool has_handle = handle != NULL && handle->access.writes && handle->node == set->base.node;
 
-    if ((node->is_closing || node->state.is_reserved == 0) && !dfs_files_barrier(&set->base))
+    set->base.go = truncate_go;
+    if ((set->base.node->is_closing || set->base.node->state.is_reserved == 0) && !dfs_files_barrier(&set->base))
         return;
     const bool is_fenced = dfs_files_request_is_fenced(&set->base);
 
@@ -87,28 +130,42 @@ static void truncate_node(struct set *set)
         set_end(&set->base, DFS_SESSION_ENDED, is_fenced ? dfs_files_fenced_words : NULL);
         return;
     }
-    struct files_dirty *dirty = dfs_files_dirty_of(files, node);
-    const bool had_changes = dfs_files_has_changes(node);
-
-    if ((extends(set) || set->wanted.zeros.to > 0) && !dfs_files_dirty_fits(dirty, set->wanted.size_bytes)) {
-        set_end(&set->base, DFS_TOO_LARGE, "the file would be too large, or have too many extents");
+    if (dfs_files_request_is_abandoned(&set->base)) {
+        set_end(&set->base, DFS_ABORTED, NULL);
         return;
     }
-    if (set->wanted.zeros.to > 0 && !dfs_files_writeback_admits(dirty, &set->base))
+    struct files_node *node = dfs_files_current_for_change(&set->base);
+
+    if (node == NULL)
         return;
+    struct files_dirty *dirty = dfs_files_dirty_of(files, node);
+    const bool commits = !has_handle || handle->target != node || node != set->base.node ||
+                         dfs_files_writes_through(files, node) || dfs_files_mode_shows_at_once(files, node);
+
+    if (!is_ready(set, dirty, commits))
+        return;
+    const bool is_alone = files->config.runs_always || !dfs_files_has_changes(node);
+
     dfs_files_dirty_note_authors(dirty, &(struct files_users){1, {set->base.uid}});
     if (change_content(set, dirty) && (!has_handle || !handle->has_overwritten))
         dirty->edits.keeps_previous = true;
     if ((set->wanted.sets & DFS_SETS_ALL) != 0)
         dfs_files_dirty_set(dirty, set->wanted.sets, &set->wanted.attributes);
-    if (has_handle && handle->target == node && !dfs_files_writes_through(files, node)) { /* its close commits it */
-        handle->change = dirty->change;
+    if (has_handle)
         handle->has_overwritten = handle->has_overwritten || dirty->edits.keeps_previous;
+    if (!commits) { /* its close does */
+        handle->change = dirty->change;
         set_end(&set->base, DFS_OK, NULL);
         return;
     }
-    set->sole_change = had_changes ? 0 : dirty->change;
-    set->is_writer = true;
+    if (node != set->base.node) {
+        (void)dfs_files_node_use(node);
+        dfs_files_node_leave(&files->nodes, set->base.other);
+        set->base.other = node;
+        dfs_files_pages_stale(files, node);
+    }
+    set->edited = node;
+    set->last_change = is_alone ? dirty->change : 0;
     node->writers++;
     set->base.go = set_end;
     dfs_files_commit(dirty, &set->base, dirty->change, false);
@@ -144,7 +201,7 @@ static void appends_committed(struct files_request *request, enum dfs_status sta
     const struct set *set = dfs_container_of(request, struct set, base);
     const struct files_node *node = request->node;
     const bool is_private = node->is_frozen || (node->dirty != NULL && dfs_files_dirty_overrides(node->dirty));
-    const bool needs_size = set->wanted.only_extends ? !extends(set) : extends(set);
+    const bool needs_size = set->wanted.only_extends ? !extends(set, node) : extends(set, node);
 
     request->go = refreshed;
     if (status == DFS_OK && request->files->config.runs_always && !is_private && needs_size)

@@ -1,11 +1,13 @@
 #include "core/files/calls/write.h"
 
 #include "core/base/assert.h"
-#include "core/files/dirty/backpressure.h"
-#include "core/files/state/barrier.h"
-#include "core/files/dirty/pages.h"
 #include "core/files/cache/session.h"
+#include "core/files/calls/current.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/dirty/appends.h"
+#include "core/files/dirty/backpressure.h"
+#include "core/files/dirty/pages.h"
+#include "core/files/state/barrier.h"
 
 /* Offsets of programs are signed. */
 #define SIZE_MAX_BYTES ((uint64_t)INT64_MAX)
@@ -14,6 +16,8 @@
 #define PAGE_BYTES 4096u
 #define PAGE_MAX_BYTES 65536u
 
+/* The kernel passes on so many buffers of a direct write at a time, and each has at least one byte. */
+#define GATHER_BUFFERS 256u
 /* A commit waits this long for the rest of an append that the kernel may have split. */
 #define SPLIT_NS DFS_SECONDS
 
@@ -61,9 +65,9 @@ static void answer(struct files_request *request, enum dfs_status status, const 
                                                       .count = status == DFS_OK ? write->wanted.bytes : 0});
 }
 
-/* Brings the kernel's pages in line with an append that bypassed them, or landed elsewhere. Returns whether the write
+/* Brings the kernel's pages in line with a write that bypassed them, or landed elsewhere. Returns whether the write
  * may be answered at once. */
-static bool append_is_visible(struct write *write)
+static bool write_is_visible(struct write *write)
 {
     struct dfs_files *files = write->base.files;
     struct files_node *node = write->base.node;
@@ -116,7 +120,7 @@ static bool may_miss_pages(const struct write *write)
     const struct dfs_files *files = write->base.files;
 
     return files->config.has_kernel &&
-           (write->wanted.appends || (dfs_files_is_direct(files, write->base.handle) && !write->wanted.is_mapped));
+           (write->wanted.appends || write->dirty->node != write->base.node || (dfs_files_is_direct(files, write->base.handle) && !write->wanted.is_mapped));
 }
 
 static void on_written(struct files_join *join)
@@ -133,26 +137,37 @@ static void on_written(struct files_join *join)
     dfs_files_dirty_due(dirty);
     write->base.go = written;
     write->base.written_bytes = join->status == DFS_OK ? write->wanted.bytes : 0;
-    if (join->status != DFS_OK || !may_miss_pages(write) || append_is_visible(write))
+    if (join->status != DFS_OK || !may_miss_pages(write) || write_is_visible(write))
         written(&write->base, join->status, NULL);
 }
 
-/* Appends go to the file, also if this handle is frozen at its old content. */
-static struct files_node *target_of(const struct write *write)
+/* Appends go to the file, also if this handle is frozen at its old content. They need not know its size. */
+static struct files_node *append_target(const struct write *write)
 {
-    struct dfs_files *files = write->base.files;
-    struct files_handle *handle = write->base.handle;
-    struct files_node *node = write->wanted.appends && handle->target != NULL ? handle->target : handle->node;
-    struct files_node *primary = dfs_files_node_primary(&files->nodes, node->entry);
+    const struct files_handle *handle = write->base.handle;
+    struct files_node *node = handle->target != NULL ? handle->target : handle->node;
+    struct files_node *primary = dfs_files_node_primary(&write->base.files->nodes, node->entry);
 
-    if (write->wanted.appends && node->is_frozen && !dfs_files_has_changes(node) && primary != NULL)
-        node = primary;
-    else if (!handle->node->is_frozen && !dfs_files_has_changes(node))
-        node = handle->node; /* a lock has made it follow the file again */
-    if (handle->target != node && !handle->is_released) {
+    if (node->is_frozen && !dfs_files_has_changes(node) && primary != NULL)
+        return primary;
+    if (!handle->node->is_frozen && !dfs_files_has_changes(node))
+        return handle->node; /* it follows the file again */
+    return node;
+}
+
+/* NULL: the write waits. */
+static struct files_node *target_of(struct write *write, enum dfs_status status)
+{
+    struct files_handle *handle = write->base.handle;
+    struct files_node *node = write->wanted.appends    ? append_target(write)
+                              : status == DFS_OK       ? dfs_files_current_for_change(&write->base)
+                              : handle->target != NULL ? handle->target
+                                                       : handle->node;
+
+    if (node != NULL && handle->target != node && !handle->is_released) {
         if (handle->target != NULL && handle->target->dirty != NULL)
             dfs_files_dirty_due(handle->target->dirty);
-        dfs_files_handle_target(files, handle, node);
+        dfs_files_handle_target(write->base.files, handle, node);
     }
     return node;
 }
@@ -168,7 +183,7 @@ void dfs_files_clear_set_id(struct files_dirty *dirty)
     dfs_files_pages_stale(dirty->files, dirty->node); /* the kernel has cached the mode */
 }
 
-static void note_written(struct write *write, bool overwrites)
+static void note_written(struct write *write, bool overwrites, bool extends)
 {
     struct files_handle *handle = write->base.handle;
     struct files_dirty *dirty = write->dirty;
@@ -181,7 +196,13 @@ static void note_written(struct write *write, bool overwrites)
         handle->has_overwritten = true;
         dirty->edits.keeps_previous = true;
     }
+    if (wanted->appends)
+        dfs_files_appends_add(dirty, handle->number, wanted->bytes);
+    else if (extends && handle->has_committed)
+        dirty->timed_change = dirty->change; /* as with `job > file` */
     dfs_files_write_is_complete(handle);
+    dirty->may_be_gathered = wanted->appends && dfs_files_is_direct(dirty->files, handle) &&
+                             wanted->bytes >= GATHER_BUFFERS && wanted->bytes < PAGE_MAX_BYTES;
     if (wanted->appends && dirty->files->config.has_kernel && !dfs_files_is_direct(dirty->files, handle) &&
         wanted->bytes < PAGE_MAX_BYTES && wanted->offset % PAGE_MAX_BYTES != 0 &&
         (wanted->offset + wanted->bytes) % PAGE_BYTES == 0) {
@@ -227,7 +248,12 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
         write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
         return;
     }
-    struct files_dirty *dirty = dfs_files_dirty_of(files, target_of(write));
+    write->may_lose_pages = write->may_lose_pages || (request->node->is_frozen && !write->wanted.appends);
+    struct files_node *target = target_of(write, status);
+
+    if (target == NULL)
+        return;
+    struct files_dirty *dirty = dfs_files_dirty_of(files, target);
     struct dfs_files_write placed = write->wanted;
 
     placed.offset = write->offset = write->wanted.appends ? dirty->size_bytes : write->wanted.offset;
@@ -248,6 +274,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
         return;
     }
     const bool overwrites = placed.offset < dirty->base_bytes;
+    const bool extends = files->config.runs_always && placed.offset + placed.bytes > dirty->size_bytes;
 
     dfs_files_dirty_note_authors(dirty, &authors);
     write->dirty = dirty;
@@ -263,7 +290,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     if ((write->may_lose_pages || write->content != request->node->content) && request->node->readers > 0)
         dfs_files_pages_stale(files, request->node);
     dirty->pins++;
-    note_written(write, overwrites);
+    note_written(write, overwrites, extends);
     dfs_files_joined(&write->join, DFS_OK);
 }
 

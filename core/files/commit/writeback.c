@@ -2,15 +2,19 @@
 
 #include "core/base/assert.h"
 #include "core/env/trace.h"
-#include "core/files/dirty/by_path.h"
-#include "core/files/dirty/backpressure.h"
-#include "core/files/commit/compact.h"
-#include "core/files/dirty/fill.h"
-#include "core/files/dirty/pages.h"
-#include "core/files/commit/patch.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/commit/compact.h"
+#include "core/files/commit/patch.h"
+#include "core/files/commit/rebase.h"
+#include "core/files/commit/truncation.h"
+#include "core/files/dirty/appends.h"
+#include "core/files/dirty/backpressure.h"
+#include "core/files/dirty/by_path.h"
+#include "core/files/dirty/fill.h"
+#include "core/files/dirty/pages.h"
 #include "core/files/dirty/upload.h"
+#include "core/files/state/mode.h"
 
 #include <stdio.h>
 
@@ -22,6 +26,9 @@
 
 /* While the stage is only short, files with less than this share of it are not worth a spill. */
 #define SPILL_SHARE 16
+
+/* A timed commit waits this long for an append that is certainly complete. */
+#define GATHER_NS (500 * DFS_MILLISECONDS)
 
 #define LOST_WORDS "cannot store written data in the local cache: the cache is full, or its disk has failed"
 
@@ -90,6 +97,17 @@ static bool is_heavy(const struct files_dirty *dirty)
            (bytes >= files->stages.bytes_max / SPILL_SHARE || !dfs_list_empty(&files->blocked));
 }
 
+static bool is_timed(const struct files_dirty *dirty)
+{
+    return dfs_files_mode_times_all(dirty->files) || dirty->timed_change > dirty->committed;
+}
+
+/* There is too much to wait for the timer, and nothing says that it must appear all at once. */
+static bool is_large(const struct files_dirty *dirty)
+{
+    return dirty->edits.written.bytes >= dirty->files->config.bounds.stream && dirty->failed == 0;
+}
+
 static bool wants_commit(const struct files_dirty *dirty)
 {
     const struct files_node *node = dirty->node;
@@ -101,10 +119,11 @@ static bool wants_commit(const struct files_dirty *dirty)
         return false;
     if (node->writers == 0) /* nobody will come back to close it */
         return dirty->failed != dirty->change;
-    if (only_appends(dirty) && config->runs_always)
-        return dirty->is_commit_due || is_heavy(dirty) ||
-               (dirty->edits.written.bytes >= config->bounds.stream && dirty->failed == 0);
-    return dirty->is_commit_due && config->commits_all_by_time;
+    if (config->runs_always && (only_appends(dirty) || !dfs_files_mode_uploads_privately(dirty->files)))
+        return dirty->is_commit_due || is_heavy(dirty) || is_large(dirty);
+    if (dirty->timed_change > dirty->committed && dirty->base_bytes > 0 && is_large(dirty)) /* too late for a stream */
+        return true;
+    return dirty->is_commit_due && is_timed(dirty);
 }
 
 /* It is written from its beginning, and there is enough to begin with. */
@@ -115,7 +134,7 @@ static bool wants_stream(const struct files_dirty *dirty)
 
     if (files->config.runs_always && (only_appends(dirty) || dirty->node->is_scratch || dirty->node->unready > 0))
         return false;
-    if (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files))
+    if (!dfs_files_mode_uploads_privately(files) || (dfs_files_by_entry(dirty) && !dfs_files_session_is_usable(files)))
         return false;
     if (dirty->failed == dirty->change) /* after a failed close, nothing would end the stream */
         return false;
@@ -191,6 +210,8 @@ void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status stat
         }
     }
     upload_abort(dirty);
+    dfs_files_rebase_drop(dirty);
+    dfs_files_truncation_end(dirty, false);
     dfs_files_fills_drop(dirty);
     dfs_files_layout_drop(&dirty->layout);
     node->has_grown |= node->size_bytes > dirty->size_bytes;
@@ -237,6 +258,7 @@ static void upload_end(struct files_upload *upload)
     dfs_files_upload_free(upload);
     dirty->sent_to = 0;
     dirty->wants_sent = false;
+    dfs_files_appends_trim(dirty);
     enter(dirty, FILES_DIRTY_IDLE, "put_done");
 }
 
@@ -254,7 +276,7 @@ static void spilled(struct files_upload *upload, const struct dfs_m_put_done *do
     upload_end(upload);
     dirty->spill_blocks = done->blocks;
     dfs_files_dirty_rebase(dirty, &done->file, size_bytes, false);
-    dirty->is_commit_due |= dirty->files->config.commits_all_by_time; /* the upload has stopped the commit timer */
+    dirty->is_commit_due |= is_timed(dirty); /* the upload has stopped the commit timer */
 }
 
 static void committed(struct files_upload *upload, const struct dfs_m_put_done *done)
@@ -282,7 +304,8 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
                                         ++files->nodes.turn, files->clock.now};
 
     dirty->committed = upload->change;
-    dirty->is_spilled = false;
+    dirty->is_spilled = dirty->must_rebase = false;
+    dfs_files_truncation_end(dirty, true);
     dirty->is_long = false;
     dirty->failed = 0;
     dirty->skips_compaction = false;
@@ -294,6 +317,8 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     upload_end(upload);
     files->stores_async = files->stores_async || !is_durable;
     node->is_exclusive = false;
+    if (done->touched_ns != 0 && node->is_named && node->parent->queued == 0)
+        dfs_files_folder_touch(node->parent, done->touched_ns);
     (void)dfs_files_node_use(node);
     dfs_files_observe_commit(files, node, &seen, has_foreign_part);
     if (dfs_id_equal(&dirty->node->file, &done->file)) {
@@ -321,9 +346,10 @@ static bool may_retry(struct files_dirty *dirty, const struct files_upload *uplo
         return false;
     if (is_conflict) {
         dirty->skips_compaction |= upload->reuses_blocks || ++dirty->conflicts >= CONFLICTS_MAX;
-        /* Edits that have left the stage, in a spill or a stream, cannot be applied to another version. */
+        /* Edits that have left the stage can be applied to another version only from a spill. */
+        dirty->must_rebase = dirty->is_spilled && dfs_files_dirty_may_rebase(dirty);
         dirty->is_behind = !dirty->is_spilled && (dirty->sent_to == 0 || !files->config.runs_always);
-        return dirty->is_behind;
+        return dirty->is_behind || dirty->must_rebase;
     }
     if (status == DFS_QUOTA_EXCEEDED && dirty->is_compacting && !dirty->skips_compaction) {
         dirty->skips_compaction = true; /* the appended bytes alone may fit */
@@ -382,6 +408,8 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
     const bool is_unknown =
         !is_repeated && upload->by_entry && result->may_be_committed && upload->kind != DFS_EDIT_SPILL;
     const bool appends = upload->size_bytes > upload->edits.append_from;
+    const bool was_truncated = upload->kind == DFS_EDIT_REPLACE && result->status == DFS_PRECONDITION_FAILED &&
+                               dirty->truncation.is_announced; /* and not again since this upload began */
     const bool upload_lacked_file = !files->config.runs_always && upload->by_entry && result->status == DFS_NOT_FOUND;
     const bool is_again = !is_unknown && (is_repeated || may_retry(dirty, upload, result->status) ||
                                           (upload->by_entry && dfs_files_by_path_takes_over(dirty, result->status)));
@@ -389,6 +417,8 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
                           (result->status == DFS_PRECONDITION_FAILED || result->status == DFS_NOT_FOUND);
 
     upload_abort(dirty);
+    if (was_truncated)
+        dfs_files_dirty_forget_truncation(dirty);
     enter(dirty, FILES_DIRTY_IDLE, is_again ? "retry" : "failed");
     if (is_unknown) {
         dirty->node->cache = 0;
@@ -406,8 +436,8 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
             result->status == DFS_NOT_FOUND
                 ? "cannot save the changes: the file was permanently deleted while this mount was disconnected from "
                   "the metadata server"
-                : "cannot save the changes: another host has also changed the file, and this mount's cache is too "
-                  "small to merge the two versions; lock the file before writing, or raise --cache-size");
+                : "cannot save the changes: another host has also changed the file, and these changes cannot be merged "
+                  "with that; lock the file before writing, or mount with --posix");
     else if (!is_again)
         fail(dirty, result->status, result->words);
 }
@@ -605,6 +635,7 @@ static enum dfs_edit plan_make(struct files_dirty *dirty, struct files_plan *ret
 
         if (appends_by_rewriting(dirty)) {
             dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
+            ret_plan->edit.merges = 1;
             return DFS_EDIT_CHANGE;
         }
         if (compacts && !has_layout(dirty))
@@ -696,12 +727,23 @@ static bool preparation_has_failed(struct files_dirty *dirty)
     return true;
 }
 
+/* Returns whether the commit waits, because the last append may be only a part of what its program wrote. */
+static bool awaits_whole_append(struct files_dirty *dirty)
+{
+    if (!dirty->may_be_gathered || dirty->has_gathered || !dfs_list_empty(&dirty->flushes) || is_heavy(dirty))
+        return false;
+    if (!dfs_heap_has(&dirty->gather_timer.item))
+        dfs_client_timer_set_after(&dirty->gather_timer, GATHER_NS);
+    return true;
+}
+
 static void advance_preparing(struct files_dirty *dirty)
 {
     struct dfs_files *files = dirty->files;
 
-    if (dirty->preparing != NULL || !dfs_list_empty(&dirty->fills) || dfs_files_call_runs(&dirty->layout.call) ||
-        dfs_files_call_runs(&dirty->unsynced_call) || preparation_has_failed(dirty))
+    if (dirty->preparing != NULL || dirty->rebase != NULL || !dfs_list_empty(&dirty->fills) ||
+        dfs_files_call_runs(&dirty->layout.call) || dfs_files_call_runs(&dirty->unsynced_call) ||
+        preparation_has_failed(dirty))
         return;
     answer_flushes(dirty);
     if (!wants_commit(dirty) && !is_heavy(dirty)) {
@@ -710,10 +752,12 @@ static void advance_preparing(struct files_dirty *dirty)
         dfs_files_session_await(preparation_new(dirty));
     } else if (dirty->node->unready > 0) {
         files->queue.is_urgent = files->queue.is_due = true; /* the queue makes it due again */
+    } else if (dirty->must_rebase && !dirty->edits.replaces) {
+        dfs_files_rebase_start(dirty);
     } else if (dirty->is_behind || dfs_files_by_path_must_look(dirty)) {
         dirty->is_behind = false;
         dfs_files_refresh(preparation_new(dirty), FILES_REFRESH_CONFLICT);
-    } else if (dirty->split_handle == 0) {
+    } else if (dirty->split_handle == 0 && !awaits_whole_append(dirty)) {
         upload_begin(dirty);
     }
 }
@@ -724,7 +768,12 @@ static void stream_close(struct files_dirty *dirty)
 {
     const bool appends = !dirty->files->config.runs_always && only_appends(dirty); /* a mount streams none */
 
-    dfs_files_upload_close(dirty->upload, appends ? DFS_EDIT_APPEND : kind_of(dirty));
+    const enum dfs_edit kind = appends ? DFS_EDIT_APPEND : kind_of(dirty);
+    /* What has left the stage survives a conflict only in a spill. */
+    const bool spills = dirty->sent_to > 0 && dfs_files_dirty_may_rebase(dirty) &&
+                        (kind == DFS_EDIT_CHANGE || dirty->truncation.is_announced);
+
+    dfs_files_upload_close(dirty->upload, spills ? DFS_EDIT_SPILL : kind);
     enter(dirty, FILES_DIRTY_UPLOADING, "command");
 }
 
@@ -796,6 +845,25 @@ static void give_up(struct files_dirty *dirty)
     dfs_files_writeback_discard(dirty, dirty->is_over_quota ? DFS_QUOTA_EXCEEDED : DFS_IO, words);
 }
 
+void dfs_files_writeback_retract(struct files_handle *handle)
+{
+    struct files_dirty *dirty = handle->target != NULL ? handle->target->dirty : NULL;
+
+    /* An upload that is under way may have been applied. */
+    if (dirty == NULL || handle->change <= dirty->committed || dirty->phase == FILES_DIRTY_UPLOADING)
+        return;
+    handle->change = 0;
+    if (only_appends(dirty) && dirty->upload == NULL && dirty->lost == DFS_OK) {
+        dfs_files_appends_retract(dirty, handle->number);
+        dirty->node->seen_at = 0;
+        dfs_files_pages_stale(dirty->files, dirty->node);
+        dfs_files_dirty_due(dirty);
+        if (dirty->size_bytes > dirty->edits.append_from)
+            return;
+    }
+    give_up(dirty);
+}
+
 static void end(struct files_dirty *dirty)
 {
     struct dfs_files *files = dirty->files;
@@ -803,6 +871,7 @@ static void end(struct files_dirty *dirty)
 
     if (dfs_files_has_changes(node) && !node->is_scratch)
         give_up(dirty);
+    dfs_files_truncation_end(dirty, false);
     if (node->entry == 0 || (node->state.is_reserved != 0 && node->state.is_removed == 0)) {
         node->state.is_removed = 1;
         dfs_files_node_unname(&files->nodes, node);
@@ -851,6 +920,8 @@ void dfs_files_writeback_advance(struct files_dirty *dirty)
     if (dirty->must_yield && dirty->phase == FILES_DIRTY_IDLE)
         give_up(dirty);
     dirty->must_yield = false;
+    if (dirty->phase != FILES_DIRTY_UPLOADING && !wants_commit(dirty))
+        dfs_files_truncation_announce(dirty);
     switch (dirty->phase) {
     case FILES_DIRTY_IDLE:
         advance_idle(dirty);
@@ -912,6 +983,7 @@ void dfs_files_commit(struct files_dirty *dirty, struct files_request *request, 
 void dfs_files_writeback_drop(struct files_dirty *dirty)
 {
     upload_abort(dirty);
+    dfs_files_rebase_drop(dirty);
     dfs_files_fills_drop(dirty);
     dfs_files_dirty_free(dirty);
 }

@@ -1,7 +1,8 @@
 /*
  * writeback.h - the state machine of a dirty file (dirty.h): when and how its changes are committed.
  *
- * A file is committed at close, fsync and unlock, and by a timer if it was only appended to. A long new file is
+ * A file is committed at close, fsync and unlock, and by a timer if it was only appended to, if it grows through a
+ * handle that has committed it before, or if the mode says so (state/mode.h). A long new file is
  * streamed while it is written. When the stage runs short, a mount spills into a hidden version, which publishes
  * nothing.
  */
@@ -21,6 +22,10 @@ void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from)
 
 /* Drops the uncommitted changes. The handles that made them get `status` at their next write, fsync or close. */
 void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status status, const char *words);
+
+/* The handle's program was told that its writes failed, so no later commit may store them. Other programs' appends
+ * stay. Any other changes cannot be told apart, and are discarded. */
+void dfs_files_writeback_retract(struct files_handle *handle);
 
 /* Does what is to be done next, and frees the dirty file if nobody needs it any more. */
 void dfs_files_writeback_advance(struct files_dirty *dirty);

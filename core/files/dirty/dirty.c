@@ -72,6 +72,22 @@ static void on_split_timer(struct client_timer *timer)
     dfs_files_dirty_due(dirty);
 }
 
+static void on_gather_timer(struct client_timer *timer)
+{
+    struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, gather_timer);
+
+    dirty->has_gathered = true;
+    dfs_files_dirty_due(dirty);
+}
+
+static void on_truncation_timer(struct client_timer *timer)
+{
+    struct files_dirty *dirty = dfs_container_of(timer, struct files_dirty, truncation.timer);
+
+    dirty->truncation.has_waited = true;
+    dfs_files_dirty_due(dirty);
+}
+
 static void forget_unsynced(struct files_dirty *dirty)
 {
     dfs_files_call_drop(&dirty->files->adapter, &dirty->unsynced_call);
@@ -95,7 +111,7 @@ void dfs_files_dirty_reset(struct files_dirty *dirty)
     dirty->size_bytes = node->size_bytes;
     dirty->change = dirty->files->change_last;
     dirty->committed = dirty->change;
-    dirty->is_spilled = false;
+    dirty->is_spilled = dirty->must_rebase = false;
     dirty->sets = 0;
     dirty->lost = DFS_OK;
     dirty->sent_to = 0;
@@ -122,6 +138,8 @@ struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_nod
     dfs_files_extents_init(&dirty->unsynced);
     dfs_client_timer_init(&dirty->commit_timer, &files->clock, on_commit_timer);
     dfs_client_timer_init(&dirty->split_timer, &files->clock, on_split_timer);
+    dfs_client_timer_init(&dirty->gather_timer, &files->clock, on_gather_timer);
+    dfs_client_timer_init(&dirty->truncation.timer, &files->clock, on_truncation_timer);
     dfs_list_init(&dirty->due);
     dfs_list_init(&dirty->fills);
     dfs_list_init(&dirty->waiting);
@@ -149,6 +167,10 @@ void dfs_files_dirty_free(struct files_dirty *dirty)
     forget_unsynced(dirty);
     dfs_client_timer_stop(&dirty->commit_timer);
     dfs_client_timer_stop(&dirty->split_timer);
+    dfs_client_timer_stop(&dirty->gather_timer);
+    dfs_client_timer_stop(&dirty->truncation.timer);
+    dfs_files_call_drop(&dirty->files->adapter, &dirty->truncation.call);
+    dfs_free(dirty->appends.at);
     dfs_list_remove(&dirty->due);
     dfs_list_remove(&dirty->link);
     dfs_files_node_leave(&dirty->files->nodes, node);
@@ -374,6 +396,11 @@ void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes)
     edits->least_bytes = size_bytes;
     edits->append_from = size_bytes;
     edits->replaces = edits->replaces || size_bytes == 0;
+    if (size_bytes == 0) { /* it also erases what has followed an earlier one */
+        dfs_files_call_drop(&dirty->files->adapter, &dirty->truncation.call);
+        dirty->truncation.is_announced = false;
+        dirty->truncation.epoch = UINT64_MAX;
+    }
     content_changed(dirty);
     dirty->refuses_until = 0; /* the file may fit now */
 }
@@ -408,6 +435,8 @@ void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret
     dfs_files_extents_move(&ret_edits->written, &written);
     edits_init(&dirty->edits, dirty->size_bytes);
     dirty->was_created_empty = false;
+    dirty->has_gathered = false;
+    dfs_client_timer_stop(&dirty->gather_timer);
     dirty->is_commit_due = false;
     dfs_client_timer_stop(&dirty->commit_timer);
 }
@@ -451,7 +480,7 @@ void dfs_files_dirty_note_spill(struct files_dirty *dirty, const struct files_ed
     }
     dirty->is_spilled = true;
     dfs_files_edits_add(&dirty->spill, edits);
-    dirty->is_spill_fixed |= size_bytes > edits->append_from || dirty->spill.written.all.count > DFS_PATCHES_MAX;
+    dirty->is_spill_fixed |= size_bytes > edits->append_from;
     if (dirty->is_spill_fixed)
         dfs_files_extents_close(&dirty->spill.written);
 }
@@ -493,6 +522,35 @@ static void move_appended(struct files_dirty *dirty, uint64_t to)
     dirty->size_bytes = to + bytes;
 }
 
+void dfs_files_dirty_forget_truncation(struct files_dirty *dirty)
+{
+    DFS_ASSERT(dirty->upload == NULL);
+    dirty->edits.replaces = dirty->was_created_empty = dirty->truncation.is_announced = false;
+    if (!dirty->is_spilled)
+        dirty->edits.cut_to = UINT64_MAX;
+    dirty->spill.cut_to = UINT64_MAX;
+}
+
+void dfs_files_dirty_retract(struct files_dirty *dirty, const struct files_extents *removed)
+{
+    const uint64_t first = dirty->edits.append_from;
+    struct files_extents kept;
+    uint64_t end = first;
+
+    DFS_ASSERT(dirty->upload == NULL && dirty->lost == DFS_OK);
+    dfs_files_extents_init(&kept);
+    for (uint64_t from = first, to; dfs_files_extents_gap(removed, from, dirty->size_bytes, &from, &to); from = to) {
+        dfs_files_extents_copy(&kept, &dirty->extents, from, to, end);
+        end += to - from;
+    }
+    dfs_files_extents_cut(&dirty->extents, first, UINT64_MAX);
+    dfs_files_extents_copy(&dirty->extents, &kept, 0, UINT64_MAX, 0);
+    dfs_files_extents_close(&kept);
+    dfs_files_extents_cut(&dirty->edits.written, end, UINT64_MAX);
+    dirty->size_bytes = end;
+    dirty->refuses_until = 0; /* the rest may fit */
+}
+
 void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base, uint64_t size_bytes, bool is_foreign)
 {
     DFS_ASSERT(dfs_list_empty(&dirty->fills) || !is_foreign);
@@ -505,6 +563,7 @@ void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base
     dfs_files_dirty_due(dirty);
     if (!is_foreign)
         return;
+    dirty->was_created_empty &= size_bytes == 0; /* a replacement would bring these bytes back some day */
     drop_clean(dirty, dirty->pins == 0 && dirty->upload == NULL);
     move_appended(dirty, most(dirty->base_bytes, dirty->edits.least_bytes));
 }

@@ -41,7 +41,29 @@ struct files_edits {
     bool keeps_previous;          /* it includes a handle's first overwrite */
 };
 
+/* Which handles made the last appends, oldest first (appends.h). */
+struct files_appends {
+    struct files_append {
+        uint64_t handle;
+        uint64_t bytes;
+    } * at;
+    size_t count;
+};
+
+/* A truncation to zero bytes that is not committed yet (commit/truncation.h). */
+struct files_truncation {
+    struct files_call call;
+    struct client_timer timer;
+    bool has_waited;
+    bool is_announced; /* the server has accepted it, and may commit it at any time */
+    uint64_t session;  /* in which it was last sent; 0: none */
+    uint64_t epoch;    /* of the metadata server, as far as it was known then */
+    uint32_t generation;
+    bool was_empty;
+};
+
 struct files_upload;
+struct files_rebase;
 
 struct files_dirty {
     struct dfs_files *files;
@@ -58,8 +80,12 @@ struct files_dirty {
     uint64_t base_bytes;
     uint64_t size_bytes;
     bool is_spilled;
-    struct files_edits spill; /* what the spills have done to the node's version */
-    bool is_spill_fixed;      /* that is not known, or includes appends, so it cannot be applied to another version */
+    struct files_edits spill;    /* what the spills have done to the node's version */
+    bool is_spill_fixed;         /* that includes appends, so it cannot be applied to another version */
+    bool must_rebase;            /* the spill has conflicted */
+    struct files_rebase *rebase; /* applies it to the newest version (commit/rebase.h); or NULL */
+    struct dfs_id rebased;       /* the result so far, which the session pins; or zeros */
+    struct files_truncation truncation;
     uint32_t spill_blocks;
     uint32_t sets; /* DFS_SETS_... that go with the next commit */
     uint32_t pins; /* reads and writes of the stage that are under way */
@@ -92,6 +118,13 @@ struct files_dirty {
     struct client_timer split_timer;
     struct client_timer commit_timer;
     bool is_commit_due;
+    uint64_t timed_change; /* the last one that the timer must commit, although it is no append */
+
+    /* The kernel also splits a direct append of many buffers, at places that cannot be told from its end. */
+    bool may_be_gathered;             /* the last append may be such a part */
+    struct client_timer gather_timer; /* a commit that no program waits for is held back until this fires */
+    bool has_gathered;                /* it has fired */
+    struct files_appends appends;
 
     struct dfs_list fills;   /* files_fill */
     struct dfs_list waiting; /* reads that wait for them */
@@ -153,6 +186,15 @@ static inline bool dfs_files_dirty_overrides(const struct files_dirty *dirty)
     return dirty->edits.replaces || dirty->is_spilled || dirty->phase == FILES_DIRTY_STREAMING;
 }
 
+/* Whether a spill of its changes could be applied to another version. */
+static inline bool dfs_files_dirty_may_rebase(const struct files_dirty *dirty)
+{
+    const struct dfs_files *files = dirty->files;
+
+    return files->config.runs_always && !files->config.has_writeback_cache && !files->lacks_extents &&
+           !(dirty->is_spilled && dirty->is_spill_fixed);
+}
+
 static inline bool dfs_files_dirty_is_lost(const struct files_dirty *dirty, uint64_t from, uint64_t to)
 {
     return from < dirty->sent_to || (dirty->lost != DFS_OK && from < dirty->lost_to && to > dirty->lost_from);
@@ -185,6 +227,10 @@ void dfs_files_dirty_rebase(struct files_dirty *dirty, const struct dfs_id *base
 /* Forgets all changes. No fill or upload may run. */
 void dfs_files_dirty_reset(struct files_dirty *dirty);
 
+/* The server has committed the announced truncation, so the changes no longer replace the file. No upload may run. */
+void dfs_files_dirty_forget_truncation(struct files_dirty *dirty);
+/* Removes these uncommitted appended bytes, and moves the later ones up. No upload may run. */
+void dfs_files_dirty_retract(struct files_dirty *dirty, const struct files_extents *removed);
 /* Frees room in the stage: what a stream has sent, or all that can be fetched again. */
 void dfs_files_dirty_give(struct files_dirty *dirty, uint64_t to);
 void dfs_files_dirty_evict(struct files_dirty *dirty);

@@ -263,18 +263,6 @@ static void settle(struct files_request *base, enum dfs_status status, const cha
 
 /* Acquiring -------------------------------------------------------------------------------------------------------- */
 
-/* A node that was frozen takes the name back, unless programs use the one that has replaced it. */
-static void reunite(struct dfs_files *files, struct files_node *node)
-{
-    struct files_node *primary = dfs_files_node_primary(&files->nodes, node->entry);
-
-    if (primary == node || (primary != NULL && (primary->handles > 0 || primary->dirty != NULL)))
-        return;
-    if (primary != NULL)
-        dfs_files_node_unname(&files->nodes, primary);
-    dfs_files_node_promote(&files->nodes, node, node->entry);
-}
-
 static void refreshed(struct files_request *base, enum dfs_status status, const char *words)
 {
     struct files_lock_request *request = request_of(base);
@@ -286,7 +274,7 @@ static void refreshed(struct files_request *base, enum dfs_status status, const 
         words = "another host has changed the file; open it again, or mount without --writeback";
     }
     if (status == DFS_OK) {
-        reunite(base->files, base->node);
+        dfs_files_reunite(base->files, base->node);
         base->go = settle;
         if (dfs_files_pages_are_valid(base))
             settle(base, DFS_OK, NULL);

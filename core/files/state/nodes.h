@@ -64,11 +64,11 @@ struct files_node {
     /* Handles. */
     uint32_t handles;
     uint32_t readers;
-    uint32_t writers;           /* whose writes go to this node, and requests that truncate it */
-    uint32_t positioned;        /* that do not append: they depend on the offsets of this generation */
-    uint32_t followers;         /* that read and append */
-    uint32_t lockers;           /* lock owners, not handles */
-    bool may_be_mapped;         /* for writing: it has had a handle that reads and writes */
+    uint32_t writers;   /* whose writes go to this node, and requests that truncate it */
+    uint32_t viewers;   /* that only read: nothing but a lock or a new open takes their content away */
+    uint32_t followers; /* that read and append */
+    uint32_t lockers;   /* lock owners, not handles */
+    bool may_be_mapped; /* for writing: it has had a handle that reads and writes */
     struct files_users openers; /* for writing, since it last had no handles; the kernel's writeback is theirs */
 
     /* The last known name. */
@@ -96,10 +96,12 @@ struct files_node {
     struct dfs_w_attributes attributes;
     uint64_t changed_ns;
     char *target;
-    uint64_t turn;         /* all of this is at least as new as that turn */
-    dfs_time_ns seen_at;   /* and as that time; 0: the attributes are stale */
-    dfs_time_ns looked_at; /* when a lookup last returned it */
-    uint64_t newest_seen;  /* a version that is known to exist; higher than `version`: the node is behind */
+    uint64_t turn;          /* all of this is at least as new as that turn */
+    dfs_time_ns seen_at;    /* and as that time; 0: the attributes are stale */
+    dfs_time_ns looked_at;  /* when a lookup last returned it */
+    dfs_time_ns offered_at; /* when the kernel last got it by name; an open through a bind mount has no lookup */
+    dfs_time_ns refused_at; /* when an open was told to look the name up again */
+    uint64_t newest_seen;   /* a version that is known to exist; higher than `version`: the node is behind */
 
     struct files_xattrs *xattrs; /* NULL: not cached */
     bool has_stale_acl;          /* the kernel may have cached an older one, which it drops at a GETATTR */

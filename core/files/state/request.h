@@ -22,6 +22,8 @@ struct files_handle {
     struct dfs_files_access access;
     uint32_t uid; /* who has opened it */
     bool has_overwritten;
+    bool has_committed;       /* a close or fsync of it has, so its writes need not appear all at once */
+    bool has_failed_close;    /* and no later close or fsync has succeeded */
     uint64_t change;          /* of the target's dirty file: the last that this handle has made */
     uint64_t content;         /* of the node, when the kernel dropped its pages for this handle; 0: it kept them */
     enum dfs_status error;    /* its writes were discarded, and the program has yet to be told */
@@ -65,7 +67,8 @@ struct files_request {
     size_t written_bytes; /* of a WRITE that has taken effect, which an INTERRUPT must not report as failed */
     bool is_interrupted;
     bool is_killed; /* by a fatal INTERRUPT */
-    bool is_sync;   /* on stable storage */
+    bool has_flushed; /* it has waited for the commit of earlier changes */
+    bool is_sync;     /* on stable storage */
 };
 
 /* `bytes` of the struct that has it in front; all zeros behind it. */

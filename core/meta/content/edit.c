@@ -99,6 +99,20 @@ static bool is_as_expected(const struct dfs_meta *meta, const struct dfs_w_edit 
            (expected != NULL && expected->path != 0 && expected->size_bytes == 0 && newest->size_bytes == 0);
 }
 
+/* The truncation of this replacement was committed already, and others may have written since (truncation.h). */
+static bool is_truncated(const struct dfs_w_edit *edit, const struct meta_version *newest)
+{
+    return edit->kind == DFS_EDIT_REPLACE && edit->merges != 0 && edit->generation == newest->generation;
+}
+
+static enum dfs_status conflict(struct dfs_meta *meta, const struct meta_upload *upload, bool gets_turn,
+                                const char **ret_words)
+{
+    turn_pass(meta, upload, gets_turn);
+    *ret_words = "another host has changed the file";
+    return DFS_PRECONDITION_FAILED;
+}
+
 /* Whether `newer` begins with all blocks of `older`. */
 static bool extends(const struct dfs_meta *meta, const struct meta_version *newer, const struct meta_version *older)
 {
@@ -147,6 +161,8 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
         splice.before_own = composition->own;
         return meta_compose_splice(meta, upload, splice, composition, ret_words);
     }
+    if (is_truncated(edit, newest))
+        return conflict(meta, upload, can_be_retried(edit), ret_words);
     if (edit->kind == DFS_EDIT_REPLACE || is_as_expected(meta, edit, newest)) {
         turn_pass(meta, upload, false);
         return DFS_OK;
@@ -155,11 +171,9 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
         edit->appended <= composition->own ? rebasable(meta, upload, edit, newest, composition) : NULL;
 
     /* A host that only wanted to create the file has nothing to retry. Its turn would just delay the others. */
-    turn_pass(meta, upload, expected == NULL && composition->size_bytes > 0 && can_be_retried(edit));
-    if (expected == NULL) {
-        *ret_words = "another host has changed the file";
-        return DFS_PRECONDITION_FAILED;
-    }
+    if (expected == NULL)
+        return conflict(meta, upload, composition->size_bytes > 0 && can_be_retried(edit), ret_words);
+    turn_pass(meta, upload, false);
     splice.first = meta_version_blocks(meta, expected);
     splice.before_own = edit->appended;
     return meta_compose_splice(meta, upload, splice, composition, ret_words);
@@ -172,6 +186,24 @@ static bool needs_base(const struct meta_upload *upload)
             return true;
     }
     return false;
+}
+
+/* The first step begins a turn, so that the file is still the same when the result is committed. */
+static enum dfs_status rebase(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,
+                              const struct dfs_w_edit *edit, struct meta_composition *composition,
+                              const char **ret_words)
+{
+    const bool is_first = dfs_id_is_zero(&edit->expected);
+    const struct meta_patching patching = {
+        is_first ? meta_namespace_entry(meta->ns, upload->entry)
+                 : meta_compose_base(meta, peer, upload, &(struct dfs_w_edit){.base = edit->expected}),
+        meta_compose_base(meta, peer, upload, edit), edit->keep_bytes, edit->least_bytes};
+
+    if (patching.onto == NULL || patching.base == NULL)
+        return DFS_NOT_FOUND;
+    if (is_first && !is_running(meta, turn_of(meta, upload->entry), upload->entry))
+        turn_pass(meta, upload, true);
+    return meta_patch(meta, upload, patching, composition, ret_words);
 }
 
 enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,
@@ -191,12 +223,11 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
         return meta_patch_compact(meta, upload, (struct meta_patching){newest, base, INT64_MAX, INT64_MAX}, composition,
                                   ret_words);
     }
-    if (edit->kind == DFS_EDIT_CHANGE && !is_as_expected(meta, edit, newest) &&
-        (!merges || upload->is_overtaken || edit->generation != newest->generation)) {
-        turn_pass(meta, upload, can_be_retried(edit));
-        *ret_words = "another host has changed the file";
-        return DFS_PRECONDITION_FAILED;
-    }
+    if (edit->kind == DFS_EDIT_REBASE)
+        return rebase(meta, peer, upload, edit, composition, ret_words);
+    if (is_truncated(edit, newest) || (edit->kind == DFS_EDIT_CHANGE && !is_as_expected(meta, edit, newest) &&
+                                       (!merges || upload->is_overtaken || edit->generation != newest->generation)))
+        return conflict(meta, upload, can_be_retried(edit), ret_words);
     if (base == NULL && ((!merges && edit->keep_bytes > 0) || needs_base(upload)))
         return DFS_NOT_FOUND;
     const enum dfs_status status = meta_patch(meta, upload, patching, composition, ret_words);
@@ -208,6 +239,7 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
 
 void meta_edit_note_commit(const struct dfs_meta *meta, const struct meta_upload *upload)
 {
+    meta_truncations_remove(meta->sessions, upload->session, upload->entry);
     for (struct dfs_list *at = upload->all.prev; at != &meta->uploads->all; at = at->prev) {
         struct meta_upload *earlier = dfs_container_of(at, struct meta_upload, all);
 

@@ -19,7 +19,7 @@ struct meta_commit {
 /* It leaves the content of the file unchanged. */
 static inline bool meta_edit_is_hidden(const struct dfs_w_edit *edit)
 {
-    return edit->kind == DFS_EDIT_SPILL || edit->kind == DFS_EDIT_COMPACT;
+    return edit->kind == DFS_EDIT_SPILL || edit->kind == DFS_EDIT_REBASE || edit->kind == DFS_EDIT_COMPACT;
 }
 
 /* Whether there is a previous version, and it will be hidden instead of staying in the trash. */

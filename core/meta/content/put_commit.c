@@ -15,6 +15,7 @@
 #include "core/meta/content/publish.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
+#include "core/meta/content/truncation.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/unfinished.h"
@@ -25,6 +26,7 @@
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/outcomes.h"
+#include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/scope.h"
@@ -499,7 +501,7 @@ static bool may_compact(const struct dfs_meta *meta, const struct meta_upload *u
 {
     const uint8_t kind = done->body->edit.kind;
 
-    return kind != DFS_EDIT_SPILL &&
+    return kind != DFS_EDIT_SPILL && kind != DFS_EDIT_REBASE &&
            meta_fragments_are_due(
                meta, kind == DFS_EDIT_COMPACT ? done->previous : meta_namespace_file(meta->ns, &upload->file), upload,
                kind == DFS_EDIT_COMPACT);
@@ -555,6 +557,8 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
         wanted->durable = composition.has_async ? 0 : wanted->durable;
         if (upload->entry != 0)
             done.previous = wanted->previous->file.id;
+        if (upload->entry != 0 && !meta_edit_is_hidden(&body->edit))
+            done.touched_ns = meta_inode_shows_at(meta, wanted->previous);
         done.version = commit(meta, upload, wanted);
         done.blocks = composition.blocks;
         done.replicas_durable = wanted->durable;
@@ -570,7 +574,8 @@ static bool fits_upload(const struct meta_upload *upload, const struct dfs_w_edi
 {
     if (upload->is_patch)
         return !upload->composed && edit->kind != DFS_EDIT_APPEND;
-    return edit->kind != DFS_EDIT_COMPACT && !(upload->composed && edit->kind == DFS_EDIT_APPEND);
+    return edit->kind != DFS_EDIT_COMPACT && edit->kind != DFS_EDIT_REBASE &&
+           !(upload->composed && edit->kind == DFS_EDIT_APPEND);
 }
 
 /* All pages are here, and each block has its copies. */
@@ -595,6 +600,10 @@ static void commit_whole(struct dfs_meta *meta, const struct asker *asker, struc
         return;
     if (!is_edit)
         wanted.previous = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
+    if (is_edit && meta_truncation_precedes(meta, upload, wanted.previous, &body->edit)) {
+        meta_truncation_commit(meta, asker->request, upload->session, paths[0]);
+        wanted.previous = meta_namespace_entry(meta->ns, upload->entry);
+    }
     commit_composed(meta, asker, upload, &wanted);
 }
 

@@ -3,11 +3,13 @@
  * its own processes.
  */
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/truncation.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
 
 /* A recall is lost with its connection. */
@@ -163,6 +165,31 @@ static bool grant(struct dfs_meta *meta, const struct dfs_m_lock *body)
     return is_granted;
 }
 
+/* The holder of an exclusive lock must see an earlier truncation, which would otherwise erase what it writes. false: the
+ * request was answered or parked. */
+static bool commit_truncation(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_lock *body)
+{
+    const struct meta_version *inode = meta_namespace_entry(meta->ns, body->entry);
+    char buffer[DFS_PATH_BYTES_MAX];
+    struct meta_intent intent = request->intent;
+
+    if (body->wanted->type != DFS_LOCK_EXCLUSIVE || inode->size_bytes == 0 ||
+        !meta_truncation_is_pending(meta, body->session, inode))
+        return true;
+    const struct meta_path *name = meta_claims_name(meta, request->peer, "w", inode);
+
+    if (name == NULL) /* so it has nothing to lose */
+        return true;
+    struct dfs_text path = meta_path_text_in(meta, name, buffer);
+
+    intent.target = (struct meta_target){.path = &path, .modes = "w", .changes = true};
+    if (!meta_admit_again(meta, request, &intent))
+        return false;
+    meta_truncation_commit(meta, request, body->session, path);
+    request->intent.target = (struct meta_target){.path = NULL};
+    return true;
+}
+
 struct meta_intent meta_intent_lock(struct dfs_m_lock *body)
 {
     return (struct meta_intent){
@@ -193,7 +220,11 @@ struct meta_result meta_on_lock(struct dfs_meta *meta, struct meta_request *requ
     if (locked.conflicts_count > 0 && (body->waits != 0 || locked.is_certain == 0) &&
         meta_park(meta, request->peer, request->id, meta->now + RECALL_AGAIN_NS, locked.ticket))
         return META_ANSWERED;
-    if (locked.conflicts_count == 0 && body->wanted_count > 0 && body->is_test == 0 && !grant(meta, body))
+    const bool acquires = locked.conflicts_count == 0 && body->wanted_count > 0 && body->is_test == 0;
+
+    if (acquires && !commit_truncation(meta, request, body))
+        return META_ANSWERED;
+    if (acquires && !grant(meta, body))
         return meta_status(DFS_QUOTA_EXCEEDED, TOO_MANY_WORDS);
     return meta_answer(meta, request, &locked);
 }

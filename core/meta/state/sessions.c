@@ -37,11 +37,20 @@ static int session_first(const struct dfs_avl_node *a, const struct dfs_avl_node
                                            : compare(left->entry, right->entry);
 }
 
+static int truncation_order(const struct dfs_avl_node *a, const struct dfs_avl_node *b)
+{
+    const struct meta_truncation *left = dfs_container_of_const(a, struct meta_truncation, by_entry);
+    const struct meta_truncation *right = dfs_container_of_const(b, struct meta_truncation, by_entry);
+
+    return left->entry != right->entry ? compare(left->entry, right->entry) : compare(left->session, right->session);
+}
+
 void meta_sessions_init(struct meta_sessions *sessions, uint64_t seed)
 {
     dfs_avl_init(&sessions->all, session_order);
     dfs_avl_init(&sessions->holds_by_entry, entry_first);
     dfs_avl_init(&sessions->holds_by_session, session_first);
+    dfs_avl_init(&sessions->truncations, truncation_order);
     dfs_map_init(&sessions->pins, offsetof(struct pin, key), sizeof(struct meta_pin_key), seed);
 }
 
@@ -85,6 +94,7 @@ struct meta_session *meta_sessions_add(struct meta_sessions *sessions, uint64_t 
         return session;
     session = dfs_alloc_zero(sizeof *session);
     session->id = id;
+    dfs_list_init(&session->truncations);
     (void)dfs_avl_insert(&sessions->all, &session->by_id);
     return session;
 }
@@ -95,6 +105,8 @@ void meta_sessions_remove(struct meta_sessions *sessions, struct meta_session *s
 
     while ((hold = meta_holds_of_session(sessions, session->id, 0)) != NULL)
         meta_holds_assign(sessions, session, hold->entry, false, &(struct dfs_ranges){.count = 0});
+    for (const struct dfs_list *at; (at = dfs_list_first(&session->truncations)) != NULL;)
+        meta_truncations_remove(sessions, session->id, dfs_container_of_const(at, struct meta_truncation, link)->entry);
     meta_pins_clear(sessions, &session->pins);
     meta_pins_clear(sessions, &session->next_pins);
     dfs_avl_remove(&sessions->all, &session->by_id);
@@ -151,6 +163,43 @@ void meta_holds_assign(struct meta_sessions *sessions, struct meta_session *sess
     dfs_avl_remove(&sessions->holds_by_entry, &hold->by_entry);
     dfs_avl_remove(&sessions->holds_by_session, &hold->by_session);
     dfs_free(hold);
+}
+
+/* Truncations -------------------------------------------------------------------------------------------- */
+
+struct meta_truncation *meta_truncations_of_entry(const struct meta_sessions *sessions, uint64_t entry,
+                                                  uint64_t after_session)
+{
+    const struct meta_truncation probe = {.entry = entry, .session = after_session + 1};
+    struct dfs_avl_node *at = dfs_avl_at_least(&sessions->truncations, &probe.by_entry);
+    struct meta_truncation *found = at == NULL ? NULL : dfs_container_of(at, struct meta_truncation, by_entry);
+
+    return found != NULL && found->entry == entry && found->session > after_session ? found : NULL;
+}
+
+struct meta_truncation *meta_truncations_add(struct meta_sessions *sessions, struct meta_session *session,
+                                             uint64_t entry)
+{
+    struct meta_truncation *truncation = dfs_alloc_zero(sizeof *truncation);
+
+    truncation->entry = entry;
+    truncation->session = session->id;
+    (void)dfs_avl_insert(&sessions->truncations, &truncation->by_entry);
+    dfs_list_push(&session->truncations, &truncation->link);
+    session->truncations_count++;
+    return truncation;
+}
+
+void meta_truncations_remove(struct meta_sessions *sessions, uint64_t session, uint64_t entry)
+{
+    struct meta_truncation *truncation = meta_truncations_of_entry(sessions, entry, session - 1);
+
+    if (truncation == NULL || truncation->session != session)
+        return;
+    meta_sessions_find(sessions, session)->truncations_count--;
+    dfs_avl_remove(&sessions->truncations, &truncation->by_entry);
+    dfs_list_remove(&truncation->link);
+    dfs_free(truncation);
 }
 
 /* Pins --------------------------------------------------------------------------------------------------- */

@@ -1,12 +1,13 @@
 /*
  * sessions.h - the sessions of clients with open files, and what each holds: locks, reservations and pins.
  *
- * Sessions and holds are journaled. Pins and times are not: after a failover, each session reports them again.
+ * Sessions and holds are journaled. Pins, truncations and times are not: after a failover, each session reports them again.
  */
 #ifndef DFS_CORE_META_STATE_SESSIONS_H
 #define DFS_CORE_META_STATE_SESSIONS_H
 
 #include "core/base/avl.h"
+#include "core/base/list.h"
 #include "core/base/map.h"
 #include "core/base/time.h"
 #include "core/wire/ranges.h"
@@ -50,6 +51,8 @@ struct meta_session {
     struct meta_pin_list next_pins; /* the pages of a RENEW so far */
     uint32_t next_page;
     uint32_t leases;
+    struct dfs_list truncations;
+    uint32_t truncations_count;
 };
 
 /* What one session holds on one file. */
@@ -67,11 +70,22 @@ struct meta_hold {
     uint64_t sequence;       /* of the WRITE_LEASE that acquired it */
 };
 
+/* As TRUNCATING has announced it. */
+struct meta_truncation {
+    struct dfs_avl_node by_entry;
+    struct dfs_list link; /* of its session */
+    uint64_t entry;
+    uint64_t session;
+    uint32_t generation;
+    bool was_empty;
+};
+
 struct meta_sessions {
     struct dfs_avl all;
     struct dfs_avl holds_by_entry;
     struct dfs_avl holds_by_session;
     struct dfs_map pins;
+    struct dfs_avl truncations;
 };
 
 /* `seed` is a secret from clients, which choose the pinned IDs. */
@@ -95,6 +109,15 @@ void meta_sessions_remove(struct meta_sessions *sessions, struct meta_session *s
 /* Assigns a hold; an empty one is removed. The ranges are copied. */
 void meta_holds_assign(struct meta_sessions *sessions, struct meta_session *session, uint64_t entry, bool reserves,
                        const struct dfs_ranges *locks);
+
+/* The next truncation of this entry by a session with a higher ID, or NULL; begin with 0. */
+struct meta_truncation *meta_truncations_of_entry(const struct meta_sessions *sessions, uint64_t entry,
+                                                  uint64_t after_session);
+/* The session must have none of this entry. */
+struct meta_truncation *meta_truncations_add(struct meta_sessions *sessions, struct meta_session *session,
+                                             uint64_t entry);
+/* Harmless if there is none. */
+void meta_truncations_remove(struct meta_sessions *sessions, uint64_t session, uint64_t entry);
 
 void meta_pins_add(struct meta_sessions *sessions, struct meta_pin_list *list, struct meta_pin_key key);
 void meta_pins_clear(struct meta_sessions *sessions, struct meta_pin_list *list);

@@ -122,6 +122,16 @@ void meta_inode_keep_readable(struct dfs_meta *meta, struct dfs_text path)
     }
 }
 
+uint64_t meta_inode_shows_at(const struct dfs_meta *meta, const struct meta_version *inode)
+{
+    if (!meta_version_is_reserved(inode) || inode->trash != 0)
+        return 0;
+    const struct meta_folder *folder = meta_folder_at(&meta->ns->folders, meta_version_path(meta->ns, inode)->folder);
+    const uint64_t modified_ns = folder->attributes.modified_ns;
+
+    return modified_ns >= inode->created_ms * DFS_MILLISECONDS && modified_ns <= meta->wall ? meta->wall : 0;
+}
+
 void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                             struct meta_r_file_2 *content, enum meta_ends ends)
 {
@@ -134,6 +144,7 @@ void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *re
     const bool was_reserved = meta_version_is_reserved(previous);
     const uint64_t other_batch = meta->answers->other_batch;
 
+    content->touched_ns = meta_inode_shows_at(meta, previous);
     meta_version_discard(meta, previous, ends);
     if (was_reserved) /* for other clients this only adds a file, so it needs no sync of its own */
         meta->answers->other_batch = other_batch;

@@ -60,6 +60,10 @@ void meta_inode_create_unnamed(struct dfs_meta *meta, struct dfs_text path, stru
  * first 16 names, that holds only while the links exist. */
 void meta_inode_keep_readable(struct dfs_meta *meta, struct dfs_text path);
 
+/* The time that the first commit of this file gives its directory; 0: none. Programs that cache a listing until that
+ * time changes would otherwise miss the name. A time that a program has set since the creation stays. */
+uint64_t meta_inode_shows_at(const struct dfs_meta *meta, const struct meta_version *inode);
+
 /* Gives a regular file new content under all its names. The previous version goes to the trash of `path`, which is
  * one of them. */
 void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,

@@ -65,6 +65,7 @@ struct open {
     uint64_t change; /* of the node: the last that was made here */
     bool writes;
     bool appends;
+    bool was_flushed; /* so the timer commits what extends the file */
 };
 
 struct model_host {
@@ -381,6 +382,7 @@ static void do_open(struct rig_host *host)
     open->node->opens++;
     open->node->writers += writes;
     open->change = 0;
+    open->was_flushed = false;
     if (!is_there) { /* as if nothing was appended yet: what another host stores meanwhile stays */
         open->change = ++open->node->change;
         open->node->is_dirty = true;
@@ -427,6 +429,7 @@ static void do_flush(struct rig_host *host)
         return;
     note("host %u syncs %s", number_of(host) + 1, path_of(open->node->folder, open->node->name));
     assert_ok(is_sync ? host_sync(&open->file) : host_flush(&open->file));
+    open->was_flushed = true;
     if (is_sync || open->change > open->node->saved)
         node_stored(open->node);
 }
@@ -458,9 +461,11 @@ static void do_write(struct rig_host *host)
     note("host %u writes %zu bytes at %zu of %s", number_of(host) + 1, count, offset,
          path_of(open->node->folder, open->node->name));
     assert_ok(host_write(&open->file, open->appends ? 0 : offset, bytes, count));
+    const bool is_timed = open->appends || (open->was_flushed && offset + count > open->node->content.size);
+
     node_written(open->node, open, open->appends);
     content_write(&open->node->content, offset, bytes, count);
-    if (open->appends && r.config.runs_always) {
+    if (is_timed && r.config.runs_always) {
         assert_ok(host_flush(&open->file));
         node_stored(open->node);
     }
@@ -831,6 +836,7 @@ static void do_burst(struct rig_host *host)
     check_other(open, &before, count);
     note("host %u has done it, and syncs", number_of(host) + 1);
     assert_ok(host_sync(&open->file));
+    open->was_flushed = true;
     node_stored(open->node);
 }
 

@@ -1,0 +1,67 @@
+#include "core/files/commit/truncation.h"
+
+#include "core/files/cache/session.h"
+
+/* Most new files are closed sooner, and then cost no message. */
+#define EMPTY_AFTER_NS (50 * DFS_MILLISECONDS)
+
+static void on_announced(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_dirty *dirty = dfs_container_of(call, struct files_dirty, truncation.call);
+
+    dfs_files_session_check(dirty->files, dirty->truncation.session, result->status);
+    dirty->truncation.is_announced |= result->status == DFS_OK;
+}
+
+static bool is_private(const struct files_dirty *dirty)
+{
+    const struct dfs_files_config *config = &dirty->files->config;
+    const struct files_node *node = dirty->node;
+
+    return config->runs_always && !config->has_writeback_cache && (dirty->edits.replaces || dirty->was_created_empty) &&
+           node->writers > 0 && !node->is_frozen && node->state.is_removed == 0 && node->unready == 0;
+}
+
+void dfs_files_truncation_announce(struct files_dirty *dirty)
+{
+    struct dfs_files *files = dirty->files;
+    struct files_truncation *truncation = &dirty->truncation;
+
+    if (!is_private(dirty) || dfs_files_call_runs(&truncation->call) || !dfs_files_session_is_usable(files) ||
+        (truncation->session == files->session.id && truncation->epoch == files->session.newest.epoch))
+        return;
+    if (dirty->node->size_bytes == 0 && !truncation->has_waited) {
+        if (!dfs_heap_has(&truncation->timer.item))
+            dfs_client_timer_set_after(&truncation->timer, EMPTY_AFTER_NS);
+        return;
+    }
+    if (!truncation->is_announced) {
+        truncation->generation = dirty->node->state.generation;
+        truncation->was_empty = dirty->node->size_bytes == 0;
+    }
+    truncation->session = files->session.id;
+    truncation->epoch = files->session.newest.epoch;
+    const struct dfs_m_truncating message = {.session = truncation->session,
+                                             .entry = dirty->node->entry,
+                                             .generation = truncation->generation,
+                                             .was_empty = truncation->was_empty};
+
+    dfs_files_call_start(&files->adapter, &truncation->call, DFS_CLIENT_TRUNCATING, &message, on_announced);
+}
+
+void dfs_files_truncation_end(struct files_dirty *dirty, bool is_committed)
+{
+    struct dfs_files *files = dirty->files;
+    struct files_truncation *truncation = &dirty->truncation;
+    /* A retry of the announcement may have arrived after the commit. */
+    const bool may_remain = !is_committed || dfs_files_call_runs(&truncation->call);
+
+    dfs_files_call_drop(&files->adapter, &truncation->call);
+    dfs_client_timer_stop(&truncation->timer);
+    if (may_remain && truncation->session != 0 && truncation->session == files->session.id)
+        dfs_files_tell(
+            &files->adapter, DFS_CLIENT_TRUNCATING,
+            &(struct dfs_m_truncating){.session = truncation->session, .entry = dirty->node->entry, .withdraws = 1});
+    truncation->session = 0;
+    truncation->has_waited = truncation->is_announced = false;
+}

@@ -1,0 +1,37 @@
+/*
+ * mode.h - all that differs between a default mount and one with `is_posix`.
+ *
+ * By default, what one open writes is private until its commit, and readers keep a content that another host replaces.
+ * With `is_posix` the private period is as short as possible, and every descriptor follows its inode.
+ */
+#ifndef DFS_CORE_FILES_STATE_MODE_H
+#define DFS_CORE_FILES_STATE_MODE_H
+
+#include "core/files/files_internal.h"
+
+/* Whether the creation or truncation of this file is committed before its call returns. Write-behind gives that up for
+ * new files, which the timer commits instead. */
+static inline bool dfs_files_mode_shows_at_once(const struct dfs_files *files, const struct files_node *node)
+{
+    return files->config.is_posix && !(files->config.writes_behind && node->state.is_reserved != 0);
+}
+
+/* Whether the timer commits every change. */
+static inline bool dfs_files_mode_times_all(const struct dfs_files *files)
+{
+    return files->config.is_posix || files->config.commits_all_by_time;
+}
+
+/* Whether large changes are streamed or spilled. Otherwise they are committed in parts. */
+static inline bool dfs_files_mode_uploads_privately(const struct dfs_files *files)
+{
+    return !files->config.is_posix;
+}
+
+/* Whether readers keep the old content when another host replaces a file. */
+static inline bool dfs_files_mode_freezes(const struct dfs_files *files)
+{
+    return !files->config.is_posix;
+}
+
+#endif
