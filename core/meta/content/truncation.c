@@ -72,7 +72,8 @@ void meta_truncation_commit(struct dfs_meta *meta, const struct meta_request *re
     content.durability = DFS_DURABILITY_SYNC;
     content.generation = dfs_generation_truncated(inode->generation);
     content.account = dfs_text_of(meta_sessions_find(meta->sessions, truncation->session)->user);
-    dfs_xattrs_select((struct dfs_text){kept.xattrs, kept.xattrs_bytes}, DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY, kept.mode, &xattrs);
+    dfs_xattrs_select((struct dfs_text){kept.xattrs, kept.xattrs_bytes}, DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY,
+                      kept.mode, &xattrs);
     content.xattrs = dfs_xattrs_view(&xattrs);
     meta_inode_keep_readable(meta, path);
     meta_append_group(meta);

@@ -245,6 +245,43 @@ static void small_files_with_write_behind(void **state)
     assert_within("rsync", rsync_file, (struct budget){0.1, 8, 2400});
 }
 
+static void write_file(unsigned number, const char *path)
+{
+    const struct host_file file = create_file(path);
+
+    (void)number;
+    assert_ok(host_close(&file));
+}
+
+static void rewrite_file(unsigned number, const char *path)
+{
+    struct host_file file;
+
+    (void)number;
+    (void)enter(ann);
+    assert_ok(host_open(ann, path, RIG_WRITES | RIG_TRUNCATES, &file));
+    assert_ok(host_write(&file, 0, path, strlen(path)));
+    assert_ok(host_close(&file));
+}
+
+static void whole_files(void **state)
+{
+    (void)state;
+    start(false);
+    assert_within("create", write_file, (struct budget){3.3, 90, 26000});
+    assert_within("rewrite", rewrite_file, (struct budget){3.3, 90, 26000});
+}
+
+/* One more round trip each. */
+static void whole_files_with_posix(void **state)
+{
+    (void)state;
+    r.config.is_posix = true;
+    start(false);
+    assert_within("create", write_file, (struct budget){9.3, 90, 26000});
+    assert_within("rewrite", rewrite_file, (struct budget){9.3, 90, 26000});
+}
+
 static void random_access(void **state)
 {
     uint8_t *bytes = dfs_alloc(LARGE_BYTES);
@@ -266,6 +303,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test_unstarted(small_files),
         test_unstarted(small_files_with_write_behind),
+        test_unstarted(whole_files),
+        test_unstarted(whole_files_with_posix),
         test_unstarted(random_access),
     };
 
