@@ -938,12 +938,12 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * `exclusive`, it joins an existing reservation, or returns the file that is there. sequence: as in LOCK. With durability
  * async, a power failure of the metadata server may lose a new reservation. entry, umasked: as in MAKE.
  * is_unnamed: makes an empty file without a name instead, as if it had been removed from `path`. It lasts while a
- * session pins it. */
+ * session pins it. publishes: a new file is not reserved, but visible at once. */
 #define DFS_FIELDS_M_CREATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, exclusive) PART(S, attributes, attributes) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) \
-    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777) DFS_BOOL(NUM, S, is_unnamed)
+    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777) DFS_BOOL(NUM, S, is_unnamed) DFS_BOOL(NUM, S, publishes)
 
 /* The mount has truncated the file to zero bytes, or has created it with O_TRUNC. Another session's append or exclusive
  * lock commits that truncation first, as an empty version with dfs_generation_truncated(generation). The announcement

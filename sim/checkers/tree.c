@@ -330,6 +330,7 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .path = m->path,
                                          .holder = sim_watch_holder(watch, m->session, true),
                                          .if_absent = m->exclusive != 0,
+                                         .publishes = m->publishes != 0,
                                          .attributes = m->attributes};
         return true;
     }

@@ -342,7 +342,7 @@ static enum dfs_status create(struct sim_tree *tree, struct sim_tree_names *name
 
         tree->nodes[spot.folder].made = true;
         place = node_add(tree, names, spot.folder, spot.name, DFS_KIND_FILE);
-        tree->nodes[place].holders = request->holder;
+        tree->nodes[place].holders = request->publishes ? 0 : request->holder;
         sim_tree_attributes_set(&tree->nodes[place], DFS_SETS_ALL & ~DFS_SETS_MODIFIED, &request->attributes);
     }
     if (tree->nodes[place].holders != 0)

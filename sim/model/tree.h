@@ -104,6 +104,7 @@ struct sim_tree_request {
     enum dfs_kind kind;
     enum dfs_xattr_action action;
     bool in_folder;
+    bool publishes; /* CREATE */
     bool if_absent;
     bool separates_links;   /* OPEN, COMMIT: as in PUT_OPEN_2 */
     bool fills_reservation; /* the same */

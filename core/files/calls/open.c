@@ -33,6 +33,7 @@ struct open {
     bool has_committed_others; /* it has tried to commit the changes before its truncation */
     struct files_name name;    /* CREATE only, as are the rest */
     struct dfs_files_make make;
+    bool has_created;
 };
 
 /* Handles -------------------------------------------------------------------------------------------------------------------- */
@@ -124,7 +125,7 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
         dfs_files_users_add(&node->openers, handle->uid);
     if (is_new || access.truncates)
         dfs_files_dirty_note_authors(dfs_files_dirty_of(files, node), &(struct files_users){1, {handle->uid}});
-    handle->has_overwritten = is_new; /* all earlier versions are its own */
+    handle->has_overwritten = is_new || open->has_created; /* all earlier versions are its own */
     count_handle(handle, true);
     node->may_be_mapped = node->may_be_mapped || (access.reads && access.writes);
     if (access.writes || access.truncates || is_new)
@@ -371,11 +372,12 @@ static void on_reserved(struct files_call *call, const struct dfs_client_result 
     open->base.go = created_current;
     if (made->is_new != 0)
         dfs_files_lost_names_remove(&files->lost_names, &open->name);
-    if (made->is_new != 0 && node->state.is_reserved != 0) {
+    if (made->is_new != 0 && node->size_bytes == 0)
         dfs_files_folder_touch(folder, made->item.changed_ns);
+    if (made->is_new != 0 && node->state.is_reserved != 0)
         node->is_exclusive = open->make.exclusive;
-    }
     if (made->is_new != 0 && !dfs_files_node_is_behind(node)) {
+        open->has_created = node->size_bytes == 0;
         open->access.truncates = open->access.truncates && node->state.is_reserved != 0;
         if (may_open(open))
             opened(open, node, node->state.is_reserved != 0);
@@ -436,6 +438,7 @@ static void reserve(struct files_request *request, enum dfs_status status, const
                                         .exclusive = open->make.exclusive,
                                         .umasked = dfs_files_umasked(&open->make),
                                         .is_unnamed = open->make.is_unnamed,
+                                        .publishes = dfs_files_mode_publishes(files) && !open->make.is_unnamed,
                                         .durability = (uint8_t)files->config.durability,
                                         .attributes = dfs_files_attributes_new(open->name.parent, &open->make, false)};
 

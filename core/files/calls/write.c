@@ -119,8 +119,8 @@ static bool may_miss_pages(const struct write *write)
 {
     const struct dfs_files *files = write->base.files;
 
-    return files->config.has_kernel &&
-           (write->wanted.appends || write->dirty->node != write->base.node || (dfs_files_is_direct(files, write->base.handle) && !write->wanted.is_mapped));
+    return files->config.has_kernel && (write->wanted.appends || write->dirty->node != write->base.node ||
+                                        (dfs_files_is_direct(files, write->base.handle) && !write->wanted.is_mapped));
 }
 
 static void on_written(struct files_join *join)

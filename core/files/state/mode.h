@@ -9,11 +9,16 @@
 
 #include "core/files/files_internal.h"
 
-/* Whether the creation or truncation of this file is committed before its call returns. Write-behind gives that up for
- * new files, which the timer commits instead. */
+/* Whether a new file is visible when its open returns. Write-behind gives that up, and the timer commits it instead. */
+static inline bool dfs_files_mode_publishes(const struct dfs_files *files)
+{
+    return files->config.is_posix && !files->config.writes_behind;
+}
+
+/* Whether a truncation of this file, or joining its reservation, is committed before the call returns. */
 static inline bool dfs_files_mode_shows_at_once(const struct dfs_files *files, const struct files_node *node)
 {
-    return files->config.is_posix && !(files->config.writes_behind && node->state.is_reserved != 0);
+    return node->state.is_reserved != 0 ? dfs_files_mode_publishes(files) : files->config.is_posix && !node->is_scratch;
 }
 
 /* Whether the timer commits every change. */

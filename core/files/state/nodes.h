@@ -64,11 +64,11 @@ struct files_node {
     /* Handles. */
     uint32_t handles;
     uint32_t readers;
-    uint32_t writers;   /* whose writes go to this node, and requests that truncate it */
-    uint32_t viewers;   /* that only read: nothing but a lock or a new open takes their content away */
-    uint32_t followers; /* that read and append */
-    uint32_t lockers;   /* lock owners, not handles */
-    bool may_be_mapped; /* for writing: it has had a handle that reads and writes */
+    uint32_t writers;           /* whose writes go to this node, and requests that truncate it */
+    uint32_t viewers;           /* that only read: nothing but a lock or a new open takes their content away */
+    uint32_t followers;         /* that read and append */
+    uint32_t lockers;           /* lock owners, not handles */
+    bool may_be_mapped;         /* for writing: it has had a handle that reads and writes */
     struct files_users openers; /* for writing, since it last had no handles; the kernel's writeback is theirs */
 
     /* The last known name. */

@@ -1,7 +1,7 @@
 /*
  * CREATE: reserves a name for a mount. The reservation is an empty current version that is marked as reserved, so every
  * other change finds the name taken, and only lookups and listings have to hide it. For O_TMPFILE, it creates an
- * unnamed file instead.
+ * unnamed file instead, and for a mount with --posix an ordinary one.
  */
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/quota.h"
@@ -49,7 +49,7 @@ static void create(struct dfs_meta *meta, const struct meta_request *request, co
     content.xattrs = dfs_xattrs_view(&xattrs);
     content.durability = DFS_DURABILITY_SYNC;
     content.touched_ns = content.created_ms * DFS_MILLISECONDS;
-    content.is_reserved = body->is_unnamed == 0;
+    content.is_reserved = body->is_unnamed == 0 && body->publishes == 0;
     content.account = dfs_text_of(request->peer->claims.subject);
     content.entry = body->entry;
     if (body->is_unnamed != 0)
@@ -109,13 +109,17 @@ static struct meta_result answer(struct dfs_meta *meta, const struct meta_reques
 
 struct meta_intent meta_intent_create(struct dfs_m_create *body)
 {
-    return (struct meta_intent){
-        .operation = &body->operation,
-        .appends = META_APPENDS_ALWAYS,
-        .answers_retry = true,
-        .session = &body->session,
-        .session_rule = META_SESSION_REQUIRED,
-        .target = {.path = &body->path, .at = &body->at, .modes = "w", .kind = DFS_KIND_FILE, .adds_name = true}};
+    return (struct meta_intent){.operation = &body->operation,
+                                .appends = META_APPENDS_ALWAYS,
+                                .answers_retry = true,
+                                .session = &body->session,
+                                .session_rule = META_SESSION_REQUIRED,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "w",
+                                           .kind = DFS_KIND_FILE,
+                                           .changes = body->publishes != 0,
+                                           .adds_name = true}};
 }
 
 struct meta_result meta_on_create(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_create *body)

@@ -268,18 +268,18 @@ static void whole_files(void **state)
 {
     (void)state;
     start(false);
-    assert_within("create", write_file, (struct budget){3.3, 90, 26000});
-    assert_within("rewrite", rewrite_file, (struct budget){3.3, 90, 26000});
+    assert_within("create", write_file, (struct budget){3.3, 9, 2600});
+    assert_within("rewrite", rewrite_file, (struct budget){2.3, 8, 2400});
 }
 
-/* One more round trip each. */
+/* A truncation is an upload of its own, which is opened and then committed. */
 static void whole_files_with_posix(void **state)
 {
     (void)state;
     r.config.is_posix = true;
     start(false);
-    assert_within("create", write_file, (struct budget){9.3, 90, 26000});
-    assert_within("rewrite", rewrite_file, (struct budget){9.3, 90, 26000});
+    assert_within("create", write_file, (struct budget){3.3, 9, 2600});
+    assert_within("rewrite", rewrite_file, (struct budget){4.3, 9, 3000});
 }
 
 static void random_access(void **state)
@@ -301,10 +301,8 @@ static void random_access(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test_unstarted(small_files),
-        test_unstarted(small_files_with_write_behind),
-        test_unstarted(whole_files),
-        test_unstarted(whole_files_with_posix),
+        test_unstarted(small_files),   test_unstarted(small_files_with_write_behind),
+        test_unstarted(whole_files),   test_unstarted(whole_files_with_posix),
         test_unstarted(random_access),
     };
 
