@@ -341,8 +341,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
  * commit's patches, and appends the uploaded bytes that those have not used. merges: a CHANGE starts from the newest
  * version instead, provided that it has this generation.
  *
- * For TRUNCATING, `merges` means two more things. A REPLACE conflicts if the newest version has this generation. A CHANGE
- * without patches only appends, although it sends the whole file. */
+ * For TRUNCATING, `merges` means two more things. A REPLACE conflicts if the newest version has this generation.
+ * A CHANGE without patches only appends, although it sends the whole file. */
 #define DFS_FIELDS_EDIT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, kind, uint8_t, 1, 0, DFS_EDIT_LAST) ID(S, base) ID(S, expected) DFS_U32(NUM, S, appended) \
     DFS_BOOL(NUM, S, keeps_previous) DFS_U64(NUM, S, changed_ns) \

@@ -165,8 +165,8 @@ static bool grant(struct dfs_meta *meta, const struct dfs_m_lock *body)
     return is_granted;
 }
 
-/* The holder of an exclusive lock must see an earlier truncation, which would otherwise erase what it writes. false: the
- * request was answered or parked. */
+/* The holder of an exclusive lock must see an earlier truncation, which would otherwise erase what it writes.
+ * false: the request was answered or parked. */
 static bool commit_truncation(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_lock *body)
 {
     const struct meta_version *inode = meta_namespace_entry(meta->ns, body->entry);

@@ -1,7 +1,7 @@
 /*
  * sessions.h - the sessions of clients with open files, and what each holds: locks, reservations and pins.
  *
- * Sessions and holds are journaled. Pins, truncations and times are not: after a failover, each session reports them again.
+ * Sessions and holds are journaled. Pins, truncations and times are not: sessions report them again after a failover.
  */
 #ifndef DFS_CORE_META_STATE_SESSIONS_H
 #define DFS_CORE_META_STATE_SESSIONS_H
