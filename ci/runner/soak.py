@@ -104,6 +104,8 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "upgrade": ("upgrades in every order",
                     real("upgrade", "upgrade.py --order mixed data-first metadata-first auth-first")),
         "mount": ("third-party programs and test suites on a mount", suite.real("mount_soak", prefix="soak/")),
+        "old-kernel": ("tests of the mount on Debian's kernel, under qemu",
+                       one("old-kernel", "tests/real/old_kernel.py")),
         "mount-names": ("a mount that caches 10,000 names walks 200,000 files",
                         real("mount-names", "mount_names.py --cached-names 10000 --files 200000")),
         "mount-traces": ("500 new system-call traces on three mounts, with and without extents",
