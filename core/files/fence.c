@@ -55,11 +55,12 @@ static void mark_handles(struct dfs_files *files)
         }
         if (is_reserved(node) && node->is_exclusive && node->parent != NULL)
             dfs_files_lost_names_add(&files->lost_names, node->parent->entry, node->name);
-        if (node->lockers > 0)
-            dfs_files_locks_fences(files, node->entry, &files->fences);
+        if (!has_lost_lock)
+            continue;
+        dfs_files_locks_fences(files, node->entry, &files->fences);
         if (is_reserved(node) && node->is_exclusive)
             dfs_files_fences_add(&files->fences, dfs_files_fence_of(files, node->entry, handle->uid, true));
-        if (has_lost_lock && !handle->is_fenced) {
+        if (!handle->is_fenced) {
             handle->is_fenced = true;
             if (noted++ < NOTED_MAX)
                 note_fenced(files, node);

@@ -58,6 +58,7 @@ enum dfs_status sim_real_mounts_init(struct sim_real_mounts *mounts, const struc
     *mounts = (struct sim_real_mounts){.site = site,
                                        .has_timed_commits = scenario->cluster.mount.timed_commit,
                                        .posix = (uint32_t)scenario->cluster.mount.posix,
+.is_hard = scenario->cluster.mount.hard,
                                        .count = used == 0 ? 0 : used + 1};
     if (used == 0 || access("/dev/fuse", R_OK | W_OK) == 0)
         return DFS_OK;
@@ -102,6 +103,7 @@ static bool start(struct sim_real_mounts *mounts, uint32_t number, struct dfs_wh
     const struct sim_real_site *site = mounts->site;
     const dfs_time_ns end = sim_real_now(site) + SIM_REAL_COMMAND_LIMIT_NS;
     const char *timed = mounts->has_timed_commits ? "all" : "appends";
+    const char *outage = mounts->is_hard ? "--hard" : "--soft";
     char path[SIM_REAL_PATH_BYTES];
     char cache[SIM_REAL_PATH_BYTES];
     char log[SIM_REAL_PATH_BYTES];
@@ -113,6 +115,7 @@ static bool start(struct sim_real_mounts *mounts, uint32_t number, struct dfs_wh
                            cache,
                            "--timed-commit",
                            timed,
+outage,
                            number < mounts->posix ? "--posix" : NULL,
                            NULL};
 
