@@ -109,7 +109,10 @@ static void on_access(fuse_req_t request, fuse_ino_t node, int wanted)
  * what other hosts have appended. The request is the same as that of ftruncate. */
 static bool undoes_failed_write(fuse_req_t request, uint32_t sets, const struct fuse_file_info *file)
 {
-    return sets == DFS_FILES_SETS_SIZE && file != NULL && mount_thread_is_writing(fuse_req_ctx(request)->pid);
+    const struct mount *mount = fuse_req_userdata(request);
+
+    return sets == DFS_FILES_SETS_SIZE && file != NULL && mount->has_seen_direct &&
+           mount_thread_is_writing(fuse_req_ctx(request)->pid);
 }
 
 static void on_setattr(fuse_req_t request, fuse_ino_t node, struct stat *wanted, int sets, struct fuse_file_info *file)

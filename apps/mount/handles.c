@@ -25,6 +25,7 @@ static struct dfs_files_access access_of(fuse_req_t request, const struct fuse_f
 void mount_reply_open(struct mount_call *call, const struct dfs_files_result *result)
 {
     call->file.fh = result->handle;
+    call->mount->has_seen_direct |= (call->file.flags & O_DIRECT) != 0;
     call->file.keep_cache = result->keeps_data;
     call->file.direct_io = result->is_direct;
     if (result->status != DFS_OK)
@@ -47,6 +48,7 @@ static void reply_create(struct mount_call *call, const struct dfs_files_result 
     const struct fuse_entry_param entry = mount_entry_of(call->mount, &result->attributes);
 
     call->file.fh = result->handle;
+    call->mount->has_seen_direct |= (call->file.flags & O_DIRECT) != 0;
     call->file.direct_io = result->is_direct;
     if (result->status == DFS_EXISTS && (call->file.flags & O_EXCL) == 0) {
         (void)fuse_reply_err(call->request,
@@ -169,6 +171,7 @@ static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, siz
                                              .is_unprivileged = fuse_req_ctx(request)->uid != 0,
                                              .is_mapped = file->writepage && !call->mount->options->writeback};
 
+    call->mount->has_seen_direct |= (file->flags & O_DIRECT) != 0; /* fcntl can set it */
     call->written_back = file->writepage ? node : 0;
     call->file = *file;
     call->room = count;

@@ -86,7 +86,8 @@ struct mount {
     char device[24]; /* of the file system, as mount_entry has it; "": nothing is mounted */
     pthread_t detacher;
     bool has_detacher;
-    bool ignores_hangup; /* nohup(1) has started it */
+    bool has_seen_direct; /* some program has used O_DIRECT */
+    bool ignores_hangup;  /* nohup(1) has started it */
     bool is_signalled;
     bool is_answering; /* the kernel has said hello: programs get answers */
     bool is_ending;    /* the machine collects and stores what is left */

@@ -58,7 +58,7 @@ enum dfs_status sim_real_mounts_init(struct sim_real_mounts *mounts, const struc
     *mounts = (struct sim_real_mounts){.site = site,
                                        .has_timed_commits = scenario->cluster.mount.timed_commit,
                                        .posix = (uint32_t)scenario->cluster.mount.posix,
-.is_hard = scenario->cluster.mount.hard,
+                                       .is_hard = scenario->cluster.mount.hard,
                                        .count = used == 0 ? 0 : used + 1};
     if (used == 0 || access("/dev/fuse", R_OK | W_OK) == 0)
         return DFS_OK;
@@ -107,16 +107,8 @@ static bool start(struct sim_real_mounts *mounts, uint32_t number, struct dfs_wh
     char path[SIM_REAL_PATH_BYTES];
     char cache[SIM_REAL_PATH_BYTES];
     char log[SIM_REAL_PATH_BYTES];
-    const char *words[] = {"dfs",
-                           "mount",
-                           path,
-                           "--foreground",
-                           "--cache",
-                           cache,
-                           "--timed-commit",
-                           timed,
-outage,
-                           number < mounts->posix ? "--posix" : NULL,
+    const char *words[] = {"dfs", "mount",          path,  "--foreground", "--cache",
+                           cache, "--timed-commit", timed, outage,         number < mounts->posix ? "--posix" : NULL,
                            NULL};
 
     sim_real_mount_path(site, number, path);

@@ -12,7 +12,7 @@
 struct sim_real_mounts {
     const struct sim_real_site *site; /* not owned */
     bool has_timed_commits;
-    uint32_t posix;              /* so many have --posix */
+    uint32_t posix; /* so many have --posix */
     bool is_hard;
     uint32_t count;              /* including the audit's */
     pid_t pids[SIM_CLIENTS_MAX]; /* 0: not running */

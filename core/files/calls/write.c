@@ -137,6 +137,7 @@ static void on_written(struct files_join *join)
     dfs_files_dirty_due(dirty);
     write->base.go = written;
     write->base.written_bytes = join->status == DFS_OK ? write->wanted.bytes : 0;
+    write->base.is_direct = dfs_files_is_direct(dirty->files, write->base.handle);
     if (join->status != DFS_OK || !may_miss_pages(write) || write_is_visible(write))
         written(&write->base, join->status, NULL);
 }

@@ -50,7 +50,8 @@ static void on_patience(struct client_timer *timer)
         return;
     }
     if (request->written_bytes > 0)
-        dfs_files_answer(request->files, request->id, &(struct dfs_files_result){.count = request->written_bytes});
+        dfs_files_answer(request->files, request->id,
+                         &(struct dfs_files_result){.count = request->written_bytes, .is_direct = request->is_direct});
     else
         dfs_files_answer_status(request->files, request->id, DFS_ABORTED,
                                 "interrupted while waiting for the servers to respond");

@@ -65,6 +65,7 @@ struct files_request {
     uint32_t leases_asked;
     bool has_asked_acl;   /* for that of `node`, which it does only once */
     size_t written_bytes; /* of a WRITE that has taken effect, which an INTERRUPT must not report as failed */
+    bool is_direct;       /* for that answer */
     bool is_interrupted;
     bool is_killed;   /* by a fatal INTERRUPT */
     bool has_flushed; /* it has waited for the commit of earlier changes */
