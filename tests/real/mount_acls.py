@@ -120,6 +120,8 @@ def draw_step(rng: random.Random, local: str) -> tuple[str, str, int, Callable[[
     special = rng.choice((0, 0, stat.S_ISGID, stat.S_ISGID, stat.S_ISVTX))
     acl, name, group = draw_acl(rng), rng.choice((ACCESS, DEFAULT)), rng.choice(GROUPS)
     flags, wanted = rng.choice((os.O_RDONLY, os.O_WRONLY, os.O_RDWR)) | os.O_NONBLOCK, rng.randrange(1, 8)
+    # FUSE keeps a set-group-ID bit without group execution at chown. Local file systems do so only for some callers.
+    is_inert = found is not None and found.st_mode & (stat.S_ISGID | stat.S_IXGRP) == stat.S_ISGID
     steps: list[tuple[int, str, str, int, Callable[[], object]]] = [
         (3, f"mkdir {mode:o}", new, user, lambda: os.mkdir(new, mode)),
         (4, f"create {mode:o} {flags}", new, user, lambda: os.close(os.open(new, flags | os.O_CREAT, mode))),
@@ -128,7 +130,7 @@ def draw_step(rng: random.Random, local: str) -> tuple[str, str, int, Callable[[
         (6, f"setfacl {name} {acl}", old, owner, lambda: os.setxattr(old, name, encode(acl))),
         (1, f"removefacl {name}", old, owner, lambda: os.removexattr(old, name)),
         (2, f"chmod {mode | special:o}", old, owner, lambda: os.chmod(old, mode | special)),
-        (1, f"chgrp {group}", old, owner, lambda: os.chown(old, -1, group)),
+        (1, f"chgrp {group}", old, 0 if is_inert else owner, lambda: os.chown(old, -1, group)),
         (2, "unlink", old, user, lambda: os.unlink(old)),
         (2, "rmdir", old, user, lambda: os.rmdir(old)),
         (5, f"open {flags}", old, user, lambda: os.close(os.open(old, flags))),

@@ -335,6 +335,7 @@ static void catch_up(struct files_request *request, const struct files_sighting 
     /* A version that was moved or restored has the same file ID, but another number and perhaps another entry. */
     const bool differs = !dfs_id_equal(&seen->item->file, &node->file) || seen->item->version != node->version;
 
+    DFS_ASSERT(dirty != NULL);
     if (!dirty->edits.has_offsets && differs) {
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
         follow(files, node, seen);
