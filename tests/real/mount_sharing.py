@@ -361,11 +361,14 @@ def rewrite_in_two_steps(place: Place, script: str) -> bytes:
 
 
 def rewrite_without_space(place: Place, script: str) -> bytes:
-    """What the other host reads after the script has failed to store its input."""
+    """What the other host reads after the script has failed to store its input. That is the old content or a prefix."""
+    content = random.Random(1).randbytes(40_000_000)
     write(place.a("f"), b"old")
-    code, _, _ = run("sh", "-c", script, "sh", place.a("f"), stdin=bytes(40_000_000))
+    code, _, _ = run("sh", "-c", script, "sh", place.a("f"), stdin=content)
     expect(code != 0, "a file was stored that is larger than the cluster")
-    return read(place.b("f"))
+    seen = read(place.b("f"))
+    expect(seen == b"old" or content.startswith(seen), f"the {len(seen)} published bytes are no prefix of the input")
+    return seen
 
 
 def expect_old_version(place: Place) -> None:
@@ -374,13 +377,15 @@ def expect_old_version(place: Place) -> None:
     expect(b"old" in contents, f"the old content is not among the versions: {[each[:20] for each in contents]}")
 
 
-# The shell closes a duplicate of the descriptor before the program starts, which commits an empty file. cp closes once.
+# The shell closes a duplicate of the descriptor before the program starts, which commits an empty file. The output is
+# then committed in parts, like a log. cp closes once.
 REDIRECT = 'cat > "$1"'
 COPY = 'cp /dev/stdin "$1"'
 
 
 def redirect(place: Place) -> None:
-    expect((seen := rewrite_in_two_steps(place, REDIRECT)) in (b"old", b""), f"the other host read {seen}")
+    seen = rewrite_in_two_steps(place, REDIRECT)
+    expect(seen in (b"old", b"", b"first "), f"the other host read {seen}")
     expect_old_version(place)
 
 
@@ -389,7 +394,7 @@ def copy(place: Place) -> None:
 
 
 def failed_redirect(place: Place) -> None:
-    expect((seen := rewrite_without_space(place, REDIRECT)) in (b"old", b""), f"{len(seen)} bytes were published")
+    rewrite_without_space(place, REDIRECT)
     expect_old_version(place)
 
 
