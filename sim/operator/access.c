@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "sim/operator/activities.h"
+#include "sim/operator/quotas.h"
 #include "sim/world/figures.h"
 
 #include <string.h>
@@ -166,7 +167,10 @@ static void check_links(struct sim_console *console)
     (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = unreadable, .to_path = own);
     (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = own, .to_path = unreadable);
     (void)SIM_REQUEST(console, DFS_OK, REMOVE, remove, .path = own);
-    check_entry(console, both, "", true, false); /* the trash of the lost name keeps this version */
+    if (sim_quota_keeps_trash(console)) /* the trash of the lost name has this version */
+        check_entry(console, both, "", true, false);
+    else if (console->run->cluster->options.settings.trash_keep_ns == 0)
+        check_entry(console, both, "", false, false);
     check_entry(console, neither, "", false, false);
 }
 
