@@ -1,7 +1,7 @@
 /* Byte-range locks of several owners on two hosts, and the loss of a session that has locks. */
 #include "sim/workload/exercise_internal.h"
 
-#include "core/files/files_internal.h"
+#include "core/files/state/mode.h"
 
 #include <string.h>
 
@@ -178,7 +178,9 @@ static void check_lost_name(struct exercise_mount *mount)
 void exercise_fencing(struct exercise_mount *mount)
 {
     enum { NEW_FILE, LOCK_FILE, RANGE_LOCK, SHARED_LOCK, WAYS };
-    const uint32_t way = exercise_draw(mount, WAYS);
+    /* A file that is published at its creation has no reservation to lose. */
+    const uint32_t first = dfs_files_mode_publishes(sim_host_machine(exercise_host(mount))) ? RANGE_LOCK : NEW_FILE;
+    const uint32_t way = first + exercise_draw(mount, WAYS - first);
     const struct dfs_w_range range = {.type = DFS_LOCK_EXCLUSIVE};
     const uint64_t data = exercise_create(mount, "data", false);
     struct owner guard = {.mount = mount};
