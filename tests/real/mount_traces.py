@@ -2,8 +2,8 @@
 """Linux as the oracle: generated system calls on three mounts must give the same results as in a local directory.
 
 A failing trace is shrunk and printed, one call on each line. Save these lines in a file to --replay them; the files in
-traces/ are such regression tests. Without options, they and a few seeds are run, with and without extents, and
-with write-behind.
+traces/ are such regression tests. Without options, they and a few seeds are run, with and without extents, with
+--posix, and with write-behind.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from mount_rig import Mount, end_write_leases, skip_without_fuse, sync_directory
 from releases import SECOND, old_programs
 from trace_generator import BLOCK, generate
 from trace_host import Call, Host, content
-from trace_reference import COMMANDS, Reference, Step
+from trace_reference import COMMANDS, READS, Mode, Reference, Step, is_error
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*", "tests/real/trace_*", "tests/real/traces/*"]
@@ -36,8 +36,8 @@ COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/conten
 HOSTS = 3
 SAVED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "traces", "*.jsonl")
 
-# A lock that has not been released this long after its close never will be.
-RELEASE_HANG_S = 30
+# A release of a lock, or another host's change, that has not arrived after this time never will.
+LAG_HANG_S = 30
 
 # With write-behind, the mounts are synced and killed before the final comparison of one in so many seeds.
 KILL_ONE_IN = 8
@@ -49,6 +49,18 @@ class Mismatch:
     calls: list[Call]
     call: Call
     words: str
+
+
+def without_inode(result: Any) -> Any:
+    return {**result, "ino": None} if isinstance(result, dict) else result
+
+
+def is_lagging(step: Step, found: Any) -> bool:
+    if not step.may_lag or without_inode(found) == without_inode(step.result):
+        return False
+    if step.call["call"] in READS:  # an old size explains ENXIO, but no other error
+        return found == "ENXIO" or not is_error(found)
+    return found in ("EAGAIN", "locked")
 
 
 class Inodes:
@@ -89,10 +101,10 @@ def difference(expected: Any, found: Any) -> str:
 class Runner:
     """Runs one trace at a time, each in a new directory. It has its own mounts, so each sees one call at a time."""
 
-    def __init__(self, stack: contextlib.ExitStack, cluster: Cluster, name: str, write_behind: bool) -> None:
+    def __init__(self, stack: contextlib.ExitStack, cluster: Cluster, name: str, mode: Mode) -> None:
         self.cluster = cluster
-        self.write_behind = write_behind
-        options = ["--xattrs", *(["--write-behind"] if write_behind else [])]
+        self.mode = mode
+        options = ["--xattrs", *mode.options()]
         self.mounts = mounts = [stack.enter_context(Mount(cluster, *options, name=f"{name}-{host}"))
                                 for host in range(HOSTS)]
         self.local = [stack.enter_context(Host()) for _ in mounts]
@@ -104,7 +116,7 @@ class Runner:
     def reference(self) -> Reference:
         shutil.rmtree(self.local_top, ignore_errors=True)
         os.mkdir(self.local_top)
-        return Reference(self.local, self.local_top)
+        return Reference(self.local, self.local_top, self.mode)
 
     def command(self, call: Call, directory: str) -> str | None:
         words = {"dfs put": ["put", "-"], "dfs mv": ["mv"], "dfs trash empty": ["trash", "empty", "--yes", directory]}
@@ -115,13 +127,12 @@ class Runner:
     def result(self, step: Step, directory: str) -> Any:
         if step.call["call"] in COMMANDS:
             return self.command(step.call, directory)
-        deadline = time.monotonic() + RELEASE_HANG_S
+        deadline = time.monotonic() + LAG_HANG_S
         while True:
             found = self.remote[step.call["host"]].run(step.call)
-            is_lagging = step.may_lag and found != step.result and found in ("EAGAIN", "locked")
-            if not is_lagging or time.monotonic() > deadline:
+            if not is_lagging(step, found) or time.monotonic() > deadline:
                 return found
-            time.sleep(0.02)
+            time.sleep(0.1)
 
     def enter(self, directory: str) -> None:
         for host, mount in zip(self.remote, self.mounts):
@@ -159,8 +170,8 @@ class Runner:
 
     def run_seed(self, seed: int, count: int) -> Mismatch | None:
         with self.reference() as reference:
-            generate(seed, reference, count, self.write_behind)
-            return self.compare(reference.finish(), self.write_behind and seed % KILL_ONE_IN == 0)
+            generate(seed, reference, count)
+            return self.compare(reference.finish(), self.mode.write_behind and seed % KILL_ONE_IN == 0)
 
     def replay(self, calls: list[Call]) -> Mismatch | None:
         with self.reference() as reference:
@@ -210,7 +221,7 @@ def run_trace(runners: queue.Queue[Runner], trace: int | str, options: argparse.
         runners.put(runner)
 
 
-def run_traces(traces: list[int | str], options: argparse.Namespace, creator: str) -> int:
+def run_traces(traces: list[int | str], options: argparse.Namespace, creator: str, mode: Mode) -> int:
     """Returns the number of failures. `creator` has the programs that create the cluster."""
     with contextlib.ExitStack() as stack:
         pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
@@ -225,7 +236,7 @@ def run_traces(traces: list[int | str], options: argparse.Namespace, creator: st
         harness.expect(features["extents"] == (creator == harness.BIN), f"unexpected features: {features}")
         runners: queue.Queue[Runner] = queue.Queue()
         for job in range(options.jobs):
-            runners.put(Runner(stack, cluster, f"job{job}", options.write_behind))
+            runners.put(Runner(stack, cluster, f"job{job}", mode))
         stack.callback(pool.shutdown, wait=False, cancel_futures=True)
         failures = 0
         for done, passed in enumerate(pool.map(lambda trace: run_trace(runners, trace, options), traces), 1):
@@ -248,21 +259,24 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=4, help="traces that run at a time (default 4)")
     parser.add_argument("--shrink", type=float, default=120, metavar="SECONDS", help="for each failure (default 120)")
     parser.add_argument("--extents", choices=("on", "off"), help="off: in an upgraded cluster (default: both)")
+    parser.add_argument("--posix", action="store_true", help="mount with this option, and expect what it promises")
     parser.add_argument("--write-behind", action="store_true", help="mount with this option, and kill some mounts")
     options = parser.parse_args()
     skip_without_fuse()
     harness.end_in_order()
     os.umask(0o022)
     traces = options.replay + options.seeds or [*seed_range("1..8"), *sorted(glob.glob(SAVED))]
+    mode = Mode(options.posix, options.write_behind)
     failures = 0
     for extents in [options.extents] if options.extents else ["on", "off"]:
         creator = harness.BIN if extents == "on" else old_programs(SECOND)
         print(f"extents {extents}" if creator else "skipped without extents: this clone lacks the release", flush=True)
-        failures += run_traces(traces, options, creator) if creator else 0
-    if not (options.replay or options.seeds or options.write_behind):
+        failures += run_traces(traces, options, creator, mode) if creator else 0
+    if not (options.replay or options.seeds or mode.options()):
+        print("posix", flush=True)
+        failures += run_traces(traces, options, harness.BIN, Mode(is_posix=True))
         print("write-behind", flush=True)
-        options.write_behind = True
-        failures += run_traces([*seed_range("1..8")], options, harness.BIN)
+        failures += run_traces([*seed_range("1..8")], options, harness.BIN, Mode(write_behind=True))
     return 1 if failures else 0
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 
 from trace_host import FALLOCATE_MODES, WHOLE_FILE, XATTR_FLAGS, Call
-from trace_reference import LOCKS, Reference
+from trace_reference import LOCKS, READS, Reference
 
 # The cluster's block_max.
 BLOCK = 100_000
@@ -46,6 +46,7 @@ class Generator:
         self.weights = [weight * self.random.choice((0.2, 1, 1, 3)) for weight in WEIGHTS.values()]
         self.file_weights = [self.random.choice((1, 1, 8)) for _ in FILES]
         self.spelling = str.maketrans(self.random.choice(SPELLINGS))
+        self.lasting = self.random.choice((0, 1, 3))  # so many of each host's first handles are never closed
 
     def spelled(self, call: Call) -> Call:
         return {key: value.translate(self.spelling) if key in ("path", "to", "target") else value
@@ -85,7 +86,8 @@ class Generator:
         return self.random.choice((PAGE, PAGE, 2 * PAGE, 16 * PAGE, BLOCK, 2 * BLOCK)) + self.random.randint(-1, 1)
 
     def flags(self) -> str:
-        chances = {"CREAT": 0.6, "EXCL": 0.12, "TRUNC": 0.15, "APPEND": 0.3, "SYNC": 0.05, "NOFOLLOW": 0.05}
+        chances = {"CREAT": 0.6, "EXCL": 0.12, "TRUNC": 0.15, "APPEND": 0.3, "SYNC": 0.1, "DSYNC": 0.1,
+                   "NOFOLLOW": 0.05}
         access = self.random.choice(("RDONLY", "WRONLY", "RDWR", "RDWR"))
         return "|".join([access, *(flag for flag, probability in chances.items() if self.chance(probability))])
 
@@ -97,13 +99,20 @@ class Generator:
             return {"host": self.reference.handles[at].host, "at": at, "path": self.random.choice(NAMES)}
         return {"path": path}
 
+    def closable(self, host: int) -> list[int]:
+        return [number for number, handle in self.reference.handles.items() if handle.host == host][self.lasting:]
+
+    def commit(self) -> str:
+        return "later" if self.chance(0.5) else self.random.choice(("fsync", "fsync", "fdatasync", "close"))
+
     def open(self, host: int) -> list[Call]:
         if self.chance(0.08):
             call = {"host": host, "call": "open", "path": self.directory(), "flags": "RDONLY|DIRECTORY"}
         else:
-            call = {"host": host, "call": "open", **self.place(self.file()), "flags": self.flags()}
-        own = [number for number, handle in self.reference.handles.items() if handle.host == call["host"]]
-        closed = [self.random.choice(own)] if len(own) >= HANDLES_PER_HOST else []
+            call = {"host": host, "call": "open", **self.place(self.file()), "flags": self.flags(),
+                    "commit": self.commit()}
+        own = self.closable(call["host"])
+        closed = [self.random.choice(own)] if self.lasting + len(own) >= HANDLES_PER_HOST else []
         return [{**call, "handle": self.next_serial()},
                 *({"host": call["host"], "call": "close", "handle": number} for number in closed)]
 
@@ -114,7 +123,7 @@ class Generator:
         return call
 
     def handle_arguments(self, name: str) -> Call:
-        commit = self.random.choice(("fsync", "fsync", "fdatasync", "close"))
+        commit = self.commit()
         if name == "pread":
             if self.chance(0.6):
                 return {"offset": 0, "size": WHOLE_FILE}
@@ -149,12 +158,15 @@ class Generator:
     def on_handle(self, name: str) -> list[Call]:
         handles = self.reference.handles
         numbers = [number for number, handle in handles.items() if self.suits(name, handle.flags)]
+        if name == "close":
+            numbers = [number for number in numbers if number in self.closable(handles[number].host)]
         if not numbers:
             return []
         number = self.random.choice(numbers)
         target = {"host": handles[number].host, "handle": number}
         call = {**target, "call": name, **self.handle_arguments(name)}
-        if self.reference.admits(call):
+        is_late = name in READS and handles[number].is_stale  # such a read can take a second to be right
+        if self.reference.admits(call) and (not is_late or self.chance(0.5)):
             return [call]
         if name == "fstat" and self.chance(0.5):
             return [{**target, "call": "identify"}]
@@ -223,9 +235,10 @@ class Generator:
         return self.open(host) if name == "open" else self.on_handle(name)
 
 
-def generate(seed: int, reference: Reference, count: int, write_behind: bool = False) -> None:
+def generate(seed: int, reference: Reference, count: int) -> None:
     """Runs at least `count` calls on the reference."""
     generator = Generator(seed, reference)
+    write_behind = reference.mode.write_behind
     for path in DIRECTORIES[:2]:
         reference.run(generator.spelled({"host": 0, "call": "mkdir", "path": path}))
     # A recall stops write-behind in that directory for seconds, so the first host begins alone.

@@ -106,7 +106,7 @@ class Calls:
     def commit(self, fd: int, call: Call) -> None:
         if call.get("commit") == "close":
             os.close(os.dup(fd))
-        elif call.get("commit"):
+        elif call.get("commit") not in (None, "later"):
             {"fsync": os.fsync, "fdatasync": os.fdatasync}[call["commit"]](fd)
 
     def enter(self, call: Call) -> None:

@@ -1,8 +1,11 @@
 """Runs a trace in a local directory, whose results the mounts must reproduce.
 
-A strict trace uses only what dfs promises between hosts (docs/mount.md). Every change is committed at once, and a
-handle is reopened or locked before it is used in a way that depends on another host's change. The reference skips calls
-that would break these rules. Any list of calls is therefore a strict trace, and shrinking can drop any of them.
+A strict trace uses only what dfs promises between hosts (docs/sharing.md). A change is committed at once, or with
+"commit": "later" before another host's next call. In the default mode, a handle is reopened or locked before it reads
+another host's change. The reference adds the commits and skips the calls that these rules require. Any list of calls is
+therefore a strict trace, and shrinking can drop any of them.
+
+With --posix, creations and truncations get no commit, and every handle must come to show every change.
 """
 
 from __future__ import annotations
@@ -16,7 +19,17 @@ from trace_host import RECENT_NS, Call, Host, content
 
 LOCKS = ("flock", "setlk", "ofd_setlk")
 OVERWRITES = ("pwrite", "scatter", "ftruncate", "fallocate")
+READS = ("pread", "sparse_read", "fstat")
 COMMANDS = ("dfs put", "dfs mv", "dfs trash empty")
+
+
+@dataclasses.dataclass(frozen=True)
+class Mode:
+    is_posix: bool = False
+    write_behind: bool = False
+
+    def options(self) -> list[str]:
+        return ["--posix"] * self.is_posix + ["--write-behind"] * self.write_behind
 
 
 @dataclasses.dataclass
@@ -26,7 +39,7 @@ class Handle:
     flags: list[str]
     is_directory: bool
     is_stale: bool = False  # another host has changed the file since it was opened or locked
-    is_frozen: bool = False  # and that change replaced the content
+    is_dirty: bool = False  # it has changes that other hosts need not see yet
     has_locked: bool = False  # with a lock that only its last close releases
 
     def can_write(self) -> bool:
@@ -35,7 +48,11 @@ class Handle:
 
 @dataclasses.dataclass
 class Step:
-    """may_lag: the result depends on an earlier close, which the kernel reports to the mount asynchronously."""
+    """may_lag: the call may be repeated until it has this result.
+
+    Either it reads another host's change without a lock, or it needs a lock that an earlier close has released. The
+    kernel reports a close to the mount asynchronously.
+    """
     call: Call
     result: Any
     may_lag: bool = False
@@ -57,8 +74,9 @@ def has_defined_time(call: Call, status: os.stat_result | None) -> bool:
 
 
 class Reference:
-    def __init__(self, hosts: list[Host], top: str) -> None:
+    def __init__(self, hosts: list[Host], top: str, mode: Mode) -> None:
         self.hosts = hosts
+        self.mode = mode
         self.top = os.path.realpath(top)
         self.handles: dict[int, Handle] = {}
         self.steps: list[Step] = []
@@ -116,10 +134,10 @@ class Reference:
             return False
         if handle.is_directory:  # its locks never leave the kernel
             return name in ("close", "identify", "fsync")
-        if name in ("pread", "sparse_read", "fstat"):
-            return not handle.is_stale
+        if name in READS:
+            return self.mode.is_posix or not handle.is_stale
         if name in OVERWRITES:
-            return not handle.is_frozen and has_defined_time(call, os.fstat(self.pinned[handle.inode]))
+            return has_defined_time(call, os.fstat(self.pinned[handle.inode]))
         return name != "append" or "APPEND" in handle.flags
 
     def run_command(self, call: Call) -> None:
@@ -136,18 +154,41 @@ class Reference:
                 if (inode := os.lstat(path).st_ino) not in self.pinned:
                     self.pinned[inode] = os.open(path, os.O_PATH | os.O_NOFOLLOW)
 
-    def changed(self, inode: int, call: Call, is_replaced: bool = False) -> None:
+    def changed(self, inode: int, call: Call) -> None:
         for handle in self.handles.values():
             if handle.inode == inode and handle.host != call.get("host"):
                 handle.is_stale = True
-                handle.is_frozen |= is_replaced
+
+    def is_private(self, call: Call, handle: Handle) -> bool:
+        """Whether this call may leave a change that only its host sees."""
+        name = call["call"]
+        if call.get("commit") != "later":
+            return False
+        if name == "open":
+            is_published = self.mode.is_posix and not self.mode.write_behind
+            return not is_published and bool({"CREAT", "TRUNC"} & {*handle.flags})
+        if name == "ftruncate":
+            return not self.mode.is_posix or self.mode.write_behind
+        return name == "fallocate" or not {"SYNC", "DSYNC"} & {*handle.flags}
+
+    def commit(self, number: int) -> None:
+        self.handles[number].is_dirty = False
+        self.run({"host": self.handles[number].host, "call": "fsync", "handle": number, "implied": True})
+
+    def defer_commit(self, call: Call) -> None:
+        """A host that has missed a change cannot order its own, because it does not know where the file ends."""
+        handle = self.handles[call["handle"]]
+        handle.is_dirty = True
+        if any(each.is_stale and (each.host, each.inode) == (handle.host, handle.inode)
+               for each in self.handles.values()):
+            self.commit(call["handle"])
 
     def note_handle_call(self, call: Call, handle: Handle) -> None:
         name = call["call"]
         if name in (*OVERWRITES, "append", "fchmod"):
-            self.changed(handle.inode, call, name == "ftruncate" and call["size"] == 0)
+            self.changed(handle.inode, call)
         elif name in LOCKS and call["type"] != "unlock":
-            handle.is_stale = handle.is_frozen = False
+            handle.is_stale = False
             handle.has_locked |= name != "setlk"
         elif name == "close":
             del self.handles[call["handle"]]
@@ -160,11 +201,11 @@ class Reference:
             flags = call["flags"].split("|")
             self.handles[call["handle"]] = Handle(call["host"], result["ino"], flags, result["type"] == "d")
             if "TRUNC" in flags:
-                self.changed(result["ino"], call, True)
+                self.changed(result["ino"], call)
         elif name in ("chmod", "utime", "truncate", "dfs put"):
             inode = self.status(call["path"], follow=True).st_ino
-            self.changed(inode, call, name == "dfs put" or call.get("size") == 0)
-            if name == "truncate":
+            self.changed(inode, call)
+            if name == "truncate" and not self.mode.is_posix:
                 self.commit_writers(call["host"], inode)
         if name in ("open", "create", "mkdir", "symlink", "mkfifo", "bind", "dfs put"):
             self.pin_inodes()
@@ -173,7 +214,7 @@ class Reference:
         """A truncation by path may wait for the commit of a handle that the host has open for writing."""
         for number, handle in self.handles.items():
             if (handle.host, handle.inode) == (host, inode) and handle.can_write():
-                self.run({"host": host, "call": "fsync", "handle": number, "implied": True})
+                self.commit(number)
 
     def links(self, inode: int) -> int:
         return os.fstat(self.pinned[inode]).st_nlink
@@ -184,11 +225,15 @@ class Reference:
             return
         name = call["call"]
         handle = self.handles.get(call.get("handle"))
+        for number, each in self.handles.items():
+            if each.is_dirty and each.host != call.get("host"):
+                self.commit(number)
         links = {each.inode: self.links(each.inode) for each in self.handles.values()}
         result = self.run_command(call) if name in COMMANDS else self.hosts[call["host"]].run(call)
         if result == "ENOTSUP":  # tmpfs cannot zero a range, and had no xattrs before Linux 6.6
             return
-        self.steps.append(Step(call, result, name in (*LOCKS, "getlk") and handle.inode in self.released))
+        may_lag = handle.is_stale if name in READS else name in (*LOCKS, "getlk") and handle.inode in self.released
+        self.steps.append(Step(call, result, may_lag))
         if is_error(result):
             return
         if handle:
@@ -198,6 +243,8 @@ class Reference:
         for inode, before in links.items():
             if self.links(inode) != before:
                 self.changed(inode, call)
+        if "commit" in call and self.is_private(call, self.handles[call["handle"]]):
+            self.defer_commit(call)
 
     def finish(self) -> list[Step]:
         """Each host closes its handles, and then reads the whole tree."""
