@@ -147,6 +147,13 @@ static void on_closed(struct files_call *call, const struct dfs_client_result *r
     dfs_files_answer_status(files, id, files->stop_status, files->stop_words[0] != '\0' ? files->stop_words : NULL);
 }
 
+/* The kernel's reference may be all that keeps the changes of an unnamed file. */
+static void reconsider_unnamed(const struct files_node *node)
+{
+    if (node->is_unnamed && node->dirty != NULL)
+        dfs_files_dirty_due(node->dirty);
+}
+
 /* As if all programs had closed their files. */
 static void on_stop(struct dfs_files *files, uint64_t id)
 {
@@ -156,6 +163,7 @@ static void on_stop(struct dfs_files *files, uint64_t id)
     dfs_files_ahead_drop(files);
     dfs_files_pages_abandon(files);
     dfs_files_handles_release(files);
+    dfs_list_each(at, &files->dirty_files) reconsider_unnamed(dfs_container_of(at, struct files_dirty, link)->node);
 }
 
 static void close_client(struct files_call *call, const struct dfs_client_result *result)
@@ -204,10 +212,12 @@ static void on_forget(struct dfs_files *files, const struct dfs_files_forget *wa
 {
     struct files_node *node = dfs_files_node_find(&files->nodes, wanted->node);
 
-    if (node != NULL && wanted->times >= node->looks)
+    if (node == NULL)
+        return;
+    if (wanted->times >= node->looks)
         node->touched = 0;
-    if (node != NULL)
-        dfs_files_node_forget(&files->nodes, node, wanted->times);
+    reconsider_unnamed(node);
+    dfs_files_node_forget(&files->nodes, node, wanted->times);
 }
 
 /* Commands that have no answer. They go on while the machine stops. */

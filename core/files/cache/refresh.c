@@ -383,6 +383,19 @@ static void leave_old_content(struct files_request *request, struct files_node *
     }
 }
 
+/* The kernel checks a frozen node's permissions before it opens or changes the current content through that node. */
+static void take_permissions(struct files_node *frozen, const struct files_node *primary,
+                             const struct files_sighting *seen)
+{
+    if (seen->turn < frozen->turn)
+        return;
+    if (!dfs_files_has_changes(frozen))
+        dfs_files_attributes_take(&frozen->attributes, DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID,
+                                  &primary->attributes);
+    dfs_files_node_take_xattrs(frozen, seen->state);
+    frozen->seen_at = seen->asked_at;
+}
+
 /* The reply is about the entry, so it also tells whether the node still has its name. */
 static void entry_seen(struct files_request *request, const struct dfs_m_looked *looked,
                        const struct files_sighting *seen)
@@ -396,6 +409,8 @@ static void entry_seen(struct files_request *request, const struct dfs_m_looked 
 
     if (node->is_frozen && primary != NULL)
         leave_old_content(request, primary, seen);
+    if (node->is_frozen && primary != NULL)
+        take_permissions(node, primary, seen);
     dfs_files_node_leave(&files->nodes, primary);
     if (is_secondary)
         dfs_files_node_leave(&files->nodes, update(files, node, seen));

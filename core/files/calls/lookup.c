@@ -34,9 +34,9 @@ static dfs_duration_ns attributes_left(const struct dfs_files *files, const stru
     const dfs_duration_ns age_ns = files->clock.now - node->seen_at;
     const dfs_duration_ns keep_ns = files->config.keep_ns;
 
-    if (node->is_frozen || (node->dirty != NULL && dfs_files_dirty_overrides(node->dirty)) || is_leased(files, node))
+    if ((node->dirty != NULL && dfs_files_dirty_overrides(node->dirty)) || is_leased(files, node))
         return keep_ns;
-    if (files->config.runs_always && !node->is_primary && node->kind == DFS_KIND_FILE)
+    if (files->config.runs_always && !node->is_primary && !node->is_frozen && node->kind == DFS_KIND_FILE)
         return 0; /* changes by name reach only the primary node */
     return node->seen_at != 0 && age_ns < keep_ns && !dfs_files_node_is_behind(node) ? keep_ns - age_ns : 0;
 }

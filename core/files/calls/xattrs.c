@@ -30,9 +30,11 @@ struct getting {
 /* The node's mode may have changed since they were fetched, or may not be committed yet. */
 static void end_get(struct files_request *request, enum dfs_status status, const char *words, struct dfs_text xattrs)
 {
+    /* A capability belongs to the current content. */
+    const unsigned hidden = request->node->is_frozen ? DFS_XATTRS_CAPABILITY : 0;
     struct dfs_xattrs_text shown;
 
-    dfs_xattrs_select(xattrs, DFS_XATTRS_ALL, request->node->attributes.mode, &shown);
+    dfs_xattrs_select(xattrs, DFS_XATTRS_ALL & ~hidden, request->node->attributes.mode, &shown);
     end(request, status, words, dfs_xattrs_view(&shown));
 }
 

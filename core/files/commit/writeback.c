@@ -783,10 +783,18 @@ static void stream_abort(struct files_dirty *dirty)
     enter(dirty, FILES_DIRTY_IDLE, "aborted");
 }
 
+/* An O_PATH descriptor has no handle, and is enough to link an unnamed file. */
+static bool is_reachable(const struct files_dirty *dirty)
+{
+    const struct files_node *node = dirty->node;
+
+    return node->handles > 0 || (node->is_unnamed && node->looks > 0 && !dirty->files->is_stopping);
+}
+
 static void advance_streaming(struct files_dirty *dirty)
 {
     const bool is_short = dfs_files_stage_is_short(dirty->files);
-    const bool is_unwanted = dirty->node->is_scratch && dirty->node->handles == 0;
+    const bool is_unwanted = dirty->node->is_scratch && !is_reachable(dirty);
     const bool syncs = dfs_files_upload_syncs(dirty->upload);
 
     if (dirty->lost != DFS_OK || is_unwanted || (dirty->has_refused_write && wants_commit(dirty)) ||
@@ -901,7 +909,7 @@ static void advance_idle(struct files_dirty *dirty)
     } else if (wants_commit(dirty) || is_heavy(dirty)) {
         dirty->fill_status = DFS_OK;
         enter(dirty, FILES_DIRTY_PREPARING, "command");
-    } else if (is_quiet && node->writers == 0 && (!node->is_scratch || node->handles == 0)) {
+    } else if (is_quiet && node->writers == 0 && (!node->is_scratch || !is_reachable(dirty))) {
         end(dirty);
     } else if (!dfs_files_has_changes(node)) {
         dfs_files_stage_rest(dirty->stage);
