@@ -115,7 +115,7 @@ struct meta_result meta_on_rename(struct dfs_meta *meta, struct meta_request *re
         meta_folder_keep(meta, around);
     if (source.folder != NULL) {
         note_move(meta, body->session, source.folder, body->to_path);
-        meta_folder_place(meta, source.folder, meta_spot_make(meta, body->to_path), body->to_path);
+        meta_folder_place(meta, source.folder, meta_spot_make_for_new(meta, body->to_path), body->to_path);
         meta_trace_moved(meta, &(struct dfs_id){{0}}, body->path, body->to_path, 0, source.folder->entry);
     } else {
         meta_name_move(meta, request, body->path, body->to_path);

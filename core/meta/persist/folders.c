@@ -69,23 +69,40 @@ bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, en
                            mode, ret_xattrs);
 }
 
-struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path)
+static bool has_same_acls(const struct meta_folder *folder, uint32_t mode, struct dfs_text acls)
 {
-    const struct meta_folder *folder = deepest_above(meta->ns, path);
-    const struct meta_spot spot = meta_spot_make(meta, path);
-    uint32_t mode = META_MODE_FOLDER;
-    struct dfs_xattrs_text xattrs;
-    struct meta_r_folder record;
+    const struct meta_attributes *own = &folder->attributes;
+    struct dfs_xattrs_text old;
+    struct dfs_xattrs_text new;
 
-    if (!is_gone(folder) || !meta_path_inherit(meta->ns, path, DFS_KIND_FOLDER, IMPLIED_UMASK, &mode, &xattrs))
-        return spot;
-    for (; is_gone(folder); folder = parent_of(meta->ns, folder)) {
-        meta_folder_record(meta->ns, folder, &record);
-        record.mode = mode;
-        record.xattrs = dfs_xattrs_view(&xattrs);
-        meta_append(meta, META_RECORD_FOLDER, &record);
+    dfs_xattrs_select((struct dfs_text){own->xattrs, own->xattrs_bytes}, DFS_XATTRS_ACL, own->mode, &old);
+    dfs_xattrs_select(acls, DFS_XATTRS_ACL, mode, &new);
+    return dfs_text_equal(dfs_xattrs_view(&old), dfs_xattrs_view(&new)) &&
+           (new.count == 0 || (own->mode & 0777) == (mode & 0777));
+}
+
+const struct meta_folder *meta_path_unfit_folder(const struct meta_namespace *ns, struct dfs_text path,
+                                                 size_t *ret_path_bytes)
+{
+    const struct meta_folder *unfit = NULL;
+    uint32_t mode = META_MODE_FOLDER;
+    struct dfs_xattrs_text acls;
+    struct meta_place place;
+
+    meta_namespace_follow(ns, path.at, path.count, &place);
+    const struct meta_folder *folder = meta_folder_at(&ns->folders, place.folder);
+
+    if (!is_gone(folder))
+        return NULL;
+    (void)meta_path_inherit(ns, path, DFS_KIND_FOLDER, IMPLIED_UMASK, &mode, &acls);
+    for (size_t with_slash = path.count - place.name_bytes; is_gone(folder); folder = parent_of(ns, folder)) {
+        if (!has_same_acls(folder, mode, dfs_xattrs_view(&acls))) {
+            unfit = folder;
+            *ret_path_bytes = with_slash - 1;
+        }
+        with_slash -= meta_path_at(&ns->paths, folder->path)->text_bytes + 1u;
     }
-    return spot;
+    return unfit;
 }
 
 struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)

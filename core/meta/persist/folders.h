@@ -26,8 +26,10 @@ struct meta_spot meta_spot_of(const struct meta_namespace *ns, const struct meta
  * servers keep them. */
 struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path);
 
-/* The same for a new inode. Directories that only their trash has kept are new to users too, so they inherit ACLs. */
-struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path);
+/* Of the directories above the path that only their trash keeps, the topmost whose ACLs differ from those that an implied
+ * one would inherit, and the length of its path. NULL: there is none. */
+const struct meta_folder *meta_path_unfit_folder(const struct meta_namespace *ns, struct dfs_text path,
+                                                 size_t *ret_path_bytes);
 
 /* dfs_acl_inherit for a new inode at this path, whose parent need not exist yet. */
 bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, enum dfs_kind kind, uint32_t umasked,

@@ -64,6 +64,17 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
     meta_append(meta, META_RECORD_FOLDER, &record);
 }
 
+struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path)
+{
+    size_t path_bytes = 0;
+    const struct meta_folder *unfit = meta_path_unfit_folder(meta->ns, path, &path_bytes);
+
+    meta_append_group(meta);
+    if (unfit != NULL && meta_folder_fits(meta->ns, unfit, path_bytes + META_ASIDE_BYTES))
+        set_aside(meta, unfit);
+    return meta_spot_make(meta, path);
+}
+
 void meta_folder_step_aside(struct dfs_meta *meta, const struct meta_folder *folder)
 {
     const meta_folder_no parent = meta_path_at(&meta->ns->paths, folder->path)->folder;

@@ -16,6 +16,10 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
                        struct dfs_text to_path);
 #define META_ASIDE_BYTES 31
 
+/* meta_spot_make for a new name. A removed directory with other ACLs than a new one is renamed likewise, because its
+ * ACLs must neither apply to the new name nor cease to protect its trash. */
+struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path);
+
 /* Gives a directory a temporary name, so that another one can take its place without replacing it. */
 void meta_folder_step_aside(struct dfs_meta *meta, const struct meta_folder *folder);
 

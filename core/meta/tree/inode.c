@@ -3,6 +3,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/clone.h"
+#include "core/meta/tree/directory.h"
 #include "core/meta/tree/links.h"
 #include "core/meta/tree/scope.h"
 #include "core/meta/tree/trace.h"

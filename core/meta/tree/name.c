@@ -24,7 +24,7 @@ void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, st
 
     DFS_ASSERT(meta_request_changes(request, to_path) && !meta_version_is_reserved(inode));
     DFS_ASSERT(meta_namespace_current(meta->ns, to_path.at, to_path.count) == NULL);
-    const struct meta_spot spot = meta_spot_make(meta, to_path);
+    const struct meta_spot spot = meta_spot_make_for_new(meta, to_path);
 
     alias.folder = spot.folder;
     alias.name = spot.name;
@@ -50,7 +50,7 @@ void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *reque
     DFS_ASSERT(meta_namespace_current(meta->ns, to_path.at, to_path.count) == NULL);
     meta_append_group(meta);
     meta_clone_record(meta, inode, id, &clone);
-    const struct meta_spot spot = meta_spot_make(meta, to_path);
+    const struct meta_spot spot = meta_spot_make_for_new(meta, to_path);
 
     clone.folder = spot.folder;
     clone.name = spot.name;
@@ -76,7 +76,7 @@ void meta_name_move(struct dfs_meta *meta, const struct meta_request *request, s
 
     DFS_ASSERT(meta_request_changes(request, to_path) && replaced != inode);
     meta_name_prefer(meta, inode, path);
-    const struct meta_spot spot = meta_spot_make(meta, to_path);
+    const struct meta_spot spot = meta_spot_make_for_new(meta, to_path);
 
     if (replaced != NULL)
         meta_name_remove(meta, replaced, to_path, META_ENDS_REPLACED);
