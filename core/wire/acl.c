@@ -83,6 +83,15 @@ uint32_t dfs_acl_mode(const struct dfs_xattr *acl, uint32_t mode, bool clears_se
            entry_at(acl, last - 1).permissions << 3 | entry_at(acl, last).permissions;
 }
 
+uint32_t dfs_acl_mode_without(const struct dfs_xattr *acl, uint32_t mode)
+{
+    size_t group = 0;
+
+    while (entry_at(acl, group).tag != TAG_OWNING_GROUP)
+        group++;
+    return mode & (07707 | entry_at(acl, group).permissions << 3);
+}
+
 static void set_permissions(struct dfs_xattr *acl, size_t index, uint32_t digits)
 {
     acl->value[HEADER_BYTES + index * ENTRY_BYTES + 2] = (uint8_t)(digits & 7);

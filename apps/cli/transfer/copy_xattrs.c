@@ -84,6 +84,21 @@ static bool next_change(struct copy *copy, struct dfs_xattr *ret_xattr, enum dfs
     return false;
 }
 
+static void put_next(void *ctx, struct dfs_result *result);
+
+/* Without its ACL, the group would get the rights of the mask. Returns whether a request was started. */
+static bool narrows_mode(struct copy *copy)
+{
+    struct transfer_job *job = copy->job;
+    struct dfs_attributes attributes = {.size = sizeof attributes, .sets = DFS_SETS_MODE};
+
+    copy->sets_acl = false;
+    if (!dfs_file_mode_without_acl(job->file->local, dfs_xattrs_view(&copy->local), &attributes.mode))
+        return false;
+    job->job.id = dfs_start_set_attributes(job->dfs, job->file->path, &attributes, put_next, copy);
+    return true;
+}
+
 static void put_next(void *ctx, struct dfs_result *result)
 {
     struct copy *copy = ctx;
@@ -99,6 +114,8 @@ static void put_next(void *ctx, struct dfs_result *result)
                            result->fault.status == DFS_REFUSED ? result->fault.words
                                                                : "the metadata server is too old");
         result->fault.status = DFS_OK;
+        if (narrows_mode(copy))
+            return;
     }
     if (result->fault.status != DFS_OK || (copy->error != 0 && copy->error != E2BIG) ||
         !next_change(copy, &xattr, &action)) {

@@ -1,5 +1,7 @@
 #include "apps/common/os/xattrs.h"
 
+#include "core/wire/acl.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/limits.h>
@@ -129,10 +131,25 @@ static int write_user_xattrs(const char *path, struct dfs_text all)
     return fchmodat(AT_FDCWD, path, stat.st_mode & 07777, AT_SYMLINK_NOFOLLOW) != 0 ? errno : error;
 }
 
+bool dfs_file_mode_without_acl(const char *path, struct dfs_text all, uint32_t *ret_mode)
+{
+    struct dfs_xattr acl;
+    struct stat stat;
+
+    if (!dfs_xattrs_find(all, DFS_XATTR_ACCESS_ACL, &acl) || !dfs_acl_is_valid(&acl) || lstat(path, &stat) != 0)
+        return false;
+    *ret_mode = dfs_acl_mode_without(&acl, stat.st_mode);
+    return *ret_mode != (stat.st_mode & 07777);
+}
+
 int dfs_file_write_xattrs(const char *path, struct dfs_text all)
 {
     const int error = write_user_xattrs(path, all);
     const int acl_error = set_class(path, all, DFS_XATTRS_ACL); /* last, because it may take write permission away */
+    uint32_t mode;
 
+    if (acl_error != 0 && dfs_file_mode_without_acl(path, all, &mode) &&
+        fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW) != 0)
+        return errno;
     return acl_error != 0 ? acl_error : error;
 }

@@ -9,6 +9,9 @@ bool dfs_file_has_xattrs(const char *path);
 /* Returns 0 or errno. E2BIG: they exceed the cluster's limits, and the result has only those that fit. */
 int dfs_file_read_xattrs(const char *path, struct dfs_xattrs_text *ret_all);
 
+/* The file's mode, with only those rights for the group that the access ACL in `all` gives it. false: no change. */
+bool dfs_file_mode_without_acl(const char *path, struct dfs_text all, uint32_t *ret_mode);
+
 /* Sets these and removes all other "user." attributes. Returns 0 or errno. */
 int dfs_file_write_xattrs(const char *path, struct dfs_text all);
 
