@@ -31,6 +31,9 @@ struct read {
 };
 
 /* A range on its way, or here. */
+/* Pieces up to this size are copied out of large buffers. */
+#define COPY_BYTES ((size_t)4096)
+
 struct segment {
     struct dfs_list link;  /* reader->segments, in order */
     struct dfs_list ahead; /* files->ahead */
@@ -45,7 +48,8 @@ struct segment {
     struct dfs_files_piece *pieces;
     uint32_t pieces_count;
     uint32_t pieces_room;
-    bool is_guess; /* it is on its way, and began before the file was opened */
+    bool ends_in_copy; /* the last piece has a buffer of its own, which further small ones can share */
+    bool is_guess;     /* it is on its way, and began before the file was opened */
 };
 
 struct files_reader {
@@ -80,21 +84,48 @@ static void segment_free(struct segment *segment)
 static void go(struct files_reader *reader);
 static void file_changed(struct files_reader *reader);
 
-static void on_push(struct files_pipe *pipe, const struct files_push *push)
+static void add_piece(struct segment *segment, struct dfs_files_piece take_piece)
 {
-    struct segment *segment = dfs_container_of(pipe, struct segment, pipe);
-    struct files_reader *reader = segment->reader;
-
     if (segment->pieces_count == segment->pieces_room) {
         segment->pieces_room = segment->pieces_room == 0 ? 4 : 2 * segment->pieces_room;
         segment->pieces = dfs_realloc_array(segment->pieces, segment->pieces_room, sizeof *segment->pieces);
     }
+    segment->pieces[segment->pieces_count++] = take_piece;
+    segment->capacity += take_piece.buf->capacity;
+    segment->reader->files->ahead_bytes += take_piece.buf->capacity;
+}
+
+/* A small extent of a sealed file arrives in a whole chunk. Keeping many of those would exhaust the pool before the
+ * read is complete. */
+static void add_copy(struct segment *segment, const struct files_push *push)
+{
+    const struct dfs_files_piece *last = segment->ends_in_copy ? &segment->pieces[segment->pieces_count - 1] : NULL;
+
+    if (last == NULL || last->buf->capacity - last->bytes < push->bytes)
+        add_piece(segment, (struct dfs_files_piece){.buf = dfs_buf_new_forced(push->buf->pool, COPY_BYTES)});
+    struct dfs_files_piece *piece = &segment->pieces[segment->pieces_count - 1];
+
+    memcpy(piece->buf->bytes + piece->bytes, push->buf->bytes + push->buf_offset, push->bytes);
+    piece->bytes += push->bytes;
+    piece->buf->count = piece->bytes;
+}
+
+static void on_push(struct files_pipe *pipe, const struct files_push *push)
+{
+    struct segment *segment = dfs_container_of(pipe, struct segment, pipe);
+    struct files_reader *reader = segment->reader;
+    const bool copies = push->bytes <= COPY_BYTES && push->buf->capacity > 4 * COPY_BYTES;
+
     DFS_ASSERT(segment->from + push->offset == segment->here);
-    segment->pieces[segment->pieces_count++] =
-        (struct dfs_files_piece){.buf = dfs_buf_ref(push->buf), .offset = push->buf_offset, .bytes = push->bytes};
+    if (copies)
+        add_copy(segment, push);
+    else
+        add_piece(segment, (struct dfs_files_piece){
+                               .buf = dfs_buf_ref(push->buf), .offset = push->buf_offset, .bytes = push->bytes});
+    segment->ends_in_copy = copies;
     segment->here += push->bytes;
-    segment->capacity += push->buf->capacity - push->bytes;
-    reader->files->ahead_bytes += push->buf->capacity - push->bytes;
+    segment->capacity -= push->bytes; /* they were counted in advance */
+    reader->files->ahead_bytes -= push->bytes;
     dfs_files_pushed(&reader->files->adapter, push->token, DFS_OK);
     go(reader);
 }
