@@ -134,6 +134,33 @@ static bool may_write_through(const struct sim_posix_history *history, const str
     return false;
 }
 
+/* A read-only descriptor keeps a kernel inode at its old content if another host replaces the file. */
+static bool may_have_old_content(const struct sim_posix_history *history, const struct sim_posix_call *change)
+{
+    const struct sim_posix_call *end = history->calls + history->calls_count;
+    uint64_t since = SIM_POSIX_NEVER;
+
+    for (const struct sim_posix_call *call = history->calls; call < change && since == SIM_POSIX_NEVER; call++) {
+        if (call->request.kind == SIM_POSIX_OPEN && call->host == change->host && call->entry == change->entry &&
+            (call->request.flags & SIM_POSIX_WRITES) == 0 && is_open_at(history, call, change->began))
+            since = call->began;
+    }
+    for (const struct sim_posix_call *call = history->calls; call < end; call++) {
+        const enum sim_posix_kind kind = call->request.kind;
+        const bool may_replace = kind == SIM_POSIX_PUT || kind == SIM_POSIX_TRUNCATE ||
+                                 (kind == SIM_POSIX_OPEN && (call->request.flags & SIM_POSIX_TRUNCATES) != 0) ||
+                                 (call->uses_library && sim_posix_edits(kind));
+
+        if (!may_replace || call->host == change->host || call->entry != change->entry || call->began > change->ended)
+            continue;
+        const struct sim_posix_call *commit = kind == SIM_POSIX_PUT ? call : sim_posix_next_commit(history, call);
+
+        if (since != SIM_POSIX_NEVER && (commit == NULL || commit->ended > since))
+            return true;
+    }
+    return false;
+}
+
 /* The timer commits a write that extends the file, if its descriptor has committed before. */
 static bool may_be_timed(const struct sim_posix_history *history, const struct sim_posix_call *write, uint64_t since)
 {
@@ -172,9 +199,10 @@ uint64_t sim_posix_may_commit_at(const struct sim_posix_history *history, uint32
                                  ? has_locked || (sim_posix_open_flags(history, call) & SIM_POSIX_WRITES) != 0
                                  : kind == SIM_POSIX_FSYNC || kind == SIM_POSIX_LOCK || kind == SIM_POSIX_UNLOCK ||
                                        kind == SIM_POSIX_LINK || renames;
-        /* If its inode is frozen, the close of an appending descriptor would commit only the appends. */
-        const bool truncates_at_once = (kind == SIM_POSIX_TRUNCATE || kind == SIM_POSIX_PUNCH) &&
-                                       (sim_posix_open_flags(history, call) & SIM_POSIX_APPENDS) != 0;
+        /* These are committed at once if they go to another kernel inode than the descriptor's. */
+        const bool truncates_at_once =
+            (kind == SIM_POSIX_TRUNCATE || kind == SIM_POSIX_PUNCH) &&
+            ((sim_posix_open_flags(history, call) & SIM_POSIX_APPENDS) != 0 || may_have_old_content(history, call));
         const uint64_t ended = call->ended + (kind == SIM_POSIX_CLOSE ? SIM_POSIX_RELEASE_NS : 0);
 
         if ((ended >= since || call->result == SIM_POSIX_FAILED) &&
