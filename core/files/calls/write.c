@@ -199,7 +199,7 @@ static void note_written(struct write *write, bool overwrites, bool extends)
     }
     if (wanted->appends)
         dfs_files_appends_add(dirty, handle->number, wanted->bytes);
-    else if (extends && handle->has_committed)
+    if ((extends || wanted->appends) && handle->has_committed)
         dirty->timed_change = dirty->change; /* as with `job > file` */
     dfs_files_write_is_complete(handle);
     dirty->may_be_gathered = wanted->appends && dfs_files_is_direct(dirty->files, handle) &&

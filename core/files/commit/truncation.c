@@ -5,12 +5,34 @@
 /* Most new files are closed sooner, and then cost no message. */
 #define EMPTY_AFTER_NS (50 * DFS_MILLISECONDS)
 
+static void on_looked(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct files_dirty *dirty = dfs_container_of(call, struct files_dirty, truncation.call);
+    struct files_truncation *truncation = &dirty->truncation;
+    const struct dfs_m_looked *looked = result->message;
+
+    if (result->status != DFS_OK || looked->state.is_removed != 0 ||
+        (looked->state.generation == truncation->generation &&
+         (!truncation->was_empty || looked->item.size_bytes == 0)))
+        return; /* it would be refused again */
+    truncation->has_looked = true;
+    truncation->generation = looked->state.generation;
+    truncation->was_empty = looked->item.size_bytes == 0;
+    truncation->epoch = UINT64_MAX;
+    dfs_files_dirty_due(dirty);
+}
+
 static void on_announced(struct files_call *call, const struct dfs_client_result *result)
 {
     struct files_dirty *dirty = dfs_container_of(call, struct files_dirty, truncation.call);
 
     dfs_files_session_check(dirty->files, dirty->truncation.session, result->status);
     dirty->truncation.is_announced |= result->status == DFS_OK;
+    /* The truncation also applies to versions that this host had not seen. */
+    if (result->status == DFS_PRECONDITION_FAILED && !dirty->truncation.is_announced && dirty->edits.replaces)
+        dfs_files_call_start(
+            &dirty->files->adapter, call, DFS_CLIENT_LOOK,
+            &(struct dfs_m_look){.path = dfs_text_of(""), .kind = DFS_KIND_FILE, .at = dirty->node->entry}, on_looked);
 }
 
 static bool is_private(const struct files_dirty *dirty)
@@ -35,7 +57,7 @@ void dfs_files_truncation_announce(struct files_dirty *dirty)
             dfs_client_timer_set_after(&truncation->timer, EMPTY_AFTER_NS);
         return;
     }
-    if (!truncation->is_announced) {
+    if (!truncation->is_announced && !truncation->has_looked) {
         truncation->generation = dirty->node->state.generation;
         truncation->was_empty = dirty->node->size_bytes == 0;
     }
@@ -63,5 +85,5 @@ void dfs_files_truncation_end(struct files_dirty *dirty, bool is_committed)
             &files->adapter, DFS_CLIENT_TRUNCATING,
             &(struct dfs_m_truncating){.session = truncation->session, .entry = dirty->node->entry, .withdraws = 1});
     truncation->session = 0;
-    truncation->has_waited = truncation->is_announced = false;
+    truncation->has_waited = truncation->has_looked = truncation->is_announced = false;
 }

@@ -398,7 +398,7 @@ void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes)
     edits->replaces = edits->replaces || size_bytes == 0;
     if (size_bytes == 0) { /* it also erases what has followed an earlier one */
         dfs_files_call_drop(&dirty->files->adapter, &dirty->truncation.call);
-        dirty->truncation.is_announced = false;
+        dirty->truncation.is_announced = dirty->truncation.has_looked = false;
         dirty->truncation.epoch = UINT64_MAX;
     }
     content_changed(dirty);
@@ -526,8 +526,16 @@ void dfs_files_dirty_forget_truncation(struct files_dirty *dirty)
 {
     DFS_ASSERT(dirty->upload == NULL);
     dirty->edits.replaces = dirty->was_created_empty = dirty->truncation.is_announced = false;
+    dirty->truncation.has_looked = false;
+    if (dirty->is_spilled && dirty->edits.cut_to == 0) { /* nothing of the spill is left */
+        dirty->is_spilled = dirty->must_rebase = false;
+        dirty->is_behind = true;
+        dirty->base = dirty->node->file;
+        dirty->base_size_bytes = dirty->node->size_bytes;
+    }
     if (!dirty->is_spilled)
         dirty->edits.cut_to = UINT64_MAX;
+    dirty->edits.keeps_previous |= dirty->edits.append_from > 0; /* these writes may cover the other host's */
     dirty->spill.cut_to = UINT64_MAX;
 }
 

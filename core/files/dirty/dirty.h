@@ -55,6 +55,7 @@ struct files_truncation {
     struct files_call call;
     struct client_timer timer;
     bool has_waited;
+    bool has_looked;   /* after a refusal: `generation` and `was_empty` are newer than the node's */
     bool is_announced; /* the server has accepted it, and may commit it at any time */
     uint64_t session;  /* in which it was last sent; 0: none */
     uint64_t epoch;    /* of the metadata server, as far as it was known then */

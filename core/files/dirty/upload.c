@@ -123,9 +123,7 @@ static struct dfs_w_edit edit_of(const struct files_upload *upload, const struct
     edit.kind = (uint8_t)upload->kind;
     edit.expected = dirty->node->file;
     edit.appended = plan != NULL ? plan->appended : 0;
-    /* After a conflict, the writes must be able to go onto another version. */
-    if (upload->kind == DFS_EDIT_REPLACE && dirty->truncation.is_announced && dirty->sent_to == 0 &&
-        (!dirty->is_spilled || dfs_files_dirty_may_rebase(dirty))) {
+    if (upload->kind == DFS_EDIT_REPLACE && dirty->truncation.is_announced) {
         edit.merges = 1;
         edit.generation = dfs_generation_truncated(dirty->truncation.generation);
     }

@@ -1,6 +1,7 @@
 #include "core/meta/content/edit.h"
 
 #include "core/base/mem.h"
+#include "core/meta/content/truncation.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/content/patch.h"
 #include "core/meta/content/put.h"
@@ -99,10 +100,14 @@ static bool is_as_expected(const struct dfs_meta *meta, const struct dfs_w_edit 
            (expected != NULL && expected->path != 0 && expected->size_bytes == 0 && newest->size_bytes == 0);
 }
 
-/* The truncation of this replacement was committed already, and others may have written since (truncation.h). */
-static bool is_truncated(const struct dfs_w_edit *edit, const struct meta_version *newest)
+/* The truncation of this replacement was committed already, and others may have written since (truncation.h). After a
+ * failover, only the generation shows that. */
+static bool is_truncated(const struct dfs_meta *meta, const struct meta_upload *upload, const struct dfs_w_edit *edit,
+                         const struct meta_version *newest)
 {
-    return edit->kind == DFS_EDIT_REPLACE && edit->merges != 0 && edit->generation == newest->generation;
+    return edit->kind == DFS_EDIT_REPLACE && edit->merges != 0 &&
+           (edit->generation == newest->generation ||
+            meta_truncation_is_committed(meta, upload->session, upload->entry));
 }
 
 static enum dfs_status conflict(struct dfs_meta *meta, const struct meta_upload *upload, bool gets_turn,
@@ -161,7 +166,7 @@ enum dfs_status meta_edit_apply(struct dfs_meta *meta, const struct meta_upload 
         splice.before_own = composition->own;
         return meta_compose_splice(meta, upload, splice, composition, ret_words);
     }
-    if (is_truncated(edit, newest))
+    if (is_truncated(meta, upload, edit, newest))
         return conflict(meta, upload, can_be_retried(edit), ret_words);
     if (edit->kind == DFS_EDIT_REPLACE || is_as_expected(meta, edit, newest)) {
         turn_pass(meta, upload, false);
@@ -225,8 +230,9 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
     }
     if (edit->kind == DFS_EDIT_REBASE)
         return rebase(meta, peer, upload, edit, composition, ret_words);
-    if (is_truncated(edit, newest) || (edit->kind == DFS_EDIT_CHANGE && !is_as_expected(meta, edit, newest) &&
-                                       (!merges || upload->is_overtaken || edit->generation != newest->generation)))
+    if (is_truncated(meta, upload, edit, newest) ||
+        (edit->kind == DFS_EDIT_CHANGE && !is_as_expected(meta, edit, newest) &&
+         (!merges || upload->is_overtaken || edit->generation != newest->generation)))
         return conflict(meta, upload, can_be_retried(edit), ret_words);
     if (base == NULL && ((!merges && edit->keep_bytes > 0) || needs_base(upload)))
         return DFS_NOT_FOUND;

@@ -98,6 +98,8 @@ static enum meta_ends how_it_ends(const struct dfs_meta *meta, const struct meta
     const struct meta_version *previous = commit->previous;
     const bool is_seen = (previous->marks & META_VERSION_SEEN) != 0 || meta_backup_may_have(meta, previous->serial);
 
+    if (upload->entry != 0 && previous->size_bytes == 0 && commit->composition->size_bytes == 0)
+        return META_ENDS_EDITED; /* it would hide the last content from a restore */
     if (upload->entry == 0 || commit->body->edit.kind == DFS_EDIT_REPLACE || drops_synced_blocks(meta, upload, commit))
         return META_ENDS_REPLACED;
     return previous->size_bytes > 0 && (is_seen || commit->body->edit.keeps_previous != 0) ? META_ENDS_REPLACED

@@ -1,5 +1,6 @@
 #include "core/meta/content/truncation.h"
 
+#include "core/base/hash.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/sessions/session.h"
@@ -15,13 +16,30 @@ static bool fits(const struct meta_version *inode, uint32_t generation, bool was
            (!was_empty || inode->size_bytes == 0);
 }
 
+static uint64_t path_hash(const struct dfs_meta *meta, const struct meta_version *inode)
+{
+    char path[DFS_PATH_BYTES_MAX];
+
+    return dfs_hash64(0, path, meta_path_write(meta->ns, meta_version_path(meta->ns, inode), path));
+}
+
+/* The file may have left the scope. That of a session without a connection is unknown. */
+static bool is_permitted(const struct dfs_meta *meta, const struct meta_truncation *truncation,
+                         const struct meta_version *inode)
+{
+    const struct meta_peer *peer = meta_peer_find(meta, meta_sessions_find(meta->sessions, truncation->session)->peer);
+
+    return peer != NULL ? meta_claims_cover(meta, peer, 'w', inode) : truncation->path_hash == path_hash(meta, inode);
+}
+
 static const struct meta_truncation *pending(const struct dfs_meta *meta, uint64_t session,
                                              const struct meta_version *inode)
 {
     const struct meta_truncation *at;
 
     for (uint64_t after = 0; (at = meta_truncations_of_entry(meta->sessions, inode->entry, after)) != NULL;) {
-        if (at->session != session && fits(inode, at->generation, at->was_empty))
+        if (at->session != session && !at->is_committed && fits(inode, at->generation, at->was_empty) &&
+            is_permitted(meta, at, inode))
             return at;
         after = at->session;
     }
@@ -31,6 +49,25 @@ static const struct meta_truncation *pending(const struct dfs_meta *meta, uint64
 bool meta_truncation_is_pending(const struct dfs_meta *meta, uint64_t session, const struct meta_version *inode)
 {
     return pending(meta, session, inode) != NULL;
+}
+
+bool meta_truncation_is_committed(const struct dfs_meta *meta, uint64_t session, uint64_t entry)
+{
+    const struct meta_truncation *own =
+        session == 0 ? NULL : meta_truncations_of_entry(meta->sessions, entry, session - 1);
+
+    return own != NULL && own->session == session && own->is_committed;
+}
+
+/* One empty version serves all sessions that have truncated this one. */
+static void mark_committed(struct dfs_meta *meta, const struct meta_version *inode)
+{
+    struct meta_truncation *at;
+
+    for (uint64_t after = 0; (at = meta_truncations_of_entry(meta->sessions, inode->entry, after)) != NULL;) {
+        at->is_committed |= fits(inode, at->generation, at->was_empty);
+        after = at->session;
+    }
 }
 
 static bool has_exclusive_lock(const struct dfs_meta *meta, uint64_t session, uint64_t entry)
@@ -75,6 +112,7 @@ void meta_truncation_commit(struct dfs_meta *meta, const struct meta_request *re
     dfs_xattrs_select((struct dfs_text){kept.xattrs, kept.xattrs_bytes}, DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY,
                       kept.mode, &xattrs);
     content.xattrs = dfs_xattrs_view(&xattrs);
+    mark_committed(meta, inode);
     meta_inode_keep_readable(meta, path);
     meta_append_group(meta);
     meta_inode_set_content(meta, request, path, &content,
@@ -102,6 +140,7 @@ struct meta_result meta_on_truncating(struct dfs_meta *meta, struct meta_request
         return meta_status(DFS_TOO_LARGE, "this client has too many open files; close some");
     struct meta_truncation *truncation = meta_truncations_add(meta->sessions, request->session, body->entry);
 
+    truncation->path_hash = path_hash(meta, inode);
     truncation->generation = body->generation;
     truncation->was_empty = body->was_empty != 0;
     return meta_status(DFS_OK, NULL);

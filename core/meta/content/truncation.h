@@ -14,6 +14,9 @@
 /* Whether a session other than this one has announced a truncation of the inode as it is now. */
 bool meta_truncation_is_pending(const struct dfs_meta *meta, uint64_t session, const struct meta_version *inode);
 
+/* Whether this server has committed the truncation that the session has announced last. */
+bool meta_truncation_is_committed(const struct dfs_meta *meta, uint64_t session, uint64_t entry);
+
 /* Whether this edit must come after such a truncation. */
 bool meta_truncation_precedes(const struct dfs_meta *meta, const struct meta_upload *upload,
                               const struct meta_version *inode, const struct dfs_w_edit *edit);

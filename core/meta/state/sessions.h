@@ -76,8 +76,10 @@ struct meta_truncation {
     struct dfs_list link; /* of its session */
     uint64_t entry;
     uint64_t session;
+    uint64_t path_hash; /* of the file, when the session was found to have access */
     uint32_t generation;
     bool was_empty;
+    bool is_committed; /* by the server; the mount may not know */
 };
 
 struct meta_sessions {
