@@ -90,6 +90,7 @@ static void add_piece(struct segment *segment, struct dfs_files_piece take_piece
         segment->pieces_room = segment->pieces_room == 0 ? 4 : 2 * segment->pieces_room;
         segment->pieces = dfs_realloc_array(segment->pieces, segment->pieces_room, sizeof *segment->pieces);
     }
+    DFS_ASSERT(segment->pieces != NULL);
     segment->pieces[segment->pieces_count++] = take_piece;
     segment->capacity += take_piece.buf->capacity;
     segment->reader->files->ahead_bytes += take_piece.buf->capacity;
