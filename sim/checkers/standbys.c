@@ -105,7 +105,7 @@ static uint64_t file_digest(const struct dfs_meta *meta, const struct meta_versi
                                version->entry,
                                version->size_bytes,
                                version->digest,
-                               version->changed_s,
+                               meta_version_changed_ns(version),
                                version->generation,
                                version->marks & ~UNSHARED_MARKS,
                                version->trash != 0,

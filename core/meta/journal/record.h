@@ -164,6 +164,9 @@
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
     DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
 
+/* The milliseconds to add to changed_s. Older readers ignore them, which only makes a ctime less precise. */
+#define META_CHANGED_MS(NUM, S) NUM(S, changed_ms, uint16_t, 2, 0, 999)
+
 /* As FILE, with a name in a folder, and what programs see of the file. entry: its number for them. changed_s 0: nothing since it was made. touched_ns: as in
  * FOLDER. target: of a symbolic link; others have none. runs: of its layout, which RUNS before it have; `blocks` are those that were uploaded for it. 0: these
  * are the file. secret: the name of the data secret from which the keys of its blocks come (core/meta/persist/seal.h); 0: they are not sealed.
@@ -182,13 +185,13 @@
     DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_spilled) \
     DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, root) DFS_BOOL(NUM, S, is_alias) \
     NUM(S, special, uint8_t, 1, 0, DFS_KIND_LAST) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
-    TEXT(S, account, DFS_USER_BYTES_MAX) TEXT(S, linker, DFS_USER_BYTES_MAX)
+    TEXT(S, account, DFS_USER_BYTES_MAX) TEXT(S, linker, DFS_USER_BYTES_MAX) META_CHANGED_MS(NUM, S)
 
 /* As PLACE, with a name in a folder. touched_ns and from: as in FOLDER. entry, generation: as in FILE_2; 0: as before. */
 #define META_FIELDS_R_PLACE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, folder) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, current) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, removed_ms) DFS_U32(NUM, S, changed_s) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, from) \
-    DFS_U32(NUM, S, generation)
+    DFS_U32(NUM, S, generation) META_CHANGED_MS(NUM, S)
 
 /* Runs first, first+1, ... of a composed file whose FILE_2 record follows; without it they mean nothing. */
 #define META_FIELDS_R_RUNS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -205,7 +208,7 @@
 #define META_FIELDS_R_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
     DFS_U32(NUM, S, changed_s) \
-    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
+    TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) META_CHANGED_MS(NUM, S)
 
 /* All that is noted of a known file. */
 #define META_FIELDS_R_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -220,7 +220,7 @@ static struct meta_version *version_make(struct dfs_meta *meta, const struct met
     version = meta_namespace_add(meta->ns, &record->file, record->serial);
     meta_version_account_set(meta->ns, version, account.at, account.count);
     version->size_bytes = record->size_bytes;
-    version->created_ms = record->created_ms;
+    version->created_ms = record->created_ms & META_CREATED_MASK;
     version->entry = record->entry;
     version->generation = record->generation & META_GENERATION_MASK;
     version->marks = (record->is_reserved != 0 ? META_VERSION_RESERVED : 0) |
@@ -375,7 +375,7 @@ static enum dfs_status apply_file_2(struct dfs_meta *meta, const struct meta_r_f
     if (record->target.count > 0)
         meta_version_link_set(version, record->target.at, record->target.count);
     meta_version_attributes_set(meta->ns, version, &attributes);
-    version->changed_s = record->changed_s;
+    meta_version_ctime_set(version, (struct meta_ctime){record->changed_s, record->changed_ms});
     folder_touch(folder, record->touched_ns);
     version_assign(meta, version,
                    (struct meta_place){.folder = folder->no, .name = record->name.at, .name_bytes = record->name.count},
@@ -394,7 +394,7 @@ static enum dfs_status apply_place_2(struct dfs_meta *meta, const struct meta_r_
     folder_touch(meta_folders_find(&meta->ns->folders, record->from), record->touched_ns);
     if (version == NULL)
         return DFS_OK; /* it has expired since, and the checkpoint knows */
-    version->changed_s = record->changed_s;
+    meta_version_ctime_set(version, (struct meta_ctime){record->changed_s, record->changed_ms});
     if (record->entry != 0)
         meta_version_entry_set(meta->ns, version, record->entry);
     if (record->generation != 0)
@@ -430,7 +430,7 @@ static enum dfs_status apply_attributes(struct dfs_meta *meta, const struct meta
 
     if (version != NULL) {
         meta_version_attributes_set(meta->ns, version, &attributes);
-        version->changed_s = record->changed_s;
+        meta_version_ctime_set(version, (struct meta_ctime){record->changed_s, record->changed_ms});
     }
     return DFS_OK;
 }

@@ -49,6 +49,7 @@ void meta_version_record(const struct dfs_meta *meta, const struct meta_version 
         .gid = attributes.gid,
         .modified_ns = attributes.modified_ns,
         .changed_s = version->changed_s,
+        .changed_ms = version->changed_ms,
         .generation = version->generation,
         .is_reserved = (version->marks & META_VERSION_RESERVED) != 0,
         .is_spilled = (version->marks & META_VERSION_SPILLED) != 0,

@@ -330,9 +330,25 @@ struct meta_attributes meta_version_attributes(const struct meta_namespace *ns, 
 uint64_t meta_version_changed_ns(const struct meta_version *version)
 {
     const uint64_t created_ns = version->created_ms * DFS_MILLISECONDS;
-    const uint64_t changed_ns = version->changed_s * DFS_SECONDS;
+    const uint64_t changed_ns = version->changed_s * DFS_SECONDS + (uint64_t)version->changed_ms * DFS_MILLISECONDS;
 
     return changed_ns > created_ns ? changed_ns : created_ns;
+}
+
+struct meta_ctime meta_version_next_ctime(const struct meta_version *version, uint64_t wall_ns)
+{
+    const uint64_t last_ms = meta_version_changed_ns(version) / DFS_MILLISECONDS;
+    const uint64_t wall_ms = wall_ns / DFS_MILLISECONDS;
+    const uint64_t next_ms = last_ms > wall_ms ? last_ms + 1 : wall_ms;
+
+    return (struct meta_ctime){(uint32_t)(next_ms / 1000), (uint16_t)(next_ms % 1000)};
+}
+
+void meta_version_ctime_set(struct meta_version *version, struct meta_ctime ctime)
+{
+    DFS_ASSERT(ctime.ms < 1000);
+    version->changed_s = ctime.s;
+    version->changed_ms = ctime.ms & 0x3ffu;
 }
 
 /* Names come and go with what they are for --------------------------------------------------------------- */

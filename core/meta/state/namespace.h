@@ -69,8 +69,9 @@ struct meta_version {
     uint64_t size_bytes;   /* of an alias: what its directories count for it */
     /* what clients see; given anew by commit, move and restore, so a path's versions only grow */
     uint64_t version;
-    uint64_t serial;     /* the version it was committed as; never changes */
-    uint64_t created_ms; /* wall, for people */
+    uint64_t serial;          /* the version it was committed as; never changes */
+    uint64_t created_ms : 54; /* wall, for people */
+    uint64_t changed_ms : 10; /* to add to changed_s */
     /* What programs see beside the content. `entry` stays the same when a new version replaces an old one, and when the file gets another path. */
     uint64_t entry;
     uint64_t modified_ns; /* wall */
@@ -88,6 +89,7 @@ struct meta_version {
     uint32_t marks : 8;          /* META_VERSION_... */
 };
 #define META_GENERATION_MASK 0xffffffu
+#define META_CREATED_MASK ((UINT64_C(1) << 54) - 1)
 
 #define META_VERSION_RESERVED 1u /* CREATE made it; while it is current, only the holders of its reservation see it */
 #define META_VERSION_HIDDEN 2u   /* in the trash only for sessions that pin it: not listed, and not restorable */
@@ -266,6 +268,15 @@ bool meta_folder_fits(const struct meta_namespace *ns, const struct meta_folder 
 struct meta_attributes meta_version_attributes(const struct meta_namespace *ns, const struct meta_version *version);
 uint64_t meta_version_changed_ns(const struct meta_version *version);
 
+/* A ctime as versions and records hold it. */
+struct meta_ctime {
+    uint32_t s;
+    uint16_t ms;
+};
+
+/* The ctime for a change at `wall_ns`. It is never before the last one, which may come from another host's clock. */
+struct meta_ctime meta_version_next_ctime(const struct meta_version *version, uint64_t wall_ns);
+
 uint64_t meta_namespace_bytes(const struct meta_namespace *ns); /* allocated, the files' block lists not included */
 
 /* Assignments -------------------------------------------------------------------------------------------- */
@@ -280,6 +291,8 @@ void meta_version_account_set(struct meta_namespace *ns, struct meta_version *ve
 
 /* The version belongs to another file from now on; meta_namespace_place follows. */
 void meta_version_entry_set(struct meta_namespace *ns, struct meta_version *version, uint64_t entry);
+
+void meta_version_ctime_set(struct meta_version *version, struct meta_ctime ctime);
 
 void meta_version_attributes_set(struct meta_namespace *ns, struct meta_version *version,
                                  const struct meta_attributes *attributes);

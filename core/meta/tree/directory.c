@@ -96,13 +96,16 @@ void meta_attributes_append(struct dfs_meta *meta, const struct meta_found *foun
     struct meta_r_folder record;
 
     if (found->folder == NULL) {
+        const struct meta_ctime ctime = meta_version_next_ctime(found->version, meta->wall);
+
         meta_append(meta, META_RECORD_ATTRIBUTES,
                     &(struct meta_r_attributes){.file = found->version->file.id,
                                                 .mode = attributes->mode,
                                                 .uid = attributes->uid,
                                                 .gid = attributes->gid,
                                                 .modified_ns = attributes->modified_ns,
-                                                .changed_s = (uint32_t)(meta->wall / DFS_SECONDS),
+                                                .changed_s = ctime.s,
+                                                .changed_ms = ctime.ms,
                                                 .xattrs = xattrs});
         return;
     }

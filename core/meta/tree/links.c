@@ -30,7 +30,8 @@ static struct meta_r_place_2 place_at(const struct meta_version *version, struct
                                    .name = spot.name,
                                    .current = 1,
                                    .version = version->version,
-                                   .changed_s = version->changed_s};
+                                   .changed_s = version->changed_s,
+                                   .changed_ms = version->changed_ms};
 }
 
 static void reservation_end(struct dfs_meta *meta, uint64_t entry)
@@ -59,6 +60,7 @@ void meta_version_discard(struct dfs_meta *meta, struct meta_version *version, e
                                           .version = version->version,
                                           .removed_ms = meta->wall / DFS_MILLISECONDS,
                                           .changed_s = version->changed_s,
+                                          .changed_ms = version->changed_ms,
                                           .touched_ns = ends == META_ENDS_REMOVED ? meta->wall : 0,
                                           .entry = version->entry};
     const bool is_reserved = meta_version_is_reserved(version);
@@ -81,12 +83,14 @@ uint64_t meta_version_show(struct dfs_meta *meta, const struct meta_version *ver
                            uint64_t entry, uint32_t generation)
 {
     const uint64_t from = meta_spot_of(meta->ns, meta_version_path(meta->ns, version)).folder;
+    const struct meta_ctime ctime = meta_version_next_ctime(version, meta->wall);
     const struct meta_r_place_2 record = {.file = version->file.id,
                                           .folder = spot->folder,
                                           .name = spot->name,
                                           .current = 1,
                                           .version = meta->ns->sequence + 1,
-                                          .changed_s = (uint32_t)(meta->wall / DFS_SECONDS),
+                                          .changed_s = ctime.s,
+                                          .changed_ms = ctime.ms,
                                           .touched_ns = meta->wall,
                                           .entry = entry,
                                           .from = from,
@@ -101,9 +105,11 @@ void meta_name_take(struct dfs_meta *meta, const struct meta_version *version, c
 {
     char name[DFS_PATH_BYTES_MAX];
     struct meta_r_place_2 record = place_at(version, spot_of(meta, other, name));
+    const struct meta_ctime ctime = meta_version_next_ctime(version, meta->wall);
 
     record.version = number;
-    record.changed_s = (uint32_t)(meta->wall / DFS_SECONDS);
+    record.changed_s = ctime.s;
+    record.changed_ms = ctime.ms;
     meta_append(meta, META_RECORD_PLACE_2, &record);
 }
 

@@ -43,6 +43,7 @@ void meta_name_add(struct dfs_meta *meta, const struct meta_request *request, st
 void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *request, const struct meta_version *inode,
                          struct dfs_text to_path, const struct dfs_id *id)
 {
+    const struct meta_ctime ctime = meta_version_next_ctime(inode, meta->wall);
     struct meta_r_file_2 clone;
 
     DFS_ASSERT(meta_request_changes(request, to_path) && meta_version_is_hidden(inode) &&
@@ -57,7 +58,8 @@ void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *reque
     clone.current = 1;
     clone.version = clone.serial;
     clone.removed_ms = 0;
-    clone.changed_s = (uint32_t)(meta->wall / DFS_SECONDS);
+    clone.changed_s = ctime.s;
+    clone.changed_ms = ctime.ms;
     clone.touched_ns = meta->wall;
     meta_append(meta, META_RECORD_FILE_2, &clone);
     meta_trace_committed(meta, id, to_path, clone.size_bytes, clone.version);

@@ -71,7 +71,8 @@ static size_t say_version(char *text, size_t at, const struct meta_version *vers
         (unsigned long long)version->entry);
     at = say_path(text, at, meta_version_path(r.n.meta->ns, version));
     at = say_attributes(text, at, &attributes);
-    SAY(text, at, " %u %llu", version->changed_s, (unsigned long long)meta_version_removed_ms(r.n.meta->ns, version));
+    SAY(text, at, " %llu %llu", (unsigned long long)meta_version_changed_ns(version),
+        (unsigned long long)meta_version_removed_ms(r.n.meta->ns, version));
     SAY(text, at, " flags %x regular %d aliases %u", version->file.flags, meta_version_is_regular(version),
         meta_version_aliases(r.n.meta->ns, version));
     if ((version->file.flags & META_FILE_LINK) != 0)
