@@ -10,6 +10,7 @@
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/inode.h"
+#include "core/wire/acl.h"
 
 /* Why nothing can be made there, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_make *body, const char **ret_words)
@@ -187,9 +188,17 @@ struct meta_result meta_on_set_attributes(struct dfs_meta *meta, struct meta_req
     if (item.entry == 0 || (body->entry != 0 && body->entry != item.entry))
         return meta_status(DFS_NOT_FOUND, NULL);
     meta_append_group(meta);
-    const struct meta_attributes merged =
+    struct meta_attributes merged =
         meta_attributes_merge(meta_found_attributes(meta, &found), &body->attributes, body->sets);
+    struct dfs_xattrs_text kept;
 
+    /* As in Linux, any chown of a file removes its capability, even one that changes nothing. */
+    if (found.folder == NULL && (body->sets & (DFS_SETS_UID | DFS_SETS_GID)) != 0) {
+        dfs_xattrs_select((struct dfs_text){merged.xattrs, merged.xattrs_bytes},
+                          DFS_XATTRS_ALL & ~DFS_XATTRS_CAPABILITY, merged.mode, &kept);
+        merged.xattrs = kept.at;
+        merged.xattrs_bytes = kept.count;
+    }
     meta_attributes_append(meta, &found, &merged);
     return (struct meta_result){.is_applied = true, .version = meta->ns->sequence, .found = found};
 }
