@@ -600,8 +600,10 @@ static void commit_whole(struct dfs_meta *meta, const struct asker *asker, struc
         return;
     if (!is_edit)
         wanted.previous = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
-    if (is_edit && meta_truncation_precedes(meta, upload, wanted.previous, &body->edit)) {
-        meta_truncation_commit(meta, asker->request, upload->session, paths[0]);
+    if (is_edit && meta_truncation_precedes(meta, upload, &body->edit)) {
+        meta_truncation_retire_superseded(meta, upload->session, wanted.previous);
+        if (meta_truncation_is_pending(meta, upload->session, wanted.previous))
+            meta_truncation_commit(meta, asker->request, upload->session, paths[0]);
         wanted.previous = meta_namespace_entry(meta->ns, upload->entry);
     }
     commit_composed(meta, asker, upload, &wanted);

@@ -70,6 +70,16 @@ static void mark_committed(struct dfs_meta *meta, const struct meta_version *ino
     }
 }
 
+void meta_truncation_retire_superseded(struct dfs_meta *meta, uint64_t session, const struct meta_version *inode)
+{
+    struct meta_truncation *at;
+
+    for (uint64_t after = 0; (at = meta_truncations_of_entry(meta->sessions, inode->entry, after)) != NULL;) {
+        at->is_committed |= at->session != session && inode->trash == 0 && !fits(inode, at->generation, at->was_empty);
+        after = at->session;
+    }
+}
+
 static bool has_exclusive_lock(const struct dfs_meta *meta, uint64_t session, uint64_t entry)
 {
     const struct meta_hold *hold = meta_holds_find(meta->sessions, session, entry);
@@ -82,13 +92,12 @@ static bool has_exclusive_lock(const struct dfs_meta *meta, uint64_t session, ui
 }
 
 bool meta_truncation_precedes(const struct dfs_meta *meta, const struct meta_upload *upload,
-                              const struct meta_version *inode, const struct dfs_w_edit *edit)
+                              const struct dfs_w_edit *edit)
 {
     const bool appends = edit->kind == DFS_EDIT_APPEND || (edit->kind == DFS_EDIT_CHANGE && !upload->is_patch &&
                                                            (edit->appended > 0 || edit->merges != 0));
 
-    return meta_truncation_is_pending(meta, upload->session, inode) &&
-           (appends || (edit->kind == DFS_EDIT_CHANGE && has_exclusive_lock(meta, upload->session, inode->entry)));
+    return appends || (edit->kind == DFS_EDIT_CHANGE && has_exclusive_lock(meta, upload->session, upload->entry));
 }
 
 void meta_truncation_commit(struct dfs_meta *meta, const struct meta_request *request, uint64_t session,

@@ -173,8 +173,10 @@ static bool commit_truncation(struct dfs_meta *meta, struct meta_request *reques
     char buffer[DFS_PATH_BYTES_MAX];
     struct meta_intent intent = request->intent;
 
-    if (body->wanted->type != DFS_LOCK_EXCLUSIVE || inode->size_bytes == 0 ||
-        !meta_truncation_is_pending(meta, body->session, inode))
+    if (body->wanted->type != DFS_LOCK_EXCLUSIVE)
+        return true;
+    meta_truncation_retire_superseded(meta, body->session, inode);
+    if (inode->size_bytes == 0 || !meta_truncation_is_pending(meta, body->session, inode))
         return true;
     const struct meta_path *name = meta_claims_name(meta, request->peer, "w", inode);
 
