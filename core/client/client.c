@@ -158,7 +158,9 @@ static void on_identity_changed(struct client_identity *identity, enum client_id
 
 static bool accepts_plan(struct client_session *session, const struct dfs_incoming *in)
 {
-    return dfs_client_spares_accept(&dfs_container_of(session, struct dfs_client, session)->spares, in);
+    struct dfs_client *client = dfs_container_of(session, struct dfs_client, session);
+
+    return dfs_client_spares_accept(&client->spares, in) || dfs_client_put_has_plan(client, in->body);
 }
 
 struct dfs_client *dfs_client_new(const struct dfs_client_config *config, const struct dfs_env *env)

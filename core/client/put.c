@@ -578,7 +578,11 @@ static void open_send(struct client_request *request)
     struct dfs_m_put_open m = open_message(put, &(struct dfs_id){{0}});
 
     m.spare = put->phase == CLIENT_PUT_WRITING ? DFS_SPARE_USE : DFS_SPARE_NONE;
-    dfs_client_request_send(request, DFS_MSG_PUT_OPEN, &m);
+    /* Without a block to send meanwhile, the commit follows at once. Its answer also tells whether this has arrived. */
+    if (m.spare == DFS_SPARE_USE && m.size_bytes == 0)
+        dfs_client_session_notify(&put->client->session, DFS_MSG_PUT_OPEN, &m);
+    else
+        dfs_client_request_send(request, DFS_MSG_PUT_OPEN, &m);
     if (put->wants_spare)
         dfs_client_spares_request(&put->client->spares, &m);
     put->wants_spare = false;
@@ -674,9 +678,11 @@ static void take_plan(struct client_put *put, const struct dfs_incoming *in, boo
     dfs_client_put_lease_renewed(put);
     place_ahead(put);
     dfs_client_command_ready(&put->base);
-    if (is_spare)
+    if (is_spare && put->size_wanted == 0)
+        open_send(&put->open);
+    else if (is_spare)
         dfs_client_request_start(&put->open);
-    else if (put->grows)
+    if (put->grows)
         source_grew(put);
     else
         dfs_client_put_moved_on(put, "put_plan");
@@ -717,8 +723,16 @@ static void open_start(struct client_put *put)
         dfs_client_request_start(&put->open);
         return;
     }
+    struct dfs_m_put_plan plan = *spare.plan;
+
+    /* Now, because the plan replaces the defaults in `put`, and the next PUT would not match such a spare. */
+    dfs_client_spares_request(&put->client->spares, &wanted);
+    put->wants_spare = false;
     put->operation = spare.operation;
-    take_plan(put, &(struct dfs_incoming){.number = DFS_MSG_PUT_PLAN, .body = spare.plan}, true);
+    if (put->size_wanted == 0)
+        plan.blocks = plan.grants_count = plan.tag_keys_count = 0;
+    take_plan(put, &(struct dfs_incoming){.number = DFS_MSG_PUT_PLAN, .body = &plan}, true);
+    dfs_wipe(plan.key, sizeof plan.key);
     dfs_client_spare_close(&spare);
 }
 
@@ -863,6 +877,18 @@ bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct df
     return true;
 }
 
+bool dfs_client_put_has_plan(const struct dfs_client *client, const struct dfs_m_put_plan *plan)
+{
+    dfs_list_each(at, &client->commands.all)
+    {
+        struct client_command *command = dfs_container_of(at, struct client_command, link);
+
+        if (command->kind == &put_kind && dfs_id_equal(&put_of(command)->file, &plan->file))
+            return put_of(command)->phase == CLIENT_PUT_COMMITTING && put_of(command)->size_wanted == 0;
+    }
+    return false;
+}
+
 bool dfs_client_put_is_sync(const struct dfs_client *client, uint64_t id)
 {
     struct client_command *command = dfs_client_commands_find(&client->commands, id);
@@ -961,8 +987,8 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     if (wanted->entry != 0 || wanted->is_patch)
         put->open.least = wanted->edit.kind == DFS_EDIT_REBASE ? DFS_PROTOCOL_7 : DFS_PROTOCOL_6;
     put->commit.least = put->open.least;
-    put->wants_spare =
-        wanted->is_awaited && put->parts == NULL && put->size_wanted > 0 && put->size_wanted <= CLIENT_SPARE_BYTES;
+    put->wants_spare = wanted->is_awaited && put->parts == NULL && put->size_wanted <= CLIENT_SPARE_BYTES &&
+                       (put->size_wanted > 0 || client->session.version >= DFS_PROTOCOL_7);
     begin(put);
     open_start(put);
 }

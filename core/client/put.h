@@ -134,6 +134,8 @@ void dfs_client_put_enter(struct client_put *put, enum client_put_phase next, co
 void dfs_client_put_fail(struct client_put *put, enum dfs_status status, const char *words); /* ends */
 void dfs_client_put_end(struct client_put *put, const struct dfs_m_put_done *m,
                         const struct dfs_w_item *item); /* ends, stored; `item` may be NULL */
+/* Whether an empty upload has sent its commit ahead of this plan. */
+bool dfs_client_put_has_plan(const struct dfs_client *client, const struct dfs_m_put_plan *plan);
 /* The upload asks for what only metadata of version 3 knows, and this one does. */
 bool dfs_client_put_is_new(const struct client_put *put);
 void dfs_client_put_lease_renewed(struct client_put *put);

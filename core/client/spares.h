@@ -2,8 +2,8 @@
  * spares.h - uploads that the metadata server has placed before their files are known.
  *
  * A program that closes one small file after another would wait a round trip for each plan. So each such PUT requests a
- * spare plan for a later one, which sends its block at once and names its file meanwhile (DFS_SPARE_USE). Requests for
- * spares are not retried, and an unused spare is aborted after a second.
+ * spare plan for a later one, which sends its block at once and names its file meanwhile (DFS_SPARE_USE). An empty upload
+ * sends its commit at once instead. Requests for spares are not retried, and an unused spare is aborted after a second.
  */
 #ifndef DFS_CORE_CLIENT_SPARES_H
 #define DFS_CORE_CLIENT_SPARES_H
@@ -37,7 +37,7 @@ void dfs_client_spares_init(struct client_spares *spares, struct client_session 
 void dfs_client_spares_clear(struct client_spares *spares, bool aborts);
 
 /* Requests a spare with the session, permissions and settings of the upload `like`, if that is worthwhile. Call it
- * right after sending `like`, when the connection is known to accept it. */
+ * only when the connection is known to accept it: after sending `like`, or after taking a spare. */
 void dfs_client_spares_request(struct client_spares *spares, const struct dfs_m_put_open *like);
 
 /* Takes a PUT_PLAN that no request waits for. false: it is not that of a spare. */

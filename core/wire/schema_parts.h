@@ -104,7 +104,8 @@ static inline uint32_t dfs_generation_truncated(uint32_t generation)
     return (generation + 0x800000u) % 0xffffffu + 1;
 }
 
-/* A spare upload has one placed block but no file yet, so it cannot be committed. */
+/* A spare upload has one placed block but no file yet; its commit ends it with UPLOAD_LOST. From protocol 7 on, an
+ * empty upload can use one too. */
 enum dfs_spare {
     DFS_SPARE_NONE,
     DFS_SPARE_ASK, /* opens one for at most size_bytes; `at` only shows that the client may write somewhere */

@@ -650,7 +650,11 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
         done_send(meta, asker, &(struct dfs_m_put_done){.status = DFS_UNAVAILABLE, .file = upload->file});
         return;
     }
-    status = upload->is_spare ? DFS_BAD_REQUEST : receipts_take(meta, upload, body);
+    if (upload->is_spare) { /* the request that names its file was lost or refused */
+        refuse(meta, asker, upload, DFS_UPLOAD_LOST, NULL);
+        return;
+    }
+    status = receipts_take(meta, upload, body);
     if (status == DFS_OK)
         status = meta_patches_take(upload, body);
     if (status != DFS_OK) {

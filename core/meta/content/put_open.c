@@ -359,10 +359,12 @@ static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
 
     if (status == DFS_OK) {
         set_target(meta, spare, body);
-        DFS_ASSERT(spare->blocks == 1);
+        DFS_ASSERT(spare->blocks == (body->size_bytes > 0));
         status = meta_quota_open(meta, peer, spare, &words);
     }
     if (status != DFS_OK) {
+        if (body->size_bytes == 0) /* its commit has been sent already */
+            meta_outcome_refused(meta, &spare->file, DFS_UPLOAD_LOST, 0);
         meta_upload_end(meta, spare, false);
         meta_reply_status(meta, peer, request, status, words);
         return;
@@ -394,8 +396,10 @@ struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *
     enum dfs_status status;
     struct dfs_id file;
 
-    if (body->spare != DFS_SPARE_NONE && (body->at == 0 || body->size_bytes == 0 || goes_on(body)))
-        return meta_status(DFS_BAD_REQUEST, "a spare upload must be a new, nonempty edit of a file");
+    if (body->spare != DFS_SPARE_NONE && (body->at == 0 || goes_on(body)))
+        return meta_status(DFS_BAD_REQUEST, "a spare upload must be a new edit of a file");
+    if (body->spare == DFS_SPARE_ASK && body->size_bytes == 0)
+        return meta_status(DFS_BAD_REQUEST, "a spare upload must have a size");
     if (body->spare == DFS_SPARE_USE && (upload == NULL || upload->is_spare)) {
         use_spare(meta, request->peer, request->id, upload, body);
         return META_ANSWERED;

@@ -39,6 +39,8 @@ static void start(bool writes_behind)
     r.options.settings.block_max_bytes = defaults.block_max_bytes;
     r.options.settings.frame_bytes = defaults.frame_bytes;
     r.options.features = DFS_FEATURES_DEFAULT;
+    r.config.ack = DFS_ACK_DEFAULT;
+    r.config.durability = DFS_DURABILITY_DEFAULT;
     r.config.bounds = DFS_FILES_BOUNDS;
     r.config.memory_bytes = r.config.stage_bytes;
     r.config.writes_behind = writes_behind;
@@ -272,14 +274,14 @@ static void whole_files(void **state)
     assert_within("rewrite", rewrite_file, (struct budget){2.3, 8, 2400});
 }
 
-/* A truncation is an upload of its own, which is opened and then committed. */
+/* A truncation is a commit of its own. */
 static void whole_files_with_posix(void **state)
 {
     (void)state;
     r.config.is_posix = true;
     start(false);
     assert_within("create", write_file, (struct budget){3.3, 9, 2600});
-    assert_within("rewrite", rewrite_file, (struct budget){4.3, 9, 3000});
+    assert_within("rewrite", rewrite_file, (struct budget){3.3, 9, 3300});
 }
 
 static void random_access(void **state)

@@ -38,9 +38,18 @@ static void a_spare_cannot_be_committed(void **state)
 
     (void)state;
     (void)crig_ask(&r, one.conn, DFS_MSG_PUT_COMMIT, &page);
-    assert_status(r.status, DFS_BAD_REQUEST);
+    assert_status(r.status, DFS_UPLOAD_LOST);
+    assert_status(open_upload(&one, use), DFS_UPLOAD_LOST); /* the client has started over */
+}
+
+static void using_a_spare_can_be_retried(void **state)
+{
+    const struct dfs_m_put_open use = ask(&one, entry);
+    const struct dfs_m_put_commit page = {.file = upload_of(&use)->file, .epoch = r.n.meta->epoch};
+
+    (void)state;
     assert_ok(open_upload(&one, use));
-    assert_ok(open_upload(&one, use)); /* a retry */
+    assert_ok(open_upload(&one, use));
     (void)crig_ask(&r, one.conn, DFS_MSG_PUT_COMMIT, &page);
     assert_ok(r.status);
 }
@@ -101,11 +110,9 @@ static void a_spare_counts_as_opened_when_it_is_used(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(a_spare_cannot_be_committed),
-        test(a_spare_is_used_only_as_it_was_placed),
-        test(a_spare_gives_no_access_to_another_file),
-        test(spares_leave_room_for_uploads),
-        test(a_spare_counts_as_opened_when_it_is_used),
+        test(a_spare_cannot_be_committed),           test(using_a_spare_can_be_retried),
+        test(a_spare_is_used_only_as_it_was_placed), test(a_spare_gives_no_access_to_another_file),
+        test(spares_leave_room_for_uploads),         test(a_spare_counts_as_opened_when_it_is_used),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
