@@ -4,8 +4,11 @@
 #include "apps/lib/open.h"
 #include "core/base/mem.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -56,29 +59,67 @@ static void limit(struct mount_stage *stage, int64_t wanted_bytes)
         stage->bytes = LEAST_BYTES;
 }
 
+/* The disk's flock(2) begins after the directory was chosen and ends before it is removed, so a lock of another kind
+ * covers all that time. Only shared ones can be set on a directory, so it is set first and then tested for others. */
+static bool is_sole_user(int fd, const char *path)
+{
+    struct flock own = {.l_type = F_RDLCK};
+    struct flock other = {.l_type = F_WRLCK};
+    struct stat opened;
+    struct stat named;
+
+    if (fcntl(fd, F_OFD_SETLK, &own) == 0 && fcntl(fd, F_OFD_GETLK, &other) == 0 && other.l_type != F_UNLCK)
+        return false;
+    /* Its last user may have removed it just now. Mounts of earlier releases have only the disk's lock. */
+    return fstat(fd, &opened) == 0 && stat(path, &named) == 0 && opened.st_ino == named.st_ino &&
+           !dfs_directory_is_locked(path);
+}
+
+/* Sets stage->folder, unless another mount uses that directory or is removing it. */
+static enum dfs_status claim(struct mount_stage *stage, const char *parent, const char *name, struct dfs_why *ret_why)
+{
+    char *path = dfs_path_join(parent, name);
+    const bool exists = mkdir(path, 0700) == 0 || errno == EEXIST;
+    const int fd = exists ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    const enum dfs_status status =
+        fd >= 0 || (exists && errno == ENOENT) ? DFS_OK : dfs_file_failed(path, errno, ret_why);
+
+    if (fd >= 0 && is_sole_user(fd, path)) {
+        *stage = (struct mount_stage){.folder = path, .claim = fd};
+        return DFS_OK;
+    }
+    if (fd >= 0)
+        (void)close(fd);
+    dfs_free(path);
+    return status;
+}
+
 enum dfs_status mount_stage_open(struct mount_stage *stage, const struct mount_options *options, const char *place,
                                  struct dfs_why *ret_why)
 {
     char *parent = options->cache != NULL ? dfs_path_absolute(options->cache) : usual_parent();
-    enum dfs_status status = DFS_OK;
+    enum dfs_status status = dfs_directory_make(parent, 0700, ret_why);
 
-    for (unsigned number = 1; number <= TRIES; number++) {
+    for (unsigned number = 1; number <= TRIES && status == DFS_OK && stage->folder == NULL; number++) {
         char *name = name_of(place, number);
 
-        dfs_free(stage->folder);
-        stage->folder = dfs_path_join(parent, name);
+        status = claim(stage, parent, name, ret_why);
         dfs_free(name);
-        status = dfs_directory_make(stage->folder, 0700, ret_why);
-        if (status != DFS_OK || !dfs_directory_is_locked(stage->folder))
-            break;
+    }
+    if (stage->folder != NULL) {
+        limit(stage, options->cache_bytes);
+    } else if (status == DFS_OK) {
+        dfs_why_set(ret_why, "%s: %d earlier mounts at this mount point still use it", parent, TRIES);
+        status = DFS_IO;
     }
     dfs_free(parent);
-    if (status == DFS_OK)
-        limit(stage, options->cache_bytes);
     return status;
 }
 
 void mount_stage_close(struct mount_stage *stage)
 {
+    if (stage->folder == NULL)
+        return;
     lib_stage_remove(stage->folder);
+    (void)close(stage->claim);
 }

@@ -6,7 +6,8 @@
 #include "core/base/status.h"
 
 struct mount_stage {
-    char *folder;
+    char *folder;   /* NULL: none was claimed */
+    int claim;      /* a descriptor of it, whose lock keeps other mounts away */
     uint64_t bytes; /* may be used */
 };
 
