@@ -3,15 +3,10 @@
 #include "core/base/assert.h"
 #include "core/files/dirty/pages.h"
 
-static bool may_have_modified_pages(const struct dfs_files *files, const struct files_node *node)
-{
-    return (node->may_be_mapped && node->handles > 0) || (files->config.has_writeback_cache && node->writers > 0);
-}
-
 bool dfs_files_has_kernel_writes(const struct dfs_files *files)
 {
     for (const struct dfs_list *at = files->nodes.all.next; at != &files->nodes.all; at = at->next) {
-        if (may_have_modified_pages(files, dfs_container_of_const(at, struct files_node, link)))
+        if (dfs_files_pages_may_be_modified(files, dfs_container_of_const(at, struct files_node, link)))
             return true;
     }
     return false;
@@ -85,7 +80,7 @@ void dfs_files_on_drain(struct dfs_files *files, uint64_t id)
     {
         struct files_node *node = dfs_container_of(at, struct files_node, link);
 
-        if (may_have_modified_pages(files, node))
+        if (dfs_files_pages_may_be_modified(files, node))
             write_back(files, node);
     }
     step_done(files);

@@ -129,6 +129,7 @@ void dfs_files_fence_advance(struct dfs_files *files)
         dfs_files_queue_abort(files);
         dfs_files_locks_forget(files);
         discard_writes(files, &lost);
+        dfs_files_pages_discard_all(files, &lost);
         dfs_files_fences_clear(&lost);
         dfs_files_write_leases_forget(files);
     }

@@ -84,6 +84,7 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
     dfs_list_init(&files->handles_all);
     dfs_list_init(&files->released);
     dfs_list_init(&files->blocked);
+    dfs_list_init(&files->awaiting_discards);
     dfs_list_init(&files->due_nodes);
     dfs_list_init(&files->dirty_files);
     dfs_list_init(&files->due);

@@ -142,6 +142,8 @@ struct dfs_files {
     uint32_t caller;            /* the user whose commands arrive */
     struct files_fences fences; /* each lasts while a fenced handle has its file open */
     struct files_lost_names lost_names;
+    uint32_t discards;                 /* of all nodes' pages (pages.h) */
+    struct dfs_list awaiting_discards; /* lock requests */
 
     struct dfs_list dirty_files;
     uint64_t change_last;    /* of all dirty files: each change has a number of its own */

@@ -20,7 +20,8 @@ import harness
 from harness import COMMAND_S, Cluster, expect, program, run, wait_until
 from mount_rig import Mount, Place, expect_content, expect_error, read, run_cases, skip_without_fuse, write
 
-COVERS = ["apps/mount/*", "core/files/dirty/pages.c", "core/files/fence.c", "core/files/locks/*"]
+COVERS = ["apps/mount/*", "core/files/dirty/pages.c", "core/files/fence.c", "core/files/locks/*",
+          "core/files/calls/xattrs.c"]
 
 PAGES, STEP = 1000, 8192
 
@@ -220,6 +221,89 @@ def test_fence_spares_other_users() -> None:
             expect(makes_directory(5002, "other"), "another user is fenced")
             expect(not makes_directory(5001, "own"), "the lock's user is not fenced")
         wait_until(lambda: makes_directory(5001, "own"), 5, "the fence is lifted")
+
+
+def test_fence_discards_mapped_pages() -> None:
+    needs_root()
+
+    def open_as(user: int, name: str) -> int:
+        os.seteuid(user)
+        try:
+            return os.open(mount.file(name), os.O_RDWR)
+        finally:
+            os.seteuid(0)
+
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--posix") as mount:
+        for name in "lock", "own", "other", "both":
+            write(mount.file(name), b"0000")
+            os.chmod(mount.file(name), 0o666)
+        os.chmod(cluster.top, 0o755)
+        lock, own, other = open_as(5001, "lock"), open_as(5001, "own"), open_as(5002, "other")
+        os.close(open_as(5001, "other"))
+        fenced, unfenced = open_as(5001, "both"), open_as(5002, "both")
+        os.seteuid(5001)
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        os.seteuid(0)
+        session = cluster.json("sessions")[0]["id"]
+        with mmap.mmap(own, 0) as own_pages, mmap.mmap(other, 0) as other_pages:
+            cluster.good("sessions", "end", "--yes", session)
+            wait_until(lambda: "the lock on this file was lost" in mount.log(), 5, "the mount notices")
+            other_pages[0:1] = b"B"
+            other_pages.flush()
+            own_pages[0:1] = b"A"
+            with mmap.mmap(fenced, 0) as pages:
+                pages[0:1] = b"A"
+                expect_error(errno.EIO, pages.flush, "msync by the fenced user")
+            with contextlib.suppress(OSError):
+                os.close(fenced)
+            os.seteuid(5002)
+            fcntl.flock(unfenced, fcntl.LOCK_EX)  # it waits until the refused page is gone
+            os.seteuid(0)
+            with mmap.mmap(unfenced, 0) as pages:
+                pages[1:2] = b"B"
+            with contextlib.suppress(OSError):
+                os.close(lock)
+            with opened(mount.file("lock"), os.O_RDWR) as again:
+                fcntl.flock(again, fcntl.LOCK_EX)
+                expect_error(errno.EIO, own_pages.flush, "msync of a page that was modified during the fence")
+                own_pages[1:2] = b"C"
+                own_pages.flush()
+        for fd in own, other, unfenced:
+            with contextlib.suppress(OSError):
+                os.close(fd)
+        found = [cluster.good("get", name, "-") for name in ("own", "other", "both")]
+        expect(found == [b"0C00", b"B000", b"0B00"], f"the files hold {found}")
+
+
+def test_capability_after_cached_writes() -> None:
+    needs_root()
+    name, capability = "security.capability", struct.pack("<5I", 0x02000001, 1 << 13, 0, 0, 0)
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster, "--xattrs", "--writeback") as mount:
+        with opened(mount.file("program"), os.O_WRONLY | os.O_CREAT) as fd:
+            os.write(fd, b"x" * 9999)
+            os.setxattr(fd, name, capability)
+        expect(os.getxattr(mount.file("program"), name) == capability, "the capability")
+        write(mount.file("program"), b"y", "r+b")
+        expect_error(errno.ENODATA, lambda: os.getxattr(mount.file("program"), name), "the capability after a write")
+
+
+def test_cache_directory_of_a_starting_mount() -> None:
+    """A mount that ends must not remove the directory that the next one at its mount point has chosen."""
+    with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
+        place, cache, profile = cluster.file("mnt"), cluster.file("cache"), cluster.path("slow.json")
+        command = [program("mount.dfs"), "dfs:/", place, "--foreground", "--cache", cache]
+        os.mkdir(place)
+        os.mkdir(cache)
+        os.mkfifo(profile, 0o600)
+        with subprocess.Popen(command, env={**os.environ, "DFS_PROFILE": profile}, stderr=subprocess.DEVNULL) as slow:
+            try:
+                wait_until(lambda: os.listdir(cache), 5, "the directory is created")
+                chosen = os.listdir(cache)
+                with open(profile, "wb"):  # it reads the profile after it has chosen the directory
+                    expect(run(*command, env={"DFS_PROFILE": cluster.file("missing")})[0] != 0, "a missing profile")
+                    expect(os.listdir(cache) == chosen, f"of {chosen}, {os.listdir(cache)} are left")
+            finally:
+                slow.kill()
 
 
 if __name__ == "__main__":

@@ -119,8 +119,6 @@ static void opened(struct open *open, struct files_node *node, bool is_new)
 
     handle->access = access;
     handle->uid = open->base.uid;
-    if (node->handles == 1)
-        node->openers.count = 0;
     if (access.writes)
         dfs_files_users_add(&node->openers, handle->uid);
     if (is_new || access.truncates)
@@ -640,8 +638,40 @@ static void lift_fences(struct dfs_files *files, uint64_t entry)
         if (other->is_fenced && other->node->entry == entry)
             return;
     }
+    dfs_files_pages_discard_all(files, &files->fences); /* nothing has stopped stores into mapped pages */
     dfs_files_fences_lift(&files->fences, entry);
     files->lost_names.until = files->clock.now + FILES_LOST_NAMES_KEEP_NS;
+}
+
+/* A fenced user's bytes stay in the kernel's pages, where another user's next store would write them back. */
+static void drop_refused_pages(struct dfs_files *files, const struct files_handle *handle)
+{
+    struct files_node *node = handle->node;
+
+    if (!handle->access.writes || !dfs_files_pages_may_be_modified(files, node) ||
+        !dfs_files_fences_stop(&files->fences, &(struct files_users){1, {handle->uid}}, node->entry))
+        return;
+    if (node->handles - node->viewers > 1)
+        dfs_files_pages_discard(files, node, &files->fences);
+    else
+        dfs_files_pages_stale(files, node);
+}
+
+/* The kernel writes a handle's pages back before it releases the handle. */
+static void recount_openers(struct dfs_files *files, struct files_node *node)
+{
+    if (node->handles == node->viewers)
+        node->openers.count = 0;
+    if (node->openers.count <= 1)
+        return;
+    node->openers.count = 0;
+    dfs_list_each(at, &files->handles_all)
+    {
+        const struct files_handle *other = dfs_container_of(at, struct files_handle, link);
+
+        if (other->node == node && other->access.writes)
+            dfs_files_users_add(&node->openers, other->uid);
+    }
 }
 
 void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle *wanted)
@@ -662,9 +692,12 @@ void dfs_files_on_release(struct dfs_files *files, const struct dfs_files_handle
         if (nodes[i] != NULL && nodes[i]->dirty != NULL)
             dfs_files_dirty_due(nodes[i]->dirty);
     }
+    drop_refused_pages(files, handle);
     handle->node->handles--;
     if (handle->node->kind == DFS_KIND_FILE)
         count_handle(handle, false);
+    if (handle->access.writes)
+        recount_openers(files, handle->node);
     if (handle->node->handles == 0)
         dfs_files_current_for_nobody(files, handle->node);
     if (handle->is_fenced)

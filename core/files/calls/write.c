@@ -33,6 +33,7 @@ struct write {
     struct files_request base;
     struct files_join join;
     struct dfs_files_write wanted; /* with the offset that the kernel has given */
+    struct files_users authors;
     uint64_t offset;
     uint64_t content; /* of the node, when the write arrived */
     bool may_lose_pages;
@@ -233,10 +234,8 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     /* Appends continue after lost writes, which fsync or close reports. Other files must not commit with a hole. */
     const enum dfs_status error =
         write->wanted.appends && !request->handle->is_broken ? DFS_OK : request->handle->error;
-    const struct files_users authors = dfs_files_is_writeback(files, &write->wanted)
-                                           ? request->node->openers
-                                           : (struct files_users){1, {request->uid}};
-    const bool is_fenced = dfs_files_fences_stop(&files->fences, &authors, request->node->entry);
+    const bool is_fenced = dfs_files_fences_stop(&files->fences, &write->authors, request->node->entry) ||
+                           (request->node->discards > 0 && dfs_files_is_writeback(files, &write->wanted));
 
     if (is_fenced || error != DFS_OK) {
         answer(request, error != DFS_OK ? error : DFS_SESSION_ENDED,
@@ -277,7 +276,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     const bool overwrites = placed.offset < dirty->base_bytes;
     const bool extends = files->config.runs_always && placed.offset + placed.bytes > dirty->size_bytes;
 
-    dfs_files_dirty_note_authors(dirty, &authors);
+    dfs_files_dirty_note_authors(dirty, &write->authors);
     write->dirty = dirty;
     write->join = (struct files_join){.open = 1, .done = on_written};
     dfs_files_writeback_before_change(dirty, placed.offset);
@@ -315,6 +314,8 @@ void dfs_files_on_write(struct dfs_files *files, uint64_t id, const struct dfs_f
     write->base.go = write_go;
     write->base.buf = dfs_buf_ref(wanted->buf);
     write->wanted = *wanted;
+    write->authors =
+        dfs_files_is_writeback(files, wanted) ? handle->node->openers : (struct files_users){1, {write->base.uid}};
     write->content = handle->node->content;
     write_go(&write->base, DFS_OK, NULL);
 }

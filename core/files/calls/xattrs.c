@@ -6,6 +6,7 @@
 #include "core/files/calls/lookup.h"
 #include "core/files/calls/setattr.h"
 #include "core/files/commit/writeback.h"
+#include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
 #include "core/wire/acl.h"
 
@@ -96,6 +97,7 @@ struct setting {
     struct dfs_xattr xattr; /* the same, decoded */
     bool sets_mode;         /* it is an access ACL */
     bool clears_set_group;
+    bool has_collected_pages;
     bool has_committed;
 };
 
@@ -130,6 +132,17 @@ static void on_set(struct files_call *call, const struct dfs_client_result *resu
     end(request, is_done ? DFS_OK : result->status, result->words, dfs_text_of(""));
 }
 
+/* true: the request waits for the kernel's modified pages. Written back later, they would remove the capability. */
+static bool collects_pages(struct setting *setting)
+{
+    if (setting->has_collected_pages || setting->action == DFS_XATTR_REMOVE ||
+        dfs_xattr_class(setting->xattr.name) != DFS_XATTRS_CAPABILITY ||
+        !dfs_files_pages_may_be_modified(setting->base.files, setting->base.node))
+        return false;
+    setting->has_collected_pages = true;
+    return !dfs_files_pages_are_written(&setting->base);
+}
+
 /* Whether a later commit of what is pending would undo the change. */
 static bool must_commit_first(const struct setting *setting)
 {
@@ -155,7 +168,7 @@ static void set_go(struct files_request *request, enum dfs_status status, const 
         dfs_files_end_status(request, status, words);
         return;
     }
-    if (!dfs_files_session_admits(request) || !dfs_files_barrier(request))
+    if (collects_pages(setting) || !dfs_files_session_admits(request) || !dfs_files_barrier(request))
         return;
     if (must_commit_first(setting)) {
         setting->has_committed = true;

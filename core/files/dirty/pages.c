@@ -1,5 +1,6 @@
 #include "core/files/dirty/pages.h"
 
+#include "core/base/assert.h"
 #include "core/files/dirty/dirty.h"
 
 static bool has_kernel(const struct dfs_files *files)
@@ -44,11 +45,58 @@ bool dfs_files_pages_are_valid(struct files_request *request)
     return are_valid(request, request->node);
 }
 
+bool dfs_files_pages_may_be_modified(const struct dfs_files *files, const struct files_node *node)
+{
+    return (node->may_be_mapped && node->handles > 0) || (files->config.has_writeback_cache && node->writers > 0);
+}
+
 bool dfs_files_pages_are_written(struct files_request *request)
 {
     request->node->content++;
     request->node->wants_writes = true;
     return are_valid(request, request->node);
+}
+
+static void discarded(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct dfs_files *files = request->files;
+
+    DFS_ASSERT(request->node->discards > 0 && files->discards > 0);
+    request->node->discards--;
+    dfs_files_end_status(request, status, words);
+    if (--files->discards == 0)
+        dfs_files_wake(&files->awaiting_discards, DFS_OK, NULL);
+}
+
+void dfs_files_pages_discard(struct dfs_files *files, struct files_node *node, const struct files_fences *fences)
+{
+    const bool is_queued = node->discards > 0 && node->wants_writes; /* its invalidation has yet to begin */
+
+    if (!has_kernel(files) || is_queued || node->openers.count == 0 || !dfs_files_pages_may_be_modified(files, node) ||
+        !dfs_files_fences_stop(fences, &node->openers, node->entry))
+        return;
+    struct files_request *request = dfs_files_request_new(files, 0, DFS_FILES_FLUSH, sizeof *request);
+
+    request->node = dfs_files_node_use(node);
+    request->go = discarded;
+    node->discards++;
+    files->discards++;
+    const bool is_done = dfs_files_pages_are_written(request);
+
+    DFS_ASSERT(!is_done);
+}
+
+void dfs_files_pages_discard_all(struct dfs_files *files, const struct files_fences *fences)
+{
+    dfs_list_each(at, &files->handles_all)
+        dfs_files_pages_discard(files, dfs_container_of(at, struct files_handle, link)->node, fences);
+}
+
+bool dfs_files_pages_await_discards(struct files_request *request)
+{
+    if (request->files->discards > 0)
+        dfs_list_push(&request->files->awaiting_discards, &request->waits);
+    return request->files->discards == 0;
 }
 
 /* The kernel holds a page during a write, and blocks writeback during a truncation. */

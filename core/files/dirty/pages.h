@@ -12,12 +12,23 @@ void dfs_files_pages_stale(struct dfs_files *files, struct files_node *node);
 /* true: the pages of request->node are valid. Otherwise request->go is called when they are. */
 bool dfs_files_pages_are_valid(struct files_request *request);
 
+/* Whether programs may have changed pages that the kernel has not written back yet. */
+bool dfs_files_pages_may_be_modified(const struct dfs_files *files, const struct files_node *node);
+
 /* Invalidates the pages of request->node, so that the kernel writes back those that programs have modified. true: there
  * is no kernel. Otherwise request->go is called when the machine has all of them. */
 bool dfs_files_pages_are_written(struct files_request *request);
 
 /* As dfs_files_pages_are_valid for its siblings, which a commit through it has changed. request->go must ask again. */
 bool dfs_files_sibling_pages_are_valid(struct files_request *request);
+
+/* If these fences stop one of the node's openers, its modified pages are discarded: the kernel is made to write them
+ * back, and node->discards refuses that even if the fences are lifted meanwhile. */
+void dfs_files_pages_discard(struct dfs_files *files, struct files_node *node, const struct files_fences *fences);
+void dfs_files_pages_discard_all(struct dfs_files *files, const struct files_fences *fences); /* of all open files */
+
+/* true: no pages are being discarded. Otherwise request->go is called when that has ended. */
+bool dfs_files_pages_await_discards(struct files_request *request);
 
 /* The handle has read, so the kernel has finished opening it. */
 void dfs_files_pages_note_read(const struct files_handle *handle);

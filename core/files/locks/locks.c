@@ -471,7 +471,8 @@ static void enqueue(struct files_request *base, enum dfs_status status, const ch
         return;
     }
     base->cancel = cancel_early;
-    if (!dfs_files_session_admits(base) || !dfs_files_barrier(base))
+    /* Pages that are modified under this lock must not be discarded with those of a lost one. */
+    if (!dfs_files_session_admits(base) || !dfs_files_barrier(base) || !dfs_files_pages_await_discards(base))
         return;
     base->cancel = NULL;
     if (would_deadlock(request)) {

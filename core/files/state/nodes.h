@@ -69,7 +69,7 @@ struct files_node {
     uint32_t followers;         /* that read and append */
     uint32_t lockers;           /* lock owners, not handles */
     bool may_be_mapped;         /* for writing: it has had a handle that reads and writes */
-    struct files_users openers; /* for writing, since it last had no handles; the kernel's writeback is theirs */
+    struct files_users openers; /* of the handles that write; the kernel's writeback is theirs */
 
     /* The last known name. */
     struct files_node *parent;
@@ -130,6 +130,7 @@ struct files_node {
     uint64_t invalidating; /* the value for which an invalidation is in progress; 0: none is */
     bool has_grown;        /* without the kernel's knowledge, so the next invalidation carries the size */
     bool wants_writes;     /* the next invalidation collects the pages that programs have modified */
+    uint32_t discards;     /* in progress; the kernel's writeback is refused meanwhile */
     struct dfs_list awaiting_pages;
 
     /* Of a directory. */
