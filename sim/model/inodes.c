@@ -54,8 +54,11 @@ void sim_inodes_open(struct sim_inodes *model, uint32_t descriptor, uint32_t nam
     struct sim_descriptor *open = &model->descriptors[descriptor];
 
     DFS_ASSERT(version->inode != 0 && open->inode == 0);
-    *open = (struct sim_descriptor){
-        .inode = version->inode, .is_guest = how.is_guest, .is_fixed = how.is_fixed, .newest = *version};
+    *open = (struct sim_descriptor){.inode = version->inode,
+                                    .is_guest = how.is_guest,
+                                    .is_fixed = how.is_fixed,
+                                    .is_posix = how.is_posix,
+                                    .newest = *version};
     set_add(&open->visible, version->content);
 }
 
@@ -112,7 +115,7 @@ static void descriptors_follow(struct sim_inodes *model, const struct sim_inode_
         } else if (replaces) {
             open->was_replaced = true;
             /* If its own version comes back, the manual does not say whether it sees later edits. */
-            open->is_frozen = !sim_bytes_set_has(&open->visible, version->content);
+            open->is_frozen = !open->is_posix && !sim_bytes_set_has(&open->visible, version->content);
         }
         if (i == writer || (!open->is_frozen && !open->is_fixed))
             set_add(&open->visible, version->content);
@@ -163,6 +166,7 @@ static struct sim_inode_version next_version(struct sim_inode_version previous, 
 {
     previous.content = change->content;
     previous.property = 0;
+    previous.xattrs[SIM_XATTR_CAPABILITY] = 0;
     previous.attributes.modified_ns = 0;
     if (change->attributes.mode != 0)
         previous.attributes = change->attributes;
@@ -171,8 +175,27 @@ static struct sim_inode_version next_version(struct sim_inode_version previous, 
     return previous;
 }
 
+/* A file that takes the place of another keeps its extended attributes, and inherits none. */
+static struct sim_inode_version first_version(struct sim_inodes *model, const struct sim_inode_version *replaced,
+                                              const struct sim_inodes_change *change)
+{
+    const uint32_t acl = model->default_acls[change->was_unnamed ? change->to_name : change->name];
+    struct sim_inode_version version = {.inode = inode_new(model)};
+
+    if (replaced->inode != 0)
+        memcpy(version.xattrs, replaced->xattrs, sizeof version.xattrs);
+    version = next_version(version, change);
+    if (replaced->inode == 0 && acl != 0) {
+        version.xattrs[SIM_XATTR_ACL] = acl;
+        version.attributes.mode &= sim_inodes_acl_mode(acl);
+    }
+    return version;
+}
+
 static sim_statuses put(struct sim_inodes *model, const struct sim_inodes_change *change)
 {
+    const struct sim_inode_version replaced = model->names[change->name];
+
     if (change->separates &&
         sim_inodes_names(model, model->names[change->name].inode, SIM_ACCESS_NONE) != 1u << change->name)
         name_drop(model, change->name);
@@ -181,7 +204,7 @@ static sim_statuses put(struct sim_inodes *model, const struct sim_inodes_change
     if (previous.inode != 0)
         set_content(model, next_version(previous, change), !change->appends, NO_DESCRIPTOR);
     else
-        name_give(model, change->name, next_version((struct sim_inode_version){.inode = inode_new(model)}, change));
+        name_give(model, change->name, first_version(model, &replaced, change));
     return OK;
 }
 
@@ -282,6 +305,19 @@ static sim_statuses move_directory(struct sim_inodes *model, const struct sim_in
     return change->is_guest ? guest_has_named(model, from, change->name) : OK;
 }
 
+/* false: there is none to remove, which is no error for an ACL. */
+static bool set_xattr(struct sim_inode_version *version, const struct sim_inodes_change *change)
+{
+    const bool is_acl = change->xattr == SIM_XATTR_ACL;
+
+    if (change->value == 0 && version->xattrs[change->xattr] == 0)
+        return is_acl;
+    version->xattrs[change->xattr] = change->value;
+    if (is_acl && change->value != 0 && version->attributes.mode != 0)
+        version->attributes.mode = sim_inodes_acl_mode(change->value);
+    return true;
+}
+
 static sim_statuses change_existing(struct sim_inodes *model, const struct sim_inodes_change *change)
 {
     struct sim_inode_version version = model->names[change->name];
@@ -292,10 +328,14 @@ static sim_statuses change_existing(struct sim_inodes *model, const struct sim_i
         name_drop(model, change->name);
         return OK;
     }
-    if (change->verb == SIM_INODES_SET_PROPERTY)
+    if (change->verb == SIM_INODES_SET_PROPERTY) {
         version.property = change->property;
-    else
+    } else if (change->verb == SIM_INODES_SET_ATTRIBUTES) {
         version.attributes = change->attributes;
+        version.xattrs[SIM_XATTR_CAPABILITY] = 0;
+    } else if (!set_xattr(&version, change)) {
+        return SIM_STATUS_BIT(DFS_NO_XATTR);
+    }
     share(model, version);
     return OK;
 }
@@ -325,6 +365,7 @@ static sim_statuses apply(struct sim_inodes *model, const struct sim_inodes_chan
     case SIM_INODES_REMOVE:
     case SIM_INODES_SET_ATTRIBUTES:
     case SIM_INODES_SET_PROPERTY:
+    case SIM_INODES_SET_XATTR:
         return change_existing(model, change);
     }
     dfs_unreachable("unexpected change of the inode model");

@@ -7,6 +7,8 @@
  * - An operation on a name changes no inode's content. Restoring another inode's version changes only that name.
  * - An open inode keeps its entry, also when it is removed and restored. It stays readable when it loses names.
  * - A version keeps its attributes and properties on its way through the trash.
+ * - A new inode gets the default ACL of its directory, which limits its mode. Extended attributes then stay with it,
+ *   except that a change of content or owner removes its capability.
  * - No sequence of the guest's requests makes content readable to it that was not.
  * - Each byte keeps at least the replication and encryption with which it was written.
  *
@@ -44,11 +46,20 @@ struct sim_bytes_set {
     uint64_t words[SIM_INODES_MAX / 64];
 };
 
+enum sim_xattr { SIM_XATTR_ACL, SIM_XATTR_CAPABILITY, SIM_XATTR_TRUSTED, SIM_XATTRS };
+
+/* The value of an extended attribute is a number. That of an ACL also gives its permissions. */
+static inline uint32_t sim_inodes_acl_mode(uint32_t number)
+{
+    return 0700 | (number & 077);
+}
+
 struct sim_inode_version {
     uint32_t inode; /* from 1; 0: there is no version */
     const struct sim_bytes *content;
     struct dfs_w_attributes attributes; /* mode 0: mode and owner are not known; modified_ns 0: the time is not */
     uint32_t property;                  /* the value of its only property; 0: it has none */
+    uint32_t xattrs[SIM_XATTRS];        /* the same */
     struct dfs_id file;
 };
 
@@ -62,7 +73,8 @@ struct sim_descriptor {
     uint32_t inode; /* 0: it is closed */
     bool is_guest;
     bool is_fixed;                   /* of libdfs: it does not follow the edits of others */
-    bool is_frozen;                  /* nor does any other descriptor after a replacement */
+    bool is_posix;                   /* it follows replacements too */
+    bool is_frozen;                  /* other descriptors follow no edits after a replacement */
     bool was_replaced;               /* by somebody else, since it was opened */
     bool has_other_mode;             /* the inode has had one since then */
     bool may_be_denied;              /* the guest's: somebody has moved the file to where the guest may not read */
@@ -75,6 +87,7 @@ struct sim_descriptor {
 struct sim_inodes {
     enum sim_access access[SIM_INODES_NAMES];
     struct sim_inode_version names[SIM_INODES_NAMES];
+    uint32_t default_acls[SIM_INODES_NAMES];    /* of the directory of each name; 0: none */
     struct sim_trashed trash[SIM_INODES_TRASH]; /* the oldest first */
     uint32_t trash_count;
     struct sim_descriptor descriptors[SIM_INODES_DESCRIPTORS];
@@ -106,7 +119,8 @@ enum sim_inodes_verb {
     SIM_INODES_RESTORE, /* `trashed`, at its own name */
     SIM_INODES_PURGE,   /* the same */
     SIM_INODES_SET_ATTRIBUTES,
-    SIM_INODES_SET_PROPERTY
+    SIM_INODES_SET_PROPERTY,
+    SIM_INODES_SET_XATTR /* `xattr` gets `value`; 0 removes it */
 };
 
 struct sim_inodes_change {
@@ -120,6 +134,9 @@ struct sim_inodes_change {
     const struct sim_bytes *content;
     struct dfs_w_attributes attributes;
     uint32_t property;
+    enum sim_xattr xattr;
+    uint32_t value;
+    bool was_unnamed;      /* PUT: the file was created in the directory of `to_name`, and is linked now */
     bool appends;          /* PUT: it is an edit, not a replacement */
     bool separates;        /* PUT: other names of the file keep their content */
     bool can_read;         /* RESTORE: the guest has just read this version */
@@ -138,7 +155,7 @@ void sim_inodes_init(struct sim_inodes *model, const enum sim_access access[SIM_
 sim_statuses sim_inodes_change(const struct sim_inodes *model, const struct sim_inodes_change *change,
                                struct sim_inodes *ret_after);
 
-/* `how` gives is_guest and is_fixed. The name must exist. */
+/* `how` gives is_guest, is_fixed and is_posix. The name must exist. */
 void sim_inodes_open(struct sim_inodes *model, uint32_t descriptor, uint32_t name, struct sim_descriptor how);
 
 /* libdfs is about to commit this descriptor by path. Its first attempt may still reach an inode without names. */

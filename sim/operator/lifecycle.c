@@ -169,17 +169,33 @@ static void step(struct sim_lifecycle *life)
     static const struct {
         uint32_t weight;
         void (*run)(struct sim_lifecycle *life);
-    } kinds[] = {{28, life_use_file},      {12, life_restore},       {10, life_link},
-                 {8, life_rename},         {8, life_remove},         {7, life_put},
-                 {6, life_annotate},       {5, life_change_setting}, {4, life_read_any},
-                 {3, life_store_file},     {3, life_new_directory},  {2, life_set_quota},
-                 {1, life_move_directory}, {1, life_purge},          {2, idle},
-                 {3, life_revert_linked},  {4, life_replace_open}};
+        bool needs_acls;
+    } kinds[] = {{28, life_use_file, false},
+                 {12, life_restore, false},
+                 {10, life_link, false},
+                 {8, life_rename, false},
+                 {8, life_remove, false},
+                 {7, life_put, false},
+                 {6, life_annotate, false},
+                 {5, life_change_setting, false},
+                 {4, life_read_any, false},
+                 {3, life_store_file, false},
+                 {3, life_new_directory, false},
+                 {2, life_set_quota, false},
+                 {1, life_move_directory, false},
+                 {1, life_purge, false},
+                 {2, idle, false},
+                 {3, life_revert_linked, false},
+                 {4, life_replace_open, false},
+                 {16, life_set_xattr, true},
+                 {8, life_set_default_acl, true},
+                 {10, life_change_cached_xattrs, true},
+                 {8, life_store_unnamed, true}};
     uint32_t total = 0;
     size_t kind = 0;
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
-        total += kinds[i].weight;
+        total += life->has_acls || !kinds[i].needs_acls ? kinds[i].weight : 0; /* those come last */
     for (uint32_t drawn = life_draw(life, total); drawn >= kinds[kind].weight; kind++)
         drawn -= kinds[kind].weight;
     life_make_room(life);
@@ -188,7 +204,21 @@ static void step(struct sim_lifecycle *life)
     (life->model.inodes < 2 ? life_put : kinds[kind].run)(life);
 }
 
-void sim_lifecycle_run(struct sim_lifecycle *life, struct sim_console *owner, uint32_t steps)
+static void run_phase(struct sim_lifecycle *life, uint32_t steps)
+{
+    const uint32_t end = life->step + steps;
+
+    life_programs_start(life, tokens);
+    while (life->step++ < end && !life_has_failed(life))
+        step(life);
+    life_fault_await(life);
+    life_programs_stop(life);
+    life_read_all(life);
+    sim_quota_set(life->owner, life_zone(SIM_ACCESS_BOTH), DFS_UNLIMITED, DFS_UNLIMITED);
+    life->model.files_max = life->model.bytes_max = DFS_UNLIMITED;
+}
+
+void sim_lifecycle_run(struct sim_lifecycle *life, struct sim_console *owner, uint32_t steps, uint32_t acl_steps)
 {
     life->owner = owner;
     life->settings = life->run->cluster->options.settings;
@@ -199,13 +229,14 @@ void sim_lifecycle_run(struct sim_lifecycle *life, struct sim_console *owner, ui
     life_set(life, DFS_SETTING_AT_trash_keep, TRASH_KEEP_NS);
     names_make(life);
     guest_add(life);
-    life_programs_start(life, tokens);
-    while (life->step++ < steps && !life_has_failed(life))
-        step(life);
-    life_fault_await(life);
-    life_programs_stop(life);
-    life_read_all(life);
-    sim_quota_set(owner, life_zone(SIM_ACCESS_BOTH), DFS_UNLIMITED, DFS_UNLIMITED);
+    run_phase(life, steps);
+    if (acl_steps > 0 && !life_has_failed(life) &&
+        sim_quota_has_room(owner, (uint64_t)acl_steps * LIFE_NEW_BYTES_MAX)) {
+        life_subject(life, "the owner enables ACLs");
+        (void)SIM_REQUEST(owner, DFS_OK, FEATURES, features, .enable = DFS_FEATURE_ACLS);
+        life->has_acls = true;
+        run_phase(life, acl_steps);
+    }
     life_settings_restore(life);
     sim_console_report(owner, "lifecycle");
 }
@@ -230,8 +261,8 @@ void sim_lifecycle_free(struct sim_lifecycle *life)
         dfs_free(life->contents[i]->protections);
         dfs_free(life->contents[i]);
     }
-    for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++)
-        sim_program_close(&life->programs[i].calls);
+    for (uint32_t i = 0; i < sizeof life->started / sizeof life->started[0]; i++)
+        sim_program_close(&life->started[i].calls);
     sim_console_close(&life->guest);
     dfs_free(life);
 }

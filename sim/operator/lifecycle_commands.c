@@ -18,7 +18,8 @@ static const char *const verbs[] = {[SIM_INODES_PUT] = "uploads",
                                     [SIM_INODES_RESTORE] = "restores",
                                     [SIM_INODES_PURGE] = "purges",
                                     [SIM_INODES_SET_ATTRIBUTES] = "sets the attributes of",
-                                    [SIM_INODES_SET_PROPERTY] = "sets a property of"};
+                                    [SIM_INODES_SET_PROPERTY] = "sets a property of",
+                                    [SIM_INODES_SET_XATTR] = "changes an extended attribute of"};
 
 static bool has_two_names(enum sim_inodes_verb verb)
 {
@@ -90,6 +91,11 @@ static enum dfs_status send(struct sim_lifecycle *life, struct sim_console *cons
         (void)snprintf(value, sizeof value, "%u", change->property);
         return SEND(console, SET_PROPERTIES, set_properties, .path = path, .properties_count = 1,
                     .properties = &(struct dfs_w_property){dfs_text_of("step"), dfs_text_of(value)});
+    case SIM_INODES_SET_XATTR: {
+        const struct dfs_xattr xattr = life_xattr_of(change);
+
+        return life_send_xattr(console, path, &xattr, change->value == 0);
+    }
     default:
         dfs_unreachable("unexpected command of the lifecycle");
     }
@@ -257,6 +263,9 @@ void life_set_quota(struct sim_lifecycle *life)
     const bool sets = model->files_max == DFS_UNLIMITED && model->bytes_max == DFS_UNLIMITED;
     const bool limits_files = life_draw(life, 3) == 0;
 
+    /* With --posix, a quota may refuse a write after the file was created or truncated. The model has no such state. */
+    if (sets && (life->programs[LIFE_OWNER_MOUNT].is_posix || life->programs[LIFE_GUEST_MOUNT].is_posix))
+        return;
     life_subject(life, "the owner %s the quota", sets ? "sets" : "removes");
     model->files_max = sets && limits_files ? usage.files : DFS_UNLIMITED;
     model->bytes_max = sets && !limits_files ? usage.bytes + life_draw(life, LIFE_NEW_BYTES_MAX) : DFS_UNLIMITED;

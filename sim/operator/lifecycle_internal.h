@@ -29,6 +29,7 @@ struct life_program {
     bool is_guest;
     bool is_mount;
     bool writes_behind;
+    bool is_posix;
     char root[LIFE_PATH_BYTES];
 
     /* Its only open file. */
@@ -44,7 +45,9 @@ struct sim_lifecycle {
     struct sim_run *run;
     struct sim_console *owner; /* keeps the first mismatch */
     struct sim_console guest;
-    struct life_program programs[SIM_INODES_DESCRIPTORS];
+    struct life_program started[2 * SIM_INODES_DESCRIPTORS]; /* each phase has its own */
+    struct life_program *programs;                           /* those of this phase */
+    bool has_acls;                                           /* it is the second phase */
     uint64_t draws;
     uint32_t step;
 
@@ -115,6 +118,8 @@ void life_programs_stop(struct sim_lifecycle *life);
 void life_use_file(struct sim_lifecycle *life);
 void life_store_file(struct sim_lifecycle *life);
 void life_new_directory(struct sim_lifecycle *life);
+void life_store_unnamed(struct sim_lifecycle *life);
+uint64_t life_look_up(struct sim_lifecycle *life, struct life_program *program, uint32_t name); /* 0: no such file */
 /* Makes the change through a mount of its account. false: none can express it, and nothing was done. */
 bool life_try_mount(struct sim_lifecycle *life, const struct sim_inodes_change *change);
 /* Closes the program's file and opens a random one. false: it has uncommitted writes, or the name does not exist. */
@@ -124,6 +129,15 @@ void life_read_open(struct sim_lifecycle *life, struct life_program *program); /
 /* lifecycle_sequences.c: several changes to one inode in a row. */
 void life_revert_linked(struct sim_lifecycle *life);
 void life_replace_open(struct sim_lifecycle *life);
+
+/* lifecycle_xattrs.c */
+void life_set_xattr(struct sim_lifecycle *life);
+void life_set_default_acl(struct sim_lifecycle *life);
+void life_change_cached_xattrs(struct sim_lifecycle *life);
+void life_read_xattrs(struct sim_lifecycle *life, uint32_t name);
+struct dfs_xattr life_xattr_of(const struct sim_inodes_change *change);
+enum dfs_status life_send_xattr(struct sim_console *console, struct dfs_text path, const struct dfs_xattr *xattr,
+                                bool removes);
 
 /* lifecycle_survey.c: questions, whose replies are judged. */
 void life_ask(struct sim_lifecycle *life, uint32_t name); /* one random request */

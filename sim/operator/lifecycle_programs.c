@@ -38,6 +38,8 @@ static struct dfs_files_config config_of(struct sim_lifecycle *life, const struc
     config.durability = DFS_DURABILITY_SYNC;
     config.commits_all_by_time = false;
     config.writes_behind = program->writes_behind;
+    config.is_posix = program->is_posix;
+    config.has_acls = program->is_mount && life->has_acls;
     config.stage_bytes = STAGE_BYTES;
     config.bounds = DFS_FILES_BOUNDS;
     if (life_draw(life, 4) != 0) {
@@ -47,24 +49,31 @@ static struct dfs_files_config config_of(struct sim_lifecycle *life, const struc
     }
     if (life_draw(life, 2) == 0)
         config.bounds.plans = 0;
-    (void)snprintf(config.host, sizeof config.host, "%s-%s", program->is_guest ? "guest" : "owner",
-                   program->is_mount ? "mount" : "libdfs");
+    (void)snprintf(config.host, sizeof config.host, "%s-%s%s", program->is_guest ? "guest" : "owner",
+                   program->is_mount ? "mount" : "libdfs",
+                   !life->has_acls     ? ""
+                   : program->is_posix ? "-posix"
+                                       : "-2");
     return config;
 }
 
 void life_programs_start(struct sim_lifecycle *life, const struct dfs_client_token tokens[2])
 {
+    const uint32_t first = life->has_acls ? SIM_INODES_DESCRIPTORS : 0;
+
+    life->programs = life->started + first;
     for (uint32_t i = 0; i < SIM_INODES_DESCRIPTORS; i++) {
         struct life_program *program = &life->programs[i];
 
         program->is_guest = i == LIFE_GUEST_MOUNT || i == LIFE_GUEST_LIBRARY;
         program->is_mount = i == LIFE_OWNER_MOUNT || i == LIFE_GUEST_MOUNT;
         program->writes_behind = i == LIFE_OWNER_MOUNT && life_draw(life, 4) != 0;
+        program->is_posix = program->is_mount && life->has_acls && life_draw(life, 3) == 0;
         (void)snprintf(program->root, sizeof program->root, "%s",
                        i == LIFE_GUEST_MOUNT ? life_zone(SIM_ACCESS_BOTH) : "");
         const struct dfs_files_config config = config_of(life, program);
 
-        sim_program_start(&program->calls, life->owner, i, &config, &tokens[program->is_guest]);
+        sim_program_start(&program->calls, life->owner, first + i, &config, &tokens[program->is_guest]);
         if (program->is_mount)
             (void)sim_program_expect(&program->calls, "mounting",
                                      SIM_CALL(&program->calls, GET_ATTRIBUTES, node, DFS_NODE_ROOT));
@@ -96,6 +105,11 @@ static uint64_t look_up(struct sim_lifecycle *life, struct life_program *program
     return program->calls.result.attributes.node;
 }
 
+uint64_t life_look_up(struct sim_lifecycle *life, struct life_program *program, uint32_t name)
+{
+    return look_up(life, program, walk(life, program, name), name);
+}
+
 /* Write-behind would report a refusal only later, by losing changes. */
 static bool may_lose_changes(const struct sim_lifecycle *life, const struct life_program *program)
 {
@@ -123,6 +137,13 @@ static enum dfs_status change_name(struct sim_lifecycle *life, struct life_progr
     if (change->verb == SIM_INODES_SET_ATTRIBUTES)
         return SIM_CALL(calls, SET_ATTRIBUTES, set, .node = node, .sets = DFS_SETS_ALL,
                         .attributes = change->attributes);
+    if (change->verb == SIM_INODES_SET_XATTR) {
+        const struct dfs_xattr xattr = life_xattr_of(change);
+
+        return SIM_CALL(calls, SET_XATTR, xattr, .node = node,
+                        .action = change->value != 0 ? DFS_XATTR_SET : DFS_XATTR_REMOVE, .name = xattr.name,
+                        .value = xattr.value, .value_bytes = change->value != 0 ? xattr.value_bytes : 0);
+    }
     const struct dfs_files_name to = walk(life, program, change->to_name);
 
     (void)look_up(life, program, to, change->to_name);
@@ -134,20 +155,19 @@ static enum dfs_status change_name(struct sim_lifecycle *life, struct life_progr
 
 bool life_try_mount(struct sim_lifecycle *life, const struct sim_inodes_change *change)
 {
-    static const char *const calls[] = {[SIM_INODES_LINK] = "link",
-                                        [SIM_INODES_RENAME] = "rename",
-                                        [SIM_INODES_EXCHANGE] = "exchange",
-                                        [SIM_INODES_REMOVE] = "unlink",
-                                        [SIM_INODES_SET_ATTRIBUTES] = "setattr"};
+    static const char *const calls[] = {
+        [SIM_INODES_LINK] = "link",     [SIM_INODES_RENAME] = "rename",          [SIM_INODES_EXCHANGE] = "exchange",
+        [SIM_INODES_REMOVE] = "unlink", [SIM_INODES_SET_ATTRIBUTES] = "setattr", [SIM_INODES_SET_XATTR] = "setxattr"};
     struct life_program *program = &life->programs[change->is_guest ? LIFE_GUEST_MOUNT : LIFE_OWNER_MOUNT];
     const struct sim_inodes *model = &life->model;
     const bool has_two = change->verb < SIM_INODES_REMOVE;
     const uint32_t last = has_two ? change->to_name : change->name;
 
     life_predict(life, change);
-    /* A kernel handles missing names and two names of one file by itself. */
+    /* A kernel handles missing names and two names of one file by itself. A mount may ignore a missing capability. */
     if (change->verb == SIM_INODES_SET_PROPERTY || may_lose_changes(life, program) ||
-        (life->permitted & (SIM_STATUS_BIT(DFS_NOT_FOUND) | SIM_STATUS_BIT(DFS_EXISTS))) != 0 ||
+        (life->permitted &
+         (SIM_STATUS_BIT(DFS_NOT_FOUND) | SIM_STATUS_BIT(DFS_EXISTS) | SIM_STATUS_BIT(DFS_NO_XATTR))) != 0 ||
         (has_two && model->names[change->name].inode == model->names[last].inode) ||
         (change->is_guest && (model->access[change->name] & model->access[last]) != SIM_ACCESS_BOTH))
         return false;
@@ -260,6 +280,10 @@ void life_new_directory(struct sim_lifecycle *life)
         return;
     life->model.held[LIFE_NESTED] = (struct sim_bytes_set){{0}};
     (void)snprintf(directory, sizeof directory, "%s/%u", zone, life->step);
+    for (uint32_t name = 0; name < LIFE_NESTED; name++) {
+        if (sim_text_is(life_directory(life, name), zone))
+            life->model.default_acls[LIFE_NESTED] = life->model.default_acls[name];
+    }
     (void)snprintf(life->paths[LIFE_NESTED], LIFE_PATH_BYTES, "%s/%c", directory, 'a' + LIFE_NESTED);
     life_subject(life, "%s stores %s in a new directory", name_of(program), life->paths[LIFE_NESTED]);
     const struct dfs_files_name at = sim_program_walk(&program->calls, directory);
@@ -279,6 +303,57 @@ void life_new_directory(struct sim_lifecycle *life)
                                          .property = life->step});
 }
 
+/* As with O_TMPFILE: writes a file without a name, and mostly links it, maybe in another directory. */
+void life_store_unnamed(struct sim_lifecycle *life)
+{
+    struct life_program *program = &life->programs[life_draw(life, 2) == 0 ? LIFE_OWNER_MOUNT : LIFE_GUEST_MOUNT];
+    const enum sim_access access = program->is_guest ? SIM_ACCESS_BOTH : SIM_ACCESS_NONE;
+    const uint32_t name = life_draw_name(life, access, false);
+    struct sim_program *calls = &program->calls;
+    struct life_write write;
+
+    if (life->model.names[name].inode != 0)
+        life_command(life, (struct sim_inodes_change){.verb = SIM_INODES_REMOVE, .name = name});
+    struct sim_inodes_change change = draw_file(life, program, name, &write);
+
+    change.was_unnamed = true;
+    change.to_name = life_draw_name(life, access, true);
+    life_predict(life, &change);
+    if (may_lose_changes(life, program) || life_has_failed(life))
+        return;
+    life_subject(life, "%s writes an unnamed file beside %s, for %s", name_of(program), life->paths[change.to_name],
+                 life->paths[name]);
+    const uint64_t directory = walk(life, program, change.to_name).parent;
+    const struct dfs_w_quota usage = sim_inodes_usage(&life->model);
+    const bool is_full = life->model.access[change.to_name] == SIM_ACCESS_BOTH && usage.files >= usage.files_max;
+    const enum dfs_status status =
+        SIM_CALL(calls, CREATE, make, directory, "", change.attributes.mode, change.attributes.uid,
+                 change.attributes.gid, .access.writes = true, .is_unnamed = true);
+
+    /* Like any new file, it needs room in its directory's quota, although it does not count yet. */
+    if (!sim_console_status(life->owner, "open", status, is_full ? DFS_QUOTA_EXCEEDED : DFS_OK) || is_full) {
+        sim_program_forget(calls);
+        return;
+    }
+    const uint64_t node = calls->result.attributes.node;
+    const uint64_t handle = calls->result.handle;
+
+    write_one(program, handle, write, false);
+    if (life_draw(life, 3) == 0) {
+        (void)sim_program_expect(calls, "fsync", SIM_CALL(calls, SYNC, handle, .handle = handle));
+        life_survey(life);
+    }
+    if (life_draw(life, 4) != 0) {
+        const struct dfs_files_name to = walk(life, program, name);
+
+        (void)look_up(life, program, to, name);
+        life_predict(life, &change);
+        (void)life_outcome(life, SIM_CALL(calls, LINK, link, node, to.parent, to.name));
+    }
+    (void)sim_program_expect(calls, "close", sim_program_close_file(calls, handle));
+    end_step(life, program, name);
+}
+
 /* Open files ------------------------------------------------------------------------------------------------------- */
 
 static void open_file(struct sim_lifecycle *life, struct life_program *program)
@@ -289,7 +364,7 @@ static void open_file(struct sim_lifecycle *life, struct life_program *program)
 
     program->use = (enum life_use)life_draw(life, 3);
     life_subject(life, "%s opens %s for %s", name_of(program), life->paths[name], uses[program->use]);
-    const uint64_t node = look_up(life, program, walk(life, program, name), name);
+    const uint64_t node = life_look_up(life, program, name);
     const struct dfs_files_access access = {.reads = program->use != LIFE_APPENDS || !program->is_mount,
                                             .writes = program->use != LIFE_READS,
                                             .appends = program->use == LIFE_APPENDS};
@@ -299,7 +374,9 @@ static void open_file(struct sim_lifecycle *life, struct life_program *program)
         program->name = name;
         program->opened = life->model.names[name];
         sim_inodes_open(&life->model, place_of(life, program), name,
-                        (struct sim_descriptor){.is_guest = program->is_guest, .is_fixed = !program->is_mount});
+                        (struct sim_descriptor){.is_guest = program->is_guest,
+                                                .is_fixed = !program->is_mount,
+                                                .is_posix = program->is_posix});
     }
     sim_program_forget(calls);
 }

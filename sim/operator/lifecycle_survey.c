@@ -46,6 +46,8 @@ void life_survey(struct sim_lifecycle *life)
     if (!life_has_failed(life) && !sim_inodes_judge_trash(&life->model, &why))
         sim_console_mismatch(life->owner, "%s", why.text);
     life->model.displaced.inode = 0;
+    for (uint32_t name = 0; life->has_acls && name < SIM_INODES_NAMES; name++)
+        life_read_xattrs(life, name);
 }
 
 /* One version ------------------------------------------------------------------------------------------------------ */

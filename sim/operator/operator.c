@@ -66,11 +66,11 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
 
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
-        words->quotas > 0 || words->lifecycle > 0 || words->shutdown)
+        words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->accounts_ns > 0)
         admin->accounts = sim_accounts_new(run);
-    if (words->lifecycle > 0)
+    if (words->lifecycle + words->lifecycle_acls > 0)
         admin->lifecycle = sim_lifecycle_new(run);
     return admin;
 }
@@ -133,8 +133,9 @@ void sim_operator_finish(struct sim_operator *admin)
         sim_commands_check(console, (uint32_t)words->commands);
     if (admin->accounts != NULL)
         sim_accounts_finish(admin->accounts);
-    if (words->lifecycle > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
-        sim_lifecycle_run(admin->lifecycle, console, (uint32_t)words->lifecycle);
+    if (words->lifecycle + words->lifecycle_acls > 0 &&
+        sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
+        sim_lifecycle_run(admin->lifecycle, console, (uint32_t)words->lifecycle, (uint32_t)words->lifecycle_acls);
     if (admin->accounts != NULL) {
         sim_access_check(console, &admin->joiner);
         (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);

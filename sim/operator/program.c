@@ -18,6 +18,9 @@ static void take_result(struct sim_program *program, const struct dfs_files_resu
     program->result =
         (struct dfs_files_result){.status = result->status, .attributes = result->attributes, .handle = result->handle};
     (void)snprintf(program->words, sizeof program->words, "%s", result->words);
+    program->xattrs.count = result->xattrs.count;
+    if (result->xattrs.count > 0)
+        memcpy(program->xattrs.at, result->xattrs.at, result->xattrs.count);
     program->bytes_count = 0;
     for (size_t i = 0; i < result->pieces_count; i++) {
         const struct dfs_files_piece *piece = &result->pieces[i];
@@ -141,7 +144,7 @@ struct dfs_files_name sim_program_walk(struct sim_program *program, const char *
 
 void sim_program_forget(struct sim_program *program)
 {
-    while (program->held_count > 0)
+    while (program->held_count > 0 && !program->keeps_nodes)
         notify(program, DFS_FILES_FORGET, &(struct dfs_files_forget){program->held[--program->held_count], 1},
                sizeof(struct dfs_files_forget));
 }

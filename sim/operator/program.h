@@ -2,10 +2,11 @@
 #ifndef DFS_SIM_OPERATOR_PROGRAM_H
 #define DFS_SIM_OPERATOR_PROGRAM_H
 
+#include "core/wire/xattrs.h"
 #include "sim/operator/console.h"
 
 #define SIM_PROGRAM_BYTES_MAX 16384 /* of one read or write */
-#define SIM_PROGRAM_HELD_MAX 16
+#define SIM_PROGRAM_HELD_MAX 32
 
 struct sim_program {
     struct sim_console *console; /* runs the world, and keeps the first mismatch */
@@ -18,8 +19,10 @@ struct sim_program {
     char words[160];
     uint8_t bytes[SIM_PROGRAM_BYTES_MAX]; /* of the last READ */
     uint32_t bytes_count;
+    struct dfs_xattrs_text xattrs;       /* of the last GET_XATTRS */
     uint64_t held[SIM_PROGRAM_HELD_MAX]; /* nodes that it has looked up */
     uint32_t held_count;
+    bool keeps_nodes; /* sim_program_forget does nothing */
 };
 
 /* Adds the host and starts the machine. config->host names the host, and `number` distinguishes its address and

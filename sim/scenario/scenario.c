@@ -133,6 +133,13 @@ static const struct dfs_conf_key operator_rows[] = {
      .help = "Number of random steps in which two accounts link, rename, delete, restore, open and edit a few files at "
              "the end of the run, with commands, mounts and libdfs. Meanwhile quotas and settings change, and servers "
              "crash."},
+    {.name = "lifecycle_acls",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_operator_words, lifecycle_acls),
+     .max = 200,
+     SIM_DRAWN(60, 50, 120),
+     .help = "Number of further steps after those of \"lifecycle\". They also use ACLs, capabilities, trusted "
+             "attributes, unnamed files and mounts with --posix."},
     {.name = "shutdown",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_operator_words, shutdown),

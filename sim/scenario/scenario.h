@@ -278,6 +278,7 @@ struct sim_operator_words {
     int64_t commands;
     int64_t quotas;
     int64_t lifecycle;
+    int64_t lifecycle_acls;
     bool shutdown;
 };
 

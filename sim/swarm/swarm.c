@@ -145,6 +145,8 @@ static void cluster(struct swarm *swarm)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
     if (words->bounds.data_writes < WRITES_FEW)
         swarm->scenario->admin.commands = swarm->scenario->admin.quotas = swarm->scenario->admin.lifecycle = 0;
+    if (swarm->scenario->admin.lifecycle == 0)
+        swarm->scenario->admin.lifecycle_acls = 0;
     words->replication = between(swarm, DRAW_CLUSTER, 3, 2, 3);
     words->replication_seen = true;
     settings->replication = words->replication;
