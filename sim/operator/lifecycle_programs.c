@@ -125,6 +125,18 @@ static void end_step(struct sim_lifecycle *life, struct life_program *program, u
     life_survey(life);
 }
 
+/* As the kernel does before a chown. It ignores that there is none. */
+static void remove_capability(struct sim_program *calls, uint64_t node)
+{
+    struct dfs_xattr found;
+
+    if (sim_program_expect(calls, "getxattr", SIM_CALL(calls, GET_XATTRS, get_xattrs, node, DFS_XATTRS_CAPABILITY)) &&
+        dfs_xattrs_find(dfs_xattrs_view(&calls->xattrs), DFS_XATTR_CAPABILITY, &found) &&
+        SIM_CALL(calls, SET_XATTR, xattr, .node = node, .action = DFS_XATTR_REMOVE, .name = DFS_XATTR_CAPABILITY) !=
+            DFS_NO_XATTR)
+        (void)sim_program_expect(calls, "removexattr", calls->result.status);
+}
+
 static enum dfs_status change_name(struct sim_lifecycle *life, struct life_program *program,
                                    const struct sim_inodes_change *change)
 {
@@ -134,6 +146,8 @@ static enum dfs_status change_name(struct sim_lifecycle *life, struct life_progr
 
     if (change->verb == SIM_INODES_REMOVE)
         return SIM_CALL(calls, REMOVE, name, from.parent, from.name);
+    if (change->verb == SIM_INODES_SET_ATTRIBUTES && life->has_acls)
+        remove_capability(calls, node);
     if (change->verb == SIM_INODES_SET_ATTRIBUTES)
         return SIM_CALL(calls, SET_ATTRIBUTES, set, .node = node, .sets = DFS_SETS_ALL,
                         .attributes = change->attributes);
