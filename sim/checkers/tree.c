@@ -190,6 +190,39 @@ static void asked_add(struct sim_run *run, struct state *state, const struct sim
     dfs_list_push(&state->asked, &asked->link);
 }
 
+static void upload_add(struct state *state, const struct asked *asked, const struct dfs_id *file)
+{
+    if (dfs_map_find(&state->uploads_by_file, file) != NULL)
+        return;
+    struct upload *upload = dfs_alloc_zero(sizeof *upload + asked->asks.path.count + 1);
+
+    upload->file = *file;
+    upload->entry = asked->asks.at;
+    upload->if_absent = asked->asks.if_absent;
+    upload->separates_links = asked->asks.separates_links;
+    upload->fills_reservation = asked->asks.fills_reservation;
+    upload->if_version = asked->asks.if_number;
+    upload->is_composed = asked->is_composed;
+    upload->path_bytes = asked->asks.path.count;
+    memcpy(upload->path, asked->asks.path.at, asked->asks.path.count);
+    dfs_map_insert(&state->uploads_by_file, upload);
+    dfs_list_push(&state->uploads, &upload->link);
+}
+
+/* An empty upload on a spare plan sends its commit without waiting for the answer to its beginning. */
+static void upload_foresee(struct sim_run *run, struct state *state, const struct dfs_id *file)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+
+    dfs_list_each(at, &state->asked)
+    {
+        struct asked *open = dfs_container_of(at, struct asked, link);
+
+        if (open->asks.verb == SIM_TREE_OPEN && meta != NULL && sim_watch_uploads(meta, &open->asks.operation, file))
+            upload_add(state, open, file);
+    }
+}
+
 /* The last page of a commit. Where the file goes was said when the upload began. */
 static void commit_asked(struct sim_run *run, struct state *state, const struct sim_seen *seen,
                          const struct dfs_m_put_commit *m)
@@ -475,8 +508,10 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
     if (number == DFS_MSG_PUT_COMMIT) {
         const struct dfs_m_put_commit *m = body;
 
-        if (m->last)
+        if (m->last) {
+            upload_foresee(run, state, &m->file);
             commit_asked(run, state, seen, m);
+        }
     } else if (request_of(&state->watch, number, body, &asks, &is_composed)) {
         if (asks.verb == SIM_TREE_CREATE && asks.holder == 0)
             sim_trees_give_up(&state->trees); /* too many sessions */
@@ -759,25 +794,6 @@ static void pass_earlier(struct sim_run *run, struct state *state, struct asked 
     }
 }
 
-static void upload_add(struct state *state, const struct asked *asked)
-{
-    if (dfs_map_find(&state->uploads_by_file, &asked->planned) != NULL)
-        return;
-    struct upload *upload = dfs_alloc_zero(sizeof *upload + asked->asks.path.count + 1);
-
-    upload->file = asked->planned;
-    upload->entry = asked->asks.at;
-    upload->if_absent = asked->asks.if_absent;
-    upload->separates_links = asked->asks.separates_links;
-    upload->fills_reservation = asked->asks.fills_reservation;
-    upload->if_version = asked->asks.if_number;
-    upload->is_composed = asked->is_composed;
-    upload->path_bytes = asked->asks.path.count;
-    memcpy(upload->path, asked->asks.path.at, asked->asks.path.count);
-    dfs_map_insert(&state->uploads_by_file, upload);
-    dfs_list_push(&state->uploads, &upload->link);
-}
-
 static const char *const verbs[] = {
     [SIM_TREE_MAKE] = "create",
     [SIM_TREE_SET] = "set attributes of",
@@ -867,7 +883,7 @@ static void on_answer(struct sim_run *run, void *arg, const struct sim_seen *see
         return;
     if (asked->asks.verb == SIM_TREE_OPEN && answer.status == DFS_OK) {
         asked->planned = answer.file;
-        upload_add(state, asked);
+        upload_add(state, asked, &answer.file);
         if (!asked->is_passed)
             return; /* it stays until its folder is known */
         folder_find(state, asked);

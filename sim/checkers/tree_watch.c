@@ -117,6 +117,13 @@ bool sim_watch_has_upload(const struct dfs_meta *meta, const struct dfs_id *oper
     return meta_uploads_find_operation(meta->uploads, operation) != NULL;
 }
 
+bool sim_watch_uploads(const struct dfs_meta *meta, const struct dfs_id *operation, const struct dfs_id *file)
+{
+    const struct meta_upload *upload = meta_uploads_find_operation(meta->uploads, operation);
+
+    return upload != NULL && dfs_id_equal(&upload->file, file);
+}
+
 uint64_t sim_watch_sole_entry(const struct dfs_meta *meta, const struct sim_tree_request *request)
 {
     const struct meta_version *version = request->verb == SIM_TREE_COMMIT

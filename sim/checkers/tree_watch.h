@@ -46,6 +46,9 @@ bool sim_watch_is_decided(const struct dfs_meta *meta, const struct dfs_id *oper
 /* Whether the leader has accepted an upload for this operation. */
 bool sim_watch_has_upload(const struct dfs_meta *meta, const struct dfs_id *operation);
 
+/* Whether the leader's upload for this operation is that of this file. */
+bool sim_watch_uploads(const struct dfs_meta *meta, const struct dfs_id *operation, const struct dfs_id *file);
+
 /* After the step that has decided a RESTORE or COMMIT: the entry of its file if that has only one name; otherwise 0. */
 uint64_t sim_watch_sole_entry(const struct dfs_meta *meta, const struct sim_tree_request *request);
 
