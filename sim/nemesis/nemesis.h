@@ -59,6 +59,10 @@ bool sim_nemesis_was_outdated(const struct sim_nemesis *nemesis, dfs_time_ns sin
 /* Whether metadata runs on a backup that was restored, and not on its own disk. It does not know files that are newer. */
 bool sim_nemesis_has_restored(const struct sim_nemesis *nemesis);
 
+/* Whether a fault has marked a metadata server's disk as restored. That server ends all sessions when it first leads,
+ * even if etcd has kept the journal, so that nothing is outdated. */
+bool sim_nemesis_may_end_sessions(const struct sim_nemesis *nemesis);
+
 /* The world's time to which fault `index`, a START_ON with an older disk, takes the host back. A backup has the state
  * of a moment after `taken`. */
 dfs_time_ns sim_nemesis_taken_at(const struct sim_nemesis *nemesis, size_t index);

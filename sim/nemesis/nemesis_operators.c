@@ -148,6 +148,19 @@ bool sim_nemesis_has_restored(const struct sim_nemesis *nemesis)
     return nemesis->is_restored;
 }
 
+static void note_marked(void *arg, const struct sim_begun_fault *begun)
+{
+    *(bool *)arg |= begun->fault->restored;
+}
+
+bool sim_nemesis_may_end_sessions(const struct sim_nemesis *nemesis)
+{
+    bool is_marked = false;
+
+    sim_nemesis_each(nemesis, note_marked, &is_marked);
+    return is_marked;
+}
+
 static void note_restore(struct sim_restores *restores, dfs_time_ns taken_at, dfs_time_ns now)
 {
     if (restores->first_at == 0)

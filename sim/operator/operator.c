@@ -1,6 +1,7 @@
 #include "sim/operator/operator.h"
 
 #include "core/base/mem.h"
+#include "core/meta/journal/journal.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
 #include "sim/operator/lifecycle.h"
@@ -95,6 +96,10 @@ static bool is_predictable(const struct sim_run *run)
         const bool is_needed = node->role == DFS_ROLE_META || node == cluster->auth_primary;
 
         if (node->role == DFS_ROLE_DATA && sim_copies_host(run, i - 2) != node->host)
+            return false;
+        /* A restored standby would end all sessions when it takes over. */
+        if (node->role == DFS_ROLE_META &&
+            sim_disk_find(sim_host_disk(node->host), SIM_NOW, META_RESTORED_NAME) != NULL)
             return false;
         if (node->role != DFS_ROLE_CLIENT && (is_needed || sim_host_is_up(node->host)) &&
             (sim_nemesis_touches(run->nemesis, i, 0) || node->protocol != 0))
