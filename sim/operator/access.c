@@ -147,6 +147,18 @@ static void check_entry(struct sim_console *console, struct dfs_w_item item, con
         (void)SIM_REQUEST(console, DFS_DENIED, LINK, link, .at = item.entry, .to_path = dfs_text_of(".home/new"));
 }
 
+/* Even without a trash, a version stays until every session has reported its open files, or has timed out. */
+static void await_expiry(struct sim_console *console, struct dfs_w_item item)
+{
+    const struct dfs_m_look look = {.at = item.entry};
+
+    for (dfs_duration_ns waited = 0; waited < 2 * DFS_SESSION_TIMEOUT_NS; waited += DFS_SECONDS) {
+        if (sim_console_call(console, DFS_CLIENT_LOOK, &look, sizeof look) != DFS_OK)
+            return;
+        sim_console_sleep(console, DFS_SECONDS);
+    }
+}
+
 static void check_links(struct sim_console *console)
 {
     const struct dfs_text own = dfs_text_of(".home/link");
@@ -167,10 +179,12 @@ static void check_links(struct sim_console *console)
     (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = unreadable, .to_path = own);
     (void)SIM_REQUEST(console, DFS_DENIED, EXCHANGE, exchange, .path = own, .to_path = unreadable);
     (void)SIM_REQUEST(console, DFS_OK, REMOVE, remove, .path = own);
-    if (sim_quota_keeps_trash(console)) /* the trash of the lost name has this version */
+    if (sim_quota_keeps_trash(console)) { /* the trash of the lost name has this version */
         check_entry(console, both, "", true, false);
-    else if (console->run->cluster->options.settings.trash_keep_ns == 0)
+    } else if (console->run->cluster->options.settings.trash_keep_ns == 0) {
+        await_expiry(console, both);
         check_entry(console, both, "", false, false);
+    }
     check_entry(console, neither, "", false, false);
 }
 
