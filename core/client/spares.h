@@ -2,8 +2,9 @@
  * spares.h - uploads that the metadata server has placed before their files are known.
  *
  * A program that closes one small file after another would wait a round trip for each plan. So each such PUT requests a
- * spare plan for a later one, which sends its block at once and names its file meanwhile (DFS_SPARE_USE). An empty upload
- * sends its commit at once instead. Requests for spares are not retried, and an unused spare is aborted after a second.
+ * spare plan for a later one, which sends its block at once and names its file meanwhile (DFS_SPARE_USE). An empty
+ * upload sends its commit at once instead. Requests for spares are not retried, and an unused spare is aborted after a
+ * second.
  */
 #ifndef DFS_CORE_CLIENT_SPARES_H
 #define DFS_CORE_CLIENT_SPARES_H
