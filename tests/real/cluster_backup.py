@@ -19,6 +19,8 @@ from harness import expect, program, run, wait_until
 from mount_released import released
 
 COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/cli/setup/cmd_cluster.c", "apps/control/restored.*"]
+ECDSA_KEY = ("ecdsa-sha2-nistp256 AAAAE2VjZHNhLXNoYTItbmlzdHAyNTYAAAAIbmlzdHAyNTYAAABBBPqPNwVZ"
+             "syp7B0EXLoudHn+yTvCEbBPC76MVT7+V3CsW8NYfBQZ5fEo57tOaoZ7vfkXzSXSq527cn2quP0p3lgE=")
 
 
 def key_pair(path: pathlib.Path) -> str:
@@ -115,6 +117,26 @@ def test_passphrase_and_retention() -> None:
         expect(new.good("cluster", "verify", archive, "--passphrase-file", phrase)["files"] == 1300, "all files count")
         phrase.write_text("wrong horse\n")
         new.bad("wrong passphrase", "cluster", "restore", archive, "--passphrase-file", phrase, *new.layout)
+
+
+def test_messages_of_age() -> None:
+    with Site() as site:
+        first = site.start()
+        key, archive, recipients = site.top / "key", site.top / "archive", site.top / "recipients"
+        public = key_pair(key)
+        recipients.write_text(f"{public}\n{ECDSA_KEY}\n")
+        backup = (program("dfs"), "cluster", "backup", "--config-dir", first.etc, "--recipient")
+        code, _, err = run(*backup, recipients, archive)
+        expect(code == 0 and b"line 2; that key cannot open the archive" in err, f"a skipped key: {code} {err!r}")
+
+        archive.write_bytes(run("age", "--armor", "-r", public, stdin=run("age", "-d", "-i", key, archive)[1])[1])
+        first.good("cluster", "verify", archive, "--identity", key)
+
+        full = site.top / "age"
+        full.write_text(f'#!/bin/sh\nexec {shutil.which("age")} "$@" > /dev/full\n')
+        full.chmod(0o755)
+        code, _, err = run(*backup, public, archive, env={"PATH": str(site.top)})
+        expect(code != 0 and b"the disk for the archive is full" in err, f"a full disk: {code} {err!r}")
 
 
 def check_outdated_accounts(primary: Host, current: Host, behind: Host, recipient: str) -> None:

@@ -14,15 +14,23 @@
 
 #define MAGIC "age-encryption.org/v1\n"
 #define SCRYPT MAGIC "-> scrypt "
+#define ARMOR "-----BEGIN AGE ENCRYPTED FILE-----"
+#define ARMORED_SCRYPT "YWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNjcnlw" /* the first 30 bytes of SCRYPT in base64 */
+#define WARNING "age: warning: "
+#define MESSAGE_BYTES 400
 #define EXIT_NOT_FOUND 127
 
 enum age_kind age_kind_of(int file)
 {
-    char head[sizeof SCRYPT] = "";
+    char head[sizeof ARMOR "\r\n" ARMORED_SCRYPT] = "";
 
-    if (pread(file, head, sizeof head - 1, 0) < 0 || strncmp(head, MAGIC, strlen(MAGIC)) != 0)
+    if (pread(file, head, sizeof head - 1, 0) < 0)
         return AGE_NONE;
-    return strcmp(head, SCRYPT) == 0 ? AGE_PASSPHRASE : AGE_PUBLIC_KEY;
+    if (strncmp(head, ARMOR, strlen(ARMOR)) == 0)
+        return strstr(head, ARMORED_SCRYPT) != NULL ? AGE_PASSPHRASE : AGE_PUBLIC_KEY;
+    if (strncmp(head, MAGIC, strlen(MAGIC)) != 0)
+        return AGE_NONE;
+    return strncmp(head, SCRYPT, strlen(SCRYPT)) == 0 ? AGE_PASSPHRASE : AGE_PUBLIC_KEY;
 }
 
 enum dfs_status age_read_passphrase(const char *file, bool is_new, struct age_key *key, struct dfs_why *ret_why)
@@ -72,7 +80,8 @@ enum dfs_status age_start(struct age *age, const struct age_key *key, bool encry
 {
     int ends[2];
 
-    *age = (struct age){.pid = -1, .plaintext = -1, .terminal = -1, .errors = memfd_create("age", MFD_CLOEXEC)};
+    *age = (struct age){
+        .pid = -1, .plaintext = -1, .terminal = -1, .encrypts = encrypts, .errors = memfd_create("age", MFD_CLOEXEC)};
     if (key->option == NULL) {
         age->terminal = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
         if (age->terminal < 0 || grantpt(age->terminal) != 0 || unlockpt(age->terminal) != 0)
@@ -88,19 +97,54 @@ enum dfs_status age_start(struct age *age, const struct age_key *key, bool encry
     return age->pid > 0 ? DFS_OK : dfs_file_failed("cannot start age", errno, ret_why);
 }
 
-static enum dfs_status explain(const struct age *age, int code, struct dfs_why *ret_why)
+/* Reads age's messages from the start. NULL: out of descriptors. */
+static FILE *open_messages(const struct age *age)
 {
-    char text[300] = "";
+    const int fd = lseek(age->errors, 0, SEEK_SET) == 0 ? dup(age->errors) : -1;
 
+    return fd >= 0 ? fdopen(fd, "r") : NULL;
+}
+
+/* Prints the warnings, and returns the first other message. age skips a key that it cannot use, and succeeds. */
+static void read_messages(const struct age *age, char ret_error[MESSAGE_BYTES])
+{
+    FILE *messages = open_messages(age);
+    char line[MESSAGE_BYTES];
+
+    ret_error[0] = '\0';
+    while (messages != NULL && fgets(line, sizeof line, messages) != NULL) {
+        line[strcspn(line, "\n")] = '\0';
+        if (strncmp(line, WARNING, strlen(WARNING)) == 0)
+            (void)fprintf(stderr, "dfs: warning: %s%s\n", line + strlen(WARNING),
+                          age->encrypts && strstr(line, "ignoring") != NULL
+                              ? "; that key cannot open the archive, so use an age, Ed25519 or RSA key"
+                              : "");
+        else if (ret_error[0] == '\0')
+            memcpy(ret_error, line, sizeof line);
+    }
+    if (messages != NULL)
+        (void)fclose(messages);
+}
+
+static enum dfs_status explain(const struct age *age, int code, const char *text, struct dfs_why *ret_why)
+{
     if (WIFEXITED(code) && WEXITSTATUS(code) == EXIT_NOT_FOUND) {
         dfs_why_set(ret_why, "age is not installed on this host; install it (Debian: apt install age)");
         return DFS_BAD_CONFIG;
     }
-    if (pread(age->errors, text, sizeof text - 1, 0) <= 0) {
+    if (text[0] == '\0') {
         dfs_why_set(ret_why, "age was terminated; check that this host has enough memory and disk space");
         return DFS_IO;
     }
-    text[strcspn(text, "\n")] = '\0';
+    if (age->encrypts) {
+        const bool is_full = strstr(text, "no space left") != NULL || strstr(text, "quota exceeded") != NULL;
+
+        dfs_why_set(ret_why, "%s (%s)",
+                    is_full ? "the disk for the archive is full; free space, or choose another directory"
+                            : "cannot write the archive",
+                    text);
+        return DFS_IO;
+    }
     if (strstr(text, "incorrect passphrase") != NULL || strstr(text, "no identity matched") != NULL) {
         dfs_why_set(ret_why, "wrong %s for this archive", age->terminal >= 0 ? "passphrase" : "private key");
         return DFS_DENIED;
@@ -115,6 +159,7 @@ static enum dfs_status explain(const struct age *age, int code, struct dfs_why *
 
 enum dfs_status age_finish(struct age *age, enum dfs_status status, struct dfs_why *ret_why)
 {
+    char error[MESSAGE_BYTES];
     int code = 0;
 
     if (age->plaintext >= 0)
@@ -123,8 +168,9 @@ enum dfs_status age_finish(struct age *age, enum dfs_status status, struct dfs_w
         status = dfs_file_failed("cannot wait for age", errno, ret_why);
     const bool was_abandoned = status != DFS_OK && WIFSIGNALED(code) && WTERMSIG(code) == SIGPIPE;
 
+    read_messages(age, error);
     if (code != 0 && !was_abandoned)
-        status = explain(age, code, ret_why);
+        status = explain(age, code, error, ret_why);
     if (age->errors >= 0)
         (void)close(age->errors);
     if (age->terminal >= 0)

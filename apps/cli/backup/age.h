@@ -17,6 +17,7 @@ struct age {
     int plaintext; /* a pipe */
     int errors;
     int terminal;
+    bool encrypts;
 };
 
 enum age_kind { AGE_NONE, AGE_PASSPHRASE, AGE_PUBLIC_KEY };
