@@ -1,6 +1,7 @@
 /* dfs-auth: the authorization server, and the commands that manage its accounts and keys. */
 #include "apps/common/auth/auth_control.h"
 #include "apps/common/auth/authority.h"
+#include "apps/common/auth/roster.h"
 #include "apps/common/control/local.h"
 #include "apps/common/daemon/daemon.h"
 #include "apps/common/os/file.h"
@@ -55,6 +56,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     config.release = dfs_own_release();
     config.fresh_store = start->fresh_store;
     config.authority = dfs_authority_of(start->config);
+    config.roster = dfs_roster_of(start->config_file);
     config.follow = start->auth.addr;
     config.follow_others = start->auth.others;
     return dfs_auth_new(&config, env);

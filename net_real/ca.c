@@ -211,6 +211,21 @@ enum dfs_status dfs_cert_self_signed(const char *name, struct dfs_cert *ret_cert
     return make_own(name, DFS_CERT_DAYS, extensions, sizeof extensions / sizeof extensions[0], ret_cert);
 }
 
+/*
+ * The validity begins with that of the CA, so that a clock that is ahead cannot make a certificate that is useless once
+ * the clock is corrected. The time of issue goes into privateKeyUsagePeriod (RFC 5280, A.2), which verifiers ignore.
+ */
+static bool set_dates(X509 *x509, const X509 *issuer, uint64_t life_s)
+{
+    PKEY_USAGE_PERIOD period = {.notBefore = ASN1_GENERALIZEDTIME_set(NULL, time(NULL))};
+    const bool good = period.notBefore != NULL && X509_set1_notBefore(x509, X509_get0_notBefore(issuer)) == 1 &&
+                      X509_gmtime_adj(X509_getm_notAfter(x509), (long)life_s) != NULL &&
+                      X509_add1_ext_i2d(x509, NID_private_key_usage_period, &period, 0, X509V3_ADD_DEFAULT) == 1;
+
+    ASN1_GENERALIZEDTIME_free(period.notBefore);
+    return good;
+}
+
 static bool sign_node(X509 *x509, X509 *issuer, EVP_PKEY *issuer_key, const char *names)
 {
     const struct extension extensions[] = {
@@ -244,11 +259,11 @@ static struct subject node_subject(enum dfs_role role, const struct dfs_id *clus
 }
 
 /* Makes the certificate of a node for `key`. NULL: OpenSSL failed. */
-static X509 *make_node(X509 *issuer, EVP_PKEY *issuer_key, EVP_PKEY *key, struct subject subject)
+static X509 *make_node(X509 *issuer, EVP_PKEY *issuer_key, EVP_PKEY *key, struct subject subject, uint64_t life_s)
 {
     X509 *x509 = draft(subject.name, key, DFS_CERT_DAYS);
 
-    if (x509 != NULL && sign_node(x509, issuer, issuer_key, subject.alt_names))
+    if (x509 != NULL && set_dates(x509, issuer, life_s) && sign_node(x509, issuer, issuer_key, subject.alt_names))
         return x509;
     X509_free(x509);
     return NULL;
@@ -277,13 +292,20 @@ static void issuer_close(struct issuer *issuer)
 enum dfs_status dfs_ca_issue(const struct dfs_cert *ca, enum dfs_role role, const struct dfs_id *cluster,
                              const struct dfs_id *node, struct dfs_cert *ret_cert)
 {
+    return dfs_ca_issue_for(ca, role, cluster, node, (uint64_t)DFS_CERT_DAYS * SECONDS_A_DAY, ret_cert);
+}
+
+enum dfs_status dfs_ca_issue_for(const struct dfs_cert *ca, enum dfs_role role, const struct dfs_id *cluster,
+                                 const struct dfs_id *node, uint64_t life_s, struct dfs_cert *ret_cert)
+{
     enum dfs_status status = DFS_BAD_CONFIG;
     struct issuer issuer;
 
     forget_reason();
     if (issuer_open(ca, &issuer)) {
         EVP_PKEY *key = EVP_EC_gen("P-256");
-        X509 *x509 = key == NULL ? NULL : make_node(issuer.x509, issuer.key, key, node_subject(role, cluster, node));
+        X509 *x509 =
+            key == NULL ? NULL : make_node(issuer.x509, issuer.key, key, node_subject(role, cluster, node), life_s);
 
         status = x509 != NULL && to_text(x509, key, ret_cert) ? DFS_OK : DFS_INTERNAL;
         X509_free(x509);
@@ -325,14 +347,12 @@ static enum dfs_status sign(const struct dfs_cert *ca, const char *public_key, s
     if (key != NULL && EVP_PKEY_get_group_name(key, group, sizeof group, NULL) == 1 && strcmp(group, "prime256v1") == 0)
         status = issuer_open(ca, &issuer) ? DFS_OK : DFS_BAD_CONFIG;
     if (status == DFS_OK) {
-        X509 *x509 = make_node(issuer.x509, issuer.key, key, subject);
+        X509 *x509 = make_node(issuer.x509, issuer.key, key, subject, life_s);
         BIO *out = BIO_new(BIO_s_mem());
 
         status = DFS_INTERNAL;
         /* The certificate cannot outlive its CA, but then the CA has to be replaced anyway. */
-        if (x509 != NULL && X509_gmtime_adj(X509_getm_notAfter(x509), (long)life_s) != NULL &&
-            X509_sign(x509, issuer.key, EVP_sha256()) > 0 && PEM_write_bio_X509(out, x509) == 1 &&
-            add_chain(out, ca->certificate)) {
+        if (x509 != NULL && PEM_write_bio_X509(out, x509) == 1 && add_chain(out, ca->certificate)) {
             *ret_certificate = take_text(out);
             out = NULL;
             status = DFS_OK;
@@ -402,6 +422,34 @@ enum dfs_status dfs_cert_dates(const char *pem, uint64_t *ret_begin_s, uint64_t 
 
     X509_free(x509);
     return good ? DFS_OK : DFS_BAD_CONFIG;
+}
+
+enum dfs_status dfs_cert_life(const char *pem, struct dfs_cert_life *ret_life)
+{
+    X509 *x509 = read_certificate(pem);
+    PKEY_USAGE_PERIOD *period = x509 == NULL ? NULL : X509_get_ext_d2i(x509, NID_private_key_usage_period, NULL, NULL);
+    const enum dfs_status status = dfs_cert_dates(pem, &ret_life->begin_s, &ret_life->end_s);
+    uint64_t issued_s = 0;
+
+    if (status == DFS_OK) {
+        if (period == NULL || period->notBefore == NULL || !seconds_of(period->notBefore, &issued_s))
+            issued_s = ret_life->begin_s;
+        ret_life->lifetime_s = ret_life->end_s > issued_s ? ret_life->end_s - issued_s : 0;
+    }
+    PKEY_USAGE_PERIOD_free(period);
+    X509_free(x509);
+    keep_reason();
+    return status;
+}
+
+bool dfs_cert_is_valid_at(const struct dfs_cert_life *life, uint64_t now_s)
+{
+    return life->begin_s <= now_s && now_s < life->end_s;
+}
+
+bool dfs_cert_is_due_at(const struct dfs_cert_life *life, uint64_t now_s)
+{
+    return now_s < life->begin_s || now_s + life->lifetime_s / 3 >= life->end_s;
 }
 
 enum dfs_status dfs_cert_fingerprint(const char *pem, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES])

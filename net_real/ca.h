@@ -1,8 +1,8 @@
 /*
  * ca.h - the cluster's certificate authority, node certificates, and self-signed certificates of clients.
  *
- * Keys are P-256 (ES256): one core makes 31,000 signatures a second, and certificates have 600 bytes. Certificates are
- * valid from a day before they are made, so that a host whose clock is behind accepts a new one.
+ * Keys are P-256 (ES256): one core makes 31,000 signatures a second, and certificates have 600 bytes. A CA is valid
+ * from a day before it is made, and so are all certificates that it signs, whenever and by whatever clock it signs them.
  */
 #ifndef DFS_NET_REAL_CA_H
 #define DFS_NET_REAL_CA_H
@@ -12,7 +12,7 @@
 /* Validity of a CA. It is longer than the life of the machines, because replacing it means touching every host. */
 #define DFS_CA_DAYS (20 * 365)
 
-/* Validity of certificates of nodes and clients. They are renewed by a reload long before. */
+/* Validity of the certificates of clients, and of those of dfs_ca_issue. */
 #define DFS_CERT_DAYS (5 * 365)
 
 /* A certificate and its private key as PEM texts, each ended with a NUL. */
@@ -43,6 +43,10 @@ enum dfs_status dfs_ca_make(const char *name, struct dfs_cert *ret_ca) DFS_MUST_
 enum dfs_status dfs_ca_issue(const struct dfs_cert *ca, enum dfs_role role, const struct dfs_id *cluster,
                              const struct dfs_id *node, struct dfs_cert *ret_cert) DFS_MUST_CHECK;
 
+/* The same, valid for `life_s` seconds from now. */
+enum dfs_status dfs_ca_issue_for(const struct dfs_cert *ca, enum dfs_role role, const struct dfs_id *cluster,
+                                 const struct dfs_id *node, uint64_t life_s, struct dfs_cert *ret_cert) DFS_MUST_CHECK;
+
 /*
  * Signs a certificate as dfs_ca_issue does, for a key pair of which only the public half (PEM) is known, valid for `life_s`
  * seconds from now. *ret_certificate is PEM with the certificates between it and the CA, to be freed with dfs_free.
@@ -63,6 +67,19 @@ char *dfs_cert_public_key(const char *private_key);
 
 /* When the first certificate begins and ends, in seconds since 1970. BAD_CONFIG: there is no certificate. */
 enum dfs_status dfs_cert_dates(const char *pem, uint64_t *ret_begin_s, uint64_t *ret_end_s) DFS_MUST_CHECK;
+
+struct dfs_cert_life {
+    uint64_t begin_s; /* since 1970 */
+    uint64_t end_s;
+    uint64_t lifetime_s; /* from its issue to its end; from begin_s if it does not state when it was issued */
+};
+
+/* Of the first certificate. BAD_CONFIG: there is none. */
+enum dfs_status dfs_cert_life(const char *pem, struct dfs_cert_life *ret_life) DFS_MUST_CHECK;
+bool dfs_cert_is_valid_at(const struct dfs_cert_life *life, uint64_t now_s);
+
+/* Whether to renew it: two thirds of its lifetime are over, or it is not valid. */
+bool dfs_cert_is_due_at(const struct dfs_cert_life *life, uint64_t now_s);
 
 /* Makes a client's certificate. It only proves that a client is the same as before. */
 enum dfs_status dfs_cert_self_signed(const char *name, struct dfs_cert *ret_cert) DFS_MUST_CHECK;

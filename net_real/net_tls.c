@@ -807,6 +807,31 @@ static uint64_t end_of(const X509 *cert)
     return ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1 ? (uint64_t)timegm(&end) : 0;
 }
 
+static int ignore_own_dates(int good, X509_STORE_CTX *check)
+{
+    const int error = X509_STORE_CTX_get_error(check);
+
+    return good || (X509_STORE_CTX_get_error_depth(check) == 0 &&
+                    (error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID));
+}
+
+/* Whether a client's certificate passes every check other than that of its own dates. */
+static bool is_good_but_for_dates(const struct dfs_tls_stream *stream, X509 *cert)
+{
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    bool good = check != NULL &&
+                X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(SSL_get_SSL_CTX(stream->ssl)), cert,
+                                    SSL_get_peer_cert_chain(stream->ssl)) == 1 &&
+                X509_STORE_CTX_set_purpose(check, X509_PURPOSE_SSL_CLIENT) == 1;
+
+    if (good) {
+        X509_STORE_CTX_set_verify_cb(check, ignore_own_dates);
+        good = X509_verify_cert(check) == 1;
+    }
+    X509_STORE_CTX_free(check);
+    return good;
+}
+
 static struct dfs_peer peer_of(const struct dfs_tls_stream *stream, X509 *cert, struct identity *ret_identity)
 {
     struct dfs_peer peer = {.kind = DFS_PEER_CLIENT};
@@ -825,6 +850,11 @@ static struct dfs_peer peer_of(const struct dfs_tls_stream *stream, X509 *cert, 
         peer.doubt = "the certificate belongs to another cluster";
     } else {
         peer.kind = DFS_PEER_NODE;
+    }
+    /* Only an auth server has a use for an identity that has lapsed: it may renew the certificate. */
+    if (peer.kind == DFS_PEER_NODE ||
+        (stream->server && stream->tls->role == DFS_ROLE_AUTH && cluster_fits(stream->tls, ret_identity) &&
+         is_good_but_for_dates(stream, cert))) {
         peer.role = ret_identity->role;
         peer.node = ret_identity->node;
     }

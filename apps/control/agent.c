@@ -198,7 +198,8 @@ static enum dfs_status renew(struct agent *agent)
 
     if (status != DFS_OK)
         return status;
-    agent->renew_at = dfs_time_add(dfs_real_mono(), RENEW_EVERY_NS);
+    if (certificates_are_due(&agent->local)) /* the clocks differ, so another attempt would not help */
+        agent->renew_at = dfs_time_add(dfs_real_mono(), RENEW_EVERY_NS);
     dfs_log(DFS_LOG_INFO, "certificate", "renewed the certificate for etcd");
     return reload_meta(agent); /* etcd reads the file for each connection */
 }

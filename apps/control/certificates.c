@@ -34,13 +34,12 @@ enum dfs_status certificates_sign(const struct control_local *local, const struc
 bool certificates_are_due(const struct control_local *local)
 {
     char *pem = NULL;
-    uint64_t begin_s = 0;
-    uint64_t end_s = 0;
-    const bool is_read = read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK &&
-                         dfs_cert_dates(pem, &begin_s, &end_s) == DFS_OK;
+    struct dfs_cert_life life;
+    const bool is_read =
+        read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK && dfs_cert_life(pem, &life) == DFS_OK;
 
     dfs_free(pem);
-    return !is_read || dfs_real_wall() / DFS_SECONDS > begin_s + (end_s - begin_s) / 3 * 2;
+    return !is_read || dfs_cert_is_due_at(&life, dfs_real_wall() / DFS_SECONDS);
 }
 
 static enum dfs_status obtain(const struct control_local *local, const struct control_hosts *hosts, int own,

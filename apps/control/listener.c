@@ -11,7 +11,7 @@
 
 #define CONNECTIONS_MAX 64
 /* dfs-auth renews the certificate. */
-#define RELOAD_MS 60000
+#define RELOAD_MS 5000 /* well within a third of the shortest certificate_lifetime */
 
 struct conn {
     struct dfs_list link;

@@ -26,6 +26,20 @@ struct dfs_auth_authority {
                              char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s);
 };
 
+/* What the metadata leader knows of a data server. */
+struct dfs_auth_standing {
+    bool is_listed; /* it has joined, and was neither forgotten nor revoked */
+    bool is_running;
+    uint64_t expires_s; /* of the certificate with which it last connected; 0: not known */
+};
+
+/* The auth server has no list of data servers, so the host program finds out for it. */
+struct dfs_auth_roster {
+    void *ctx;
+    /* Does not block. NULL: this host cannot find out. UNAVAILABLE: not known yet, so ask again. */
+    enum dfs_status (*find)(void *ctx, const struct dfs_id *node, struct dfs_auth_standing *ret_standing);
+};
+
 struct dfs_auth_config {
     struct dfs_id cluster;
     char issuer[64];
@@ -40,6 +54,7 @@ struct dfs_auth_config {
     struct dfs_auth_bounds bounds;
     bool fresh_store; /* an operator says that an empty directory is a new one, not a disk that is not mounted */
     struct dfs_auth_authority authority;
+    struct dfs_auth_roster roster;
 
     bool follows;                          /* the configuration names a first server */
     struct dfs_addr follow;                /* where it is */

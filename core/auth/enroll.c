@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define ROSTER_RETRY_NS (250 * DFS_MILLISECONDS)
+
 static void refuse(struct dfs_link *link, uint32_t request, enum dfs_status status, const char *words)
 {
     dfs_link_send_status(link, request, status, words);
@@ -37,6 +39,72 @@ static void issue(const struct dfs_auth_registry *registry, struct dfs_link *lin
     dfs_free(certificate);
 }
 
+bool dfs_auth_token_replaces(struct dfs_text user, struct dfs_id *ret_node)
+{
+    const size_t prefix = strlen(DFS_REPLACE_PREFIX);
+    char id[DFS_ID_TEXT_BYTES] = "";
+
+    if (user.count < prefix + sizeof id - 1 || memcmp(user.at, DFS_REPLACE_PREFIX, prefix) != 0)
+        return false;
+    memcpy(id, user.at + prefix, sizeof id - 1);
+    return dfs_id_parse(id, ret_node);
+}
+
+/* Whether the cluster lists this data server. false: the request was answered. */
+static bool find_listed(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request,
+                        const struct dfs_id *node, struct dfs_auth_standing *ret_standing)
+{
+    const struct dfs_auth_roster *roster = &registry->config->roster;
+    struct dfs_m_status wait = {.status = DFS_UNAVAILABLE, .retry_after_ns = ROSTER_RETRY_NS};
+
+    if (roster->find == NULL || roster->find(roster->ctx, node, ret_standing) != DFS_OK) {
+        wait.words = dfs_text_of(
+            roster->find == NULL
+                ? "this auth server cannot check for revocation, because its host has no metadata server"
+                : "the auth server is waiting for the metadata leader to confirm that this server is not revoked");
+        dfs_link_send(link, request, DFS_MSG_STATUS, &wait);
+        return false;
+    }
+    if (!ret_standing->is_listed)
+        refuse(link, request, DFS_DENIED,
+               "this data server was revoked or forgotten, or has never joined the cluster; see dfs node list");
+    return ret_standing->is_listed;
+}
+
+/* The peer has the key of a certificate that has expired, or is not yet valid. */
+static void renew_lapsed(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request,
+                         struct dfs_text public_key)
+{
+    const struct dfs_peer *peer = &link->peer;
+    struct dfs_auth_standing standing;
+
+    if (dfs_id_is_zero(&peer->node) || peer->role != DFS_ROLE_DATA) {
+        refuse(link, request, DFS_DENIED,
+               "the auth server does not accept this certificate; check the clocks, or issue a new one with: "
+               "dfs ca issue ROLE --node ID");
+        return;
+    }
+    if (!find_listed(registry, link, request, &peer->node, &standing))
+        return;
+    if (standing.is_running && standing.expires_s > peer->expires_s)
+        refuse(link, request, DFS_DENIED, "this data server is already running with a newer certificate");
+    else
+        issue(registry, link, request, public_key, DFS_ROLE_DATA, &peer->node);
+}
+
+static void replace(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request,
+                    struct dfs_text public_key, const struct dfs_id *node)
+{
+    struct dfs_auth_standing standing;
+
+    if (!find_listed(registry, link, request, node, &standing))
+        return;
+    if (standing.is_running)
+        refuse(link, request, DFS_REFUSED, "the data server that this token replaces is running; stop it, and retry");
+    else
+        issue(registry, link, request, public_key, DFS_ROLE_DATA, node);
+}
+
 void dfs_auth_on_enroll(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
                         uint32_t request, const struct dfs_m_enroll *m)
 {
@@ -54,8 +122,16 @@ void dfs_auth_on_enroll(struct dfs_auth_logins *logins, struct dfs_link *link, c
         issue(registry, link, request, m->public_key, link->peer.role, &link->peer.node);
         return;
     }
+    if (m->user.count == 0 && link->peer.doubt != NULL) {
+        renew_lapsed(registry, link, request, m->public_key);
+        return;
+    }
     if (dfs_auth_login_account(logins, link, from, request, &login, DFS_AUTH_JOIN) == NULL)
         return;
+    if (dfs_auth_token_replaces(m->user, &node)) {
+        replace(registry, link, request, m->public_key, &node);
+        return;
+    }
     registry->env->rng->random(registry->env->ctx, DFS_RNG_ID, node.bytes, sizeof node.bytes);
     dfs_id_make_random(&node);
     issue(registry, link, request, m->public_key, DFS_ROLE_DATA, &node);

@@ -65,8 +65,8 @@ enum dfs_peer_kind { DFS_PEER_NONE, DFS_PEER_CLIENT, DFS_PEER_NODE };
 
 struct dfs_peer {
     enum dfs_peer_kind kind;
-    enum dfs_role role; /* of a NODE */
-    struct dfs_id node; /* of a NODE */
+    enum dfs_role role; /* of a NODE; at an auth server, also of a CLIENT that would be a NODE but for its dates */
+    struct dfs_id node; /* likewise; otherwise zero */
     uint8_t fingerprint[DFS_FINGERPRINT_BYTES];
     const char *refused; /* CLIENT, NONE: there is no room for it, and why; static. dfs_link tells it */
     const char *doubt;   /* CLIENT: why its certificate is not that of a node, in static memory; NULL: it names none */

@@ -159,7 +159,7 @@
     REQUEST(119, BACKUP_END, backup_end, V5, "Completes or cancels a backup.", \
             STATUS, INTENT, DFS_QUIET | DFS_FROM_STANDBY, "backup") \
     REQUEST(120, NODES_2, nodes_2, V5, "A client lists the data servers with their names.", \
-            NODES_2_PAGE, ANY, DFS_QUIET, "nodes") \
+            NODES_2_PAGE, ANY, DFS_QUIET | DFS_FROM_STANDBY, "nodes") \
     REPLY(121, NODES_2_PAGE, nodes_2_page, V5, "A paginated list of data servers and their names.") \
     REQUEST(122, WITHOUT, without, V5, "An operator asks what stopping some data servers would affect.", \
             WITHOUT_PAGE, ADMIN, DFS_QUIET, "without") \

@@ -329,11 +329,12 @@ def test_old_data_server() -> None:
 
 def test_witness_and_secrets() -> None:
     with Site() as site:
-        site.first.configure("auth", certificate_lifetime="2h")  # certificates are backdated by a day, so it is due
+        site.first.configure("auth", certificate_lifetime="1m")
         h1 = site.start()
         h2, witness = site.host("h2").join(h1), site.host("w").join(h1, "--witness")
         h1.wait_for_voters(3)
-        expect(all("renewed the certificate" in host.log("control") for host in site.all), "certificates are renewed")
+        wait_until(lambda: all("renewed the certificate" in host.log("control") for host in site.all), 90,
+                   "certificates are renewed")
         h1.good("cluster", "secret")
         secrets = (h1.etc / "data.secrets").read_text()
         wait_until(lambda: (h2.etc / "data.secrets").read_text() == secrets, 10, "h2 fetches the new secret")

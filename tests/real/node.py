@@ -77,7 +77,7 @@ def test_take_one_away():
 
 
 def test_forget_after_a_disk_failure():
-    """The last steps of "Replace a failed disk" in docs/operate.md need no --yes."""
+    """A server whose disk has failed can be drained and forgotten without --yes."""
     with Cluster(data=4, config=(NEVER_EVICTS, "maintenance=1h", "repair_grace=0s")) as cluster:
         for number in range(8):
             cluster.good("put", "-", f"kept{number}", stdin=b"k" * 1000)

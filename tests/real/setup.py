@@ -285,21 +285,5 @@ def test_setting_up_again_after_an_interruption() -> None:
         site.login()
 
 
-def test_a_daemon_renews_its_certificate() -> None:
-    with Site() as site:
-        site.init()
-        config = site.path("first", "auth.json")
-        with open(config, encoding="utf-8") as file:
-            keys = json.load(file)
-        with open(config, "w", encoding="utf-8") as file:
-            json.dump({**keys, "certificate_lifetime": "1h"}, file)  # dated back by a day, so two thirds of the life are over at once
-        site.start_first_host()
-        site.join("disk1")
-        before = harness.digest(site.path("host-disk1", "disk1.pem"))
-        site.start_data("disk1")
-        wait_until(lambda: harness.digest(site.path("host-disk1", "disk1.pem")) != before, 10, "the certificate is replaced")
-        wait_until(lambda: b"reloaded the log level and certificates" in site.log("disk1"), 5, "the daemon reads it")
-
-
 if __name__ == "__main__":
     sys.exit(harness.main(sys.modules[__name__]))

@@ -1,13 +1,12 @@
 /* dfs cluster backup: writes an archive (archive.h), and deletes old ones. */
+#include "apps/cli/admin/host_session.h"
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/backup/take.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/data_dir.h"
-#include "apps/common/map_file.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/output.h"
-#include "apps/lib/account.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/meta/journal/journal.h"
@@ -208,35 +207,6 @@ static enum dfs_status approve_secrets(void *ctx, struct dfs_why *ret_why)
     return DFS_BAD_CONFIG;
 }
 
-/* The certificate of this host's metadata server authorizes the session, so it needs no auth server. */
-static enum dfs_status open_session(const struct control_local *local, struct cli_session *session,
-                                    struct dfs_fault *ret_fault)
-{
-    const struct dfs_map_key key = dfs_map_key_of_daemon(&local->meta);
-    const struct dfs_addr own = control_own_address(local->meta_listen);
-    const uint64_t timeout_ms = (uint64_t)local->meta.settings.request_timeout_ns / DFS_MILLISECONDS;
-    struct lib_account *account = dfs_alloc_zero(sizeof *account);
-    struct dfs_profile *profile = &account->profile;
-
-    profile->settings = local->meta.settings;
-    dfs_address_print(&own, profile->metadata);
-    dfs_address_print(&own, profile->auth);
-    (void)snprintf(profile->ca, sizeof profile->ca, "%.*s", PATH_MAX, local->ca.text);
-    (void)snprintf(profile->certificate, sizeof profile->certificate, "%.*s", PATH_MAX, local->certificate.text);
-    (void)snprintf(profile->key, sizeof profile->key, "%.*s", PATH_MAX, local->key.text);
-    (void)dfs_map_file_read(control_path(local->directory, "meta.json").text, &key, &account->learned);
-    /* Time for a server that is starting; and for a failover, another backup or a large checkpoint. */
-    account->unreached_after_ns = timeout_ms / 4 * DFS_MILLISECONDS;
-    account->options.give_up_after_ms = META_BACKUP_TIMEOUTS * timeout_ms;
-    account->no_login = true;
-    const enum dfs_status status = cli_session_connect(session, account, ret_fault);
-
-    session->quiet = true; /* it mostly runs unattended, so only the outcome is printed */
-    lib_account_close(account);
-    dfs_free(account);
-    return status;
-}
-
 static enum dfs_status write_archive(struct backup *backup)
 {
     choose_path(backup);
@@ -248,7 +218,7 @@ static enum dfs_status write_archive(struct backup *backup)
                                          .approve = approve_secrets};
     struct dfs_fault *fault = &backup->taken.fault;
     struct cli_session session;
-    enum dfs_status status = open_session(&backup->local, &session, fault);
+    enum dfs_status status = cli_host_session_open(&backup->local, META_BACKUP_TIMEOUTS, &session, fault);
 
     if (status == DFS_OK)
         status = backup_take(&session, &target, &backup->taken);

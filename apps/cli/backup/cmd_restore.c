@@ -1,6 +1,7 @@
 /* dfs cluster restore: turns an empty host into the only control host of an archive's cluster. */
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/setup/control_join.h"
+#include "apps/common/auth/authority.h"
 #include "apps/common/setup/making.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/backup/restore.h"
@@ -173,7 +174,7 @@ static enum dfs_status write_certificate(struct restore *restore, enum dfs_role 
 
     if (status == DFS_OK)
         status = dfs_ca_sign(&bundle->ca, public_key, role, &restore->archive.replay.cluster, &node,
-                             DFS_CERT_DAYS * UINT64_C(86400), &certificate);
+                             dfs_authority_lifetime_s(NULL), &certificate);
     if (status == DFS_OK) {
         /* Auth shows the CA to hosts that know only its fingerprint. */
         dfs_conf_text_add(&chain, "%s%s", certificate, role == DFS_ROLE_AUTH ? bundle->files[BUNDLE_CA].bytes : "");

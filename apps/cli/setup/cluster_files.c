@@ -97,7 +97,8 @@ static enum dfs_status make_certificate(const struct cluster_files *files, enum 
     }
     if (status == DFS_OK)
         status = dfs_authority_read(auth, &ca, ret_why);
-    if (status == DFS_OK && (status = dfs_ca_issue(&ca, role, &auth->cluster, &node, &cert)) != DFS_OK)
+    if (status == DFS_OK &&
+        (status = dfs_ca_issue_for(&ca, role, &auth->cluster, &node, dfs_authority_lifetime_s(auth), &cert)) != DFS_OK)
         dfs_why_set(ret_why, "cannot sign with the CA: %s; check that its key matches its certificate",
                     dfs_ca_reason());
     /* Others may have only the root, and need what is between it and the certificate. */

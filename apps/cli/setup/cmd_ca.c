@@ -1,6 +1,7 @@
 /* dfs ca: certificates of nodes, by hand or for a daemon whose certificate ends. */
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/join_token.h"
+#include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/authority.h"
@@ -25,7 +26,8 @@ static const struct dfs_option ca_list[] = {
     [CA_NODE] = {"node", 0, "ID", "issue: the ID of an existing server; default: a new ID"},
     [CA_PUBLIC_KEY] = {"public-key", 0, "FILE", "issue: sign this public key (PEM) instead of generating a key pair"},
     [CA_CONFIG] = {"config", 'c', "FILE",
-                   "issue: the auth server's configuration; default: " SERVICE_CONFIG_DIR "/auth.json"},
+                   "issue: the auth server's configuration; default: " SERVICE_CONFIG_DIR "/auth.json.\n"
+                   "list: use this control host's certificate instead of a login"},
     CLI_OPTIONS,
 };
 
@@ -129,8 +131,7 @@ static enum dfs_status sign(const struct order *order, const struct dfs_daemon_c
     else if (status == DFS_OK && (status = dfs_cert_self_signed("dfs", &own)) == DFS_OK)
         public_key = dfs_cert_public_key(own.key);
     if (status == DFS_OK) {
-        status = dfs_ca_sign(&ca, public_key, role, &auth->cluster, node,
-                             (uint64_t)auth->settings.certificate_lifetime_ns / DFS_SECONDS, &certificate);
+        status = dfs_ca_sign(&ca, public_key, role, &auth->cluster, node, dfs_authority_lifetime_s(auth), &certificate);
         if (status != DFS_OK)
             dfs_why_set(ret_why, "%s (%s)",
                         status == DFS_BAD_REQUEST ? "the public key must be a P-256 key in PEM format"
@@ -205,11 +206,39 @@ static enum dfs_status read_any(const char *file, struct dfs_daemon_config *conf
     return DFS_BAD_CONFIG;
 }
 
-/* Gets the next certificate. An auth server with the CA's key makes its own, the others ask auth. */
-static enum dfs_status next_certificate(const struct dfs_daemon_config *config, enum dfs_role role,
-                                        const char *public_key, char **ret_certificate, struct dfs_why *ret_why)
+static bool is_valid_now(const char *certificate)
 {
-    const struct dfs_auth_authority authority = dfs_authority_of(config);
+    struct dfs_cert_life life;
+
+    return dfs_cert_life(certificate, &life) == DFS_OK && dfs_cert_is_valid_at(&life, dfs_real_wall() / DFS_SECONDS);
+}
+
+/*
+ * No auth server accepts a metadata server's certificate that is outside its dates, because an old key would then give
+ * access to all metadata. A control host has the CA key itself. false: this is another case.
+ */
+static bool read_own_auth(const char *file, const struct dfs_daemon_config *meta, struct dfs_daemon_config *ret_auth)
+{
+    char *path = dfs_path_beside(file, "auth.json");
+    char *certificate = NULL;
+    struct dfs_conf_error error;
+    struct dfs_why why;
+    const bool found = dfs_file_read(meta->certificate, PEM_FILE_BYTES_MAX, &certificate, NULL, NULL) == DFS_OK &&
+                       !is_valid_now(certificate) && dfs_config_read(path, DFS_ROLE_AUTH, ret_auth, &error) == DFS_OK &&
+                       dfs_config_identify(ret_auth, DFS_ROLE_AUTH, &why) == DFS_OK &&
+                       dfs_id_equal(&ret_auth->cluster, &meta->cluster) && ret_auth->ca_key[0] != '\0';
+
+    wipe_free(certificate);
+    dfs_free(path);
+    return found;
+}
+
+/* Gets the next certificate. It is signed here if `signer` has the CA's key; otherwise an auth server is asked. */
+static enum dfs_status next_certificate(const struct dfs_daemon_config *config, enum dfs_role role,
+                                        const struct dfs_daemon_config *signer, const char *public_key,
+                                        char **ret_certificate, struct dfs_why *ret_why)
+{
+    const struct dfs_auth_authority authority = dfs_authority_of(signer);
     struct dfs_auth_at at = {
         .ca = {.path = config->ca}, .certificate = {.path = config->certificate}, .key = {.path = config->key}};
     struct dfs_enrolled enrolled = {.certificate = NULL};
@@ -221,16 +250,20 @@ static enum dfs_status next_certificate(const struct dfs_daemon_config *config, 
             "cannot renew the auth server's certificate: its configuration has no \"ca_key\" (the CA's private key)");
         return DFS_BAD_CONFIG;
     }
-    if (role == DFS_ROLE_AUTH && authority.issue != NULL) {
+    if (authority.issue != NULL) {
         uint64_t expires_s;
 
-        dfs_why_set(ret_why,
-                    "cannot sign the auth server's certificate; check that \"ca_key\" is the private key of the CA");
+        dfs_why_set(ret_why, "cannot sign the certificate; check that \"ca_key\" is the private key of the CA");
         enrolled.certificate = dfs_alloc_zero(DFS_CERTIFICATE_BYTES_MAX + 1);
         status = authority.issue(authority.ctx, public_key, role, &config->node, enrolled.certificate, &expires_s);
     } else {
         at.servers = role == DFS_ROLE_AUTH ? config->follow : config->auth;
         status = dfs_enroll(&at, "", "", public_key, &enrolled, ret_why);
+    }
+    if (status == DFS_OK && !is_valid_now(enrolled.certificate)) {
+        dfs_why_set(ret_why, "the new certificate is not valid by this host's clock, so the old one was kept; "
+                             "check the clocks of this host and of the auth server");
+        status = DFS_REFUSED;
     }
     if (status == DFS_OK && role == DFS_ROLE_AUTH)
         status = show_ca(config, &enrolled.certificate, ret_why);
@@ -270,9 +303,13 @@ static int renew_one(const struct order *order, const char *file)
     if (status == DFS_OK)
         status = dfs_cert_self_signed("dfs", &own);
     if (status == DFS_OK) {
+        struct dfs_daemon_config *auth = dfs_alloc_zero(sizeof *auth);
+        const bool signs_here = role == DFS_ROLE_META && read_own_auth(file, config, auth);
+
         dfs_map_file_extend_auth(file, config);
         public_key = dfs_cert_public_key(own.key);
-        status = next_certificate(config, role, public_key, &certificate, &why);
+        status = next_certificate(config, role, signs_here ? auth : config, public_key, &certificate, &why);
+        dfs_free(auth);
     }
     if (status == DFS_OK)
         status = replace(config, certificate, own.key, &why);
@@ -312,11 +349,18 @@ static int list(const struct order *order)
     json_t *servers = NULL;
     json_t *server;
     size_t i;
-    int rc = cli_session_open(&session, order->cli, true, "CERTIFICATES");
+    int rc;
 
-    if (rc != 0)
+    if (order->given[CA_CONFIG] != NULL) {
+        char *directory = dfs_path_beside(order->given[CA_CONFIG], ".");
+
+        rc = cli_host_servers_read(directory, "CERTIFICATES", &session, &servers);
+        dfs_free(directory);
+    } else if ((rc = cli_session_open(&session, order->cli, true, "CERTIFICATES")) == 0) {
+        rc = cli_servers_read(&session, "CERTIFICATES", &servers);
+    } else {
         return rc;
-    rc = cli_servers_read(&session, "CERTIFICATES", &servers);
+    }
     if (rc == 0 && order->cli->json) {
         cli_print_json(json_incref(servers));
     } else if (rc == 0) {

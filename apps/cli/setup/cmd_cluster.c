@@ -1,10 +1,13 @@
 /* dfs cluster: sets up the first host of a cluster, makes join tokens for the others, and new data secrets. */
+#include "apps/cli/admin/host_session.h"
+#include "apps/cli/admin/servers.h"
 #include "apps/cli/backup/commands.h"
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/cluster_auth.h"
 #include "apps/cli/setup/cluster_metadata.h"
 #include "apps/cli/setup/cluster_secret.h"
 #include "apps/cli/setup/join_token.h"
+#include "apps/common/auth/authority.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/control/local.h"
 #include "apps/common/os/file.h"
@@ -33,6 +36,7 @@ enum {
     CLUSTER_CA_KEY,
     CLUSTER_NO_FEATURES,
     CLUSTER_EXPIRES,
+    CLUSTER_REPLACE,
     CLUSTER_OUT,
     CLUSTER_LOST,
     CLUSTER_PASSPHRASE_FILE,
@@ -62,6 +66,7 @@ static const struct dfs_option cluster_list[] = {
         {"no-features", 0, NULL,
          "init: leave extents off until dfs features enable, so that clients of 0.2 can read all files"},
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "lifetime of the join token; default: " TOKEN_LIFE},
+    [CLUSTER_REPLACE] = {"replace", 0, "NAME", "token: for dfs node join --replace, as the existing data server NAME"},
     [CLUSTER_OUT] = {"out", 0, "DIR", "metadata, auth: write the new server's files to this new directory"},
     [CLUSTER_LOST] = {"lost", 0, "NUMBER",
                       "for dfs cluster secret: mark secret NUMBER as lost, so that dfs-meta starts without it"},
@@ -139,7 +144,8 @@ static enum dfs_status make_server(const struct plan *plan, enum dfs_role role, 
     const struct dfs_id node = making_id();
     const unsigned port = plan->port + (role == DFS_ROLE_META ? 1 : 0);
     struct dfs_cert cert = {NULL, NULL};
-    enum dfs_status status = dfs_ca_issue(&plan->ca, role, &plan->cluster, &node, &cert);
+    enum dfs_status status =
+        dfs_ca_issue_for(&plan->ca, role, &plan->cluster, &node, dfs_authority_lifetime_s(NULL), &cert);
     char listen[32];
     char http[32];
     char auth[32];
@@ -207,7 +213,8 @@ static int make_stores(const struct plan *plan, struct made *made)
     making_password(made->password);
     rc = making_run("dfs-auth", admin, made->password);
     if (rc == 0)
-        rc = join_token_make(auth, option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->fingerprint, made->token);
+        rc = join_token_make(auth, option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->fingerprint, NULL,
+                             made->token);
     if (rc == 0)
         rc = making_run("dfs-meta", store, NULL);
     dfs_free(auth);
@@ -385,6 +392,23 @@ static int init(struct plan *plan)
 
 /* dfs cluster token ------------------------------------------------------------------------------------------------ */
 
+/* Finds the data server of --replace. Returns the exit code. */
+static int find_replaced(const struct plan *plan, char ret_id[DFS_ID_TEXT_BYTES])
+{
+    struct cli_session session;
+    json_t *servers = NULL;
+    json_t *server = NULL;
+    int rc = cli_host_servers_read(plan->config_dir, "cluster token", &session, &servers);
+
+    if (rc == 0)
+        rc = cli_server_find(&session, servers, "cluster token", plan->given[CLUSTER_REPLACE], &server);
+    if (rc == 0)
+        (void)snprintf(ret_id, DFS_ID_TEXT_BYTES, "%s", cli_text_of(server, "node"));
+    json_decref(servers);
+    cli_session_close(&session);
+    return rc;
+}
+
 static int token(struct plan *plan)
 {
     char *ca = dfs_path_join(plan->config_dir, "ca.pem");
@@ -393,9 +417,14 @@ static int token(struct plan *plan)
     struct dfs_why why;
     const enum dfs_status status = fingerprint_of_file(ca, made.fingerprint, &why);
     const char *life = option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE);
-    int rc = status == DFS_OK ? join_token_make(auth, life, made.fingerprint, made.token)
-                              : cli_fail("cluster token", status, why.text);
+    const bool replaces = plan->given[CLUSTER_REPLACE] != NULL;
+    char id[DFS_ID_TEXT_BYTES];
+    int rc = status == DFS_OK ? 0 : cli_fail("cluster token", status, why.text);
 
+    if (rc == 0 && replaces)
+        rc = find_replaced(plan, id);
+    if (rc == 0)
+        rc = join_token_make(auth, life, made.fingerprint, replaces ? id : NULL, made.token);
     if (rc == 0 && plan->cli->json)
         cli_print_json(json_pack("{s:s, s:s}", "token", made.token, "fingerprint", made.fingerprint));
     else if (rc == 0)
@@ -496,6 +525,8 @@ int cli_cluster(int argc, char **argv)
         return rc;
     if (plan.given[CLUSTER_LOST] != NULL && strcmp(verb, "secret") != 0)
         return cli_bad_usage(&cli, "--lost applies only to dfs cluster secret");
+    if (plan.given[CLUSTER_REPLACE] != NULL && strcmp(verb, "token") != 0)
+        return cli_bad_usage(&cli, "--replace applies only to dfs cluster token");
     if (plan.given[CLUSTER_NO_FEATURES] != NULL && strcmp(verb, "init") != 0)
         return cli_bad_usage(&cli, "--no-features applies only to dfs cluster init");
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {

@@ -1,15 +1,21 @@
 /* dfs node join: makes a data server on this host, and admits it to a cluster. */
+#include "apps/cli/admin/servers.h"
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/ask_auth.h"
 #include "apps/common/control/local.h"
+#include "apps/common/daemon/data_dir.h"
 #include "apps/common/os/file.h"
+#include "core/auth/enroll.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
+#include <arpa/inet.h>
 #include <dirent.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +27,7 @@
 enum {
     JOIN_TOKEN,
     JOIN_DISK,
+    JOIN_REPLACE,
     JOIN_NAME,
     JOIN_ZONE,
     JOIN_HOST,
@@ -34,6 +41,9 @@ enum {
 static const struct dfs_option join_list[] = {
     [JOIN_TOKEN] = {"token", 0, "TOKEN", "the join token, from dfs cluster init or dfs cluster token"},
     [JOIN_DISK] = {"disk", 0, "DIR", "a directory on the disk, for the exclusive use of dfs-data"},
+    [JOIN_REPLACE] = {"replace", 0, NULL,
+                      "become the server for which the token was created, by dfs cluster token --replace NAME;\n"
+                      "DIR is that server's disk with its blocks, or a new disk"},
     [JOIN_NAME] = {"name", 0, "NAME",
                    "name of the server and its configuration file; default: derived from the host name and DIR"},
     [JOIN_ZONE] = {"zone", 0, "ZONE", "failure domain, such as a rack"},
@@ -63,6 +73,8 @@ struct join {
     char advertise[DFS_ADDRESS_TEXT_BYTES];
     unsigned port;
     struct join_token token;
+    struct dfs_id replaced; /* with --replace */
+    bool is_loopback;       /* the address was not given, and only this host can reach it */
 };
 
 /* The host's other servers ----------------------------------------------------------------------------------------- */
@@ -122,6 +134,52 @@ static unsigned find_port(const char *config_dir)
     return first + at;
 }
 
+/* Address ---------------------------------------------------------------------------------------------------------- */
+
+/* Counts the IPv4 addresses at which other hosts may reach this one, and puts the last into `addr`. */
+static unsigned find_routable(struct dfs_addr *addr)
+{
+    struct ifaddrs *all = NULL;
+    struct sockaddr_in v4;
+    unsigned count = 0;
+
+    if (getifaddrs(&all) != 0)
+        return 0;
+    for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next) {
+        if (at->ifa_addr == NULL || at->ifa_addr->sa_family != AF_INET ||
+            (at->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP)
+            continue;
+        memcpy(&v4, at->ifa_addr, sizeof v4);
+        *addr = (struct dfs_addr){.ip = {[10] = 0xff, [11] = 0xff}};
+        memcpy(addr->ip + 12, &v4.sin_addr, sizeof v4.sin_addr);
+        count++;
+    }
+    freeifaddrs(all);
+    return count;
+}
+
+/* true: the operator typed a loopback address, and not a host name that /etc/hosts maps to one. */
+static bool names_loopback(const char *auth)
+{
+    return strncmp(auth, "127.", 4) == 0 || strncmp(auth, "[::1]:", 6) == 0 || strncmp(auth, "localhost:", 10) == 0;
+}
+
+/* `self` is the local address of the connection to the auth server. */
+static enum dfs_status choose_address(struct join *join, struct dfs_addr self, struct dfs_why *ret_why)
+{
+    if (dfs_address_is_loopback(&self) && !names_loopback(join->auth) && find_routable(&self) > 1) {
+        dfs_why_set(ret_why,
+                    "%.200s resolves to a loopback address, and this host has several other addresses; "
+                    "specify the one at which clients reach it with --address",
+                    join->auth);
+        return DFS_BAD_USAGE;
+    }
+    join->is_loopback = dfs_address_is_loopback(&self);
+    self.port = (uint16_t)join->port;
+    dfs_address_print(&self, join->advertise);
+    return DFS_OK;
+}
+
 /* Certificate ------------------------------------------------------------------------------------------------------ */
 
 /* The CA of this host's other servers must be the same one: a host belongs to one cluster. */
@@ -151,6 +209,8 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
     char *public_key = NULL;
     enum dfs_status status = cluster_ca(join->auth, join->token.fingerprint, &ca, ret_why);
 
+    if (status == DFS_OK && join->advertise[0] == '\0')
+        status = choose_address(join, ca.self, ret_why);
     if (status == DFS_OK)
         status = dfs_cert_self_signed(join->name, &own);
     if (status == DFS_OK) {
@@ -162,9 +222,9 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
         public_key = dfs_cert_public_key(own.key);
         status = dfs_enroll(&at, join->token.name, join->token.secret, public_key, &enrolled, ret_why);
     }
-    if (status == DFS_OK && join->advertise[0] == '\0') {
-        ca.self.port = (uint16_t)join->port;
-        dfs_address_print(&ca.self, join->advertise);
+    if (status == DFS_OK && join->given[JOIN_REPLACE] != NULL && !dfs_id_equal(&enrolled.node, &join->replaced)) {
+        dfs_why_set(ret_why, "the auth server does not support --replace; upgrade it");
+        status = DFS_REFUSED;
     }
     if (status == DFS_OK)
         status = keep_ca(join, ca.certificate, ret_why);
@@ -184,7 +244,26 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
     return status;
 }
 
-static enum dfs_status write_config(const struct join *join, struct dfs_why *ret_why)
+/* A server that is replaced on its own host keeps its configuration, except for what the options change. */
+static void keep_settings(const struct join *join, json_t *old, json_t *config)
+{
+    static const struct {
+        const char *key;
+        int option;
+    } changes[] = {{"listen", JOIN_PORT},    {"http", JOIN_PORT},         {"advertise", JOIN_PORT},
+                   {"listen", JOIN_ADDRESS}, {"advertise", JOIN_ADDRESS}, {"metadata", JOIN_METADATA},
+                   {"zone", JOIN_ZONE},      {"host", JOIN_HOST},         {"name", JOIN_NAME},
+                   {"data_dir", JOIN_DISK},  {"certificate", JOIN_TOKEN}, {"key", JOIN_TOKEN}};
+
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++)
+        if (join->given[changes[i].option] != NULL)
+            (void)json_object_set(old, changes[i].key, json_object_get(config, changes[i].key));
+    (void)json_object_clear(config);
+    (void)json_object_update(config, old);
+}
+
+/* `old` is the server's present configuration, or NULL. */
+static enum dfs_status write_config(const struct join *join, json_t *old, struct dfs_why *ret_why)
 {
     char listen[32];
     char http[32];
@@ -210,6 +289,8 @@ static enum dfs_status write_config(const struct join *join, struct dfs_why *ret
         (void)json_object_set_new(config, "zone", json_string(join->given[JOIN_ZONE]));
     if (join->given[JOIN_HOST] != NULL)
         (void)json_object_set_new(config, "host", json_string(join->given[JOIN_HOST]));
+    if (old != NULL)
+        keep_settings(join, old, config);
     return making_json(join->config_dir, join->name, ".json", config, ret_why);
 }
 
@@ -232,61 +313,121 @@ static void say(const struct join *join, const char *what)
         (void)printf("%s %s. Start it:  systemctl enable --now dfs-data@%s\n"
                      "Without systemd:  dfs-data --config %s/%s.json\n",
                      join->name, what, join->name, join->config_dir, join->name);
+    if (!join->cli->json && join->is_loopback)
+        (void)printf("Only this host can reach it, at %s. For other hosts, change \"advertise\" in that file.\n",
+                     join->advertise);
 }
 
 /* Makes the store on the disk, which tells an empty disk from one that is not mounted. */
-static int make_store(const struct join *join)
+static int make_store(const struct join *join, bool is_new)
 {
     char *config = file_of(join, ".json");
     const char *const arguments[] = {"--config", config, "--make-store", "--log-level", "error", NULL};
     const int rc = making_run("dfs-data", arguments, NULL);
 
     /* Without a store there is no server yet: the same command may be typed again. */
-    if (rc != 0)
+    if (rc != 0 && is_new)
         (void)unlink(config);
     dfs_free(config);
     return rc;
 }
 
-static int run(struct join *join)
+/* Whether the configuration in `file` is that of the server which is replaced. It may have lost its certificate. */
+static bool configures_replaced(const struct join *join, const char *file)
 {
-    const char *const directories[] = {join->config_dir, join->disk, NULL};
-    char *config = file_of(join, ".json");
-    char *marker = dfs_path_join(join->disk, "marker");
-    const bool is_configured = dfs_file_exists(config);
-    const bool has_store = dfs_file_exists(marker);
-    struct dfs_why why = {.text = ""};
-    enum dfs_status status = DFS_OK;
-    int rc = 0;
+    struct dfs_daemon_config *config = dfs_alloc_zero(sizeof *config);
+    struct dfs_conf_error error;
+    struct dfs_why why;
+    const bool is_same =
+        dfs_config_read(file, DFS_ROLE_DATA, config, &error) == DFS_OK &&
+        (dfs_config_identify(config, DFS_ROLE_DATA, &why) == DFS_OK ? dfs_id_equal(&config->node, &join->replaced)
+                                                                    : strcmp(config->data_dir, join->disk) == 0);
 
     dfs_free(config);
-    dfs_free(marker);
-    if (is_configured && has_store) {
+    return is_same;
+}
+
+/* Checks that nothing of another server would be overwritten. Returns -1 to go on, otherwise the exit code. */
+static int check_owners(const struct join *join, const char *config, bool has_store)
+{
+    const bool replaces = join->given[JOIN_REPLACE] != NULL;
+    const bool is_configured = dfs_file_exists(config);
+    char id[DFS_ID_TEXT_BYTES] = "NAME";
+    struct dfs_id owner;
+    const bool has_owner = dfs_data_dir_owner(join->disk, &owner);
+
+    if (!replaces && is_configured && has_store) {
         say(join, "is already a data server");
         return 0;
     }
-    if (is_configured)
-        return cli_bad_usage(
-            join->cli,
-            "%s/%s.json belongs to another data server; use another --name, or remove this file if you replaced "
-            "that server's disk",
-            join->config_dir, join->name);
-    if (has_store)
+    if (is_configured && !(replaces && configures_replaced(join, config)))
         return cli_bad_usage(join->cli,
-                             "%s already belongs to a data server; start that server with its own configuration, "
-                             "or empty the directory",
-                             join->disk);
-    status = service_become(directories, &why);
+                             "%s belongs to another data server; use another --name. To give that server a new disk, "
+                             "use --replace with a token from: dfs cluster token --replace NAME",
+                             config);
+    if (has_owner)
+        dfs_id_print(&owner, id);
+    if (has_store && (!replaces || (has_owner && !dfs_id_equal(&owner, &join->replaced))))
+        return cli_bad_usage(join->cli,
+                             "%s already belongs to a data server%s; to adopt it with its blocks, use --replace with "
+                             "a token from: dfs cluster token --replace %s",
+                             join->disk, replaces ? " other than the token's" : "", id);
+    if (dfs_directory_is_locked(join->disk))
+        return cli_bad_usage(join->cli, "%s is in use by a running server; stop it, and retry", join->disk);
+    return -1;
+}
+
+static int add(struct join *join, json_t *old, bool has_store)
+{
+    const char *const directories[] = {join->config_dir, join->disk, NULL};
+    struct dfs_why why = {.text = ""};
+    enum dfs_status status = has_store ? service_adopt(join->disk, &why) : DFS_OK;
+
+    if (status == DFS_OK)
+        status = service_become(directories, &why);
+    if (old != NULL && join->given[JOIN_PORT] == NULL && join->given[JOIN_ADDRESS] == NULL)
+        (void)snprintf(join->advertise, sizeof join->advertise, "%s", cli_text_of(old, "advertise"));
     if (status == DFS_OK)
         status = get_certificate(join, &why);
     if (status == DFS_OK)
-        status = write_config(join, &why);
+        status = write_config(join, old, &why);
     if (status != DFS_OK)
         return cli_fail("node join", status, why.text);
-    rc = make_store(join);
+    const int rc = make_store(join, old == NULL);
+
     if (rc == 0)
-        say(join, "has been added to the cluster");
+        say(join, join->given[JOIN_REPLACE] == NULL ? "has been added to the cluster"
+                  : has_store                       ? "has been adopted with its blocks"
+                                                    : "has a new, empty disk");
     return rc;
+}
+
+static int run(struct join *join)
+{
+    char *config = file_of(join, ".json");
+    char *marker = dfs_path_join(join->disk, "marker");
+    const bool has_store = dfs_file_exists(marker);
+    json_t *old = json_load_file(config, 0, NULL);
+    int rc = check_owners(join, config, has_store);
+
+    if (rc < 0)
+        rc = add(join, old, has_store);
+    json_decref(old);
+    dfs_free(marker);
+    dfs_free(config);
+    return rc;
+}
+
+/* The port of the server that is replaced on its own host, or else a free one. */
+static unsigned default_port(const struct join *join)
+{
+    char *file = file_of(join, ".json");
+    json_t *old = join->given[JOIN_REPLACE] != NULL ? json_load_file(file, 0, NULL) : NULL;
+    const unsigned port = port_of(old);
+
+    json_decref(old);
+    dfs_free(file);
+    return port != 0 ? port : find_port(join->config_dir);
 }
 
 /* Returns -1 to go on, otherwise the exit code. */
@@ -308,6 +449,10 @@ static int take(struct join *join)
     if (strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) == 0)
         return cli_bad_usage(
             cli, "--token: this token is for a control host; create one for data servers with: dfs cluster token");
+    if (dfs_auth_token_replaces(dfs_text_of(join->token.name), &join->replaced) != (join->given[JOIN_REPLACE] != NULL))
+        return cli_bad_usage(cli, join->given[JOIN_REPLACE] != NULL
+                                      ? "--replace requires a token for that server: dfs cluster token --replace NAME"
+                                      : "--token: this token replaces an existing data server; add --replace");
     if (cluster_addresses(cluster, 0, join->auth, &why) != DFS_OK ||
         cluster_addresses(cluster, 1, join->metadata, &why) != DFS_OK)
         return cli_bad_usage(cli, "\"%s\": %s", dfs_quote_text(cluster).text, why.text);
@@ -322,8 +467,8 @@ static int take(struct join *join)
         (join->given[JOIN_NAME] != NULL && strchr(join->given[JOIN_NAME], '/') != NULL))
         return cli_bad_usage(cli, "invalid data server name \"%s\"; use another --name",
                              dfs_quote_text(join->name).text);
-    join->port = join->given[JOIN_PORT] != NULL ? (unsigned)strtoul(join->given[JOIN_PORT], NULL, 10)
-                                                : find_port(join->config_dir);
+    join->port =
+        join->given[JOIN_PORT] != NULL ? (unsigned)strtoul(join->given[JOIN_PORT], NULL, 10) : default_port(join);
     if (join->port == 0 || join->port + HTTP_STEP > UINT16_MAX)
         return cli_bad_usage(cli, "--port must be a number from 1 to %d", UINT16_MAX - HTTP_STEP);
     if (join->given[JOIN_ADDRESS] != NULL) {
@@ -343,7 +488,7 @@ int cli_node_join(int argc, char **argv)
 
     cli_options_init(&cli, "node join", join_list, sizeof join_list / sizeof join_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        join.given[at] = cli.options.value;
+        join.given[at] = at == JOIN_REPLACE ? "" : cli.options.value;
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     rc = cli_check_arguments(&cli, 1, 1, "argument HOST[:PORT][,...] (the auth server's host)");

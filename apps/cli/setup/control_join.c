@@ -296,7 +296,7 @@ static enum dfs_status write_certificate(struct join *join, enum dfs_role role)
     if (status == DFS_OK && (status = dfs_cert_self_signed("dfs", &pair)) == DFS_OK) {
         public_key = dfs_cert_public_key(pair.key);
         status = dfs_ca_sign(&ca, public_key, role, &auth->cluster, is_auth ? &host->auth_node : &host->meta_node,
-                             DFS_CERT_DAYS * UINT64_C(86400), &certificate);
+                             dfs_authority_lifetime_s(NULL), &certificate);
         if (status != DFS_OK)
             dfs_why_set(&join->why, "cannot sign with the cluster's CA: %s", dfs_ca_reason());
     }

@@ -2,6 +2,7 @@
 
 #include "apps/common/daemon/config.h"
 #include "apps/common/os/file.h"
+#include "core/auth/enroll.h"
 #include "core/auth/token.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -67,7 +68,7 @@ bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT
 
 /* Tokens ----------------------------------------------------------------------------------------------------------- */
 
-int join_token_make(const char *auth_config, const char *life, const char *fingerprint,
+int join_token_make(const char *auth_config, const char *life, const char *fingerprint, const char *replaced,
                     char ret_token[JOIN_TOKEN_BYTES])
 {
     char secret[MAKING_PASSWORD_BYTES];
@@ -79,7 +80,10 @@ int join_token_make(const char *auth_config, const char *life, const char *finge
 
     making_password(secret);
     making_password(random);
-    (void)snprintf(name, sizeof name, "join-%.8s", random);
+    if (replaced != NULL)
+        (void)snprintf(name, sizeof name, DFS_REPLACE_PREFIX "%.36s-%.8s", replaced, random);
+    else
+        (void)snprintf(name, sizeof name, "join-%.8s", random);
     rc = making_run("dfs-auth", arguments, secret);
     if (rc == 0)
         (void)snprintf(ret_token, JOIN_TOKEN_BYTES, "%s.%s.%s", name, secret, fingerprint);

@@ -13,7 +13,7 @@
 
 #define FINGERPRINT_TEXT_BYTES (2 * DFS_FINGERPRINT_BYTES + 1)
 
-#define JOIN_TOKEN_NAME_BYTES 16
+#define JOIN_TOKEN_NAME_BYTES 56
 #define JOIN_TOKEN_BYTES (JOIN_TOKEN_NAME_BYTES + MAKING_PASSWORD_BYTES + FINGERPRINT_TEXT_BYTES)
 
 struct join_token {
@@ -29,8 +29,9 @@ enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_
 /* Reads 64 hexadecimal digits; colons between them are fine. */
 bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES]);
 
-/* Makes an account for a new token with dfs-auth, which prints why not. Returns the exit code. */
-int join_token_make(const char *auth_config, const char *life, const char *fingerprint,
+/* Makes an account for a new token with dfs-auth, which prints why not. `replaced` is the ID of the data server
+ * that the token replaces, or NULL. Returns the exit code. */
+int join_token_make(const char *auth_config, const char *life, const char *fingerprint, const char *replaced,
                     char ret_token[JOIN_TOKEN_BYTES]);
 
 /* BAD_USAGE: it is none, or only a part of one. */

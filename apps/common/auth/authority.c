@@ -34,6 +34,14 @@ enum dfs_status dfs_authority_read(const struct dfs_daemon_config *config, struc
     return DFS_BAD_CONFIG;
 }
 
+uint64_t dfs_authority_lifetime_s(const struct dfs_daemon_config *config)
+{
+    struct dfs_settings defaults;
+
+    dfs_settings_init(&defaults);
+    return (uint64_t)(config != NULL ? &config->settings : &defaults)->certificate_lifetime_ns / DFS_SECONDS;
+}
+
 static enum dfs_status issue(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
                              char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s)
 {
@@ -45,8 +53,8 @@ static enum dfs_status issue(void *ctx, const char *public_key, enum dfs_role ro
     enum dfs_status status = dfs_authority_read(config, &ca, &why);
 
     if (status == DFS_OK) {
-        status = dfs_ca_sign(&ca, public_key, role, &config->cluster, node,
-                             (uint64_t)config->settings.certificate_lifetime_ns / DFS_SECONDS, &certificate);
+        status =
+            dfs_ca_sign(&ca, public_key, role, &config->cluster, node, dfs_authority_lifetime_s(config), &certificate);
         if (status == DFS_BAD_CONFIG)
             dfs_why_set(&why, "%.300s: the private key does not match the CA certificate (%s)", config->ca_key,
                         dfs_ca_reason());

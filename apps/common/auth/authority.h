@@ -15,6 +15,9 @@ struct dfs_cert;
 enum dfs_status dfs_authority_read(const struct dfs_daemon_config *config, struct dfs_cert *ret_ca,
                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* The setting certificate_lifetime. `config` NULL: its default. */
+uint64_t dfs_authority_lifetime_s(const struct dfs_daemon_config *config);
+
 /* For the machine's configuration. `config` must live as long as the machine. Without `ca_key` there is no authority. */
 struct dfs_auth_authority dfs_authority_of(const struct dfs_daemon_config *config);
 

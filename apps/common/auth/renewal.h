@@ -1,14 +1,19 @@
 /*
  * renewal.h - has a daemon's certificate renewed in time.
  *
- * At two thirds of the certificate's life, and then every hour until it has worked, the daemon starts `dfs ca renew` with its
+ * At two thirds of the certificate's life, and then at least every hour until it has worked, the daemon starts `dfs ca renew` with its
  * configuration. That asks auth for the next certificate, with the present one as proof, and replaces the file. Then the
  * daemon reads it. It also reads one that somebody else has put there without a reload.
  */
 #ifndef DFS_APPS_COMMON_RENEWAL_H
 #define DFS_APPS_COMMON_RENEWAL_H
 
+#include "apps/common/daemon/config.h"
 #include "net_real/real.h"
+
+/* Renews a certificate that is outside its dates, and blocks meanwhile. If that fails, it logs the remedy. `config` was
+ * read from `file`, and identified. */
+void dfs_renewal_at_start(const struct dfs_daemon_config *config, enum dfs_role role, const char *file);
 
 struct dfs_renewal;
 

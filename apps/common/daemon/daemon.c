@@ -629,6 +629,7 @@ static bool fills_directory(const struct daemon *daemon)
 static int serve(struct daemon *daemon)
 {
     struct dfs_daemon_start start = {.config = &daemon->config,
+                                     .config_file = daemon->config_file,
                                      .fresh_store = daemon->fresh_store,
                                      .accept_older_journal = daemon->accept_older_journal,
                                      .move_journal = daemon->move_journal,
@@ -657,6 +658,8 @@ static int serve(struct daemon *daemon)
                                                              : daemon->config.log_level),
                  (enum dfs_log_format)(daemon->log_format >= 0 ? daemon->log_format : daemon->config.log_format));
     warn_of_public_keys(daemon);
+    if (!daemon->rehearses)
+        dfs_renewal_at_start(&daemon->config, daemon->role->role, daemon->config_file);
     (void)dfs_real_raise_descriptor_limit();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN); /* a write beyond "ulimit -f" then fails, as on a full disk */

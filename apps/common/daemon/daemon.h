@@ -35,6 +35,7 @@ struct dfs_real_config;
 
 /* The machine of a role is made from these, beside its settings. Valid only during the call of `make`. */
 struct dfs_daemon_start {
+    const char *config_file;
     const struct dfs_daemon_config *config;
     struct dfs_addr addr; /* the address that others are given; not for auth, nor for metadata with a local journal */
     struct dfs_servers_at auth;           /* metadata; auth servers that follow: the first one */

@@ -3,6 +3,7 @@
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
 #include "core/data/data.h"
+#include "core/data/store/marker.h"
 #include "core/env/directory.h"
 
 #include <dirent.h>
@@ -85,20 +86,25 @@ static bool has_files_of(const char *directory, enum dfs_role role)
     return found;
 }
 
-/* There are many data servers. The marker of a store contains the id of its node. */
-static bool names_node(const char *directory, const struct dfs_id *node)
+bool dfs_data_dir_owner(const char *directory, struct dfs_id *ret_node)
 {
-    char *path = dfs_path_join(directory, "marker");
+    char *path = dfs_path_join(directory, DATA_MARKER_NAME);
     char *bytes = NULL;
     size_t count = 0;
-    bool found = false;
+    struct dfs_id cluster;
+    const bool found = dfs_file_read(path, MARKER_BYTES_MAX, &bytes, &count, NULL) == DFS_OK &&
+                       data_marker_parse((const uint8_t *)bytes, count, &cluster, ret_node);
 
-    if (dfs_file_read(path, MARKER_BYTES_MAX, &bytes, &count, NULL) == DFS_OK)
-        for (size_t i = 0; i + sizeof node->bytes <= count && !found; i++)
-            found = memcmp(bytes + i, node->bytes, sizeof node->bytes) == 0;
     dfs_free(bytes);
     dfs_free(path);
     return found;
+}
+
+static bool names_node(const char *directory, const struct dfs_id *node)
+{
+    struct dfs_id owner;
+
+    return dfs_data_dir_owner(directory, &owner) && dfs_id_equal(&owner, node);
 }
 
 /* A metadata server that follows another one writes its first file after some time. */

@@ -2,13 +2,49 @@
 
 #include "apps/common/os/file.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define SERVICE_USER "dfs"
+#define DEPTH_MAX 4
+
+/* Closes `fd`. Follows no link, and leaves root's lost+found alone. Returns 0, or an errno. */
+static int give_entries(int fd, const struct passwd *user, unsigned depth)
+{
+    DIR *directory = fd >= 0 ? fdopendir(fd) : NULL;
+    const struct dirent *entry;
+    struct stat facts;
+    int error = directory == NULL ? errno : 0;
+
+    while (directory != NULL && error == 0 && (entry = readdir(directory)) != NULL) {
+        const char *name = entry->d_name;
+
+        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0)
+            continue;
+        if (fstatat(fd, name, &facts, AT_SYMLINK_NOFOLLOW) != 0 ||
+            (facts.st_uid != user->pw_uid && fchownat(fd, name, user->pw_uid, user->pw_gid, AT_SYMLINK_NOFOLLOW) != 0))
+            error = errno;
+        else if (S_ISDIR(facts.st_mode) && depth < DEPTH_MAX)
+            error = give_entries(openat(fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC), user, depth + 1);
+    }
+    if (directory != NULL)
+        (void)closedir(directory);
+    return error;
+}
+
+enum dfs_status service_adopt(const char *directory, struct dfs_why *ret_why)
+{
+    const struct passwd *user = geteuid() == 0 ? getpwnam(SERVICE_USER) : NULL;
+    const int error = user != NULL ? give_entries(open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), user, 0) : 0;
+
+    return error == 0 ? DFS_OK : dfs_file_failed(directory, error, ret_why);
+}
 
 enum dfs_status service_become(const char *const directories[], struct dfs_why *ret_why)
 {

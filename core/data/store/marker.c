@@ -9,7 +9,8 @@
 #define TEMP_NAME "marker.tmp-0" /* published whole, so a marker is either there or not */
 #define MAGIC 0x4446534du        /* "DFSM" */
 #define VERSION 1
-#define MARKER_BYTES (4 + 2 + 2 * DFS_ID_BYTES + 4)
+#define IDS_OFFSET (4 + 2)
+#define MARKER_BYTES (IDS_OFFSET + 2 * DFS_ID_BYTES + 4)
 
 static void encode(const struct data_marker *marker, uint8_t ret_bytes[MARKER_BYTES])
 {
@@ -23,15 +24,27 @@ static void encode(const struct data_marker *marker, uint8_t ret_bytes[MARKER_BY
     DFS_ASSERT(!w.bad && w.at == w.end);
 }
 
-bool data_marker_decode(const struct data_marker *marker, const uint8_t *bytes, size_t count, bool *ret_ours)
+bool data_marker_parse(const uint8_t *bytes, size_t count, struct dfs_id *ret_cluster, struct dfs_id *ret_node)
 {
-    uint8_t ours[MARKER_BYTES];
     struct dfs_rd r = dfs_rd_make(bytes, count);
 
     if (count != MARKER_BYTES || dfs_rd_be(&r, 4) != MAGIC)
         return false;
     r = dfs_rd_make(bytes + MARKER_BYTES - 4, 4);
     if (dfs_rd_be(&r, 4) != dfs_crc32c(0, bytes, MARKER_BYTES - 4))
+        return false;
+    memcpy(ret_cluster->bytes, bytes + IDS_OFFSET, DFS_ID_BYTES);
+    memcpy(ret_node->bytes, bytes + IDS_OFFSET + DFS_ID_BYTES, DFS_ID_BYTES);
+    return true;
+}
+
+bool data_marker_decode(const struct data_marker *marker, const uint8_t *bytes, size_t count, bool *ret_ours)
+{
+    uint8_t ours[MARKER_BYTES];
+    struct dfs_id cluster;
+    struct dfs_id node;
+
+    if (!data_marker_parse(bytes, count, &cluster, &node))
         return false;
     encode(marker, ours);
     *ret_ours = memcmp(ours, bytes, MARKER_BYTES) == 0;

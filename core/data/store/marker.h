@@ -29,6 +29,9 @@ struct data_marker {
 /* Reads the file, bypassing the cache. False: there is no memory for it, and done() is not called. */
 bool data_marker_read(struct data_marker *marker, data_io_done *done, void *owner);
 
+/* Whose marker this is. false: it is none. */
+bool data_marker_parse(const uint8_t *bytes, size_t count, struct dfs_id *ret_cluster, struct dfs_id *ret_node);
+
 /* Is this a marker at all? *ret_ours: it is this cluster's and this node's. */
 bool data_marker_decode(const struct data_marker *marker, const uint8_t *bytes, size_t count, bool *ret_ours);
 

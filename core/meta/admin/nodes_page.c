@@ -101,7 +101,8 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
     size_t bytes = 0;
     uint32_t at = 0;
 
-    const bool all = dfs_scope_allows(request->peer->claims.scope, 'a', "", 0);
+    const bool all =
+        request->peer->kind == META_PEER_STANDBY || dfs_scope_allows(request->peer->claims.scope, 'a', "", 0);
     const dfs_duration_ns usual = meta_answers_usual(meta);
 
     page.servers = dfs_arena_take(&meta->scratch, meta->config.bounds.nodes_page, sizeof page.servers[0]);

@@ -186,7 +186,7 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     node = meta_node_by_id(meta, &join->node);
     if (node != NULL && node->revoked) {
         refuse(meta, peer, request, DFS_DENIED,
-               "this data server's certificate was revoked; empty its disk and rejoin with a new certificate: "
+               "this data server's certificate was revoked; add the host as a new server, with another directory: "
                "dfs node join");
         return;
     }

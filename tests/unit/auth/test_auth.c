@@ -1,6 +1,7 @@
 /* The authorization server with a fake env: start, logins, renewals, keys, changes, crashes of its disk. */
 #include "tests/unit/auth/forge.h"
 
+#include "core/auth/enroll.h"
 #include "core/auth/auth_internal.h"
 #include "core/auth/token_jwt.h"
 #include "tests/support/fake_env.h"
@@ -463,6 +464,66 @@ static void a_join_token_admits_data_servers_and_nothing_else(void **state)
     assert_int_equal(command(desk, DFS_AUTH_USER_SET, "bob", "x", "r:/"), DFS_OK); /* the next change forgets it */
     assert_int_equal(command(desk, DFS_AUTH_USER_LIST, NULL, NULL, NULL), DFS_OK);
     assert_string_equal(desk->answer.users, "ann=rw:/home/ann;bob=r:/;");
+}
+
+#define REPLACE_TOKEN "replace-11111111-1111-4111-8111-111111111111-x"
+
+/* A roster of the test. Without a standing, the leader has not answered. */
+static enum dfs_status find_standing(void *ctx, const struct dfs_id *node, struct dfs_auth_standing *ret_standing)
+{
+    (void)node;
+    if (ctx == NULL)
+        return DFS_UNAVAILABLE;
+    *ret_standing = *(const struct dfs_auth_standing *)ctx;
+    return DFS_OK;
+}
+
+/* Enrolls as desk->bearer. If that succeeds, it must be as the server of REPLACE_TOKEN. */
+static enum dfs_status enroll_status(struct desk *desk, struct dfs_auth_standing *standing, const char *token)
+{
+    struct dfs_id node;
+
+    desk->config.authority.issue = issue;
+    desk->config.roster = (struct dfs_auth_roster){.ctx = standing, .find = find_standing};
+    reboot(desk);
+    fake_disk_run(&desk->f);
+    const struct fake_message m = enroll(desk, token, token[0] != '\0' ? "sesame" : "", "key");
+
+    if (m.number != DFS_MSG_ENROLLED)
+        return status_of(&m);
+    assert_true(dfs_auth_token_replaces(dfs_text_of(REPLACE_TOKEN), &node));
+    assert_true(dfs_id_equal(&m.body->enrolled.node, &node));
+    return DFS_OK;
+}
+
+static void an_identity_is_reissued_only_to_a_listed_server(void **state)
+{
+    struct desk *desk = *state;
+    const struct dfs_auth_user token = {
+        .user = REPLACE_TOKEN, .password = "sesame", .scope = DFS_SCOPE_JOIN, .expires_s = FORGE_NOW_S + 3600};
+    struct dfs_auth_standing stopped = {.is_listed = true};
+    struct dfs_auth_standing running = {.is_listed = true, .is_running = true, .expires_s = 200};
+    struct dfs_auth_standing revoked = {.is_listed = false};
+
+    add_ann(desk);
+    fake_command(&desk->f, 500, DFS_AUTH_USER_SET, &token);
+    fake_disk_run(&desk->f);
+    assert_int_equal(enroll_status(desk, &stopped, REPLACE_TOKEN), DFS_OK);
+    assert_int_equal(enroll_status(desk, &running, REPLACE_TOKEN), DFS_REFUSED);
+    assert_int_equal(enroll_status(desk, &revoked, REPLACE_TOKEN), DFS_DENIED);
+    assert_int_equal(enroll_status(desk, NULL, REPLACE_TOKEN), DFS_UNAVAILABLE);
+
+    desk->bearer.doubt = "certificate has expired";
+    desk->bearer.expires_s = 100;
+    assert_int_equal(enroll_status(desk, &stopped, ""), DFS_DENIED); /* it proves no identity */
+    assert_true(dfs_auth_token_replaces(dfs_text_of(REPLACE_TOKEN), &desk->bearer.node));
+    desk->bearer.role = DFS_ROLE_DATA;
+    assert_int_equal(enroll_status(desk, &stopped, ""), DFS_OK);
+    assert_int_equal(enroll_status(desk, &running, ""), DFS_DENIED);
+    assert_int_equal(enroll_status(desk, &revoked, ""), DFS_DENIED);
+    assert_int_equal(enroll_status(desk, NULL, ""), DFS_UNAVAILABLE);
+    desk->bearer.role = DFS_ROLE_META;
+    assert_int_equal(enroll_status(desk, &stopped, ""), DFS_DENIED);
 }
 
 static struct fake_message login_again(struct desk *desk, struct dfs_text credential)
@@ -1051,6 +1112,7 @@ int main(void)
         STORY(a_removed_user_or_a_new_password_ends_the_renewals),
         STORY(revocation_separates_old_and_new_tokens_if_the_clock_stands_or_steps_back),
         STORY(a_join_token_admits_data_servers_and_nothing_else),
+        STORY(an_identity_is_reissued_only_to_a_listed_server),
         STORY(a_node_renews_its_own_certificate_only),
         STORY(a_kept_login_needs_no_password_for_its_time),
         STORY(a_logout_or_a_new_password_ends_kept_logins),

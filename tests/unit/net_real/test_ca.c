@@ -122,7 +122,18 @@ static void a_key_is_signed_without_its_private_half(void **state)
     assert_int_equal(X509_verify(x509, X509_get0_pubkey(ca)), 1);
     assert_int_equal(EVP_PKEY_eq(X509_get0_pubkey(x509), X509_get0_pubkey(before)), 1);
     assert_int_equal(dfs_cert_dates(certificate, &begin_s, &end_s), DFS_OK);
-    assert_int_equal(end_s - begin_s, 86400 + 3600);
+
+    struct dfs_cert_life life;
+    struct dfs_cert_life of_ca;
+
+    assert_int_equal(dfs_cert_life(certificate, &life), DFS_OK);
+    assert_int_equal(dfs_cert_life(cluster.ca.certificate, &of_ca), DFS_OK);
+    assert_int_equal(begin_s, of_ca.begin_s);
+    assert_in_range(life.lifetime_s, 3600, 3660);
+    assert_false(dfs_cert_is_due_at(&life, end_s - 1300));
+    assert_true(dfs_cert_is_due_at(&life, end_s - 1100));
+    assert_true(dfs_cert_is_due_at(&life, begin_s - 1));
+    assert_false(dfs_cert_is_valid_at(&life, end_s));
     dfs_free(certificate);
     certificate = NULL;
     assert_int_equal(dfs_ca_sign(&cluster.ca, small_rsa, DFS_ROLE_DATA, &cluster.id, &node, 3600, &certificate),

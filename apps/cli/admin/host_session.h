@@ -1,0 +1,19 @@
+/*
+ * host_session.h - a session on a control host that needs no login and no auth server.
+ *
+ * The certificate of the host's metadata server authorizes it, for the requests with DFS_FROM_STANDBY.
+ */
+#ifndef DFS_APPS_CLI_ADMIN_HOST_SESSION_H
+#define DFS_APPS_CLI_ADMIN_HOST_SESSION_H
+
+#include "apps/cli/cli.h"
+#include "apps/common/control/local.h"
+
+/* Opens a quiet session, whose requests give up after `timeouts` times request_timeout. */
+enum dfs_status cli_host_session_open(const struct control_local *local, unsigned timeouts, struct cli_session *session,
+                                      struct dfs_fault *ret_fault) DFS_MUST_CHECK;
+
+/* As cli_servers_read, on the host that is configured in `directory`. The caller closes the session in any case. */
+int cli_host_servers_read(const char *directory, const char *what, struct cli_session *session, json_t **ret_servers);
+
+#endif
