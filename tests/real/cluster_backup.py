@@ -119,7 +119,7 @@ def test_passphrase_and_retention() -> None:
         new.bad("wrong passphrase", "cluster", "restore", archive, "--passphrase-file", phrase, *new.layout)
 
 
-def test_messages_of_age() -> None:
+def test_warnings_and_errors() -> None:
     with Site() as site:
         first = site.start()
         key, archive, recipients = site.top / "key", site.top / "archive", site.top / "recipients"
@@ -131,6 +131,9 @@ def test_messages_of_age() -> None:
 
         archive.write_bytes(run("age", "--armor", "-r", public, stdin=run("age", "-d", "-i", key, archive)[1])[1])
         first.good("cluster", "verify", archive, "--identity", key)
+
+        err = run(*backup, public, site.top, "--keep", 1)[2]
+        expect(b"on the same disk as the metadata" in err, f"a nightly backup beside the metadata: {err!r}")
 
         full = site.top / "age"
         full.write_text(f'#!/bin/sh\nexec {shutil.which("age")} "$@" > /dev/full\n')

@@ -20,6 +20,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -271,6 +272,20 @@ static void print_result(const struct backup *backup, bool as_json)
                      cli_time(backup->taken.taken_ms, taken));
 }
 
+/* A directory of archives is where a timer puts them, so nobody reads the advice to copy each one. */
+static void warn_of_shared_disk(const struct backup *backup)
+{
+    struct stat archive;
+    struct stat metadata;
+
+    if (stat(backup->path.bytes, &archive) == 0 && stat(backup->local.meta.data_dir, &metadata) == 0 &&
+        archive.st_dev == metadata.st_dev)
+        (void)fprintf(stderr,
+                      "dfs: warning: %s is on the same disk as the metadata, and would be lost with it; "
+                      "mount remote storage there, or copy the archives to another machine\n",
+                      backup->options->archive);
+}
+
 int cluster_backup(const struct cli_options *cli, const struct backup_options *options)
 {
     int64_t keep = 0;
@@ -294,8 +309,10 @@ int cluster_backup(const struct cli_options *cli, const struct backup_options *o
         status = write_archive(backup);
     if (status == DFS_OK)
         print_result(backup, cli->json);
-    if (status == DFS_OK && keep > 0)
+    if (status == DFS_OK && keep > 0) {
+        warn_of_shared_disk(backup);
         status = prune(backup, keep);
+    }
     const int rc = status == DFS_OK ? 0 : cli_fail("cluster backup", status, backup->why.text);
 
     dfs_conf_text_close(&backup->path);
