@@ -327,6 +327,29 @@ def test_old_data_server() -> None:
         wait_until(lambda: b"1 data server is too old" in run(*status)[1], 10, "the status warns")
 
 
+def test_all_certificates_expire_while_the_hosts_are_off() -> None:
+    with Site() as site:
+        site.first.configure("auth", certificate_lifetime="1m")
+        h1 = site.start()
+        h2 = site.host("h2").join(h1)
+        site.host("w").join(h1, "--witness")
+        h1.wait_for_voters(3)
+        for host in (h1, h2):
+            code, _, err = run(program("dfs"), "ca", "renew", host.etc / "auth.json", host.etc / "meta.json")
+            expect(code == 0, f"the certificates get the short lifetime: {err.decode()}")
+        for host in site.all:
+            host.processes["control"].terminate()  # which also stops etcd
+            host.processes.pop("control").wait()
+            host.kill()
+        time.sleep(61)
+        for host in site.all:
+            host.start()
+        wait_until(lambda: all("has expired; renewing it" in host.log(role) and host.log("control").count("active") > 1
+                               for host in (h1, h2) for role in ("auth", "meta")), 30, "the servers renew them")
+        h1.wait_for_voters(3)
+        site.client("mkdir", "after")
+
+
 def test_witness_and_secrets() -> None:
     with Site() as site:
         site.first.configure("auth", certificate_lifetime="1m")

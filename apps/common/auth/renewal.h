@@ -1,9 +1,9 @@
 /*
  * renewal.h - has a daemon's certificate renewed in time.
  *
- * At two thirds of the certificate's life, and then at least every hour until it has worked, the daemon starts `dfs ca renew` with its
- * configuration. That asks auth for the next certificate, with the present one as proof, and replaces the file. Then the
- * daemon reads it. It also reads one that somebody else has put there without a reload.
+ * At two thirds of the certificate's life, and then at least every hour until it has worked, the daemon starts
+ * `dfs ca renew` with its configuration. That asks auth for the next certificate, with the present one as proof, and
+ * replaces the file. Then the daemon reads it. It also reads one that somebody else has put there without a reload.
  */
 #ifndef DFS_APPS_COMMON_RENEWAL_H
 #define DFS_APPS_COMMON_RENEWAL_H
