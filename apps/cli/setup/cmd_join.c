@@ -8,6 +8,7 @@
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/os/file.h"
 #include "core/auth/enroll.h"
+#include "core/base/assert.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
@@ -404,6 +405,7 @@ static int add(struct join *join, json_t *old, bool has_store)
 
 static int run(struct join *join)
 {
+    DFS_ASSERT(join->disk != NULL);
     char *config = file_of(join, ".json");
     char *marker = dfs_path_join(join->disk, "marker");
     const bool has_store = dfs_file_exists(marker);
