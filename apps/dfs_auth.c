@@ -265,7 +265,8 @@ static void help(void)
                  "       dfs-auth key rotate [--now]\n"
                  "       dfs-auth promote               make this secondary the primary, if the primary is "
                  "permanently lost\n"
-                 "Manage the auth server's accounts and signing keys, whether or not it is running.\n\n");
+                 "Manage the auth server's accounts and signing keys. With three control hosts, run this on the "
+                 "primary\nwhile it is running; otherwise the server may also be stopped.\n\n");
     dfs_options_help(option_list, OPTION_COUNT);
     (void)printf("\n"
                  "A scope is a list of MODE:PREFIX, where MODE combines r (read), w (write) and a (administer); "
@@ -440,19 +441,35 @@ static int print_reply(const struct order *order, const char *text)
     return dfs_status_exit_code(status);
 }
 
+/* A stopped server may not have learned that it was replaced. */
+static enum dfs_status check_primary(const struct order *order, const char *directory, struct dfs_why *ret_why)
+{
+    struct control_hosts hosts;
+
+    if (strcmp(order->verb, "list") == 0 || !control_has_peers(directory) ||
+        control_has(directory, CONTROL_RESTORED_FILE))
+        return DFS_OK;
+    control_cached_hosts(directory, &hosts);
+    return control_check_primary(directory, &hosts, ret_why) == DFS_OK ? DFS_OK : DFS_DENIED;
+}
+
 /* Sends the command to the running server. If none runs, changes its directory. */
 static int carry_out(const struct order *order, struct dfs_daemon_config *config, const char *line)
 {
     struct dfs_conf_text reply = {0};
     struct dfs_why why;
-    enum dfs_status status = dfs_line_socket_ask(config->control, line, ANSWER_MS, &reply, &why);
+    char *directory = dfs_path_beside(order->config, ".");
+    enum dfs_status status = control_check_member(directory, &why);
     int rc;
 
+    if (status == DFS_OK)
+        status = dfs_line_socket_ask(config->control, line, ANSWER_MS, &reply, &why);
     if (status == DFS_UNREACHABLE && strcmp(order->verb, PROMOTE) == 0)
         dfs_why_set(&why, "dfs-auth is not running on this host; start it and retry. A secondary must be running to be "
                           "promoted, because it first checks that the primary is down");
-    else if (status == DFS_UNREACHABLE)
+    else if (status == DFS_UNREACHABLE && (status = check_primary(order, directory, &why)) == DFS_OK)
         status = run_offline(config, line, strcmp(order->verb, "add") == 0, &reply, &why);
+    dfs_free(directory);
     if (status != DFS_OK) {
         char what[DFS_USER_BYTES_MAX + 32];
 

@@ -1,5 +1,6 @@
 #include "apps/control/servers.h"
 
+#include "apps/common/auth/stored_rank.h"
 #include "apps/common/daemon/line_socket.h"
 #include "apps/common/daemon/orders.h"
 
@@ -22,7 +23,7 @@ static bool set_key(json_t *config, const char *key, json_t *take_value)
     return json_object_set_new(config, key, take_value) == 0 && differs;
 }
 
-/* The server refuses while it still hears the old primary. */
+/* The server refuses while it still hears the old primary. A managed one waits for the metadata leader's order. */
 static enum dfs_status promote(const struct control_local *local, struct dfs_why *ret_why)
 {
     struct dfs_conf_text line = {0};
@@ -61,7 +62,10 @@ enum dfs_status servers_tend_auth(const struct control_local *local, const struc
             status = control_write_json(local->directory, "auth.json", json_incref(config), ret_why);
     } else if (primary != own && primary >= 0 &&
                set_key(config, "follow", control_address_json("", hosts->at[primary].auth))) {
-        status = control_write_json(local->directory, "auth.json" DFS_ORDER_NEXT, json_incref(config), ret_why);
+        /* A managed server learns the new primary without a restart. */
+        const char *name = dfs_stored_rank(&local->auth).is_managed ? "auth.json" : "auth.json" DFS_ORDER_NEXT;
+
+        status = control_write_json(local->directory, name, json_incref(config), ret_why);
     }
     json_decref(config);
     return status;

@@ -4,11 +4,24 @@
 #include "apps/lib/profile.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define FRESH_S 86400
+
+/* A credential reads "ISSUED.EXPIRES.TAG". */
+static void schedule(struct lib_keeper *keeper, const char *credential)
+{
+    char *end;
+
+    keeper->since_s = strtoull(credential, &end, 10);
+    const uint64_t expires_s = *end == '.' ? strtoull(end + 1, NULL, 10) : 0;
+
+    keeper->fresh_s =
+        expires_s > keeper->since_s ? dfs_min(FRESH_S, dfs_max(1, (expires_s - keeper->since_s) / 3)) : FRESH_S;
+}
 
 void lib_keeper_init(struct lib_keeper *keeper, struct dfs_real *real, atomic_uint_fast64_t *numbers, const char *file,
                      const char *credential)
@@ -17,7 +30,7 @@ void lib_keeper_init(struct lib_keeper *keeper, struct dfs_real *real, atomic_ui
     keeper->numbers = numbers;
     keeper->file = lib_copy_text(file);
     keeper->known = lib_copy_text(credential);
-    keeper->since_s = strtoull(credential, NULL, 10); /* "ISSUED.EXPIRES.TAG" */
+    schedule(keeper, credential);
 }
 
 static void forget_known(struct lib_keeper *keeper)
@@ -76,7 +89,10 @@ static bool is_known(const struct lib_keeper *keeper)
 static void write_profile(struct lib_keeper *keeper)
 {
     struct dfs_why why;
+    const uint64_t asked_s = keeper->since_s;
 
+    schedule(keeper, keeper->credential);
+    keeper->since_s = asked_s; /* by this host's clock, which may differ from the server's */
     if (is_known(keeper) &&
         dfs_profile_change(keeper->file, json_pack("{s:s}", "login", keeper->credential), &why) == DFS_OK) {
         forget_known(keeper);
@@ -91,9 +107,9 @@ void lib_keeper_tend(struct lib_keeper *keeper, bool may_ask)
 
     if (keeper->credential[0] != '\0')
         write_profile(keeper);
-    if (!may_ask || keeper->file == NULL || now_s < keeper->since_s + FRESH_S)
+    if (!may_ask || keeper->file == NULL || now_s < keeper->since_s + keeper->fresh_s)
         return;
-    keeper->since_s = now_s; /* if auth keeps no logins, it is asked again tomorrow */
+    keeper->since_s = now_s; /* if auth keeps no logins, it is asked again after the same time */
     keeper->asked = atomic_fetch_add(keeper->numbers, 1) + 1;
     dfs_real_command(keeper->real, keeper->asked, DFS_CLIENT_KEEP, NULL);
 }

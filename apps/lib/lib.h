@@ -16,13 +16,15 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-/* A profile's login lasts for some weeks. The library replaces it once a day, so that a program that runs stays logged in, and `dfs` too. */
+/* A profile's login lasts for some weeks. The library replaces it once a day, or after a third of a shorter lifetime,
+ * so that a program that runs stays logged in, and `dfs` too. */
 struct lib_keeper {
     struct dfs_real *real;
     atomic_uint_fast64_t *numbers; /* the last number of a command; each takes the next */
     char *file;                    /* the profile; NULL: it has no login */
     char *known;                   /* the login that it had */
     uint64_t since_s;
+    uint64_t fresh_s;                              /* how long after `since_s` it is replaced */
     uint64_t asked;                                /* number of the KEEP that runs; 0: none */
     char credential[DFS_CREDENTIAL_BYTES_MAX + 1]; /* a new one, to be written */
 };

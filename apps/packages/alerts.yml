@@ -13,8 +13,13 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: {{ $labels.name }}: files cannot be stored; run dfs status for the remedy"}
+      - alert: DfsLoginsFail
+        expr: dfs_meta_check{name="AUTH_AWAY"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "dfs: no auth server works, so logins fail; run dfs status on a control host for the remedy"}
       - alert: DfsNeedsAttention
-        expr: dfs_meta_check{name!~"LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|STARTING"} > 0
+        expr: dfs_meta_check{name!~"LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|AUTH_AWAY|STARTING"} > 0
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}

@@ -27,12 +27,13 @@ static const uint32_t phase_edges[PHASE_COUNT] = {0};
 
 static const struct dfs_path paths[] = {
     {PHASE_LOADING,
-     "login keep login_again refresh enroll keys_get backup backup_read backup_end unexpected frame_bad closed",
+     "login keep login_again refresh enroll keys_get backup backup_read backup_end auth_order unexpected frame_bad closed",
      1u << PHASE_LOADING},
     {PHASE_SERVING,
-     "login keep login_again refresh enroll keys_get backup backup_read backup_end unexpected frame_bad closed timeout",
+     "login keep login_again refresh enroll keys_get backup backup_read backup_end auth_order unexpected frame_bad closed "
+     "timeout",
      1u << PHASE_SERVING},
-    {PHASE_STOPPING, "login keep login_again refresh enroll keys_get backup backup_read backup_end closed",
+    {PHASE_STOPPING, "login keep login_again refresh enroll keys_get backup backup_read backup_end auth_order closed",
      1u << PHASE_STOPPING},
 };
 
@@ -68,6 +69,7 @@ struct dfs_auth *dfs_auth_new(const struct dfs_auth_config *config, const struct
     dfs_auth_logins_init(&auth->logins, &auth->registry, auth->audience);
     dfs_auth_follow_init(&auth->follow, &auth->registry, &auth->links);
     dfs_auth_followed_init(&auth->followed, &auth->registry);
+    dfs_auth_report_init(&auth->report, &auth->followed);
     return auth;
 }
 
@@ -76,6 +78,7 @@ static void conn_free(struct dfs_auth *auth, struct conn *conn, bool is_open)
 {
     DFS_ASSERT(auth->conns_count > 0);
     dfs_auth_follower_gone(&auth->followed, &conn->follower);
+    dfs_auth_report_on_closed(&auth->report, &conn->wire);
     if (is_open)
         dfs_link_close(&conn->wire);
     else
@@ -197,9 +200,31 @@ static bool dispatch_follower(struct dfs_auth *auth, struct conn *conn, const st
     }
 }
 
+/* true: the message was one of the metadata leader. */
+static bool dispatch_leader(struct dfs_auth *auth, struct conn *conn, const struct dfs_incoming *in)
+{
+    const union dfs_any_message *body = in->body;
+
+    if (conn->wire.peer.kind != DFS_PEER_NODE || conn->wire.peer.role != DFS_ROLE_META)
+        return false;
+    if (in->number == DFS_MSG_KEYS_GET && body->keys_get.reserved == DFS_WANTS_AUTH_REPORT) {
+        say_stay(auth, "keys_get");
+        /* This request may be the stale one, so the leader must notice at once and connect again. */
+        if (auth->report.wire != NULL && auth->report.wire != &conn->wire)
+            conn_free(auth, dfs_container_of(auth->report.wire, struct conn, wire), true);
+        dfs_auth_report_begin(&auth->report, &conn->wire);
+        return true;
+    }
+    if (in->number != DFS_MSG_AUTH_ORDER)
+        return false;
+    say_stay(auth, "auth_order");
+    dfs_auth_report_on_order(&auth->report, &conn->wire, &body->auth_order);
+    return true;
+}
+
 static void dispatch(struct dfs_auth *auth, struct conn *conn, const struct dfs_incoming *in)
 {
-    if (dispatch_follower(auth, conn, in))
+    if (dispatch_follower(auth, conn, in) || dispatch_leader(auth, conn, in))
         return;
     switch (in->number) {
     case DFS_MSG_LOGIN:
@@ -322,13 +347,15 @@ dfs_time_ns dfs_auth_step(struct dfs_auth *auth, const struct dfs_event *event)
     const dfs_duration_ns late = dfs_stall_step(&auth->stall, event->mono);
     dfs_time_ns deadline = DFS_NEVER;
     dfs_time_ns follow_due = DFS_NEVER;
-    dfs_time_ns followed_due;
+    dfs_time_ns due;
 
     auth->clock.now = event->mono - auth->stall.total_ns;
     auth->clock.mono = event->mono;
     auth->clock.wall = event->wall;
     step_event(auth, event);
-    followed_due = dfs_auth_followed_step(&auth->followed);
+    due = dfs_auth_registry_step(&auth->registry);
+    due = dfs_time_min(due, dfs_auth_followed_step(&auth->followed));
+    due = dfs_time_min(due, dfs_auth_report_step(&auth->report));
     dfs_auth_audit_step(&auth->logins.audit, auth->clock.now);
     if (late > 0) {
         auth->counters.stalls++;
@@ -343,7 +370,7 @@ dfs_time_ns dfs_auth_step(struct dfs_auth *auth, const struct dfs_event *event)
 
         deadline = dfs_time_add(dfs_time_add(oldest->heard_at, auth->config.request_timeout_ns), auth->stall.total_ns);
     }
-    deadline = dfs_time_min(deadline, dfs_time_add(dfs_time_min(follow_due, followed_due), auth->stall.total_ns));
+    deadline = dfs_time_min(deadline, dfs_time_add(dfs_time_min(follow_due, due), auth->stall.total_ns));
     auth->stall.deadline = deadline;
     return deadline;
 }

@@ -7,7 +7,7 @@
  * One server is the first, which takes all changes. Others follow it (rank.h), and do the rest while it is away.
  *
  * Messages: LOGIN, LOGIN_AGAIN, REFRESH -> TOKEN or STATUS; KEEP -> KEPT; ENROLL -> ENROLLED; KEYS_GET -> KEYS (any node of the cluster); BACKUP,
- * BACKUP_READ, BACKUP_END (auth servers that follow, followed.h). Login is rate-limited per user and per address (RATE_LIMITED with retry_after_ns); an unknown
+ * BACKUP_READ, BACKUP_END (auth servers that follow, followed.h); AUTH_ORDER (report.h). Login is rate-limited per user and per address (RATE_LIMITED with retry_after_ns); an unknown
  * user costs the same scrypt time as a wrong password.
  */
 #ifndef DFS_CORE_AUTH_AUTH_H
@@ -63,6 +63,9 @@ struct dfs_auth_config {
     dfs_duration_ns follow_limit_ns;       /* without having heard from it, tokens are given for so long */
     bool only_commands;                    /* serves nobody, and asks no other server */
 };
+
+/* In the audit record of an automatic promotion: who asked for it. */
+#define DFS_AUTH_BY_LEADER "the metadata leader"
 
 struct dfs_auth;
 

@@ -2,6 +2,7 @@
  * auth_internal.h - struct dfs_auth: its modules, each with its own struct and header.
  *
  *     auth.c      events and connections
+ *     report.h    reports to the metadata leader, and its orders
  *     follow.h    the copy of another server's accounts and keys
  *     followed.h  other servers copy those of this one
  *     enroll.h    ENROLL
@@ -17,6 +18,7 @@
 #include "core/auth/enroll.h"
 #include "core/auth/follow.h"
 #include "core/auth/followed.h"
+#include "core/auth/report.h"
 
 struct dfs_auth {
     struct dfs_env env;
@@ -29,6 +31,7 @@ struct dfs_auth {
     struct dfs_auth_logins logins;
     struct dfs_auth_follow follow;
     struct dfs_auth_followed followed;
+    struct dfs_auth_report report;
     struct dfs_links links;
     struct dfs_list conns; /* the longest silent first */
     size_t conns_count;

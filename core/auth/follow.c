@@ -88,6 +88,25 @@ static void connect_next(struct dfs_auth_follow *follow)
     }
 }
 
+static void disconnect(struct dfs_auth_follow *follow)
+{
+    dfs_link_close(&follow->link);
+    drop_parts(follow);
+    follow->asked = 0;
+    follow->offered = 0;
+    follow->due = follow->registry->clock->now;
+}
+
+static void follow_assigned(struct dfs_auth_follow *follow)
+{
+    static const struct dfs_others none;
+    const struct dfs_auth_registry *registry = follow->registry;
+
+    disconnect(follow);
+    follow->assigned = registry->primary;
+    dfs_finder_init(&follow->finder, &follow->assigned, registry->primary_name, &none);
+}
+
 /* Goes on with the next address. The link is closed already, or is closed here. */
 static void give_up(struct dfs_auth_follow *follow, enum dfs_status status, const char *words)
 {
@@ -97,11 +116,9 @@ static void give_up(struct dfs_auth_follow *follow, enum dfs_status status, cons
     /* The server that this one has replaced may never come back. */
     if (!is_first(follow))
         dfs_trouble_note(&follow->trouble, registry->env, registry->clock->now, status, words);
-    dfs_link_close(&follow->link);
-    drop_parts(follow);
-    follow->asked = 0;
-    follow->offered = 0;
-    follow->due = all_failed ? dfs_time_add(registry->clock->now, ASK_EVERY_NS) : registry->clock->now;
+    disconnect(follow);
+    if (all_failed)
+        follow->due = dfs_time_add(registry->clock->now, ASK_EVERY_NS);
 }
 
 /* Copying ----------------------------------------------------------------------------------------------------------------------- */
@@ -357,9 +374,15 @@ dfs_time_ns dfs_auth_follow_step(struct dfs_auth_follow *follow)
 {
     const struct dfs_auth_registry *registry = follow->registry;
 
-    if (!registry->config->follows || registry->config->only_commands || !registry->rank_known || registry->stopping ||
-        registry->rank.place == DFS_AUTH_REPLACED)
+    if ((!registry->config->follows && registry->primary.port == 0) || registry->config->only_commands ||
+        !registry->rank_known || registry->stopping || registry->rank.place == DFS_AUTH_REPLACED)
         return DFS_NEVER;
+    if (is_first(follow) && registry->rank.is_managed) { /* the metadata leader tells its predecessor */
+        disconnect(follow);
+        return DFS_NEVER;
+    }
+    if (!dfs_addr_equal(&follow->assigned, &registry->primary))
+        follow_assigned(follow);
     if (follow->offered != 0 && !follow->is_taken && follow->reading == PARTS && registry->texts == 0)
         end_copy(follow);
     if (!is_first(follow))

@@ -30,9 +30,10 @@ struct dfs_auth_follow {
     struct dfs_links *links;
     struct dfs_link link;
     struct dfs_finder finder;
-    dfs_time_ns due; /* the next try or question, or the end of waiting for the other one */
-    uint32_t backup; /* the request of BACKUP, whose answers never end */
-    uint32_t asked;  /* the question that waits for its answer; 0: none */
+    struct dfs_addr assigned; /* the primary that the finder has from the metadata leader; port 0: none */
+    dfs_time_ns due;          /* the next try or question, or the end of waiting for the other one */
+    uint32_t backup;          /* the request of BACKUP, whose answers never end */
+    uint32_t asked;           /* the question that waits for its answer; 0: none */
     dfs_time_ns asked_mono;
     dfs_wall_ns asked_wall;
     uint64_t offered; /* the edition that the first server has now; 0: it has not said it on this connection */

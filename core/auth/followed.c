@@ -1,6 +1,7 @@
 #include "core/auth/followed.h"
 
 #include "core/base/mac.h"
+#include "core/base/minmax.h"
 #include "core/base/mem.h"
 #include "core/env/trace.h"
 #include "core/wire/bytes_8.h"
@@ -17,7 +18,7 @@ static bool hold(void *ctx, uint64_t command)
 {
     struct dfs_auth_followed *followed = ctx;
 
-    if (dfs_list_empty(&followed->all))
+    if (dfs_list_empty(&followed->all) && !followed->registry->rank.is_managed)
         return false;
     struct dfs_auth_held *held = dfs_alloc_zero(sizeof *held);
 
@@ -87,10 +88,11 @@ static bool is_first(const struct dfs_auth_registry *registry, struct dfs_link *
 {
     if (dfs_auth_registry_is_ready(registry) && registry->rank.place == DFS_AUTH_FIRST)
         return true;
-    dfs_link_send_status(link, request, DFS_UNAVAILABLE,
-                         registry->rank.place == DFS_AUTH_FIRST
-                             ? "the primary auth server is still loading its accounts"
-                             : "\"follow\" points to a secondary auth server; set it to the primary's address");
+    dfs_link_send_status(
+        link, request, DFS_UNAVAILABLE,
+        registry->rank.place == DFS_AUTH_FIRST ? "the primary auth server is still loading its accounts"
+        : registry->rank.is_managed            ? "that auth server is a secondary at present"
+                                    : "\"follow\" points to a secondary auth server; set it to the primary's address");
     return false;
 }
 
@@ -152,6 +154,9 @@ void dfs_auth_on_backup_end(struct dfs_auth_followed *followed, struct dfs_auth_
     follower->has = m->position;
     if (!registry->rank_known) {
         dfs_link_send_status(link, request, DFS_UNAVAILABLE, "the primary auth server is still loading its accounts");
+    } else if (follower->wire != NULL &&
+               (registry->rank.place != DFS_AUTH_FIRST || dfs_auth_registry_is_cut_off(registry))) {
+        dfs_link_send_status(link, request, DFS_UNAVAILABLE, "that auth server may no longer be the primary");
     } else if (registry->rank.place != DFS_AUTH_FIRST || turn == registry->rank.turn) {
         dfs_link_send_status(link, request, DFS_OK, NULL);
     } else if (turn > registry->rank.turn) {
@@ -188,23 +193,54 @@ static uint64_t all_have(struct dfs_auth_followed *followed)
     return least;
 }
 
+static dfs_time_ns settle(struct dfs_auth_followed *followed)
+{
+    const struct dfs_auth_registry *registry = followed->registry;
+    const uint64_t copied = all_have(followed);
+
+    if (!dfs_list_empty(&followed->all) && copied == followed->told)
+        followed->settled = dfs_max(followed->settled, copied);
+    dfs_list_each(at, &followed->held)
+    {
+        const struct dfs_auth_held *held = dfs_container_of(at, struct dfs_auth_held, link);
+        const bool is_late = registry->clock->now >= held->due;
+
+        if (held->edition <= followed->settled)
+            continue;
+        if (copied < held->edition && !is_late && !registry->stopping)
+            return held->due;
+        if (copied < held->edition && is_late)
+            dfs_trace_note(registry->env, DFS_TIMEOUT,
+                           "an account or key change has not reached all secondary auth servers yet; "
+                           "if this persists, check that they are running");
+        followed->settled = held->edition;
+    }
+    return DFS_NEVER;
+}
+
 static dfs_time_ns answer_held(struct dfs_auth_followed *followed)
 {
     struct dfs_auth_registry *registry = followed->registry;
-    const uint64_t edition = dfs_list_empty(&followed->held) ? 0 : all_have(followed);
+    const struct dfs_m_auth_order *order = &registry->order;
     struct dfs_list *at;
 
     while ((at = dfs_list_first(&followed->held)) != NULL) {
         struct dfs_auth_held *held = dfs_container_of(at, struct dfs_auth_held, link);
-        const bool is_late = registry->clock->now >= held->due;
+        const dfs_time_ns until = dfs_time_add(held->due, DFS_AUTH_LEADER_WAIT_NS);
+        const bool is_deposed = registry->rank.place == DFS_AUTH_FOLLOWS;
+        const bool is_recorded = order->is_primary && order->recorded >= held->edition;
 
-        if (edition < held->edition && !is_late && !registry->stopping)
-            return held->due;
-        if (edition < held->edition && is_late)
-            dfs_trace_note(registry->env, DFS_TIMEOUT,
-                           "an account or key change has not reached all secondary auth servers yet; "
-                           "if this persists, check that they are running");
-        dfs_auth_registry_done(registry, held->command);
+        if (!is_deposed && held->edition > followed->settled)
+            return DFS_NEVER;
+        if (!is_deposed && (is_recorded || !registry->rank.is_managed))
+            dfs_auth_registry_done(registry, held->command, DFS_OK, NULL);
+        else if (!is_deposed && registry->clock->now < until && !registry->stopping)
+            return until;
+        else
+            dfs_auth_registry_done(
+                registry, held->command, DFS_UNAVAILABLE,
+                "the change was written here, but may be undone: no metadata leader has recorded it; "
+                "see dfs status, then repeat the command on the primary");
         dfs_list_remove(&held->link);
         dfs_free(held);
     }
@@ -213,12 +249,15 @@ static dfs_time_ns answer_held(struct dfs_auth_followed *followed)
 
 dfs_time_ns dfs_auth_followed_step(struct dfs_auth_followed *followed)
 {
-    if (!dfs_list_empty(&followed->all) && followed->told != dfs_auth_registry_edition(followed->registry)) {
+    if (!dfs_list_empty(&followed->all) && followed->registry->rank.place == DFS_AUTH_FIRST &&
+        followed->told != dfs_auth_registry_edition(followed->registry)) {
         make_texts(followed);
         dfs_list_each(at, &followed->all)
         {
             tell(followed, dfs_container_of(at, struct dfs_auth_follower, link));
         }
     }
-    return answer_held(followed);
+    const dfs_time_ns due = settle(followed);
+
+    return dfs_time_min(due, answer_held(followed));
 }

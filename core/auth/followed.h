@@ -9,6 +9,7 @@
  *
  * A change is answered when all that follow have it on their disks too, or have not said so for a while. So a login that was ended has ended on all of them, and
  * whoever takes the place of the first server knows every account that was made.
+ * A managed primary (rank.h) then also waits until the metadata leader has recorded the edition.
  *
  * BACKUP_END with the edition of a later first server means that this one has been replaced (rank.h).
  *
@@ -33,7 +34,7 @@ struct dfs_auth_held {
     struct dfs_list link; /* followed->held */
     uint64_t command;
     uint64_t edition;
-    dfs_time_ns due;
+    dfs_time_ns due; /* the end of waiting for them */
 };
 
 struct dfs_auth_followed {
@@ -41,7 +42,8 @@ struct dfs_auth_followed {
     struct dfs_list all;
     struct dfs_list held; /* the oldest first */
     size_t count;
-    uint64_t told;                             /* the edition of the texts; 0: there are none */
+    uint64_t settled; /* the newest edition that they all have, or for which they were waited for in vain */
+    uint64_t told;    /* the edition of the texts; 0: there are none */
     struct dfs_lines texts[DFS_AUTH_KEYS + 1]; /* by family, while anybody follows */
     char names[DFS_AUTH_KEYS + 1][DFS_FILE_NAME_BYTES_MAX];
 };

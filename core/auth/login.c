@@ -5,6 +5,7 @@
 #include "core/auth/token_jwt.h"
 #include "core/base/assert.h"
 #include "core/base/mac.h"
+#include "core/base/minmax.h"
 #include "core/env/trace.h"
 
 #include <string.h>
@@ -308,6 +309,7 @@ void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link,
     struct dfs_w_token_key keys[DFS_TOKEN_KEYS_MAX];
     struct dfs_m_keys answer = {
         .is_extended = m->reserved == DFS_WANTS_KEYS_2, .keys = keys, .release = registry->config->release};
+    const dfs_duration_ns alone_ns = dfs_auth_registry_alone_ns(registry);
 
     if (!may_serve(registry, link, request))
         return;
@@ -324,6 +326,8 @@ void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link,
             keys[answer.keys_count++] =
                 (struct dfs_w_token_key){.kid = dfs_text_of(key->kid), .pem = dfs_text_of(key->public_pem)};
     }
+    if (registry->rank.place != DFS_AUTH_FIRST)
+        answer.serves_s = dfs_max(1, (registry->config->follow_limit_ns - alone_ns) / DFS_SECONDS);
     registry->counters->keys_served++;
     dfs_link_send(link, request, DFS_MSG_KEYS, &answer);
 }

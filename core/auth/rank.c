@@ -14,6 +14,8 @@ void dfs_auth_rank_write(const struct dfs_auth_rank *rank, struct dfs_lines *lin
     dfs_line_number(lines, "changes", rank->changes);
     dfs_line_number(lines, "heard", rank->heard_s);
     dfs_line_bool(lines, "doubts", rank->doubts);
+    if (rank->is_managed)
+        dfs_line_bool(lines, "managed", true);
     dfs_line_end(lines);
 }
 
@@ -38,6 +40,8 @@ enum dfs_status dfs_auth_rank_read(char *text, size_t count, struct dfs_auth_ran
             rank.heard_s = member.number;
         } else if (strcmp(member.key, "doubts") == 0 && member.kind == DFS_MEMBER_BOOL) {
             rank.doubts = member.truth;
+        } else if (strcmp(member.key, "managed") == 0 && member.kind == DFS_MEMBER_BOOL) {
+            rank.is_managed = member.truth;
         }
     }
     if (more != 0 || place == PLACES)

@@ -1,7 +1,7 @@
 /*
  * rank.h - which auth server is the first one. It takes all changes of accounts and keys. The others follow it: they have a copy.
  *
- * The rank is on the disk as `rank-N` (store.h), one line of JSON: {"place","turn","changes","heard","doubts"}. A directory without it is that of a server that
+ * The rank is on the disk as `rank-N` (store.h), one line of JSON: {"place","turn","changes","heard","doubts","managed"}. A directory without it is that of a server that
  * has always been the first.
  */
 #ifndef DFS_CORE_AUTH_RANK_H
@@ -23,7 +23,8 @@ struct dfs_auth_rank {
     uint64_t changes; /* FOLLOWS: how many changes the first server had made when it gave the copy */
     uint64_t
         heard_s; /* FOLLOWS: the copy has all changes that the first server made before; by our clock. 0: there is no whole copy */
-    bool doubts; /* FOLLOWS: the first server had older accounts since, so its disk may be another one */
+    bool doubts;     /* FOLLOWS: the first server had older accounts since, so its disk may be another one */
+    bool is_managed; /* the metadata leader assigns the place, and records each change before it is acknowledged */
 };
 
 /* How new accounts and keys are, as one number. Those of a later first server are newer than all of an earlier one. */

@@ -24,11 +24,22 @@
 /* A first server that was heard within this time runs still. */
 #define RUNS_STILL_NS (3 * DFS_SECONDS)
 
+/* An order confirms the primary for so long. */
+#define CONFIRMED_NS (5 * DFS_SECONDS)
+
+/* The metadata leader connects once a second. */
+#define QUIET_NS (3 * DFS_SECONDS)
+
+/* As rank.heard_s: the copy is complete, but too old to serve logins. */
+#define HEARD_LONG_AGO_S 1
+
 /* A command that waits for the disk, with copies of its texts. Or, with `is_text`, the new text of a family. */
 struct job {
     struct dfs_list link; /* registry->jobs */
     bool is_text;
     bool is_replicated; /* part of a copy from the primary */
+    bool is_order;      /* of the metadata leader; its code is PROMOTE */
+    dfs_time_ns due;    /* the end of waiting for the metadata leader */
     enum dfs_auth_family family;
     struct dfs_lines text;
     uint64_t id;
@@ -64,6 +75,8 @@ static void job_free(struct dfs_auth_registry *registry, struct job *job)
     DFS_ASSERT(registry->jobs_count > 0);
     dfs_list_remove(&job->link);
     registry->jobs_count--;
+    if (job->is_order)
+        registry->is_obeying = false;
     dfs_free(job->user);
     if (job->password != NULL)
         dfs_wipe(job->password, strlen(job->password));
@@ -80,6 +93,7 @@ static void job_add(struct dfs_auth_registry *registry, uint64_t id, enum dfs_au
 
     job->id = id;
     job->code = code;
+    job->due = dfs_time_add(registry->clock->now, DFS_AUTH_LEADER_WAIT_NS);
     if (user != NULL) {
         job->user = copy_text(user->user);
         job->password = copy_text(user->password);
@@ -195,15 +209,61 @@ static bool start_rotate(struct dfs_auth_registry *registry, uint64_t id, enum d
     return true;
 }
 
+static void save_rank(struct dfs_auth_registry *registry, struct dfs_auth_rank rank)
+{
+    struct dfs_lines lines = {0};
+
+    registry->rank_next = rank;
+    dfs_auth_rank_write(&rank, &lines);
+    dfs_auth_store_save(&registry->rank_store, &lines);
+}
+
+/* Takes effect before it is on the disk, which may be full. */
+static void step_down(struct dfs_auth_registry *registry)
+{
+    const uint64_t edition = dfs_auth_registry_whole_edition(registry);
+
+    registry->rank.place = DFS_AUTH_FOLLOWS;
+    registry->rank.changes = dfs_auth_edition_changes(edition);
+    registry->rank.heard_s = edition != 0 ? HEARD_LONG_AGO_S : 0;
+    dfs_trace_note(registry->env, DFS_OK, "another auth server is now the primary; continuing as a secondary");
+}
+
+static bool start_order(struct dfs_auth_registry *registry)
+{
+    const struct dfs_m_auth_order *order = &registry->order;
+    const bool is_deposed = !order->is_primary && order->turn >= registry->rank.turn && registry->rank.is_managed;
+    const bool steps_down = registry->rank.place == DFS_AUTH_FIRST && (is_deposed || registry->is_outranked);
+
+    registry->is_outranked = false;
+    if (steps_down)
+        step_down(registry);
+    struct dfs_auth_rank next = registry->rank;
+
+    if (order->primary.port != 0) /* a server may be outranked before its first order */
+        next.is_managed = order->is_managed;
+    if (order->is_primary && order->recorded != 0 && order->turn > next.turn &&
+        dfs_auth_registry_whole_edition(registry) >= order->recorded)
+        next = (struct dfs_auth_rank){.place = DFS_AUTH_FIRST, .turn = order->turn, .is_managed = true};
+    if (!steps_down && next.turn == registry->rank.turn && next.is_managed == registry->rank.is_managed)
+        return false;
+    save_rank(registry, next);
+    return true;
+}
+
 /* An operator makes this server the first one, in place of one that is gone. */
 static bool start_promote(struct dfs_auth_registry *registry, const struct job *job)
 {
     const struct dfs_auth_rank *rank = &registry->rank;
     const uint64_t now_s = dfs_auth_registry_now_s(registry);
-    struct dfs_lines lines = {0};
 
     if (rank->place == DFS_AUTH_FIRST) {
         answer(registry, job->id, DFS_OK, NULL);
+        return false;
+    }
+    if (rank->is_managed) {
+        answer(registry, job->id, DFS_REFUSED,
+               "cannot promote this auth server by hand: the metadata leader chooses the primary; see dfs status");
         return false;
     }
     if (rank->heard_s == 0 || !registry->accounts_loaded || !registry->keys_loaded) {
@@ -217,10 +277,8 @@ static bool start_promote(struct dfs_auth_registry *registry, const struct job *
                "change is lost, then retry in a few seconds");
         return false;
     }
-    registry->rank_next =
-        (struct dfs_auth_rank){.place = DFS_AUTH_FIRST, .turn = now_s > rank->turn ? now_s : rank->turn + 1};
-    dfs_auth_rank_write(&registry->rank_next, &lines);
-    dfs_auth_store_save(&registry->rank_store, &lines);
+    save_rank(registry,
+              (struct dfs_auth_rank){.place = DFS_AUTH_FIRST, .turn = now_s > rank->turn ? now_s : rank->turn + 1});
     return true;
 }
 
@@ -262,7 +320,12 @@ static bool start_text(struct dfs_auth_registry *registry, struct job *job)
         text_ended(registry, status);
         return false;
     }
-    dfs_auth_store_save(store_of(registry, job->family), &job->text);
+    if (job->family == DFS_AUTH_RANK) {
+        registry->rank_next.is_managed = registry->rank.is_managed; /* an order may have overtaken the text */
+        save_rank(registry, registry->rank_next);
+    } else {
+        dfs_auth_store_save(store_of(registry, job->family), &job->text);
+    }
     return true;
 }
 
@@ -283,7 +346,7 @@ static bool job_start(struct dfs_auth_registry *registry, struct job *job)
     case DFS_AUTH_KEY_REPLACE:
         return start_rotate(registry, job->id, job->code);
     case DFS_AUTH_PROMOTE:
-        return start_promote(registry, job);
+        return job->is_order ? start_order(registry) : start_promote(registry, job);
     case DFS_AUTH_USER_LIST: /* needs no disk */
     case DFS_AUTH_STOP:
         break;
@@ -291,10 +354,33 @@ static bool job_start(struct dfs_auth_registry *registry, struct job *job)
     dfs_unreachable("unexpected account or key command");
 }
 
+static bool is_change(const struct job *job)
+{
+    return !job->is_text && job->code != DFS_AUTH_RELOAD && job->code != DFS_AUTH_PROMOTE;
+}
+
+/* Why the metadata leader would not record a change now; NULL: it would, or need not. */
+static const char *not_confirmed(const struct dfs_auth_registry *registry, const struct job *job)
+{
+    const struct dfs_m_auth_order *order = &registry->order;
+
+    if (!is_change(job) || !registry->rank.is_managed)
+        return NULL;
+    if (registry->config->only_commands)
+        return "nothing was changed: dfs-auth is not running, and another control host may have become the primary; "
+               "start it, or see dfs control list";
+    if (!order->is_primary || registry->clock->mono - registry->order_at > CONFIRMED_NS)
+        return "nothing was changed: no metadata leader confirms that this auth server is still the primary; see "
+               "dfs status";
+    return order->recorded > dfs_auth_registry_edition(registry)
+               ? "nothing was changed: this auth server has lost acknowledged changes; see dfs status"
+               : NULL;
+}
+
 /* Why accounts and keys are not changed here; NULL: they are, or the command changes none. */
 static const char *not_here(const struct dfs_auth_registry *registry, const struct job *job)
 {
-    if (job->is_text || job->code == DFS_AUTH_RELOAD || job->code == DFS_AUTH_PROMOTE)
+    if (!is_change(job))
         return NULL;
     return registry->rank.place == DFS_AUTH_FOLLOWS ? registry->elsewhere
            : registry->rank.place == DFS_AUTH_REPLACED
@@ -323,6 +409,10 @@ static void jobs_go_on(struct dfs_auth_registry *registry)
             if (registry->failure == NULL)
                 return;
             answer(registry, job->id, DFS_IO, registry->failure);
+        } else if ((words = not_confirmed(registry, job)) != NULL) {
+            if (registry->clock->now < job->due && !registry->stopping && !registry->config->only_commands)
+                return;
+            answer(registry, job->id, DFS_UNAVAILABLE, words);
         } else if (job_start(registry, job)) {
             job->started = true;
             return;
@@ -462,6 +552,7 @@ static void make_first_key(struct dfs_auth_registry *registry)
     dfs_list_push_front(&registry->jobs, last);
     if (!start_rotate(registry, 0, DFS_AUTH_KEY_ROTATE))
         dfs_unreachable("cannot create the first signing key");
+    job_current(registry)->started = true;
 }
 
 static void keys_read(struct dfs_auth_registry *registry, enum dfs_auth_store_outcome outcome)
@@ -526,6 +617,11 @@ static void settle_rank(struct dfs_auth_registry *registry)
     const bool follows = registry->config->follows;
 
     registry->rank_known = true;
+    if (rank->is_managed) { /* the configuration may lag behind the orders */
+        registry->order_at = registry->clock->mono;
+        registry->quiet_until = dfs_time_add(registry->clock->now, QUIET_NS);
+        return;
+    }
     if (follows && (registry->rank_store.version == 0 || rank->place == DFS_AUTH_REPLACED)) {
         /* Its own accounts and keys count as an old copy. */
         rank->place = DFS_AUTH_FOLLOWS;
@@ -581,6 +677,8 @@ static void audit(const struct dfs_auth_registry *registry, const struct job *jo
         what = "signing keys replaced";
         break;
     case DFS_AUTH_PROMOTE:
+        if (registry->rank_next.turn == registry->rank.turn)
+            return;
         what = "made the first auth server";
         break;
     case DFS_AUTH_RELOAD:
@@ -588,7 +686,8 @@ static void audit(const struct dfs_auth_registry *registry, const struct job *jo
     case DFS_AUTH_STOP:
         return;
     }
-    dfs_trace_audit(registry->env, DFS_OK, what, NULL, "the control socket", job->user);
+    dfs_trace_audit(registry->env, DFS_OK, what, NULL, job->is_order ? DFS_AUTH_BY_LEADER : "the control socket",
+                    job->user);
 }
 
 static void end_replaced(struct dfs_auth_registry *registry)
@@ -644,9 +743,10 @@ static void saved(struct dfs_auth_registry *registry, enum dfs_auth_family famil
     job_end(registry, DFS_OK, NULL);
 }
 
-void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command)
+void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command, enum dfs_status status,
+                            const char *words)
 {
-    answer(registry, command, DFS_OK, NULL);
+    answer(registry, command, status, words);
 }
 
 static void save_failed(struct dfs_auth_registry *registry, enum dfs_status status)
@@ -724,6 +824,13 @@ void dfs_auth_registry_on_disk(struct dfs_auth_registry *registry, const struct 
 
 /* Following, and being followed -------------------------------------------------------------------------------------------------- */
 
+static void name_primary(struct dfs_auth_registry *registry, const char *name)
+{
+    (void)snprintf(registry->elsewhere, sizeof registry->elsewhere,
+                   "this auth server is a secondary of %.150s; change accounts and keys there",
+                   name[0] != '\0' ? name : "another server");
+}
+
 static void queue_text(struct dfs_auth_registry *registry, enum dfs_auth_family family, struct dfs_lines *take_text,
                        bool is_replicated)
 {
@@ -762,6 +869,13 @@ uint64_t dfs_auth_registry_edition(const struct dfs_auth_registry *registry)
                                             : registry->accounts_store.version + registry->keys_store.version);
 }
 
+uint64_t dfs_auth_registry_whole_edition(const struct dfs_auth_registry *registry)
+{
+    return is_loaded(registry) && (registry->rank.place == DFS_AUTH_FIRST || registry->rank.heard_s != 0)
+               ? dfs_auth_registry_edition(registry)
+               : 0;
+}
+
 void dfs_auth_registry_heard(struct dfs_auth_registry *registry, dfs_time_ns mono, dfs_wall_ns wall)
 {
     registry->heard_at = mono;
@@ -784,6 +898,12 @@ dfs_duration_ns dfs_auth_registry_alone_ns(const struct dfs_auth_registry *regis
     return by_wall > by_mono ? by_wall : by_mono;
 }
 
+bool dfs_auth_registry_is_cut_off(const struct dfs_auth_registry *registry)
+{
+    return registry->rank.place == DFS_AUTH_FIRST && registry->rank.is_managed &&
+           registry->clock->mono - registry->order_at > dfs_time_max(registry->config->follow_limit_ns, CONFIRMED_NS);
+}
+
 const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
 {
     static const char no_copy[] = "this secondary auth server has not yet copied all accounts from the primary";
@@ -794,16 +914,74 @@ const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
                : registry->rank.place == DFS_AUTH_FOLLOWS ? no_copy
                                                           : "the auth server is loading its accounts; try again";
 
+    if (registry->rank.place == DFS_AUTH_FIRST && registry->clock->now < registry->quiet_until &&
+        !registry->config->only_commands)
+        return "the auth server is checking whether it is still the primary; try again";
+    if (dfs_auth_registry_is_cut_off(registry))
+        return "this auth server has had no contact with the metadata leader for longer than follow_limit, and may no "
+               "longer be the primary; check the control hosts";
     if (alone_ns <= registry->config->follow_limit_ns || registry->rank.place == DFS_AUTH_FIRST)
         return NULL;
-    return alone_ns == DFS_NEVER
-               ? no_copy
+    return alone_ns == DFS_NEVER || registry->rank.heard_s == HEARD_LONG_AGO_S ? no_copy
+           : registry->rank.is_managed
+               ? "this secondary auth server has had no contact with the primary for longer than follow_limit; "
+                 "start the primary, or remove its host with: dfs control remove NAME"
                : "this secondary auth server has had no contact with the primary for longer than follow_limit; "
                  "start the primary, or promote this server with: dfs-auth promote";
 }
 
+/* It overtakes the changes that wait for it. */
+static void queue_order(struct dfs_auth_registry *registry)
+{
+    if (registry->is_obeying)
+        return;
+    struct job *running = job_current(registry);
+
+    job_add(registry, 0, DFS_AUTH_PROMOTE, NULL);
+    struct job *job = dfs_container_of(registry->jobs.prev, struct job, link);
+
+    job->is_order = true;
+    registry->is_obeying = true;
+    dfs_list_remove(&job->link);
+    dfs_list_push_front(running != NULL && running->started ? &running->link : &registry->jobs, &job->link);
+    jobs_go_on(registry);
+}
+
+void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order)
+{
+    DFS_ASSERT(registry->rank_known);
+    registry->order = *order;
+    registry->order.name = (struct dfs_text){0};
+    registry->order_at = registry->clock->mono;
+    registry->quiet_until = 0;
+    if (!order->is_primary && (order->is_managed || registry->rank.is_managed)) {
+        registry->primary = order->primary;
+        (void)snprintf(registry->primary_name, sizeof registry->primary_name, "%.*s", (int)order->name.count,
+                       order->name.at);
+        name_primary(registry, registry->primary_name);
+    }
+    queue_order(registry);
+}
+
+dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry)
+{
+    if (!registry->rank.is_managed)
+        return DFS_NEVER;
+    jobs_go_on(registry);
+    const struct job *job = job_current(registry);
+    const dfs_time_ns now = registry->clock->now;
+
+    return dfs_time_min(job != NULL && job->due > now ? job->due : DFS_NEVER,
+                        registry->quiet_until > now ? registry->quiet_until : DFS_NEVER);
+}
+
 void dfs_auth_registry_replaced(struct dfs_auth_registry *registry)
 {
+    if (registry->rank.is_managed) {
+        registry->is_outranked = true;
+        queue_order(registry);
+        return;
+    }
     if (registry->rank.place == DFS_AUTH_REPLACED)
         return;
     registry->rank.place = DFS_AUTH_REPLACED;
@@ -890,9 +1068,7 @@ void dfs_auth_registry_init(struct dfs_auth_registry *registry, const struct dfs
                         config->bounds.store_piece);
     dfs_auth_store_init(&registry->rank_store, env, &registry->pool, "rank", audience, DISK_RANK,
                         config->bounds.store_piece);
-    (void)snprintf(registry->elsewhere, sizeof registry->elsewhere,
-                   "this auth server is a secondary of %.150s; change accounts and keys there",
-                   config->follow_name[0] != '\0' ? config->follow_name : "another server");
+    name_primary(registry, config->follow_name);
     memcpy(verifier.issuer, config->issuer, sizeof verifier.issuer);
     memcpy(verifier.audience, audience, strlen(audience) + 1);
     registry->verifier = dfs_verifier_new(&verifier);

@@ -14,9 +14,13 @@
 #include "core/auth/rank.h"
 #include "core/auth/store.h"
 #include "core/auth/token.h"
+#include "core/wire/message.h"
 
 /* The files that auth keeps on its disk. Each family has a store of its own. */
 enum dfs_auth_family { DFS_AUTH_ACCOUNTS, DFS_AUTH_KEYS, DFS_AUTH_RANK, DFS_AUTH_FAMILY_COUNT };
+
+/* How long a change waits for the metadata leader, before it is written and again after. This covers a failover. */
+#define DFS_AUTH_LEADER_WAIT_NS (10 * DFS_SECONDS)
 
 struct dfs_auth_registry {
     const struct dfs_env *env;
@@ -39,6 +43,14 @@ struct dfs_auth_registry {
     bool rank_known;
     dfs_time_ns heard_at;                /* as rank.heard_s, by the monotonic clock */
     char elsewhere[DFS_WORDS_BYTES_MAX]; /* FOLLOWS: where accounts and keys are changed */
+
+    struct dfs_m_auth_order order; /* the metadata leader's last, without its name; all zeros: none yet */
+    dfs_time_ns order_at;          /* when it came, or else when the rank was read; monotonic */
+    dfs_time_ns quiet_until;       /* a managed primary that has just started waits for an order until then */
+    bool is_obeying;               /* a job for it is queued */
+    bool is_outranked;             /* that job steps down in any case */
+    struct dfs_addr primary;       /* to follow instead of the configured one; port 0: none */
+    char primary_name[DFS_HOST_TEXT_BYTES];
 
     struct dfs_buf_pool pool;
     struct dfs_auth_store accounts_store;
@@ -71,7 +83,20 @@ void dfs_auth_registry_on_disk(struct dfs_auth_registry *registry, const struct 
 void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t id, uint32_t code, const void *argument);
 
 /* Answers a change that `holds` has taken over. */
-void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command);
+void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command, enum dfs_status status,
+                            const char *words);
+
+/* Takes the place that the metadata leader assigns. `is_obeying` is set until the rank is written, or that failed. */
+void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order);
+
+/* Refuses changes that have waited too long for the metadata leader. Returns the next deadline, by clock->now. */
+dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry);
+
+/* The edition of the accounts and keys if they are complete, or else 0. */
+uint64_t dfs_auth_registry_whole_edition(const struct dfs_auth_registry *registry);
+
+/* This managed primary has had no order for follow_limit, so it may have been replaced long ago. */
+bool dfs_auth_registry_is_cut_off(const struct dfs_auth_registry *registry);
 
 /* Replaces a family with one part of a copy from the primary; `texts` and `texts_failure` report the result. After a
  * failure the remaining parts are skipped, so that the rank never describes accounts or keys that were not written. */
@@ -88,7 +113,8 @@ void dfs_auth_registry_heard(struct dfs_auth_registry *registry, dfs_time_ns mon
 /* For how long the first server may have made changes that are not here. 0: this is the first one. DFS_NEVER: there is no whole copy. */
 dfs_duration_ns dfs_auth_registry_alone_ns(const struct dfs_auth_registry *registry);
 
-/* Another server was made the first one. This one takes no more changes, notes that on its disk, and ends with the failure SUPERSEDED. */
+/* Another server was made the first one. This one takes no more changes, notes that on its disk, and ends with the failure SUPERSEDED.
+ * A managed one becomes a secondary instead. */
 void dfs_auth_registry_replaced(struct dfs_auth_registry *registry);
 
 /* Why this server gives no tokens now; NULL: it does. */

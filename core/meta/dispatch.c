@@ -91,8 +91,9 @@ static uint32_t from_of(enum meta_peer_kind kind)
     case META_PEER_STANDBY:
         return META_FROM_STANDBY;
     case META_PEER_INVITED:
+    case META_PEER_WATCHED:
     case META_PEER_LEADER:
-        return 0; /* fetch.c takes its answers */
+        return 0; /* the module that has connected takes the answers */
     }
     return 0;
 }
@@ -247,6 +248,10 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
 
     meta->counters.messages++;
     peer->heard_at = meta->fair;
+    if (peer->kind == META_PEER_WATCHED) {
+        meta_auth_primary_on_message(meta, &meta->hello->primary, peer, in);
+        return;
+    }
     if ((handler->from & META_QUIET) == 0)
         meta->nodes_stirred = true;
     if (peer->kind == META_PEER_DATA && meta_is_serving(meta))

@@ -567,6 +567,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_backup_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
         meta_following_step(meta);
+        next = dfs_time_min(next, meta_auth_primary_step(meta, &meta->hello->primary));
     }
     return next;
 }

@@ -104,7 +104,7 @@
             STATUS, INTENT, DFS_ONCE, "drain") \
     REPLY(46, CHANGED, changed, V1, "The outcome of a move, removal, restore or other change.") \
     REQUEST(47, HEALTH, health, BOTH, "An operator requests the status of the cluster.", \
-            HEALTH_DONE, ADMIN, DFS_QUIET, "status") \
+            HEALTH_DONE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "status") \
     REPLY(48, HEALTH_DONE, health_done, BOTH, "The status of the cluster.") \
     /* Data server and metadata server */ \
     MESSAGE(60, JOIN, join, BOTH, "A data server joins the cluster.") \
@@ -304,7 +304,9 @@
             STATUS, INTENT, DFS_QUIET, "announce truncation") \
     REQUEST(221, MOUNT_DEFAULTS, mount_defaults, V7, "A mount that starts asks which options the cluster sets for it.", \
             MOUNT_DEFAULTS_DONE, ANY, DFS_QUIET, "get mount defaults") \
-    REPLY(222, MOUNT_DEFAULTS_DONE, mount_defaults_done, V7, "The options that the cluster sets for mounts.")
+    REPLY(222, MOUNT_DEFAULTS_DONE, mount_defaults_done, V7, "The options that the cluster sets for mounts.") \
+    MESSAGE(223, AUTH_REPORT, auth_report, V7, "An auth server tells the metadata leader its role and its edition.") \
+    MESSAGE(224, AUTH_ORDER, auth_order, V7, "The metadata leader tells an auth server which one is the primary.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -341,6 +343,8 @@
 /* Auth servers negotiate no protocol version. The sender asks for KEYS_2 with this value in `reserved`, which servers
  * before release 0.4 ignore. */
 #define DFS_WANTS_KEYS_2 1
+/* The metadata leader asks for AUTH_REPORT instead. Older servers reply with KEYS. */
+#define DFS_WANTS_AUTH_REPORT 2
 #define DFS_FIELDS_M_KEYS_GET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_KEYS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, keys, token_key, DFS_TOKEN_KEYS_MAX)
@@ -713,9 +717,22 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_FIELDS_M_LOGIN_AGAIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) SECRET(S, credential, DFS_CREDENTIAL_BYTES_MAX)
 
-/* As KEYS, in reply to DFS_WANTS_KEYS_2. release: see core/wire/release.h. */
+/* As KEYS, in reply to DFS_WANTS_KEYS_2. release: see core/wire/release.h. serves_s: for how long a secondary still
+ * serves logins without its primary; 0: it is the primary. */
 #define DFS_FIELDS_M_KEYS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    LIST(S, keys, token_key, DFS_TOKEN_KEYS_MAX) DFS_U32(NUM, S, release)
+    LIST(S, keys, token_key, DFS_TOKEN_KEYS_MAX) DFS_U32(NUM, S, release) DFS_U64(NUM, S, serves_s)
+
+/* Reports and orders alternate; core/auth/README.md has the protocol, and core/auth/rank.h turns and editions.
+ * edition: of the accounts and keys on its disk; 0: it has no complete copy. is_managed: as in its rank on disk.
+ * settled: the edition that a primary asks to have recorded. */
+#define DFS_AUTH_REPORT_EVERY_NS (2 * DFS_SECONDS)
+#define DFS_FIELDS_M_AUTH_REPORT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, edition) \
+    DFS_U64(NUM, S, settled)
+/* is_primary: the receiver is at `primary`. turn, recorded: as auth_turn and auth_edition in the journal's HOSTS. */
+#define DFS_FIELDS_M_AUTH_ORDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, recorded) \
+    ADDR(S, primary) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
 
 /* Lists removed and replaced versions whose paths begin with `prefix`, in no order. `next` is `after` of the next page;
  * 0: this is the last one. A page may be empty. */

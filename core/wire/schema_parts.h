@@ -134,10 +134,13 @@ enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 #define DFS_FEATURES_DEFAULT DFS_FEATURE_EXTENTS /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
- * started its servers yet. Other bits are stored for the control agents. */
+ * started its servers yet. LEAVING: it is being removed. Other bits are stored for the control agents. */
 #define DFS_HOST_WITNESS 1u
 #define DFS_HOST_PRIMARY 2u
 #define DFS_HOST_JOINING 4u
+#define DFS_HOST_LEAVING 0x100u
+/* A flag of the list: the journal has arrived in the etcd that the control agents run. */
+#define DFS_HOSTS_MOVED 2u
 
 #define DFS_UNLIMITED UINT64_MAX
 

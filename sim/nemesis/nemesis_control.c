@@ -27,6 +27,7 @@ struct sim_control {
     bool has_hosts;
     uint64_t revision;
     struct dfs_id leader;
+    struct dfs_addr primary;    /* port 0: there is no list yet */
     struct sim_host_set listed; /* at any time */
     struct dfs_w_host hosts[SIM_METADATA_MAX];
 };
@@ -93,8 +94,12 @@ static void send_hosts(struct sim_control *control, const struct order *order)
 {
     struct sim_cluster *cluster = control->run->cluster;
     const struct sim_host_set wanted = hosts_of(control, order);
+    const bool hands_over = sim_scenario_hands_auth_over(control->run->scenario);
+    const struct sim_node *first = hands_over ? &cluster->auth : cluster->auth_primary;
     const struct sim_node *secondary = cluster->options.has_auth2 ? &cluster->auth2 : &cluster->auth;
-    struct dfs_m_set_hosts set = {.revision = control->revision, .hosts = control->hosts};
+    const uint32_t primary = hands_over && dfs_addr_equal(&control->primary, sim_host_addr(secondary->host));
+    struct dfs_m_set_hosts set = {
+        .revision = control->revision, .flags = hands_over ? DFS_HOSTS_MOVED : 0, .hosts = control->hosts};
     bool has_leader = false;
 
     for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++) {
@@ -106,12 +111,12 @@ static void send_hosts(struct sim_control *control, const struct order *order)
         has_leader |= dfs_id_equal(&node->id, &control->leader);
         control->hosts[set.hosts_count++] =
             (struct dfs_w_host){.name = dfs_text_of(sim_host_name(node->host)),
-                                .flags = is_first ? DFS_HOST_PRIMARY : 0,
                                 .meta_node = node->id,
                                 .meta = *sim_host_addr(node->host),
-                                .auth = *sim_host_addr((is_first ? cluster->auth_primary : secondary)->host)};
+                                .auth = *sim_host_addr((is_first ? first : secondary)->host)};
     }
     DFS_ASSERT(set.hosts_count > 0);
+    control->hosts[primary < set.hosts_count ? primary : 0].flags = DFS_HOST_PRIMARY;
     if (!has_leader) {
         send_hand_over(control, control->hosts[order->refusals % set.hosts_count].meta_node);
         return;
@@ -144,9 +149,12 @@ static void take_hosts(struct sim_control *control, const struct dfs_m_hosts_don
 {
     control->revision = done->revision;
     control->leader = done->leader;
-    for (uint32_t i = 0; i < done->hosts_count; i++)
+    for (uint32_t i = 0; i < done->hosts_count; i++) {
         sim_host_set_add(&control->listed,
                          sim_host_index(sim_world_host_at(control->run->world, &done->hosts[i].meta)));
+        if ((done->hosts[i].flags & DFS_HOST_PRIMARY) != 0)
+            control->primary = done->hosts[i].auth;
+    }
 }
 
 static void on_answer(void *arg, uint64_t code, const void *answer)

@@ -355,6 +355,14 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
         accounts->change.host = NULL;
 }
 
+bool sim_accounts_may_lose(const struct sim_fault *fault)
+{
+    const enum sim_fault_kind kind = fault->kind;
+
+    return kind == SIM_FAULT_START_ON || kind == SIM_FAULT_BIT_ROT || kind == SIM_FAULT_DISK_STALE ||
+           kind == SIM_FAULT_DISK_MISDIRECT || kind == SIM_FAULT_DISK_VANISH;
+}
+
 static void on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
                      struct sim_host *host, bool begins)
 {
@@ -364,9 +372,7 @@ static void on_fault(struct sim_run *run, void *state, size_t index, const struc
     (void)index, (void)begins;
     if (host == NULL || (host != run->cluster->auth.host && host != run->cluster->auth2.host))
         return;
-    accounts->is_rolled_back |= kind == SIM_FAULT_START_ON || kind == SIM_FAULT_BIT_ROT ||
-                                kind == SIM_FAULT_DISK_STALE || kind == SIM_FAULT_DISK_MISDIRECT ||
-                                kind == SIM_FAULT_DISK_VANISH;
+    accounts->is_rolled_back |= sim_accounts_may_lose(fault);
     for (uint32_t i = 0; i < USERS; i++)
         accounts->of[i].is_forgotten |= (accounts->of[i].exists & ABSENT) != 0;
     accounts->is_misdated |= kind == SIM_FAULT_CLOCK || kind == SIM_FAULT_ROTATE_KEYS;

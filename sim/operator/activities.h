@@ -28,5 +28,10 @@ void sim_shutdown_check(struct sim_console *console);
 struct sim_accounts *sim_accounts_new(struct sim_run *run); /* adds its listener */
 void sim_accounts_finish(struct sim_accounts *accounts);
 void sim_accounts_free(struct sim_accounts *accounts);
+/* On an auth server, this fault may bring older files back. */
+bool sim_accounts_may_lose(const struct sim_fault *fault);
+
+/* succession.c: checks handovers between the auth servers. Adds its listener; the caller frees it with dfs_free. */
+struct sim_succession *sim_succession_new(struct sim_run *run);
 
 #endif

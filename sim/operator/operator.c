@@ -12,6 +12,7 @@
 struct sim_operator {
     struct sim_console console;
     struct sim_accounts *accounts;
+    struct sim_succession *succession;
     struct sim_quota_race *race;
     struct sim_lifecycle *lifecycle;
     struct sim_node joiner;
@@ -71,6 +72,8 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->accounts_ns > 0)
         admin->accounts = sim_accounts_new(run);
+    if (sim_scenario_hands_auth_over(run->scenario))
+        admin->succession = sim_succession_new(run);
     if (words->lifecycle + words->lifecycle_acls > 0)
         admin->lifecycle = sim_lifecycle_new(run);
     return admin;
@@ -80,6 +83,7 @@ void sim_operator_free(struct sim_operator *admin)
 {
     if (admin->accounts != NULL)
         sim_accounts_free(admin->accounts);
+    dfs_free(admin->succession);
     sim_quota_race_free(admin->race);
     sim_lifecycle_free(admin->lifecycle);
     sim_console_close(&admin->console);

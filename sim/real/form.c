@@ -150,6 +150,10 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             return DFS_BAD_CONFIG;
         }
     }
+    if (scenario->cluster.auth_handover) {
+        dfs_why_set(ret_why, "--real does not support the key \"auth_handover\"");
+        return DFS_BAD_CONFIG;
+    }
     if (scenario->cluster.one_address) {
         dfs_why_set(ret_why, "--real does not support the key \"one_address\"");
         return DFS_BAD_CONFIG;

@@ -350,6 +350,13 @@ static const struct dfs_conf_key cluster_rows[] = {
      .default_text = "false",
      .help = "Start with all features enabled, like a new cluster. Without this, the cluster behaves like an upgraded "
              "one before `dfs features enable`."},
+    {.name = "auth_handover",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(auth_handover),
+     .default_text = "false",
+     SIM_NOT_DRAWN("it is drawn only with --metadata"),
+     .help = "The control hosts run etcd themselves, so the metadata leader replaces a primary auth server that stays "
+             "down. Needs two auth servers, several metadata servers and the fault `control_hosts`."},
     {.name = "one_address",
      .type = DFS_KEY_FLAG,
      .offset = AT(one_address),

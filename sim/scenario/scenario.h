@@ -214,6 +214,7 @@ struct sim_cluster_words {
     struct sim_holds_words holds;
     bool features;
     bool one_address;
+    bool auth_handover;
     bool replication_seen;
 };
 
@@ -374,6 +375,11 @@ extern const struct dfs_keytable sim_scenario_table;
 
 /* Returns the table of an object of the file: "cluster", "network" or "disk". */
 const struct dfs_keytable *sim_scenario_part(const char *name);
+
+static inline bool sim_scenario_hands_auth_over(const struct sim_scenario *scenario)
+{
+    return scenario->cluster.auth_handover && scenario->cluster.auth > 1 && scenario->cluster.metadata > 1;
+}
 
 static inline struct sim_host_counts sim_scenario_hosts(const struct sim_scenario *scenario)
 {

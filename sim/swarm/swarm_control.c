@@ -10,6 +10,7 @@
 #define ISOLATION_PERCENT 15
 #define ONE_ADDRESS_PERCENT 40
 #define SLOW_INVENTORY_PERCENT 25
+#define AUTH_HANDOVER_PERCENT 25
 
 /* A stream of random values of its own. */
 struct dice {
@@ -151,6 +152,43 @@ static void isolate_leader(struct dice *dice)
     sim_host_refs_add(&fault->groups[1], SIM_HOST_ALL_DATA, 0);
 }
 
+/* One auth server crashes, pauses, or loses the metadata servers, the other auth server or both. */
+static void fail_auth(struct dice *dice, uint32_t server, int64_t at_ns, int64_t for_ns)
+{
+    const int64_t how = roll(dice, 0, 5);
+    const enum sim_fault_kind kind = how < 2 ? SIM_FAULT_CRASH : how == 2 ? SIM_FAULT_PAUSE : SIM_FAULT_PARTITION;
+    struct sim_fault *fault = sim_swarm_fault(&dice->swarm, kind, at_ns, for_ns);
+
+    if (kind != SIM_FAULT_PARTITION) {
+        sim_host_refs_add(&fault->hosts, SIM_HOST_AUTH, server);
+        return;
+    }
+    fault->groups_count = 2;
+    sim_host_refs_add(&fault->groups[0], SIM_HOST_AUTH, server);
+    if (how != 3)
+        sim_host_refs_add(&fault->groups[1], SIM_HOST_ALL_META, 0);
+    if (how != 4)
+        sim_host_refs_add(&fault->groups[1], SIM_HOST_AUTH, 1 - server);
+}
+
+static void hand_auth_over(struct dice *dice)
+{
+    struct sim_scenario *scenario = dice->swarm.scenario;
+    const int64_t at_ns = MS(roll(dice, 4000, 7000));
+
+    for (size_t i = 0; i < scenario->faults_count; i++)
+        if (scenario->faults[i].kind == SIM_FAULT_PROMOTE)
+            return;
+    scenario->cluster.auth = 2;
+    scenario->cluster.auth_handover = true;
+    sim_host_refs_add(&sim_swarm_fault(&dice->swarm, SIM_FAULT_CONTROL_HOSTS, MS(500), 0)->hosts, SIM_HOST_ALL_META, 0);
+    fail_auth(dice, 0, at_ns, MS(roll(dice, 9000, 16000)));
+    /* The secondary misses the last changes, or fails while it takes over. */
+    if (hits(dice, 50))
+        fail_auth(dice, 1, at_ns + MS(hits(dice, 60) ? roll(dice, -3500, 0) : roll(dice, 8000, 12000)),
+                  MS(roll(dice, 500, 5000)));
+}
+
 void sim_swarm_control_metadata(const struct swarm *swarm)
 {
     struct sim_cluster_words *cluster = &swarm->scenario->cluster;
@@ -169,6 +207,10 @@ void sim_swarm_control_metadata(const struct swarm *swarm)
         remove_host(&dice, removed);
         keeps_first = removed != 0;
     }
+    struct dice auth_dice = {.swarm = {.scenario = swarm->scenario, .key = sim_mix(dice.swarm.key, 1)}};
+
+    if (hits(&auth_dice, AUTH_HANDOVER_PERCENT))
+        hand_auth_over(&auth_dice);
     /* Old releases learn no addresses, and neither does a client whose first contact is too late. */
     cluster->one_address = hits(&dice, ONE_ADDRESS_PERCENT) && keeps_first && cluster->auth == 1;
     for (size_t i = 0; i < cluster->owns_count; i++)

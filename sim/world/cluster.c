@@ -268,6 +268,8 @@ static void auth_answer(void *arg, uint64_t command, const void *result)
         node->cluster->auth_primary = node;
     if (command == SIM_AUTH_OPERATOR_COMMAND)
         node->cluster->auth_answered(node->cluster->auth_answered_arg, answer);
+    if (command == SIM_AUTH_COUNTER_COMMAND)
+        node->cluster->counter_answered(node->cluster->counter_answered_arg, node->host, answer);
     if (command >= SIM_STOP_COMMAND) {
         server_answer(arg, command, result);
         return;
@@ -586,6 +588,8 @@ static void on_trace(void *arg, struct sim_host *host, const struct dfs_trace *t
         sim_world_call(cluster->world, sim_world_now(cluster->world) + SUPERVISOR_NS, start_again, node);
     if (trace->kind == DFS_TRACE_NOTE && node == &cluster->auth && cluster->auth_primary != node)
         sim_world_call(cluster->world, sim_world_now(cluster->world), exit_if_replaced, node);
+    if (trace->kind == DFS_TRACE_AUDIT && trace->text3 != NULL && strcmp(trace->text3, DFS_AUTH_BY_LEADER) == 0)
+        cluster->auth_primary = node;
     if (trace->kind != DFS_TRACE_JOINED)
         return;
     node = sim_cluster_data_by_id(cluster, &trace->node);

@@ -30,6 +30,7 @@
 #define SIM_AUTH_PROMOTE_COMMAND (SIM_STOP_COMMAND + 2)
 #define SIM_AUTH_OPERATOR_COMMAND (SIM_STOP_COMMAND + 3)
 #define SIM_ADD_SECRET_COMMAND (SIM_STOP_COMMAND + 4)
+#define SIM_AUTH_COUNTER_COMMAND (SIM_STOP_COMMAND + 16)
 #define SIM_SCRIPT_COMMANDS (SIM_STOP_COMMAND + 1024) /* and above */
 
 /* Hosts listen on this port. Further data servers at the same address use the next ones. */
@@ -129,7 +130,7 @@ struct sim_cluster {
     char issuer[64];
     struct sim_node auth;
     struct sim_node auth2;                       /* host NULL: there is none */
-    struct sim_node *auth_primary;               /* `auth`, until `auth2` confirms its promotion */
+    struct sim_node *auth_primary;               /* `auth`, or the one that was promoted last */
     struct sim_node meta;                        /* the first of them */
     struct sim_node metas[SIM_METADATA_MAX - 1]; /* the others: meta2 is metas[0] */
     struct sim_log *log;                         /* NULL: one metadata server, with a journal on its disk */
@@ -145,6 +146,9 @@ struct sim_cluster {
     uint32_t disks_made;                                                    /* by sim_cluster_disk_new */
     void (*auth_answered)(void *arg, const struct dfs_auth_answer *answer); /* for SIM_AUTH_OPERATOR_COMMAND */
     void *auth_answered_arg;
+    /* for SIM_AUTH_COUNTER_COMMAND */
+    void (*counter_answered)(void *arg, const struct sim_host *host, const struct dfs_auth_answer *answer);
+    void *counter_answered_arg;
     void (*script_answered)(void *script, uint64_t command, const void *answer); /* for SIM_SCRIPT_COMMANDS */
     void *script;
     struct sim_setting_value *values; /* settings.h */

@@ -120,6 +120,20 @@ def folders_of_an_account(cluster, ann):
     expect(cluster.good("ls", "home/ann", profile=ann) == b"home/ann/x\n", "what is left")
 
 
+def test_a_short_login_is_renewed():
+    with Cluster(data=3, config=["login_lifetime=15s"]) as cluster:
+        password, ann = write(cluster, "ann.password", "secret of ann\n"), cluster.file("ann/profile.json")
+        expect(auth(cluster, "user", "add", "ann", "--password-file", password)[0] == 0, "user add")
+        expect(login(cluster, "ann", password, ann)[0] == 0, "login")
+
+        def expiry():
+            cluster.good("ls", profile=ann)
+            with open(ann, encoding="utf-8") as file:
+                return int(json.load(file)["login"].split(".")[1])
+        first = expiry()
+        wait_until(lambda: expiry() > first, 60, "the refresh credential is replaced")
+
+
 def test_without_the_server():
     with Cluster(data=3) as cluster:
         password = write(cluster, "bob.password", "secret of bob\n")

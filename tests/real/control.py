@@ -43,6 +43,11 @@ class Host:
                f"{self.name}: dfs {words}: expected {reason!r}, got exit {code}: {err.decode()}")
         expect(before is None or before == self.files(), f"dfs {words} changed files")
 
+    def account(self, *words: str, password: str = "") -> tuple[int, str]:
+        code, _, err = run(program("dfs-auth"), "user", *words, "--config", self.etc / "auth.json",
+                           stdin=password.encode())
+        return code, err.decode()
+
     def token(self, name: str, *options: str) -> str:
         return str(self.good("control", "token", name, *options)[name])
 
@@ -406,10 +411,48 @@ def test_crashes_and_removal_of_the_leader() -> None:
             wait_until(marker.exists, 10, f"systemd skips dfs-{role}")
         expect(list(h3.hosts()) == ["h2", "h3"] and h3.hosts()["h2"]["auth"] == "primary", f"{h3.hosts()}")
         h2.good("cluster", "token")
+        h1.kill()
+        for words in (("cluster", "token"), ("cluster", "secret"), ("status",)):
+            h1.bad("this host was removed", *words)
+        code, err = h1.account("logout", "admin")
+        expect(code == 3 and "this host was removed" in err and "h2" in err, f"exit {code}: {err}")
         wait_until(lambda: h3.config("auth")["follow"] == h2.address
                    and h3.config("meta")["auth"] == f"{h2.address},{h3.address}"
                    and h3.config("meta")["journal_servers"].count("https") == 2, 10, "h3's files are current")
         expect(site.client("ls").split() == ["after/", "before/"], "nothing is lost")
+
+
+def test_handover_of_the_primary_auth_server() -> None:
+    with Site() as site:
+        h1 = site.start()
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until(lambda: all(any(b'"managed"' in text for path, text in host.files().items() if "rank-" in path.name)
+                               for host in site.all), 30, "the leader manages the auth servers")
+        expect(h1.account("passwd", "admin", password="before the handover")[0] == 0, "h1 changes the password")
+        site.made["password"] = "before the handover"
+        site.client("login", "admin")
+        site.client("ls")  # learns the other hosts
+        h1.kill()
+        code, err = h1.account("logout", "admin")
+        expect(code != 0 and "nothing was changed" in err, f"a stopped primary: exit {code}: {err}")
+        wait_until(lambda: any(host.account("add", "ann", password="after the handover")[0] == 0 for host in (h2, h3)),
+                   60, "a secondary takes over")
+        site.client("login", "admin")
+        new, other = (h2, h3) if h2.hosts()["h2"]["auth"] == "primary" else (h3, h2)
+        h1.start()
+        for host in (h1, other):
+            wait_until(lambda: f"a secondary of {new.name}" in host.account("logout", "admin")[1], 30,
+                       f"{host.name} names the primary")
+            wait_until(lambda: host.config("auth").get("follow") == new.address, 30, f"{host.name}'s file is current")
+            host.bad(new.name, "cluster", "secret")
+        wait_until(lambda: b"ann" in run(program("dfs-auth"), "user", "list", "--config", h1.etc / "auth.json")[1], 30,
+                   "the former primary copies the new account")
+        for host in site.all:
+            host.kill("auth")
+        other.kill("meta")
+        wait_until(lambda: b"logins are unavailable" in run(program("dfs"), "status", "--config-dir", other.etc)[1], 60,
+                   "dfs status works without a login, and without the host's own servers")
 
 
 if __name__ == "__main__":

@@ -69,6 +69,8 @@ def test_the_first_is_away_and_comes_back() -> None:
         site.log_in("admin")
         wait_until(lambda: b"FIRST_AUTH_AWAY" in run(program("dfs"), "status", "--json", env={"DFS_PROFILE": site.path("profile.json")})[1], 20,
                    "dfs status says that the first one is away")
+        wait_until(lambda: b"logins stop in" in run(program("dfs"), "status", env={"DFS_PROFILE": site.path("profile.json")})[1], 20,
+                   "dfs status shows the deadline")
         site.dfs("node", "join", site.both, "--metadata", site.metadata, "--token", site.made["token"], "--disk", site.path("disk1"), "--config-dir",
                  site.path("host1"), "--port", site.port + 50)
         before = harness.digest(site.path("host1", "disk1.pem"))

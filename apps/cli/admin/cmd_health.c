@@ -1,9 +1,11 @@
 /*
  * dfs fsck, explain, status: how the cluster is, which files are not whole, and why.
  */
+#include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/common/os/deadline.h"
 #include "apps/common/os/output.h"
+#include "apps/common/setup/service.h"
 #include "apps/common/status/json.h"
 #include "apps/common/status/token.h"
 #include "apps/lib/lib.h"
@@ -529,17 +531,20 @@ static int print_page_token(const struct cli_session *session, bool as_json)
     return 0;
 }
 
-enum { STATUS_OPTION_TIMEOUT, STATUS_OPTION_PAGE_TOKEN };
+enum { STATUS_OPTION_TIMEOUT, STATUS_OPTION_PAGE_TOKEN, STATUS_OPTION_CONFIG_DIR };
 static const struct dfs_option status_list[] = {
     [STATUS_OPTION_TIMEOUT] = {"timeout", 0, "TIME",
                                "time to wait for the servers to respond; default: " STATUS_TIMEOUT},
     [STATUS_OPTION_PAGE_TOKEN] = {"page-token", 0, NULL,
                                   "print a token with which the status page shows paths and account names"},
+    [STATUS_OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR",
+                                  "use this control host's certificate; default without a login: " SERVICE_CONFIG_DIR},
     CLI_OPTIONS,
 };
 
 /* Sets cli->deadline. Returns an exit code, or -1 to continue. */
-static int take_status_options(struct cli_options *cli, int argc, char **argv, bool *ret_wants_token)
+static int take_status_options(struct cli_options *cli, int argc, char **argv, bool *ret_wants_token,
+                               const char **ret_config_dir)
 {
     const char *timeout = STATUS_TIMEOUT;
     int64_t timeout_ns = 0;
@@ -550,11 +555,15 @@ static int take_status_options(struct cli_options *cli, int argc, char **argv, b
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
         if (at == STATUS_OPTION_TIMEOUT)
             timeout = cli->options.value;
+        else if (at == STATUS_OPTION_CONFIG_DIR)
+            *ret_config_dir = cli->options.value;
         else
             *ret_wants_token = true;
     }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (*ret_wants_token && *ret_config_dir != NULL)
+        return cli_bad_usage(cli, "--page-token needs a login; omit --config-dir");
     if (dfs_duration_parse(timeout, &timeout_ns, &why) != DFS_OK)
         return cli_bad_usage(cli, "--timeout: %s", why.text);
     if (timeout_ns < (int64_t)DFS_SECONDS)
@@ -569,7 +578,8 @@ int cli_status(int argc, char **argv)
     struct cli_options cli;
     json_t *health = NULL;
     bool wants_token = false;
-    int rc = take_status_options(&cli, argc, argv, &wants_token);
+    const char *config_dir = NULL;
+    int rc = take_status_options(&cli, argc, argv, &wants_token, &config_dir);
 
     if (rc >= 0)
         return rc;
@@ -577,7 +587,10 @@ int cli_status(int argc, char **argv)
                      "dfs: STATUS: TIMEOUT: timed out reading the profile or resolving its host names; "
                      "check this host's name server, or use IP addresses in the profile\n",
                      dfs_status_exit_code(DFS_TIMEOUT));
-    rc = cli_session_open(&session, &cli, true, "STATUS");
+    if (config_dir == NULL && !wants_token && cli_host_session_is_default(&cli, SERVICE_CONFIG_DIR))
+        config_dir = SERVICE_CONFIG_DIR;
+    rc = config_dir != NULL ? cli_host_session_begin(config_dir, cli.deadline, "STATUS", &session)
+                            : cli_session_open(&session, &cli, true, "STATUS");
     dfs_deadline_clear();
     if (rc != 0)
         return rc;

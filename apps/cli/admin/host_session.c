@@ -8,9 +8,30 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 
-enum dfs_status cli_host_session_open(const struct control_local *local, unsigned timeouts, struct cli_session *session,
-                                      struct dfs_fault *ret_fault)
+bool cli_host_session_is_default(const struct cli_options *cli, const char *config_dir)
+{
+    if (cli->profile != NULL || getenv("DFS_PROFILE") != NULL ||
+        access(control_path(config_dir, "auth.json").text, R_OK) != 0)
+        return false;
+    char *file = dfs_profile_path(NULL);
+    struct dfs_profile *profile = dfs_alloc_zero(sizeof *profile);
+    struct dfs_conf_error error;
+    const enum dfs_status status = dfs_profile_read(file, profile, &error);
+    const bool lacks_login =
+        status == DFS_NOT_FOUND || (status == DFS_OK && profile->token[0] == '\0' && profile->login[0] == '\0' &&
+                                    profile->password_file[0] == '\0');
+
+    dfs_profile_close(profile);
+    dfs_free(profile);
+    dfs_free(file);
+    return lacks_login;
+}
+
+static enum dfs_status connect_as_host(const struct control_local *local, unsigned timeouts, dfs_time_ns deadline,
+                                       struct cli_session *session, struct dfs_fault *ret_fault)
 {
     const struct dfs_map_key key = dfs_map_key_of_daemon(&local->meta);
     const struct dfs_addr own = control_own_address(local->meta_listen);
@@ -29,31 +50,45 @@ enum dfs_status cli_host_session_open(const struct control_local *local, unsigne
     account->unreached_after_ns = timeout_ms / 4 * DFS_MILLISECONDS;
     account->options.give_up_after_ms = timeouts * timeout_ms;
     account->no_login = true;
+    account->deadline = deadline;
     const enum dfs_status status = cli_session_connect(session, account, ret_fault);
 
-    session->quiet = true; /* it mostly runs unattended, so only the outcome is printed */
     lib_account_close(account);
     dfs_free(account);
     return status;
 }
 
-int cli_host_servers_read(const char *directory, const char *what, struct cli_session *session, json_t **ret_servers)
+enum dfs_status cli_host_session_open(const struct control_local *local, unsigned timeouts, struct cli_session *session,
+                                      struct dfs_fault *ret_fault)
+{
+    const enum dfs_status status = connect_as_host(local, timeouts, 0, session, ret_fault);
+
+    session->quiet = true; /* it mostly runs unattended, so only the outcome is printed */
+    return status;
+}
+
+int cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what, struct cli_session *session)
 {
     struct control_local *local = dfs_alloc_zero(sizeof *local);
     struct dfs_fault fault;
     struct dfs_why why;
-    enum dfs_status status = control_local_read(directory, local, &why);
-    int rc;
+    enum dfs_status status = control_check_member(directory, &why);
+    int rc = 0;
 
     *session = (struct cli_session){.dfs = NULL};
-    if (status != DFS_OK) {
+    if (status == DFS_OK)
+        status = control_local_read(directory, local, &why);
+    if (status != DFS_OK)
         rc = cli_fail(what, status, why.text);
-    } else if ((status = cli_host_session_open(local, 1, session, &fault)) != DFS_OK) {
+    else if ((status = connect_as_host(local, 1, deadline, session, &fault)) != DFS_OK)
         rc = cli_fail(what, status, fault.words);
-    } else {
-        session->quiet = false;
-        rc = cli_servers_read(session, what, ret_servers);
-    }
     dfs_free(local);
     return rc;
+}
+
+int cli_host_servers_read(const char *directory, const char *what, struct cli_session *session, json_t **ret_servers)
+{
+    const int rc = cli_host_session_begin(directory, 0, what, session);
+
+    return rc != 0 ? rc : cli_servers_read(session, what, ret_servers);
 }

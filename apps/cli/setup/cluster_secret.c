@@ -1,7 +1,7 @@
 #include "apps/cli/setup/cluster_secret.h"
 
 #include "apps/common/setup/making.h"
-#include "apps/common/control/local.h"
+#include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
@@ -80,17 +80,18 @@ static enum dfs_status check_lost(const char *file, const struct dfs_data_secret
 /* Two hosts could give different secrets the same number. */
 static enum dfs_status check_primary(const char *config_dir, struct dfs_why *ret_why)
 {
-    json_t *own = control_read_json(config_dir, CONTROL_HOST_FILE);
+    struct control_local local;
     struct control_hosts hosts;
+    enum dfs_status status = DFS_OK;
 
     control_cached_hosts(config_dir, &hosts);
-    const int primary = control_find_flag(&hosts, DFS_HOST_PRIMARY);
-    const bool is_elsewhere = primary >= 0 && primary != control_find_name(&hosts, control_text(own, "name"));
-
-    json_decref(own);
-    if (is_elsewhere)
-        dfs_why_set(ret_why, "run this command on %s, the host of the primary auth server", hosts.at[primary].name);
-    return is_elsewhere ? DFS_REFUSED : DFS_OK;
+    /* This host may have missed a handover. */
+    if ((hosts.flags & CONTROL_MOVED) != 0 && !control_has_external_etcd(config_dir)) {
+        status = control_local_read(config_dir, &local, ret_why);
+        if (status == DFS_OK)
+            status = control_fetch_hosts(&local, &hosts, ret_why);
+    }
+    return status == DFS_OK ? control_check_primary(config_dir, &hosts, ret_why) : status;
 }
 
 static const char *next_step(const char *config_dir)
@@ -116,6 +117,8 @@ static enum dfs_status add(const char *config_dir, struct dfs_daemon_config *con
         return status;
     }
     status = dfs_become_owner(config->root_secret, config->key, ret_why);
+    if (status == DFS_OK)
+        status = control_check_member(config_dir, ret_why);
     if (status == DFS_OK && !is_lost)
         status = check_primary(config_dir, ret_why);
     if (status == DFS_OK)

@@ -7,12 +7,12 @@
 #include <jansson.h>
 
 /* Flags of a host, beside DFS_HOST_*. They are stored in the journal. */
-#define CONTROL_HOST_LEAVING 0x100u
+#define CONTROL_HOST_LEAVING DFS_HOST_LEAVING
 #define CONTROL_HOST_VOTER 0x200u
 
 /* Flags of the list. COMMITTED: the journal may be in etcd. MOVED: it has arrived there. */
 #define CONTROL_COMMITTED 1u
-#define CONTROL_MOVED 2u
+#define CONTROL_MOVED DFS_HOSTS_MOVED
 /* The higher bits count how often etcd was started afresh. */
 #define CONTROL_GENERATION 0x100u
 

@@ -1,5 +1,6 @@
 #include "apps/common/control/local.h"
 
+#include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -229,6 +230,44 @@ void control_cached_hosts(const char *directory, struct control_hosts *ret_hosts
     if (!control_hosts_from_json(json, ret_hosts))
         *ret_hosts = (struct control_hosts){0};
     json_decref(json);
+}
+
+/* NULL: the list names this host, or none. */
+static const char *other_primary(const char *directory, const struct control_hosts *hosts)
+{
+    json_t *own = control_read_json(directory, CONTROL_HOST_FILE);
+    const int primary = control_find_flag(hosts, DFS_HOST_PRIMARY);
+    const bool is_other = primary >= 0 && primary != control_find_name(hosts, control_text(own, "name"));
+
+    json_decref(own);
+    return is_other ? hosts->at[primary].name : NULL;
+}
+
+enum dfs_status control_check_member(const char *directory, struct dfs_why *ret_why)
+{
+    struct control_hosts hosts;
+
+    if (control_has(directory, CONTROL_RESTORED_FILE) ||
+        (!control_has(directory, CONTROL_REMOVED_FILE) && !control_has(directory, "auth.json" DFS_ORDER_REMOVED)))
+        return DFS_OK;
+    control_cached_hosts(directory, &hosts);
+    const char *primary = other_primary(directory, &hosts);
+
+    dfs_why_set(ret_why,
+                "this host was removed from the cluster; run this command on the host of the primary auth server%s%s; "
+                "dfs status names the current one",
+                primary != NULL ? ", which was " : "", primary != NULL ? primary : "");
+    return DFS_REFUSED;
+}
+
+enum dfs_status control_check_primary(const char *directory, const struct control_hosts *hosts, struct dfs_why *ret_why)
+{
+    const char *primary = other_primary(directory, hosts);
+
+    if (primary == NULL)
+        return DFS_OK;
+    dfs_why_set(ret_why, "run this command on %s, the host of the primary auth server", primary);
+    return DFS_REFUSED;
 }
 
 bool control_has_peers(const char *directory)

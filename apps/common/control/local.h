@@ -71,6 +71,12 @@ struct control_host control_local_entry(const struct control_local *local, struc
 /* Reads CONTROL_HOSTS_FILE. Without it the list is empty. */
 void control_cached_hosts(const char *directory, struct control_hosts *ret_hosts);
 
+/* REFUSED, naming the primary's host: this host was removed, or is being removed. */
+enum dfs_status control_check_member(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+/* The same if `hosts` names another host as the primary. */
+enum dfs_status control_check_primary(const char *directory, const struct control_hosts *hosts,
+                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 /* Whether the agent manages this host together with others. */
 bool control_has_peers(const char *directory);
 

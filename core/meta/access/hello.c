@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/access/releases.h"
 #include "core/meta/nodes/node_keys.h"
 #include "core/meta/nodes/table.h"
@@ -209,6 +210,8 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     meta->hello->keys_came = true;
     meta->discovery->auth[meta->hello->finder.at] = peer->from;
     meta->hello->away[0] = '\0';
+    meta->hello->logins_until =
+        body->serves_s == 0 ? 0 : dfs_time_add(meta->now, dfs_min(body->serves_s, UINT32_MAX) * DFS_SECONDS);
     if (meta->hello->finder.at == 0) {
         meta->hello->failed[0] = '\0';
         meta->hello->certificate_s = peer->link.peer.expires_s;

@@ -4,6 +4,7 @@
 #ifndef DFS_CORE_META_ACCESS_HELLO_H
 #define DFS_CORE_META_ACCESS_HELLO_H
 
+#include "core/meta/access/auth_primary.h"
 #include "core/meta/access/auth_probe.h"
 #include "core/meta/server/conn.h"
 #include "core/wire/finder.h"
@@ -13,7 +14,9 @@ struct meta_hello {
     struct meta_peer *auth;   /* while keys are being asked for */
     struct dfs_finder finder; /* of auth; each question begins with the first server */
     struct meta_auth_probe probe;
-    uint64_t hosts_revision; /* of the control hosts from which the auth servers were last taken */
+    struct meta_auth_primary primary;
+    dfs_time_ns logins_until; /* mono: when the secondary that stands in stops serving logins; 0: not known */
+    uint64_t hosts_revision;  /* of the control hosts from which the auth servers were last taken */
     dfs_time_ns keys_asked_at;
     dfs_time_ns keys_due;       /* mono: auth is asked again */
     bool keys_came;             /* on this connection */

@@ -482,6 +482,22 @@ static void check_other_auth(const struct saying *saying, uint32_t index, bool i
     check_certificate(saying, NULL, whose, other->certificate_s);
 }
 
+/* `reason`: why the primary does not work. */
+static void check_primary_auth(const struct saying *saying, const char *reason)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const char *outlook = meta_auth_primary_outlook(meta, &meta->hello->primary);
+    const dfs_time_ns until = meta->hello->logins_until;
+    const unsigned long long minutes = until > meta->now ? (until - meta->now) / (60 * DFS_SECONDS) : 0;
+    char deadline[80] = "";
+
+    if (until != 0)
+        (void)snprintf(deadline, sizeof deadline, "; logins stop in %llu h %llu min (follow_limit)", minutes / 60,
+                       minutes % 60);
+    say(saying, META_CHECK_FIRST_AUTH_AWAY, NULL, "primary auth server %s: %s%s%s%s", meta->hello->trouble.host, reason,
+        deadline, outlook != NULL ? "; " : "", outlook != NULL ? outlook : "");
+}
+
 static void check_auth(const struct saying *saying)
 {
     const char *host = saying->meta->hello->trouble.host;
@@ -494,7 +510,9 @@ static void check_auth(const struct saying *saying)
     if (why != NULL)
         say(saying, META_CHECK_AUTH_AWAY, NULL, "logins are unavailable: auth server %s: %s", host, why);
     else if (first != NULL)
-        say(saying, META_CHECK_FIRST_AUTH_AWAY, NULL, "primary auth server %s: %s", host, first);
+        check_primary_auth(saying, first);
+    else if (meta_auth_primary_is_overdue(saying->meta, &saying->meta->hello->primary))
+        check_primary_auth(saying, "it cannot accept changes");
     check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
     for (uint32_t i = 0; i < saying->meta->config.auth_others.count; i++)
         check_other_auth(saying, i, why == NULL && first == NULL);

@@ -2,6 +2,7 @@
  * hosts.c - HOSTS and SET_HOSTS.
  */
 #include "core/meta/access/audit.h"
+#include "core/meta/access/hello.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
@@ -114,6 +115,8 @@ struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request 
     const bool is_stale = body->revision != now->revision;
     const char *why = is_stale ? "the control hosts were changed meanwhile; retry" : objection(meta, &next);
 
+    if (why == NULL)
+        why = meta_auth_primary_carry_over(meta, &meta->hello->primary, &next);
     if (why != NULL)
         return (struct meta_result){
             .status = is_stale ? DFS_PRECONDITION_FAILED : DFS_REFUSED, .version = now->revision, .words = why};

@@ -249,10 +249,11 @@
     TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) \
     DFS_BOOL(NUM, S, limits_links) DFS_U64(NUM, S, links_max)
 
-/* As HOSTS_DONE. */
+/* As HOSTS_DONE. auth_turn: of the primary auth server. auth_edition: includes every acknowledged change of accounts and
+ * keys; 0: editions are not recorded. Older servers drop both fields, which only turns automatic handover off. */
 #define META_FIELDS_R_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX) \
-    LIST(S, revoked, member, DFS_REVOKED_MAX)
+    LIST(S, revoked, member, DFS_REVOKED_MAX) DFS_U64(NUM, S, auth_turn) DFS_U64(NUM, S, auth_edition)
 
 /*
  * Three records are in no batch, but stand beside the batches of a journal that several servers share (lead.h).

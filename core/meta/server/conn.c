@@ -30,6 +30,7 @@ static const struct dfs_path paths[] = {
     {META_PEER_KNOWN, "closed stranger slow idle timeout unexpected frame_bad replaced standby", TO(CLOSED)},
     {META_PEER_KNOWN, "block_events", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN, "keys", TO(CLOSED)},
+    {META_PEER_KNOWN, "auth_report", TO(KNOWN)},
     {META_PEER_KNOWN, "status", TO(CLOSED) | TO(KNOWN)},
     {META_PEER_KNOWN, CLIENT_MESSAGES, TO(KNOWN)},
     {META_PEER_KNOWN, "join resume inventory inventory_end located copy_done remove_done verify_done leave", TO(KNOWN)},
@@ -177,6 +178,7 @@ static void peer_end(struct dfs_meta *meta, struct meta_peer *peer, bool gone, c
         meta->reports->auth_closed(meta, peer);
         return;
     case META_PEER_INVITED:
+    case META_PEER_WATCHED:
     case META_PEER_STANDBY:
         return;
     case META_PEER_LEADER:
@@ -280,7 +282,7 @@ struct meta_peer *meta_peer_connect(struct dfs_meta *meta, const struct dfs_addr
 {
     struct meta_peer *peer = peer_new(meta, kind);
 
-    DFS_ASSERT(kind == META_PEER_AUTH || kind == META_PEER_LEADER || kind == META_PEER_INVITED);
+    DFS_ASSERT(kind != META_PEER_CLIENT && kind != META_PEER_DATA && kind != META_PEER_STANDBY);
     peer->from = *to;
     dfs_link_connect(&peer->link, &meta->env, NULL, &meta->conns->links, to, role, NULL, peer);
     dfs_heap_set(&meta->conns->timers, &peer->timer, dfs_time_add(meta->fair, timeout_ns));
@@ -303,6 +305,8 @@ static const char *peer_overdue(const struct dfs_meta *meta, const struct meta_p
         return silence >= META_IDLE_TIMEOUTS * meta->config.request_timeout_ns ? "idle" : NULL;
     case META_PEER_DATA:
         return peer->node == META_NODE_NONE ? "stranger" : NULL; /* heartbeats judge a member */
+    case META_PEER_WATCHED:
+        return NULL; /* access/auth_primary.c has a shorter limit */
     case META_PEER_INVITED:
     case META_PEER_AUTH:
         return "timeout";

@@ -27,6 +27,7 @@ enum meta_peer_kind {
     META_PEER_AUTH,    /* metadata's own connection to auth */
     META_PEER_STANDBY, /* a certificate of a metadata server: a standby, or a control host's agent */
     META_PEER_INVITED, /* metadata's own connection to an absent data server */
+    META_PEER_WATCHED, /* the leader's own connection to the auth server of a control host */
     META_PEER_LEADER   /* metadata's own connection to the server that leads */
 };
 

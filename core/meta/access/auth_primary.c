@@ -1,0 +1,329 @@
+#include "core/meta/access/auth_primary.h"
+
+#include "core/base/minmax.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/journal/lead.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/discovery.h"
+#include "core/meta/persist/following.h"
+#include "core/meta/persist/hosts.h"
+#include "core/meta/persist/servers.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/server/reply.h"
+#include "core/wire/version.h"
+
+#include <stdio.h>
+
+/* A restart of the primary takes less. */
+#define HAND_OVER_NS (10 * DFS_SECONDS)
+#define SILENT_NS (2 * DFS_AUTH_REPORT_EVERY_NS + DFS_SECONDS)
+#define RETRY_NS DFS_SECONDS
+#define RETRY_OLD_NS (10 * DFS_SECONDS)
+
+static const struct dfs_w_host *primary_of(const struct meta_r_hosts *record)
+{
+    for (uint32_t i = 0; i < record->hosts_count; i++)
+        if ((record->hosts[i].flags & DFS_HOST_PRIMARY) != 0)
+            return &record->hosts[i];
+    dfs_unreachable("no control host is the primary");
+}
+
+static const struct meta_auth_server *server_at(const struct meta_auth_primary *primary, const struct dfs_addr *addr)
+{
+    static const struct meta_auth_server unknown;
+
+    for (uint32_t i = 0; i < primary->count; i++)
+        if (dfs_addr_equal(&primary->servers[i].addr, addr))
+            return &primary->servers[i];
+    return &unknown;
+}
+
+static uint64_t highest_turn(const struct meta_auth_primary *primary)
+{
+    uint64_t turn = 0;
+
+    for (uint32_t i = 0; i < primary->count; i++)
+        turn = dfs_max(turn, primary->servers[i].report.turn);
+    return turn;
+}
+
+/* Why editions cannot be recorded, as a clause; NULL: they can. */
+static const char *obstacle(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    if (meta_lead_is_alone(meta->lead) || (meta->hosts->record.flags & DFS_HOSTS_MOVED) == 0)
+        return "automatic handover needs three control hosts";
+    bool has_old = server_at(primary, &primary->addr)->is_old;
+
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        has_old |= server->told.format < META_FORMAT_ACLS && !dfs_id_equal(&server->id, &meta->config.node);
+    }
+    return has_old ? "automatic handover needs release 0.4 on all control hosts" : NULL;
+}
+
+static bool may_append(const struct dfs_meta *meta)
+{
+    return meta_no_changes_now(meta) == NULL && !meta_journal_is_full(meta->journal);
+}
+
+static void append(struct dfs_meta *meta, const struct meta_hosts *next)
+{
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_HOSTS, &next->record);
+}
+
+static void record_edition(struct dfs_meta *meta, uint64_t turn, uint64_t edition)
+{
+    struct meta_hosts next;
+
+    if (!may_append(meta))
+        return;
+    meta_hosts_apply(&next, &meta->hosts->record);
+    next.record.auth_turn = turn;
+    next.record.auth_edition = edition;
+    append(meta, &next);
+}
+
+/* Handover --------------------------------------------------------------------------------------------------------- */
+
+/* The clock keeps turns unique even if the journal was restored. */
+static uint64_t next_turn(const struct dfs_meta *meta)
+{
+    return dfs_max(meta->wall / DFS_SECONDS, meta->hosts->record.auth_turn + 1);
+}
+
+static bool has_all_changes(const struct dfs_meta *meta, const struct meta_auth_server *server)
+{
+    return server->report.edition >= meta->hosts->record.auth_edition;
+}
+
+/* The host with the newest accounts, if they include every acknowledged change; -1: none. The primary's own host is the
+ * last resort, because it has just failed to take that place. */
+static int successor(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    const struct meta_r_hosts *record = &meta->hosts->record;
+    uint64_t newest = 0;
+    int best = -1;
+
+    for (uint32_t i = 0; i < record->hosts_count; i++) {
+        const struct dfs_w_host *host = &record->hosts[i];
+        const struct meta_auth_server *server = server_at(primary, &host->auth);
+        const uint64_t merit = dfs_addr_equal(&host->auth, &primary->addr) ? 1 : 1 + server->report.edition;
+
+        if ((host->flags & (DFS_HOST_WITNESS | DFS_HOST_JOINING | DFS_HOST_LEAVING)) == 0 &&
+            has_all_changes(meta, server) && merit > newest) {
+            newest = merit;
+            best = (int)i;
+        }
+    }
+    return best;
+}
+
+static void hand_over(struct dfs_meta *meta, struct meta_auth_primary *primary)
+{
+    const int chosen = successor(meta, primary);
+    struct meta_hosts next;
+    char words[DFS_WORDS_BYTES_MAX];
+
+    if (chosen < 0 || !may_append(meta))
+        return;
+    meta_hosts_apply(&next, &meta->hosts->record);
+    (void)snprintf(words, sizeof words, "the primary auth server on %s is down; promoting the one on %s",
+                   primary_of(&next.record)->name.at, next.names[chosen]);
+    dfs_trace_note(&meta->env, DFS_UNREACHABLE, words);
+    for (uint32_t i = 0; i < next.record.hosts_count; i++)
+        next.at[i].flags &= ~DFS_HOST_PRIMARY;
+    next.at[chosen].flags |= DFS_HOST_PRIMARY;
+    next.record.revision++;
+    next.record.auth_turn = next_turn(meta);
+    append(meta, &next);
+    meta_discovery_on_append(meta);
+    primary->working_at = meta->fair;
+}
+
+const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
+                                         struct meta_r_hosts *next)
+{
+    const struct meta_r_hosts *now = &meta->hosts->record;
+    const struct dfs_addr *chosen = &primary_of(next)->auth;
+
+    next->auth_turn = now->auth_turn;
+    next->auth_edition = meta_lead_is_alone(meta->lead) ? 0 : now->auth_edition;
+    if (next->auth_edition == 0 || dfs_addr_equal(chosen, &primary_of(now)->auth))
+        return NULL;
+    if (has_all_changes(meta, server_at(primary, chosen)))
+        next->auth_turn = next_turn(meta);
+    else if (meta->fair - primary->working_at >= HAND_OVER_NS)
+        next->auth_edition = 0; /* the operator gives up the lost changes, and the control agent promotes the host */
+    else
+        return "the next primary auth server has not yet copied the latest accounts; retry in ten seconds";
+    return NULL;
+}
+
+bool meta_auth_primary_is_overdue(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    return primary->count > 0 && meta->hosts->record.auth_edition != 0 &&
+           meta->fair - primary->working_at >= HAND_OVER_NS;
+}
+
+const char *meta_auth_primary_outlook(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    if (primary->count == 0)
+        return NULL;
+    const char *why = obstacle(meta, primary);
+
+    if (why != NULL)
+        return why;
+    if (meta->hosts->record.auth_edition == 0)
+        return "no handover: it has not run since all control hosts were upgraded or formed";
+    return successor(meta, primary) >= 0 ? "a secondary is about to take over"
+                                         : "no handover: no running secondary has the latest account changes";
+}
+
+/* Reports ---------------------------------------------------------------------------------------------------------- */
+
+/* The primary can begin to have its editions recorded. */
+static bool may_begin(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    const struct dfs_m_auth_report *report = &server_at(primary, &primary->addr)->report;
+
+    /* A new leader has yet to read the standbys' releases. */
+    return meta->servers->count > 1 && obstacle(meta, primary) == NULL && report->is_primary && report->edition != 0 &&
+           report->turn == highest_turn(primary);
+}
+
+static void on_primary_report(struct dfs_meta *meta, struct meta_auth_primary *primary,
+                              const struct dfs_m_auth_report *report)
+{
+    const struct meta_r_hosts *record = &meta->hosts->record;
+
+    if (record->auth_edition == 0 && report->is_managed && may_begin(meta, primary))
+        record_edition(meta, report->turn, report->edition);
+    if (record->auth_edition == 0 || !report->is_primary || report->turn != record->auth_turn ||
+        report->edition < record->auth_edition)
+        return;
+    primary->working_at = meta->fair;
+    if (report->settled > record->auth_edition)
+        record_edition(meta, report->turn, report->settled);
+}
+
+/* A turn that this journal does not know shows that the journal was restored. */
+static void stop_recording_if_unsafe(struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    const struct meta_r_hosts *record = &meta->hosts->record;
+
+    if (record->auth_edition != 0 && (obstacle(meta, primary) != NULL || highest_turn(primary) > record->auth_turn))
+        record_edition(meta, record->auth_turn, 0);
+}
+
+static void send_order(struct dfs_meta *meta, const struct meta_auth_primary *primary, struct meta_peer *peer,
+                       const struct meta_auth_server *server)
+{
+    const struct meta_r_hosts *record = &meta->hosts->record;
+    const struct dfs_w_host *host = primary_of(record);
+    const struct dfs_m_auth_order order = {.is_primary = dfs_addr_equal(&server->addr, &host->auth),
+                                           .is_managed = record->auth_edition != 0 || may_begin(meta, primary),
+                                           .turn = record->auth_turn,
+                                           .recorded = record->auth_edition,
+                                           .primary = host->auth,
+                                           .name = host->name};
+
+    meta_reply(meta, peer, 0, DFS_MSG_AUTH_ORDER, &order);
+}
+
+/* Connections ------------------------------------------------------------------------------------------------------ */
+
+static void follow_hosts(struct dfs_meta *meta, struct meta_auth_primary *primary)
+{
+    if (primary->revision == meta->hosts->record.revision)
+        return;
+    const struct dfs_w_host *hosts[DFS_METADATA_MAX];
+    const uint32_t count = meta_hosts_serving(meta, hosts);
+    const struct meta_auth_primary before = *primary;
+
+    primary->revision = meta->hosts->record.revision;
+    primary->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (server_at(primary, &hosts[i]->auth)->addr.port != 0)
+            continue;
+        primary->servers[primary->count] = *server_at(&before, &hosts[i]->auth);
+        primary->servers[primary->count++].addr = hosts[i]->auth;
+    }
+    for (uint32_t i = 0; i < before.count; i++) {
+        struct meta_peer *peer = meta_peer_find(meta, before.servers[i].peer);
+
+        if (peer != NULL && server_at(primary, &before.servers[i].addr)->peer == 0)
+            meta_peer_close(meta, peer, DFS_OK, "closed");
+    }
+    if (count > 0 && !dfs_addr_equal(&primary->addr, &primary_of(&meta->hosts->record)->auth)) {
+        primary->addr = primary_of(&meta->hosts->record)->auth;
+        primary->working_at = meta->fair;
+    }
+}
+
+void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primary *primary, struct meta_peer *peer,
+                                  const struct dfs_incoming *in)
+{
+    struct meta_auth_server *server = NULL;
+
+    follow_hosts(meta, primary);
+    for (uint32_t i = 0; i < primary->count; i++)
+        if (primary->servers[i].peer == meta_peer_name_of(peer))
+            server = &primary->servers[i];
+    if (server != NULL && in->number == DFS_MSG_KEYS) {
+        server->is_old = true;
+        server->connect_at = dfs_time_add(meta->fair, RETRY_OLD_NS);
+    }
+    if (server == NULL || in->number != DFS_MSG_AUTH_REPORT || !meta_is_serving(meta)) {
+        meta_peer_close(meta, peer, DFS_OK, "unexpected");
+        return;
+    }
+    server->is_old = false;
+    server->report = *(const struct dfs_m_auth_report *)in->body;
+    stop_recording_if_unsafe(meta, primary);
+    if (dfs_addr_equal(&server->addr, &primary->addr))
+        on_primary_report(meta, primary, &server->report);
+    send_order(meta, primary, peer, server);
+}
+
+/* Returns the next deadline (fair). */
+static dfs_time_ns keep_connected(struct dfs_meta *meta, struct meta_auth_server *server)
+{
+    static const struct dfs_m_keys_get get = {.reserved = DFS_WANTS_AUTH_REPORT};
+    struct meta_peer *peer = meta_peer_find(meta, server->peer);
+
+    if (peer != NULL && meta->fair < dfs_time_add(peer->heard_at, SILENT_NS))
+        return dfs_time_add(peer->heard_at, SILENT_NS);
+    if (peer != NULL)
+        meta_peer_close(meta, peer, DFS_OK, "timeout");
+    server->report = (struct dfs_m_auth_report){0};
+    /* A journal that may be outdated must not direct the auth servers. */
+    if (meta->fair >= server->connect_at && meta_following_trouble(meta) != NULL)
+        server->connect_at = dfs_time_add(meta->fair, RETRY_NS);
+    if (meta->fair < server->connect_at)
+        return server->connect_at;
+    peer = meta_peer_connect(meta, &server->addr, DFS_ROLE_AUTH, META_PEER_WATCHED, SILENT_NS);
+    server->peer = meta_peer_name_of(peer);
+    server->connect_at = dfs_time_add(meta->fair, RETRY_NS);
+    const uint32_t request = dfs_link_request(&peer->link);
+
+    dfs_link_send(&peer->link, request, DFS_MSG_KEYS_GET, &get);
+    return dfs_time_add(meta->fair, SILENT_NS);
+}
+
+dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_primary *primary)
+{
+    dfs_time_ns next = DFS_NEVER;
+
+    follow_hosts(meta, primary);
+    if (primary->count == 0 || dfs_version_capped(DFS_PROTOCOL_7, meta->config.protocol_cap) < DFS_PROTOCOL_7)
+        return DFS_NEVER;
+    for (uint32_t i = 0; i < primary->count; i++)
+        next = dfs_time_min(next, keep_connected(meta, &primary->servers[i]));
+    stop_recording_if_unsafe(meta, primary);
+    /* This needs no deadline: a successor reports every two seconds. */
+    if (meta_auth_primary_is_overdue(meta, primary))
+        hand_over(meta, primary);
+    return meta_mono(meta, next);
+}

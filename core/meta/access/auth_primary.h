@@ -1,0 +1,44 @@
+/*
+ * auth_primary.h - the leader records the editions of the primary auth server, and replaces a primary that stays down.
+ *
+ * It answers each AUTH_REPORT of a control host with an AUTH_ORDER. core/auth/README.md has the protocol.
+ */
+#ifndef DFS_CORE_META_ACCESS_AUTH_PRIMARY_H
+#define DFS_CORE_META_ACCESS_AUTH_PRIMARY_H
+
+#include "core/meta/journal/record.h"
+#include "core/meta/server/conn.h"
+
+/* All times are fair. */
+struct meta_auth_server {
+    struct dfs_addr addr;
+    meta_peer_name peer;
+    dfs_time_ns connect_at;
+    bool is_old;                     /* it has replied with its keys */
+    struct dfs_m_auth_report report; /* on the open connection; all zeros: none */
+};
+
+/* All zeros is the initial state. */
+struct meta_auth_primary {
+    struct meta_auth_server servers[DFS_METADATA_MAX];
+    uint32_t count;
+    uint64_t revision;      /* of the control hosts from which `servers` were taken */
+    struct dfs_addr addr;   /* of the primary */
+    dfs_time_ns working_at; /* when it last worked, or was appointed, or this server began to lead */
+};
+
+/* Both only while the server leads. The step returns the next deadline (mono). */
+dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_primary *primary);
+void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primary *primary, struct meta_peer *peer,
+                                  const struct dfs_incoming *in);
+
+/* Sets the turn and edition in the next list of control hosts. Returns NULL, or why that list is refused. */
+const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
+                                         struct meta_r_hosts *next);
+
+/* The primary should have been replaced by now. */
+bool meta_auth_primary_is_overdue(const struct dfs_meta *meta, const struct meta_auth_primary *primary);
+/* Whether a secondary will replace a primary that is down, as a clause. NULL: there are no control hosts. */
+const char *meta_auth_primary_outlook(const struct dfs_meta *meta, const struct meta_auth_primary *primary);
+
+#endif

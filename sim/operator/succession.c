@@ -1,0 +1,209 @@
+/*
+ * Checks automatic handover between the auth servers. Each of them is asked, again and again, to raise a counter in the
+ * scope of an account of its own. A server that acknowledges this must have all counters that were acknowledged before.
+ * That fails if a handover undoes a change, or if two primaries both acknowledge changes.
+ */
+#include "core/base/mem.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/operator/activities.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SERVERS 2
+#define EVERY_NS (350 * DFS_MILLISECONDS)
+#define STALL_NS (30 * DFS_SECONDS)
+#define SCOPE "r:/"
+
+static const char *const users[SERVERS] = {"counter1", "counter2"};
+
+struct server {
+    struct sim_host *host;
+    bool is_busy;
+    bool must_list; /* it has acknowledged a change */
+    uint64_t counter;
+    uint64_t acknowledged;
+    uint64_t needs[SERVERS]; /* acknowledged when its change began */
+    uint64_t edition;        /* as it last reported */
+    char scope[32];
+};
+
+struct sim_succession {
+    struct sim_run *run;
+    struct server servers[SERVERS];
+    uint64_t recorded;      /* the last edition that the metadata leader announced */
+    dfs_time_ns excused_at; /* the last acknowledgement, or the last time when none could be expected */
+    bool is_finished;       /* that was after the workload */
+    bool is_rolled_back;
+};
+
+static struct server *server_of(struct sim_succession *succession, const struct sim_host *host)
+{
+    for (size_t i = 0; i < SERVERS; i++)
+        if (succession->servers[i].host == host)
+            return &succession->servers[i];
+    return NULL;
+}
+
+static void check_list(struct sim_succession *succession, const struct server *server,
+                       const struct dfs_auth_answer *answer)
+{
+    for (size_t user = 0; user < SERVERS && !succession->is_rolled_back; user++) {
+        uint64_t counter = 0;
+
+        for (size_t i = 0; i < answer->users_count; i++)
+            if (strcmp(answer->users[i].user, users[user]) == 0)
+                counter = strtoull(answer->users[i].scope + strlen(SCOPE), NULL, 10);
+        if (counter < server->needs[user])
+            sim_run_violation(succession->run, "accounts", server->host,
+                              "this server acknowledges changes, but lacks change %llu of the account %s, which %s "
+                              "had acknowledged",
+                              (unsigned long long)server->needs[user], users[user],
+                              sim_host_name(succession->servers[user].host));
+    }
+}
+
+static void excuse(struct sim_succession *succession)
+{
+    succession->excused_at = sim_world_now(succession->run->world);
+    succession->is_finished = succession->run->over;
+}
+
+static void on_answer(void *arg, const struct sim_host *host, const struct dfs_auth_answer *answer)
+{
+    struct sim_succession *succession = arg;
+    struct server *server = server_of(succession, host);
+
+    server->is_busy = false;
+    if (answer->status != DFS_OK)
+        return;
+    if (server->must_list) {
+        check_list(succession, server, answer);
+        excuse(succession);
+    } else {
+        server->acknowledged = server->counter;
+    }
+    server->must_list = !server->must_list;
+}
+
+static void ask(struct sim_succession *succession, size_t index)
+{
+    struct server *server = &succession->servers[index];
+    const struct dfs_auth_user user = {.user = users[index], .password = "secret", .scope = server->scope};
+
+    if (!server->must_list) {
+        (void)snprintf(server->scope, sizeof server->scope, SCOPE "%llu", (unsigned long long)++server->counter);
+        for (size_t i = 0; i < SERVERS; i++)
+            server->needs[i] = succession->servers[i].acknowledged;
+    }
+    server->is_busy = sim_host_command(server->host, SIM_AUTH_COUNTER_COMMAND,
+                                       server->must_list ? DFS_AUTH_USER_LIST : DFS_AUTH_USER_SET, &user, sizeof user);
+}
+
+static bool has_candidate(const struct sim_succession *succession)
+{
+    const struct sim_nemesis *nemesis = succession->run->nemesis;
+
+    if (succession->recorded == 0 || succession->is_rolled_back || sim_nemesis_touches_metadata(nemesis, 0))
+        return false;
+    for (size_t i = 0; i < SERVERS; i++) {
+        const struct server *server = &succession->servers[i];
+
+        /* A primary that cannot write stays in office. */
+        if (sim_host_is_up(server->host) && sim_nemesis_touches(nemesis, sim_host_index(server->host), 0))
+            return false;
+    }
+    for (size_t i = 0; i < SERVERS; i++)
+        if (sim_host_is_up(succession->servers[i].host) && succession->servers[i].edition >= succession->recorded)
+            return true;
+    return false;
+}
+
+static void act(void *arg, struct sim_world *world)
+{
+    struct sim_succession *succession = arg;
+
+    if (!has_candidate(succession))
+        excuse(succession);
+    if (sim_world_now(world) - succession->excused_at > STALL_NS) {
+        sim_run_violation(succession->run, "accounts", NULL,
+                          "no account could be changed for 30 s, although a running auth server has all changes");
+        excuse(succession);
+    }
+    if (succession->is_finished)
+        return;
+    for (size_t i = 0; i < SERVERS; i++)
+        if (!succession->servers[i].is_busy)
+            ask(succession, i);
+    sim_world_call(world, sim_world_now(world) + EVERY_NS, act, arg);
+}
+
+static void on_message(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    struct sim_succession *succession = state;
+    struct server *server = server_of(succession, seen->message->from);
+    const union dfs_any_message *body = seen->body;
+
+    (void)run, (void)when;
+    if (body != NULL && seen->number == DFS_MSG_AUTH_ORDER)
+        succession->recorded = body->auth_order.recorded;
+    else if (body != NULL && server != NULL)
+        server->edition = body->auth_report.edition;
+}
+
+static void on_begun(struct sim_run *run, void *state)
+{
+    struct sim_succession *succession = state;
+
+    succession->servers[0].host = run->cluster->auth.host;
+    succession->servers[1].host = run->cluster->auth2.host;
+    run->cluster->counter_answered = on_answer;
+    run->cluster->counter_answered_arg = succession;
+    act(succession, run->world);
+}
+
+static void on_host(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
+{
+    struct server *server = server_of(state, host);
+
+    (void)run;
+    if (server != NULL && (change == SIM_HOST_CRASHED || change == SIM_HOST_STOPPED))
+        server->is_busy = false;
+}
+
+static void on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
+                     struct sim_host *host, bool begins)
+{
+    struct sim_succession *succession = state;
+
+    (void)run, (void)index, (void)begins;
+    succession->is_rolled_back |= host != NULL && server_of(succession, host) != NULL && sim_accounts_may_lose(fault);
+}
+
+static bool at_rest(struct sim_run *run, void *state, char *why, size_t room)
+{
+    const struct sim_succession *succession = state;
+
+    (void)run;
+    if (!succession->is_finished)
+        (void)snprintf(why, room, "no auth server accepts changes");
+    return succession->is_finished;
+}
+
+struct sim_succession *sim_succession_new(struct sim_run *run)
+{
+    static const struct sim_message_hook messages[] = {{DFS_MSG_AUTH_REPORT, SIM_SENT, on_message},
+                                                       {DFS_MSG_AUTH_ORDER, SIM_SENT, on_message}};
+    static const struct sim_hooks hooks = {.begun = on_begun,
+                                           .messages = messages,
+                                           .messages_count = sizeof messages / sizeof messages[0],
+                                           .host_changed = on_host,
+                                           .fault = on_fault,
+                                           .at_rest = at_rest};
+    struct sim_succession *succession = dfs_alloc_zero(sizeof *succession);
+
+    succession->run = run;
+    sim_run_listen(run, "succession", &hooks, succession);
+    return succession;
+}
