@@ -175,6 +175,8 @@ const char *meta_auth_primary_outlook(const struct dfs_meta *meta, const struct 
 
     if (why != NULL)
         return why;
+    if (meta_no_changes_now(meta) != NULL)
+        return "no handover while metadata changes are blocked";
     if (meta->hosts->record.auth_edition == 0)
         return "no handover: it has not run since all control hosts were upgraded or formed";
     return successor(meta, primary) >= 0 ? "a secondary is about to take over"
@@ -288,7 +290,7 @@ void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primar
 }
 
 /* Returns the next deadline (fair). */
-static dfs_time_ns keep_connected(struct dfs_meta *meta, struct meta_auth_server *server)
+static dfs_time_ns keep_connected(struct dfs_meta *meta, struct meta_auth_server *server, bool may_connect)
 {
     static const struct dfs_m_keys_get get = {.reserved = DFS_WANTS_AUTH_REPORT};
     struct meta_peer *peer = meta_peer_find(meta, server->peer);
@@ -298,8 +300,7 @@ static dfs_time_ns keep_connected(struct dfs_meta *meta, struct meta_auth_server
     if (peer != NULL)
         meta_peer_close(meta, peer, DFS_OK, "timeout");
     server->report = (struct dfs_m_auth_report){0};
-    /* A journal that may be outdated must not direct the auth servers. */
-    if (meta->fair >= server->connect_at && meta_following_trouble(meta) != NULL)
+    if (meta->fair >= server->connect_at && !may_connect)
         server->connect_at = dfs_time_add(meta->fair, RETRY_NS);
     if (meta->fair < server->connect_at)
         return server->connect_at;
@@ -319,8 +320,13 @@ dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_prima
     follow_hosts(meta, primary);
     if (primary->count == 0 || dfs_version_capped(DFS_PROTOCOL_7, meta->config.protocol_cap) < DFS_PROTOCOL_7)
         return DFS_NEVER;
+    /* A journal that may be outdated must not direct the auth servers, nor judge them. */
+    const bool is_trusted = meta_following_trouble(meta) == NULL;
+
+    if (!is_trusted)
+        primary->working_at = meta->fair;
     for (uint32_t i = 0; i < primary->count; i++)
-        next = dfs_time_min(next, keep_connected(meta, &primary->servers[i]));
+        next = dfs_time_min(next, keep_connected(meta, &primary->servers[i], is_trusted));
     stop_recording_if_unsafe(meta, primary);
     /* This needs no deadline: a successor reports every two seconds. */
     if (meta_auth_primary_is_overdue(meta, primary))
