@@ -638,6 +638,8 @@ static void run_space(struct dfs_pool_job *job)
     /* Without the blocks that are reserved for root: nobody else may ever use them. */
     op->done.capacity_bytes = (uint64_t)(space.f_blocks - space.f_bfree + space.f_bavail) * space.f_frsize;
     op->done.free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
+    op->done.inodes = space.f_files;
+    op->done.free_inodes = space.f_favail;
 }
 
 /* It may take seconds, so it does not share the job of the other SYNC_DIRs, for which writers wait. */

@@ -126,6 +126,7 @@ struct sim_disk {
     uint32_t slow_factor;
     uint32_t sync_factor;
     bool full;
+    bool lacks_inodes;
     bool gone;
     dfs_time_ns gone_at;
     struct sim_rotted *rotted;

@@ -197,6 +197,16 @@ void sim_disk_sync_slow(struct sim_disk *disk, uint32_t factor)
     disk->sync_factor = factor;
 }
 
+void sim_disk_lack_inodes(struct sim_disk *disk, bool lacks)
+{
+    disk->lacks_inodes = lacks;
+}
+
+bool sim_disk_is_full(const struct sim_disk *disk)
+{
+    return disk->full || disk->lacks_inodes;
+}
+
 void sim_disk_full(struct sim_disk *disk, bool full)
 {
     disk->full = full;
@@ -594,7 +604,7 @@ static enum dfs_status do_create(struct sim_disk *disk, const struct sim_disk_pe
         return DFS_IO;
     if (pending->name->file != NULL)
         return DFS_EXISTS;
-    if (disk->full || pending->length > SIM_FILE_BYTES_MAX || pending->length > disk->options.capacity_bytes ||
+    if (sim_disk_is_full(disk) || pending->length > SIM_FILE_BYTES_MAX || pending->length > disk->options.capacity_bytes ||
         !has_room(disk, sim_file_charge_for(disk, pending->length)))
         return DFS_NO_SPACE;
     file = sim_file_new(disk, pending->name, pending->length);
@@ -912,6 +922,7 @@ static void answer(struct sim_disk_pending *pending)
         const uint64_t capacity = disk->options.capacity_bytes;
 
         event.disk.capacity_bytes = capacity;
+        event.disk.inodes = disk->lacks_inodes ? disk->file_count + 1 : 0; /* otherwise their number is not limited */
         event.disk.free_bytes =
             disk->full || disk->gone || disk->used_bytes > capacity ? 0 : capacity - disk->used_bytes;
     }

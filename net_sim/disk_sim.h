@@ -83,6 +83,7 @@ enum sim_unsynced {
 void sim_disk_slow(struct sim_disk *disk, uint32_t factor);      /* multiplies latencies and transfers; 1 is normal */
 void sim_disk_sync_slow(struct sim_disk *disk, uint32_t factor); /* multiplies SYNC and SYNC_DIR once more */
 void sim_disk_full(struct sim_disk *disk, bool full); /* CREATE and each WRITE that needs room get NO_SPACE */
+void sim_disk_lack_inodes(struct sim_disk *disk, bool lacks); /* CREATE gets NO_SPACE, although bytes are free */
 void sim_disk_vanish(struct sim_disk *disk,
                      bool gone); /* the directory is empty, CREATE fails, and open files fail for ever */
 /* Cuts the power of the host while its process is down, so that what an earlier process left unsynced is lost. Returns
@@ -148,6 +149,9 @@ size_t sim_disk_open_files(const struct sim_disk *disk);
 
 /* When the disk vanished; DFS_NEVER: it has not. */
 dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk);
+
+/* Whether a fault has used up its bytes or its inodes. */
+bool sim_disk_is_full(const struct sim_disk *disk);
 
 /* Whether a rule fails every read until it is removed. */
 bool sim_disk_is_unreadable(const struct sim_disk *disk);

@@ -262,6 +262,17 @@ static bool is_blameless(const struct client_put_block *block, enum dfs_status s
            ((status == DFS_GRANT_EXPIRED || status == DFS_STALE_INCARNATION) && !was_placed_again);
 }
 
+/* The first server that the primary has named, or the primary itself. */
+static const struct dfs_addr *culprit(const struct client_put_block *block, const struct dfs_w_failure *failures,
+                                      uint32_t count)
+{
+    for (uint32_t i = 0; count > 0 && i < block->granted.grant.replicas_count; i++) {
+        if (dfs_id_equal(&block->granted.replicas[i].node, &failures[0].node))
+            return &block->granted.replicas[i].addr;
+    }
+    return &block->granted.replicas[0].addr;
+}
+
 /*
  * The block was not stored. It is sent to the same server again if its connection broke or it is busy, otherwise placed at other servers. May end the
  * command. `failures` are the servers that the primary named; without any, the primary itself has failed.
@@ -280,7 +291,7 @@ static void block_failed(struct client_put_block *block, enum dfs_status status,
 
     DFS_ASSERT(status != DFS_OK && block->has_slot);
     dfs_client_say(said, "block %u was not stored by data server %s: %.200s", (unsigned)block->index,
-                   dfs_addr_text(&block->granted.replicas[0].addr, host), words);
+                   dfs_addr_text(culprit(block, failures, failures_count), host), words);
     start_over(block);
     /* A hard mount repeats a failed upload, unless it has dropped the bytes that are stored. */
     const bool must_persist =

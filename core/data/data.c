@@ -26,11 +26,12 @@ static void data_on_position_and_rejected(struct data_control *control, struct d
 
 #define FROM_IN (1u << DATA_PEER_IN)
 #define FROM_OUT (1u << DATA_PEER_OUT)
+#define FROM_PROBED (1u << DATA_PEER_PROBE)
 #define FROM_META (1u << DATA_PEER_CONTROL)
 
 /* X(NAME, name, where it may come from, the part that handles it) */
 #define HANDLED(X) \
-    X(STATUS, status, FROM_OUT | FROM_META, control) \
+    X(STATUS, status, FROM_OUT | FROM_PROBED | FROM_META, control) \
     X(HELLO, hello, FROM_IN, control.hello) \
     X(JOINED, joined, FROM_META, control) \
     X(CLUSTER_MAP, cluster_map, FROM_META | FROM_IN, control) \
@@ -41,6 +42,8 @@ static void data_on_position_and_rejected(struct data_control *control, struct d
     X(KEYS_UPDATE, keys_update, FROM_META, control) \
     X(VERIFY, verify, FROM_META, verifies) \
     X(LOCATE, locate, FROM_META, control.inventory) \
+    X(PROBE, probe, FROM_META, control) \
+    X(SCRUB, scrub, FROM_META, condition) \
     X(BLOCK_WRITE, block_write, FROM_IN, writes) \
     X(BLOCK_DATA, block_data, FROM_IN, writes) \
     X(BLOCK_COPY, block_copy, FROM_IN, writes) \
@@ -82,7 +85,8 @@ static void say_stays(const struct dfs_data *data, const struct data_peer *peer,
     const struct dfs_env *env = &data->server.env;
     const bool asks = number == DFS_MSG_BLOCK_WRITE || number == DFS_MSG_BLOCK_READ || number == DFS_MSG_BLOCK_COPY;
 
-    if (data->control.phase == phase && peer->kind != DATA_PEER_OUT && number != DFS_MSG_BLOCK_DATA)
+    if (data->control.phase == phase && (peer->kind == DATA_PEER_IN || peer->kind == DATA_PEER_CONTROL) &&
+        number != DFS_MSG_BLOCK_DATA)
         DFS_GATE_STAY(env, &data_node_gate, phase, dfs_cause_of_message(number));
     if (data->control.lease.state == lease && (asks || number == DFS_MSG_COPY))
         DFS_GATE_STAY(env, &data_lease_gate, lease, dfs_cause_of_message(number));
@@ -199,6 +203,7 @@ struct dfs_data *dfs_data_new(const struct dfs_data_config *config, const struct
     data_verifies_init(&data->verifies, server, store, &peers->sending, control, doubts);
     data_scrub_init(&data->scrub, server, store, &peers->sending, doubts);
     data_unsynced_init(&data->unsynced, server, store, &peers->sending, doubts);
+    data->condition = (struct data_condition){.control = control, .doubts = doubts, .scrub = &data->scrub};
     return data;
 }
 
@@ -252,6 +257,7 @@ static void on_disk(struct dfs_data *data, const struct dfs_disk_done *done)
     data->server.counters.disk_errors += done->status == DFS_IO;
     if (done->status != DFS_OK && done->verb <= DFS_DISK_SYNC_DIR)
         data_write_failed(&data->store.probe, done->status);
+    data_speed_note(&data->condition.speed, done, data_io_duration(&data->server, done));
     data_io_answer(&data->server, done);
 }
 
@@ -331,6 +337,7 @@ dfs_time_ns dfs_data_step(struct dfs_data *data, const struct dfs_event *event)
     if (server->leaving && data_leave_is_done(&data->leave))
         leave(data);
     data_unsynced_arrange(&data->unsynced);
+    data_condition_step(&data->condition);
     data_control_flush(&data->control);
     data_peers_settle(&data->peers);
     dfs_links_resume_due(&data->peers.links);

@@ -13,6 +13,7 @@
 #define DFS_CORE_DATA_DATA_INTERNAL_H
 
 #include "core/data/blocks/block_read.h"
+#include "core/data/blocks/condition.h"
 #include "core/data/blocks/copy.h"
 #include "core/data/blocks/remove_block.h"
 #include "core/data/blocks/scrub.h"
@@ -20,6 +21,7 @@
 #include "core/data/blocks/verify.h"
 #include "core/data/blocks/write.h"
 #include "core/data/member/leave.h"
+#include "core/data/member/reach.h"
 
 struct dfs_data {
     struct data_server server;
@@ -35,6 +37,7 @@ struct dfs_data {
     struct data_verifies verifies;
     struct data_scrub scrub;
     struct data_unsynced unsynced;
+    struct data_condition condition;
 };
 
 #endif

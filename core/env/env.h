@@ -231,6 +231,8 @@ struct dfs_disk_done {
     const struct dfs_disk_entry *entries;
     uint64_t capacity_bytes; /* SPACE */
     uint64_t free_bytes;     /* SPACE */
+    uint64_t inodes;         /* SPACE; 0: the file system has no fixed number */
+    uint64_t free_inodes;    /* SPACE */
 };
 
 struct dfs_disk_ops {

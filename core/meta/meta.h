@@ -185,6 +185,7 @@ struct dfs_meta_node_view {
     struct dfs_id node;
     uint64_t incarnation;
     enum dfs_node_state state;
+    bool is_unfit; /* unreachable, or failing many reads */
 };
 bool dfs_meta_node_at(const struct dfs_meta *meta, size_t index, struct dfs_meta_node_view *ret_view);
 

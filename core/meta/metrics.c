@@ -10,6 +10,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/admin/checks.h"
+#include "core/meta/members/fitness.h"
 #include "core/meta/tree/usage.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/layouts.h"
@@ -36,6 +37,15 @@ void dfs_meta_account(const struct dfs_meta *meta, struct dfs_meta_accounting *r
     };
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         ret_accounting->removals_waiting += meta->nodes->by_index[i]->removals->forgot;
+}
+
+static uint32_t count_slow(const struct dfs_meta *meta)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        count += meta_node_slowness(meta, meta->nodes->by_index[i]) != META_SLOW_NOT;
+    return count;
 }
 
 /* How often each check speaks. */
@@ -126,8 +136,10 @@ static void emit_cluster(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_nodes_draining", "Data servers that are being drained.", nodes->states[DFS_NODE_DRAINING]);
     emit(ctx, "dfs_meta_nodes_maintenance", "Data servers that were shut down cleanly and are expected to return.",
          meta_nodes_reported(meta, DFS_NODE_MAINTENANCE));
-    emit(ctx, "dfs_meta_nodes_slow", "Data servers that store new blocks much more slowly than the others.",
-         meta_nodes_slow(meta));
+    emit(ctx, "dfs_meta_nodes_slow", "Data servers that are much slower than the others.",
+         count_slow(meta));
+    emit(ctx, "dfs_meta_nodes_unfit", "Data servers that their peers cannot reach, or whose disks fail many reads.",
+         meta_nodes_unfit(meta));
     emit(ctx, "dfs_meta_warm", "0 while the metadata server waits at startup for data servers to rejoin, then 1.",
          nodes->warm);
     emit(ctx, "dfs_meta_brake", "1 in safe mode, which pauses repair because too many data servers failed at once.",

@@ -14,8 +14,6 @@
 
 static void add_servers(const struct dfs_meta *meta, struct dfs_meta_status *status)
 {
-    const dfs_duration_ns usual = meta_answers_usual(meta);
-
     status->servers = dfs_arena_take(&status->arena, meta->nodes->count + 1, sizeof *status->servers);
     DFS_ASSERT(status->servers != NULL);
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
@@ -23,7 +21,7 @@ static void add_servers(const struct dfs_meta *meta, struct dfs_meta_status *sta
 
         if (!node->forgotten)
             status->servers[status->servers_count++] = (struct dfs_status_server){
-                .server = meta_node_describe(meta, node, usual), .host = node->host, .release = node->release};
+                .server = meta_node_describe(meta, node), .host = node->host, .release = node->release};
     }
 }
 

@@ -306,7 +306,12 @@
             MOUNT_DEFAULTS_DONE, ANY, DFS_QUIET, "get mount defaults") \
     REPLY(222, MOUNT_DEFAULTS_DONE, mount_defaults_done, V7, "The options that the cluster sets for mounts.") \
     MESSAGE(223, AUTH_REPORT, auth_report, V7, "An auth server tells the metadata leader its role and its edition.") \
-    MESSAGE(224, AUTH_ORDER, auth_order, V7, "The metadata leader tells an auth server which one is the primary.")
+    MESSAGE(224, AUTH_ORDER, auth_order, V7, "The metadata leader tells an auth server which one is the primary.") \
+    /* Version 7: the health of data servers */ \
+    MESSAGE(225, PROBE, probe, V7, "The metadata server asks a data server to connect to another one.") \
+    MESSAGE(226, PROBED, probed, V7, "A data server reports whether it has reached the other one.") \
+    MESSAGE(227, CONDITION, condition, V7, "A data server reports the condition of its disk.") \
+    MESSAGE(228, SCRUB, scrub, V7, "The metadata server lets a data server verify all blocks after read errors.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -491,6 +496,17 @@
 /* LOCATED names the good replicas among `blocks` that belong to the inventory under way. */
 #define DFS_FIELDS_M_LOCATE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) LIST(S, blocks, block, DFS_INVENTORY_PAGE_MAX)
 #define DFS_FIELDS_M_LOCATED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) LIST(S, blocks, stored, DFS_INVENTORY_PAGE_MAX)
+/* These four have the request id 0. PROBED repeats `node` and `serial`; UNAVAILABLE: the prober could not try. */
+#define DFS_FIELDS_M_PROBE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, serial)
+#define DFS_FIELDS_M_PROBED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node) DFS_U64(NUM, S, serial) DFS_STATUS_FIELD(NUM, S, status)
+/* Holds until the next one or the next JOIN; at first all fields are 0. inodes: enum dfs_inodes. sync_ms: what even the
+ * fastest recent sync took, or how long the disk has hung; 0: it is fast. has_read_errors: in many blocks. */
+#define DFS_FIELDS_M_CONDITION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, inodes, uint8_t, 1, 0, DFS_INODES_NONE) DFS_U32(NUM, S, sync_ms) DFS_BOOL(NUM, S, has_read_errors) \
+    DFS_BOOL(NUM, S, wants_scrub)
+#define DFS_FIELDS_M_SCRUB(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 /* Changes first, first+1, ..., without gaps within an incarnation. The request id is 0 and there is no answer.
  * BAD: the copy is damaged or gone. It stays on the list until metadata orders its removal and REMOVED follows. With
  * length_bytes 0 it was never in the inventory. With crc32c DFS_IO no checksum was wrong, but the copy cannot be read.

@@ -104,6 +104,9 @@ static inline uint32_t dfs_generation_truncated(uint32_t generation)
     return (generation + 0x800000u) % 0xffffffu + 1;
 }
 
+/* How many inodes a data server's file system has left. Each replica needs one. */
+enum dfs_inodes { DFS_INODES_PLENTY, DFS_INODES_FEW, DFS_INODES_NONE };
+
 /* A spare upload has one placed block but no file yet; its commit ends it with UPLOAD_LOST. From protocol 7 on, an
  * empty upload can use one too. */
 enum dfs_spare {

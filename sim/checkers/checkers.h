@@ -50,6 +50,7 @@ extern const struct sim_checker sim_checker_discovery;
 extern const struct sim_checker sim_checker_mirror;
 extern const struct sim_checker sim_checker_sessions;
 extern const struct sim_checker sim_checker_status;
+extern const struct sim_checker sim_checker_health;
 extern const struct sim_checker sim_checker_metrics;
 extern const struct sim_checker sim_checker_accounts;
 extern const struct sim_checker sim_checker_commands;

@@ -125,16 +125,21 @@ static uint32_t count_of(uint64_t domains)
 }
 
 /* As metadata sees the server; ACTIVE when it does not know it. */
-static enum dfs_node_state state_of(const struct sim_run *run, uint32_t data)
+static struct dfs_meta_node_view view_of(const struct sim_run *run, uint32_t data)
 {
     const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
     struct dfs_meta_node_view view;
 
     for (size_t i = 0; meta != NULL && dfs_meta_node_at(meta, i, &view); i++) {
         if (sim_checker_data_index(run, &view.node) == data)
-            return view.state;
+            return view;
     }
-    return DFS_NODE_ACTIVE;
+    return (struct dfs_meta_node_view){.state = DFS_NODE_ACTIVE};
+}
+
+static enum dfs_node_state state_of(const struct sim_run *run, uint32_t data)
+{
+    return view_of(run, data).state;
 }
 
 /* The server is suspected, or is joining again. */
@@ -172,6 +177,9 @@ static bool is_certain(struct sim_run *run, const struct state *state, uint32_t 
         return false;
     /* A server that was shut down is still a member, and may fail to start again. */
     if (state_of(run, data) == DFS_NODE_MAINTENANCE)
+        return false;
+    /* Suspicion outlasts its cause for a while. The checker `health` makes sure that it ends. */
+    if (view_of(run, data).is_unfit)
         return false;
     /* The newest heartbeat may have come between the choice and its answer, which waits for the log. */
     return state->rooms[data].now >= enough && state->rooms[data].before >= enough && !is_excused(run, state, data);

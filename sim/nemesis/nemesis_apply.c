@@ -599,7 +599,9 @@ static void disk_fault(struct sim_injection *injection, uint32_t number, struct 
     struct sim_affected *affected = sim_injection_affect(injection, number);
 
     sim_injection_touch(injection, number);
-    if (fault->kind == SIM_FAULT_DISK_FULL)
+    if (fault->kind == SIM_FAULT_DISK_FULL && fault->inodes)
+        sim_disk_lack_inodes(disk, true);
+    else if (fault->kind == SIM_FAULT_DISK_FULL)
         sim_disk_full(disk, true);
     else if (fault->kind == SIM_FAULT_DISK_SLOW)
         sim_disk_slow(disk, (uint32_t)fault->factor);
@@ -615,6 +617,17 @@ static void disk_fault(struct sim_injection *injection, uint32_t number, struct 
         sim_tell_fault(run_of(injection), injection->plan->index, fault, host, true);
 }
 
+static void disk_full_end(const struct sim_injection *injection, const struct sim_affected *affected)
+{
+    bool lacks[2] = {false, false}; /* bytes, inodes */
+
+    for (const struct sim_injection *other = NULL;
+         (other = sim_injection_next_in_force(injection, affected->host, other)) != NULL;)
+        lacks[other->fault->inodes] = true;
+    sim_disk_full(affected->disk, lacks[0]);
+    sim_disk_lack_inodes(affected->disk, lacks[1]);
+}
+
 static void disk_end(struct sim_injection *injection, struct sim_affected *affected, struct sim_host *host)
 {
     const enum sim_fault_kind kind = injection->fault->kind;
@@ -622,7 +635,7 @@ static void disk_end(struct sim_injection *injection, struct sim_affected *affec
 
     (void)host;
     if (kind == SIM_FAULT_DISK_FULL)
-        sim_disk_full(disk, any_in_force(injection, affected->host));
+        disk_full_end(injection, affected);
     else if (kind == SIM_FAULT_DISK_SLOW)
         sim_disk_slow(disk, factor_in_force(injection, affected->host));
     else if (kind == SIM_FAULT_SYNC_SLOW)

@@ -237,6 +237,7 @@ struct sim_fault {
     int64_t offset_ns; /* CLOCK */
     int64_t drift_ppm;
     bool now;          /* ROTATE_KEYS: the old keys end at once */
+    bool inodes;       /* DISK_FULL */
     int64_t blocks;    /* BIT_ROT */
     bool checksums;    /* BIT_ROT: they change, too */
     bool undetectable; /* BIT_ROT: they stay right */

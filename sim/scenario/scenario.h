@@ -254,6 +254,7 @@ struct sim_cluster_words {
     X(sessions) \
     X(mirror) \
     X(status) \
+    X(health) \
     X(metrics) \
     X(accounts) \
     X(commands) \

@@ -259,6 +259,16 @@ static const struct dfs_keytable rot_table = {.name = "bit_rot", SIM_ROWS(rot_ro
 static const struct dfs_conf_key full_rows[] = {HOST_ROW};
 static const struct dfs_keytable full_table = {.name = "disk_state", SIM_ROWS(full_rows)};
 
+static const struct dfs_conf_key disk_full_rows[] = {
+    HOST_ROW,
+    {.name = "inodes",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(inodes),
+     SIM_NOT_DRAWN("swarm_partial.c adds this key"),
+     .help = "The disk has free bytes, but no free inodes, so only creating a file fails."},
+};
+static const struct dfs_keytable disk_full_table = {.name = "disk_full", SIM_ROWS(disk_full_rows)};
+
 static const struct dfs_conf_key disk_slow_rows[] = {HOST_ROW, FACTOR_ROW};
 static const struct dfs_keytable disk_slow_table = {.name = "disk_slow", SIM_ROWS(disk_slow_rows)};
 
@@ -661,7 +671,7 @@ static const struct dfs_conf_key rows[] = {
     KIND(CLOCK, "clock", DFS_KEY_OBJECT, .offset = 0, .table = &clock_table,
          .help = "Offsets the host's clock or makes it drift."),
     KIND(BIT_ROT, "bit_rot", DFS_KEY_OBJECT, .offset = 0, .table = &rot_table, .help = "Flips bits in stored blocks."),
-    KIND(DISK_FULL, "disk_full", DFS_KEY_CUSTOM, HOST_OR(full_table, "disk_state"), .help = "The disk is full."),
+    KIND(DISK_FULL, "disk_full", DFS_KEY_CUSTOM, HOST_OR(disk_full_table, "disk_full"), .help = "The disk is full."),
     KIND(DISK_ERROR, "disk_error", DFS_KEY_OBJECT, .offset = 0, .table = &disk_error_table,
          .help = "Disk operations fail with an I/O error."),
     KIND(DISK_SLOW, "disk_slow", DFS_KEY_CUSTOM, HOST_OR(disk_slow_table, "disk_slow"),

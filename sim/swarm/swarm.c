@@ -9,6 +9,7 @@
 #include "sim/swarm/swarm_features.h"
 #include "sim/swarm/swarm_mounts.h"
 #include "sim/swarm/swarm_operations.h"
+#include "sim/swarm/swarm_partial.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -337,7 +338,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_async(&swarm);
     if (swarm.beyond)
         sim_swarm_faults_beyond(&swarm);
-    else if (!sim_swarm_forged(&swarm))
+    else if (!sim_swarm_forged(&swarm) && !sim_swarm_partial(&swarm))
         sim_swarm_faults(&swarm);
     unlike_hosts(&swarm);
     sim_swarm_auth(&swarm);

@@ -20,6 +20,7 @@
  *   - A quarter have a storm (swarm_storm.c): temporary faults without a budget, aimed at state transitions. Some others
  *     have a loss from which an operator recovers (swarm_recoveries.c).
  *   - One in ten tests only mounts (swarm_mounts.c): small caches, lost sessions, errors of their disks.
+ *   - In one of 25, data servers stay partly broken for over a minute (swarm_partial.c).
  *   - One in 25 restores three metadata backups in a row (swarm_backups.c).
  *   - A quarter end with the operator's lifecycle (sim/operator/lifecycle.h), if no server is left with a fault.
  *     Most of these go on with ACLs, other extended attributes and unnamed files.

@@ -48,7 +48,8 @@ enum draw {
     DRAW_AIMED,
     DRAW_STORM,
     DRAW_FEATURES,
-    DRAW_BACKUPS
+    DRAW_BACKUPS,
+    DRAW_PARTIAL
 };
 
 /* Faults beside the main crash. */

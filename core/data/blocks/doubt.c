@@ -7,6 +7,9 @@
 #define DOUBT_PAUSE_MOST_NS (60 * DFS_SECONDS)
 #define DOUBT_TRIES 5 /* half a minute */
 
+#define FAILURES_MANY 8
+#define QUIET_NS (30 * DFS_SECONDS)
+
 struct doubt {
     struct dfs_list at; /* in doubts->waiting, by `due` */
     struct dfs_block_id block;
@@ -55,13 +58,40 @@ static void tell(struct data_doubts *doubts, struct data_block *block)
     data_block_say_bad(doubts->server, &block->id, DFS_IO);
 }
 
-static void doubt_begin(struct data_doubts *doubts, struct data_block *block)
+static uint32_t recent_failures(const struct data_doubts *doubts)
+{
+    return doubts->server->now - doubts->failed_at < QUIET_NS ? doubts->failed : 0;
+}
+
+bool data_doubts_are_many(const struct data_doubts *doubts)
+{
+    return doubts->count >= FAILURES_MANY || recent_failures(doubts) >= FAILURES_MANY;
+}
+
+/* Read errors come in clusters. A single wrong checksum has many other causes. */
+static void count_failure(struct data_doubts *doubts, enum dfs_status status)
+{
+    doubts->failed = recent_failures(doubts) + 1;
+    doubts->failed_at = doubts->server->now;
+    doubts->has_news |= status == DFS_IO || data_doubts_are_many(doubts);
+}
+
+static void doubt_free(struct data_doubts *doubts, struct doubt *doubt)
+{
+    DFS_ASSERT(doubts->count > 0);
+    doubts->count--;
+    dfs_free(doubt);
+}
+
+static void doubt_begin(struct data_doubts *doubts, struct data_block *block, enum dfs_status status)
 {
     struct doubt *doubt;
 
     if (block->doubt != DATA_DOUBT_NONE || block->bad)
         return;
     block->doubt = DATA_DOUBT_NEW;
+    doubts->count++;
+    count_failure(doubts, status);
     doubt = dfs_alloc_zero(sizeof *doubt);
     doubt->block = block->id;
     dfs_list_init(&doubt->at);
@@ -78,6 +108,8 @@ static void block_is_bad(struct data_doubts *doubts, struct data_block *block)
     dfs_block_name(&block->id, name);
     data_io_submit(doubts->server, NULL, NULL, NULL, 0, /* the next start verifies it (unsynced.h) */
                    (struct dfs_disk_op){.verb = DFS_DISK_FORGET, .name = name, .suspect = DFS_DISK_FLAG_SET});
+    if (block->durable) /* a power failure explains the others */
+        count_failure(doubts, DFS_BLOCK_CORRUPT);
     block->bad = true;
     block->doubt = DATA_DOUBT_NONE;
     (void)data_change(&doubts->store->changes, DFS_CHANGE_BAD, &block->id, block->length_bytes, 0);
@@ -97,7 +129,7 @@ enum dfs_status data_block_failed(struct data_doubts *doubts, const struct dfs_b
         block_is_bad(doubts, block);
     if (was_read || status == DFS_UNAVAILABLE)
         return status;
-    doubt_begin(doubts, block);
+    doubt_begin(doubts, block, status);
     return DFS_IO;
 }
 
@@ -137,7 +169,7 @@ static void on_read_again(struct data_check *check, enum dfs_status status)
     data_check_close(check);
 
     if (doubted_block(doubts, &doubt->block) == NULL) {
-        dfs_free(doubt);
+        doubt_free(doubts, doubt);
     } else {
         doubt->tries += status != DFS_UNAVAILABLE;
         if (doubt->tries >= DOUBT_TRIES && block->doubt == DATA_DOUBT_NEW && !block->removing)
@@ -157,7 +189,7 @@ static void on_timer(struct data_timer *timer)
     DFS_ASSERT(!data_check_runs(&doubts->check));
     while ((doubt = doubt_first(doubts)) != NULL && doubted_block(doubts, &doubt->block) == NULL) {
         dfs_list_remove(&doubt->at);
-        dfs_free(doubt);
+        doubt_free(doubts, doubt);
     }
     if (doubt == NULL) {
         doubts->disk_is_back = false;

@@ -24,6 +24,10 @@ struct data_doubts {
     struct data_timer timer;
     struct data_check check; /* of the first of them */
     bool disk_is_back;       /* the last one could be read: the next one is tried at once */
+    uint32_t count;          /* of `waiting` */
+    uint32_t failed;         /* replicas, since there was last a quiet period */
+    dfs_time_ns failed_at;   /* the last of them */
+    bool has_news;           /* of errors, so that other replicas may be damaged too; a scrub resets it */
 };
 
 void data_doubts_init(struct data_doubts *doubts, struct data_server *server, struct data_store *store,
@@ -41,6 +45,9 @@ void data_doubts_close(struct data_doubts *doubts);
  * BLOCK_MISSING is returned for a block that is not in the index, or is being removed.
  */
 enum dfs_status data_block_failed(struct data_doubts *doubts, const struct dfs_block_id *id, enum dfs_status status);
+
+/* Whether so many replicas are unreadable, or have failed recently, that the disk itself is suspect. */
+bool data_doubts_are_many(const struct data_doubts *doubts);
 
 /* The copy was read whole, and verifies: metadata hears so if it had been told otherwise. */
 void data_block_proved(struct data_doubts *doubts, struct data_block *block, uint32_t crc);

@@ -55,7 +55,7 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_SERVING, "closed fenced events disk", TO(WAITING)},
     {DATA_NODE_SERVING, "command", TO(LEFT) | TO(WAITING)},
     {DATA_NODE_REPORTING, "copy remove_block keys_update verify position locate", TO(REPORTING)},
-    {DATA_NODE_SERVING, "copy remove_block keys_update verify position locate", TO(SERVING)},
+    {DATA_NODE_SERVING, "copy remove_block keys_update verify position locate probe scrub", TO(SERVING)},
     {DATA_NODE_LOADING, "hello block_write block_read block_copy cluster_map", TO(LOADING)},
     {DATA_NODE_WAITING, "hello block_write block_read block_copy cluster_map", TO(WAITING)},
     {DATA_NODE_JOINING, "hello block_write block_read block_copy cluster_map", TO(JOINING)},
@@ -555,6 +555,11 @@ void data_on_status(struct data_control *control, struct data_peer *peer, const 
             data_peer_close(peer, status);
         return;
     }
+    if (peer->kind == DATA_PEER_PROBE) {
+        peer->hello = status;
+        data_peer_close(peer, status);
+        return;
+    }
     if (peer != control->peer)
         return;
     switch (control->phase) {
@@ -617,6 +622,7 @@ static void join_done(struct data_control *control, const struct dfs_m_joined *j
     dfs_finder_found(&control->finder);
     control->server->incarnation = joined->incarnation;
     control->epoch = joined->epoch;
+    control->version = joined->version;
     control->is_early = joined->is_early != 0;
     control->lease.interval_ns = joined->interval_ns < 64 ? 64 : joined->interval_ns;
     control->server->stall.tolerance_ns = control->lease.interval_ns / 10 < DFS_STALL_TOLERANCE_NS

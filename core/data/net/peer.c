@@ -118,6 +118,16 @@ struct data_peer *data_peer_control(struct data_peers *peers, const struct dfs_a
     return peer; /* control.c keeps its time */
 }
 
+struct data_peer *data_peer_probe(struct data_peers *peers, const struct dfs_id *node, const struct dfs_addr *addr)
+{
+    struct data_server *server = peers->server;
+    struct data_peer *peer = peer_new(peers, DATA_PEER_PROBE);
+
+    dfs_link_connect(&peer->link, &server->env, NULL, &peers->links, addr, DFS_ROLE_DATA, node, peer);
+    data_timeout_set(server, &peer->timer, server->config.connect_timeout_ns);
+    return peer;
+}
+
 static void close_idle_out(struct data_peers *peers)
 {
     dfs_list_each(at, &peers->all[DATA_PEER_OUT])

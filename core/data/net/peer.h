@@ -10,7 +10,7 @@
 #include "core/data/net/sending.h"
 #include "core/wire/link.h"
 
-enum data_peer_kind { DATA_PEER_IN, DATA_PEER_OUT, DATA_PEER_CONTROL, DATA_PEER_KINDS };
+enum data_peer_kind { DATA_PEER_IN, DATA_PEER_OUT, DATA_PEER_CONTROL, DATA_PEER_PROBE, DATA_PEER_KINDS };
 
 /* In the order in which they end with their connection. */
 enum data_request_kind {
@@ -53,14 +53,14 @@ struct data_peer {
     struct data_timer timer; /* idle, hello, connect */
     struct data_peer_key to; /* OUT */
 
-    /* CONTROL: the connection was established, or has ended. */
+    /* CONTROL, PROBE: the connection was established, or has ended. */
     void (*opened)(void *owner);
     void (*ended)(void *owner, struct data_peer *peer);
     enum dfs_status lost_status; /* for `ended`: why the transport has closed it; OK: this server has, or the peer */
     const char *lost_words;      /* for `ended`: the same as a clause; NULL: the status says it */
     void *owner;
 
-    /* IN: what HELLO said (hello.c). */
+    /* IN: what HELLO said (hello.c). PROBE: `hello` is the answer to it. */
     enum dfs_status hello; /* OK once a good one came */
     uint16_t version;      /* of the protocol, as agreed */
     uint32_t hello_request;
@@ -89,6 +89,8 @@ void data_peers_settle(struct data_peers *peers); /* at the end of a step: frees
 void data_peer_accept(struct data_peers *peers, const struct dfs_event *event);
 /* A new connection to a metadata server. The caller sets the callbacks. */
 struct data_peer *data_peer_control(struct data_peers *peers, const struct dfs_addr *to);
+/* The same to a data server, outside the pool. It is closed if it is silent for connect_timeout. */
+struct data_peer *data_peer_probe(struct data_peers *peers, const struct dfs_id *node, const struct dfs_addr *addr);
 
 /*
  * A connection to a data server: one that is open or being opened, a new one if need be. *ret_pooled: it was open before, and may have been

@@ -39,6 +39,10 @@ void data_io_submit(struct data_server *server, struct dfs_list *owner_list, dat
     io->done = done;
     io->owner = owner;
     io->tag = tag;
+    io->submitted_at = server->now_fair;
+    io->is_brief = op.verb != DFS_DISK_LIST && !op.with_contents;
+    if (io->is_brief && server->disk.pending++ == 0)
+        server->disk.progress_at = server->now_fair;
     io->buf = op.buf == NULL ? NULL : dfs_buf_ref(op.buf);
     if (done != NULL)
         dfs_list_push(owner_list, &io->link);
@@ -62,6 +66,17 @@ bool data_io_expects(const struct data_server *server, const struct dfs_disk_don
            server->disk.ios[slot]->generation == (uint32_t)(done->token >> 32);
 }
 
+dfs_duration_ns data_io_duration(const struct data_server *server, const struct dfs_disk_done *done)
+{
+    DFS_ASSERT(data_io_expects(server, done));
+    return server->now_fair - server->disk.ios[(uint32_t)done->token]->submitted_at;
+}
+
+dfs_duration_ns data_io_silence(const struct data_server *server)
+{
+    return server->disk.pending > 0 ? server->now_fair - server->disk.progress_at : 0;
+}
+
 void data_io_answer(struct data_server *server, const struct dfs_disk_done *done)
 {
     struct data_io *io;
@@ -70,6 +85,8 @@ void data_io_answer(struct data_server *server, const struct dfs_disk_done *done
     DFS_ASSERT(data_io_expects(server, done));
     io = server->disk.ios[(uint32_t)done->token];
     old = *io;
+    server->disk.pending -= io->is_brief;
+    server->disk.progress_at = server->now_fair;
     io->busy = false;
     io->done = NULL;
     io->buf = NULL;

@@ -27,6 +27,8 @@ struct data_io {
     struct data_io *next_free; /* while not busy */
     struct dfs_buf *buf;
     uint64_t tag;
+    dfs_time_ns submitted_at; /* fair */
+    bool is_brief; /* listing or syncing the whole store may take minutes on a sound disk */
 };
 
 struct data_disk {
@@ -34,6 +36,8 @@ struct data_disk {
     uint32_t count;
     uint32_t room;
     struct data_io *free;
+    uint32_t pending;          /* brief operations */
+    dfs_time_ns progress_at;   /* fair: the last answer, or the first submission to an idle disk */
     struct dfs_list store_ios; /* of the store's parts, which live as long as the server */
 };
 
@@ -44,7 +48,11 @@ void data_io_forget(struct dfs_list *owner_list);
 
 /* Is this the answer to an operation that is under way? Only then may it be given to data_io_answer. */
 bool data_io_expects(const struct data_server *server, const struct dfs_disk_done *done);
+dfs_duration_ns data_io_duration(const struct data_server *server, const struct dfs_disk_done *done);
 void data_io_answer(struct data_server *server, const struct dfs_disk_done *done);
 void data_io_close(struct data_server *server);
+
+/* For how long the disk has had work, and has answered nothing. */
+dfs_duration_ns data_io_silence(const struct data_server *server);
 
 #endif

@@ -2,12 +2,26 @@
 
 #include "core/base/assert.h"
 
+/* For the files that the server needs besides blocks. */
+#define INODES_RESERVED 16
+#define FEW_INODES_PART 10
+
+static enum dfs_inodes inodes_of(const struct dfs_disk_done *done)
+{
+    if (done->inodes == 0)
+        return DFS_INODES_PLENTY;
+    if (done->free_inodes <= INODES_RESERVED)
+        return DFS_INODES_NONE;
+    return done->free_inodes < done->inodes / FEW_INODES_PART ? DFS_INODES_FEW : DFS_INODES_PLENTY;
+}
+
 void data_room_measured(struct data_room *room, const struct dfs_disk_done *done, uint64_t blocks_bytes)
 {
     const uint64_t configured = room->config->capacity_bytes;
 
     room->capacity_bytes = done->capacity_bytes;
-    room->free_bytes = done->free_bytes;
+    room->inodes = inodes_of(done);
+    room->free_bytes = room->inodes == DFS_INODES_NONE ? 0 : done->free_bytes;
     if (configured > 0 && configured < room->capacity_bytes) {
         const uint64_t left = configured > blocks_bytes ? configured - blocks_bytes : 0;
 

@@ -5,11 +5,13 @@
 #define DFS_CORE_DATA_STORE_ROOM_H
 
 #include "core/data/server/server.h"
+#include "core/wire/schema.h"
 
 struct data_room {
     const struct dfs_data_config *config;
     uint64_t capacity_bytes;
-    uint64_t free_bytes;
+    uint64_t free_bytes; /* 0 if no inode is left */
+    enum dfs_inodes inodes;
 };
 
 /* The disk has answered SPACE. `blocks_bytes`: what our blocks take of the configured capacity. */

@@ -50,7 +50,7 @@ static void on_list_back(const struct data_io *io, const struct dfs_disk_done *d
     marker->foreign = false;
     marker->misses = 0;
     marker->away = false;
-    watch->failures = 0;
+    watch->failures = watch->errors = 0;
     dfs_trace_note(&watch->server->env, DFS_OK, "the data directory and its blocks are available again");
     watch->probe->events->back(watch->probe->owner);
 }
@@ -70,6 +70,7 @@ static void check_failed(struct data_watch *watch)
 static void check_end(struct data_watch *watch, enum dfs_status status)
 {
     watch->looking = false;
+    watch->errors = status == DFS_OK ? 0 : watch->errors + (status == DFS_IO);
     if (status == DFS_OK)
         watch->failures = 0;
     else if (status == DFS_IO)

@@ -3,7 +3,7 @@
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/journal/journal.h"
-#include "core/meta/nodes/table.h"
+#include "core/meta/members/fitness.h"
 #include "core/meta/persist/agreement.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/following.h"
@@ -39,9 +39,6 @@
 
 /* A certificate's end is announced so long before. */
 #define CERTIFICATE_LEFT_S (UINT64_C(30) * 24 * 3600)
-
-/* A slow server takes META_SLOW_NS to answer, and so many times as long as half of the others. */
-#define SLOW_TIMES 8
 
 static const struct {
     const char *name;
@@ -121,7 +118,6 @@ struct saying {
     const struct dfs_meta *meta;
     meta_check_say say;
     void *ctx;
-    dfs_duration_ns usual; /* answer of a data server */
     uint32_t *labels;      /* of data servers so far */
 };
 
@@ -189,46 +185,6 @@ static void check_blocks(const struct saying *saying)
 
 /* Data servers --------------------------------------------------------------------------------------------- */
 
-dfs_duration_ns meta_answers_usual(const struct dfs_meta *meta)
-{
-    uint32_t counts[64] = {0}; /* by the highest bit of the time */
-    uint32_t known = 0;
-    uint32_t bit = 0;
-
-    for (uint32_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta->nodes->by_index[i];
-
-        if (!node->member.present || node->control.took_ns == 0)
-            continue;
-        counts[63 - __builtin_clzll(node->control.took_ns)]++;
-        known++;
-    }
-    if (known == 0)
-        return DFS_NEVER;
-    for (uint32_t below = counts[0]; 2 * below < known; below += counts[bit])
-        bit++;
-    return UINT64_C(2) << bit;
-}
-
-bool meta_node_is_slow(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual)
-{
-    const dfs_duration_ns answer = meta_node_answer(meta, node);
-
-    return node->member.present && node->control.peer != NULL &&
-           (meta_lateness_is_slow(&node->lateness) || (answer >= META_SLOW_NS && answer / SLOW_TIMES >= usual));
-}
-
-dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node)
-{
-    const struct meta_control *control = &node->control;
-    /* While etcd accepts nothing, the request has not even been sent. */
-    const bool is_held =
-        meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full || meta->journal->shared.is_full;
-    const dfs_duration_ns waited = control->asked_since == 0 || is_held ? 0 : meta->fair - control->asked_since;
-
-    return waited > control->took_ns ? waited : control->took_ns;
-}
-
 static void check_disk(const struct saying *saying, const struct meta_node *node)
 {
     const struct meta_room *room = &saying->meta->nodes->rooms.at[node->index];
@@ -237,10 +193,37 @@ static void check_disk(const struct saying *saying, const struct meta_node *node
         say(saying, META_CHECK_SERVER_DISK, node, "the data server is running, but its disk is missing or unreadable");
     else if (node->free_bytes == DFS_ROOM_NONE)
         say(saying, META_CHECK_SERVER_DISK, node, "the data server's disk rejects writes, and may be failing");
+    else if (node->evidence.disk.inodes == DFS_INODES_NONE)
+        say(saying, META_CHECK_SERVER_FULL, node, "the server's disk has no free inodes; each replica needs one");
     else if (node->free_bytes == DFS_ROOM_FULL || room->free_bytes == 0)
         say(saying, META_CHECK_SERVER_FULL, node, "the server's disk is full");
     else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
         say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk is nearly full");
+    else if (node->evidence.disk.inodes == DFS_INODES_FEW)
+        say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk has few free inodes; each replica needs one");
+}
+
+static void check_fitness(const struct saying *saying, const struct meta_node *node)
+{
+    const enum meta_slowness slowness = meta_node_slowness(saying->meta, node);
+    char addr[DFS_HOST_TEXT_BYTES];
+
+    if (meta_node_is_unreachable(node))
+        say(saying, META_CHECK_SERVER_UNREACHABLE, node,
+            "the server sends heartbeats, but other data servers cannot reach it at %s (%s)",
+            dfs_addr_text(&node->addr, addr),
+            node->evidence.cause == DFS_TIMEOUT ? "no response" : "the connection fails");
+    if (meta_node_fails_reads(node))
+        say(saying, META_CHECK_SERVER_READ_ERRORS, node, "the server's disk fails to read many replicas");
+    if (slowness == META_SLOW_DISK)
+        say(saying, META_CHECK_SERVER_SLOW, node, "the server's disk takes over %u ms to sync, much longer than the others",
+            node->evidence.disk.sync_ms);
+    else if (slowness == META_SLOW_WRITES)
+        say(saying, META_CHECK_SERVER_SLOW, node,
+            "this server stores or acknowledges new blocks much more slowly than the others");
+    else if (slowness == META_SLOW_ANSWERS)
+        say(saying, META_CHECK_SERVER_SLOW, node, "this server takes %llu ms to respond, much longer than the others",
+            (unsigned long long)(meta_node_answer(saying->meta, node) / DFS_MILLISECONDS));
 }
 
 /* Of `node`, or of the server that `whose` names. */
@@ -281,12 +264,7 @@ static void check_server(const struct saying *saying, const struct meta_node *no
     if (node->state == DFS_NODE_SUSPECT)
         say(saying, META_CHECK_SERVER_SILENT, node,
             node->control.peer == NULL ? "the server's connection was lost" : "the server missed its last heartbeat");
-    if (node->member.present && meta_lateness_is_slow(&node->lateness))
-        say(saying, META_CHECK_SERVER_SLOW, node,
-            "this server stores or acknowledges new blocks much more slowly than the others");
-    else if (meta_node_is_slow(meta, node, saying->usual))
-        say(saying, META_CHECK_SERVER_SLOW, node, "this server takes %llu ms to respond, much longer than the others",
-            (unsigned long long)(meta_node_answer(meta, node) / DFS_MILLISECONDS));
+    check_fitness(saying, node);
     check_disk(saying, node);
     check_certificate(saying, node, "", node->control.certificate_s);
 }
@@ -302,6 +280,7 @@ static void check_room(const struct saying *saying)
     uint64_t room_bytes = 0;
     uint32_t with_room = 0;
     uint32_t writable = 0;
+    uint32_t reachable = 0;
 
     for (uint16_t i = 0; i < nodes->count; i++) {
         if ((meta_room_rights(&nodes->rooms, i) & META_RIGHT_TARGET) == 0)
@@ -310,6 +289,8 @@ static void check_room(const struct saying *saying)
         capacity_bytes += nodes->by_index[i]->capacity_bytes;
         room_bytes += nodes->rooms.at[i].free_bytes;
         with_room += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes);
+        reachable += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes) &&
+                     !meta_node_is_unreachable(nodes->by_index[i]);
     }
     if (servers_present(nodes) == 0)
         say(saying, META_CHECK_NO_SERVERS, NULL, "no data servers are connected: nothing can be read or stored");
@@ -323,6 +304,10 @@ static void check_room(const struct saying *saying)
     else if (with_room < needed && nodes->warm)
         say(saying, META_CHECK_CLUSTER_FULL, NULL,
             "files cannot be stored: %u data servers have free space, but %u are required", with_room, needed);
+    else if (reachable < needed && needed > 1 && nodes->warm) /* a single replica is not forwarded */
+        say(saying, META_CHECK_FEW_SERVERS, NULL,
+            "files cannot be stored: %u data servers have free space and are reachable, but %u are required", reachable,
+            needed);
     else if (room_bytes < capacity_bytes / NEARLY_FULL_PART)
         say(saying, META_CHECK_CLUSTER_NEARLY_FULL, NULL, "the cluster's disks are nearly full");
 }
@@ -563,7 +548,7 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
 {
     uint32_t labels = 0;
     const struct saying saying = {
-        .meta = meta, .say = say_one, .ctx = ctx, .usual = meta_answers_usual(meta), .labels = &labels};
+        .meta = meta, .say = say_one, .ctx = ctx, .labels = &labels};
 
     if (!meta_is_serving(meta))
         return;

@@ -30,6 +30,10 @@
                    "node forget") \
     X(UDP_BLOCKED, "allow UDP to the metadata server's port in every firewall between the two hosts") \
     X(SERVER_SILENT, "if the data server does not recover, check its host and its log") \
+    X(SERVER_UNREACHABLE, "open the data server's port in the firewall, correct \"advertise\" in its configuration, " \
+                          "or fix the network's MTU; meanwhile its replicas may be unreadable") \
+    X(SERVER_READ_ERRORS, "check the kernel log and the disk's SMART data; if the disk is failing, run dfs node " \
+                          "drain and replace it") \
     X(SERVER_SLOW, "check the load, disk and network of the data server's host") \
     X(CERTIFICATE_ENDS, \
       "on that server's host, run dfs ca renew CONFIG, then reload the server with systemctl reload") \
@@ -90,12 +94,6 @@ bool meta_has_control_hosts(const struct dfs_meta *meta);
 /* Calls `say` for everything that is wrong. `node`: the data server that it is about, or NULL. `words` are valid during the call only. */
 typedef void (*meta_check_say)(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words);
 void meta_checks(const struct dfs_meta *meta, meta_check_say say, void *ctx);
-
-/* A data server's response time (0: unknown), the approximate median of all, and whether one is much slower. */
-struct meta_node;
-dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node);
-dfs_duration_ns meta_answers_usual(const struct dfs_meta *meta);
-bool meta_node_is_slow(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual);
 
 /* Blocks of files that are not removed, without a copy on any data server that is here. */
 uint64_t meta_lost_blocks(const struct dfs_meta *meta);

@@ -43,7 +43,7 @@ static struct dfs_text keep(struct dfs_arena *arena, const char *words)
     return dfs_text_of(memcpy(take(arena, bytes, 1), words, bytes));
 }
 
-static const char *words_of(const struct dfs_meta *meta, uint64_t lost)
+static const char *words_of(const struct dfs_meta *meta, uint64_t lost, const bool fails[META_CHECK_COUNT])
 {
     const struct meta_nodes *nodes = meta->nodes;
 
@@ -63,7 +63,19 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost)
         return "some blocks are under-replicated";
     if (nodes->states[DFS_NODE_SUSPECT] > 0)
         return "a data server is not responding";
+    if (fails[META_CHECK_NO_SERVERS] || fails[META_CHECK_FEW_SERVERS] || fails[META_CHECK_CLUSTER_FULL])
+        return "files cannot be stored";
+    if (fails[META_CHECK_SERVER_UNREACHABLE] || fails[META_CHECK_SERVER_READ_ERRORS] || fails[META_CHECK_SERVER_DISK])
+        return "a data server is not working properly";
     return "well";
+}
+
+/* An unfit server counts as a failure that has already happened, in each kind of domain. */
+static uint32_t losses_left(const struct dfs_meta *meta, uint32_t replicas)
+{
+    const uint32_t unfit = meta_nodes_unfit(meta);
+
+    return replicas > unfit ? replicas - unfit - 1 : 0;
 }
 
 /* How many failure domains every block can lose. Nothing is promised while the replicas are still being counted. */
@@ -77,10 +89,10 @@ static void add_domains(const struct dfs_meta *meta, uint64_t lost, struct dfs_m
     done->misplaced = repair->census.misplaced;
     if (!meta->nodes->warm || meta->scans->block != 0 || lost > 0 || repair->one_copy > 0 || least.servers == 0)
         return;
-    done->host_losses = least.domains.hosts - 1;
-    done->zone_losses = least.domains.zones - 1;
+    done->host_losses = losses_left(meta, least.domains.hosts);
+    done->zone_losses = losses_left(meta, least.domains.zones);
     /* A cluster on a single host can only be protected against the loss of disks. A note says so. */
-    done->losses_survivable = meta_nodes_span_hosts(meta->nodes) ? done->host_losses : least.servers - 1;
+    done->losses_survivable = meta_nodes_span_hosts(meta->nodes) ? done->host_losses : losses_left(meta, least.servers);
 }
 
 /* Notes: what an operator should know beside the figures. Each function writes one sentence, or returns false. --------- */
@@ -261,12 +273,14 @@ struct found {
     bool is_public;
     struct dfs_w_check *at;
     uint32_t count;
+    bool fails[META_CHECK_COUNT];
 };
 
 static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
 {
     struct found *found = ctx;
 
+    found->fails[check] = true;
     if (found->count == CHECKS_MAX)
         return;
     if (found->is_public)
@@ -383,7 +397,6 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     const uint64_t lost = meta_lost_blocks(meta);
     struct dfs_m_health_done done = {
         .is_extended = true,
-        .health = dfs_text_of(words_of(meta, lost)),
         .nodes = states,
         .nodes_count = DFS_NODE_STATE_COUNT,
         .under = meta->repair->under - (meta->repair->lost - lost), /* without blocks of removed files */
@@ -405,6 +418,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
             said[done.notes_count++].words = keep(arena, words);
     meta_checks(meta, add_check, &found);
     done.checks_count = found.count;
+    done.health = dfs_text_of(words_of(meta, lost, found.fails));
     add_room(meta, &done);
     add_domains(meta, lost, &done);
     add_auth(meta, arena, &done);

@@ -3,9 +3,8 @@
  */
 #include "core/meta/admin/nodes_page.h"
 
-#include "core/meta/admin/checks.h"
 #include "core/meta/admit/admit.h"
-#include "core/meta/nodes/table.h"
+#include "core/meta/members/fitness.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/tree/read.h"
@@ -61,8 +60,7 @@ static void fill_server(const struct meta_node *node, struct dfs_w_server *ret_s
                                         .addr = node->addr};
 }
 
-static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual,
-                       struct dfs_w_server *server)
+static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node, struct dfs_w_server *server)
 {
     const struct meta_node_copies copies = meta_blockmap_node(meta->map, node->index);
 
@@ -77,19 +75,19 @@ static void fill_facts(const struct dfs_meta *meta, const struct meta_node *node
     server->draining = node->member.draining;
     server->certificate_ends_ms = node->control.certificate_s * 1000;
     server->answer_us = meta_node_answer(meta, node) / DFS_MICROSECONDS;
-    server->slow = meta_node_is_slow(meta, node, usual);
+    server->slow = meta_node_slowness(meta, node) != META_SLOW_NOT;
     if (server->state != DFS_NODE_EVICTED)
         return;
     server->gone = dfs_text_of(node->gone);
     server->gone_ms = node->gone_ms;
 }
 
-struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node, dfs_duration_ns usual)
+struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node)
 {
     struct dfs_w_server server;
 
     fill_server(node, &server);
-    fill_facts(meta, node, usual, &server);
+    fill_facts(meta, node, &server);
     return server;
 }
 
@@ -103,7 +101,6 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
 
     const bool all =
         request->peer->kind == META_PEER_STANDBY || dfs_scope_allows(request->peer->claims.scope, 'a', "", 0);
-    const dfs_duration_ns usual = meta_answers_usual(meta);
 
     page.servers = dfs_arena_take(&meta->scratch, meta->config.bounds.nodes_page, sizeof page.servers[0]);
     DFS_ASSERT(page.servers != NULL);
@@ -117,7 +114,7 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
             continue;
         fill_server(node, server);
         if (all)
-            fill_facts(meta, node, usual, server);
+            fill_facts(meta, node, server);
         bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value;
         if (bytes > META_PAGE_BYTES_MAX)
             break;

@@ -6,8 +6,6 @@
 
 #include "core/meta/server/server.h"
 
-/* usual: from meta_answers_usual. */
-struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node,
-                                       dfs_duration_ns usual);
+struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct meta_node *node);
 
 #endif

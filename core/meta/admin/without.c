@@ -5,7 +5,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/put.h"
 #include "core/meta/copies/transfers.h"
-#include "core/meta/nodes/table.h"
+#include "core/meta/members/fitness.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/read.h"
 
@@ -16,6 +16,7 @@
 /* The servers that are asked about. */
 struct absent {
     bool at[DFS_NODES_MAX]; /* by index */
+    bool is_healthy[DFS_NODES_MAX]; /* of all servers: only these are relied on */
 };
 
 static void add_path(struct dfs_meta *meta, const struct meta_block *block, struct dfs_m_without_page *page)
@@ -51,7 +52,8 @@ static void look_at(struct dfs_meta *meta, meta_block_no number, const struct ab
             is_there = is_there || (serves && (copy->flags & META_COPY_BAD) == 0);
             continue;
         }
-        others += serves && (copy->flags & unsure) == 0 && !meta_nodes_is_drained(meta, copy->node);
+        others += serves && (copy->flags & unsure) == 0 && !meta_nodes_is_drained(meta, copy->node) &&
+                  absent->is_healthy[copy->node];
         staying += (copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0 &&
                    (meta_room_rights(&meta->nodes->rooms, copy->node) & META_RIGHT_STAYS) != 0;
     }
@@ -80,13 +82,15 @@ static void look_at_servers(const struct dfs_meta *meta, const struct absent *ab
         const uint8_t rights = absent->at[i] ? 0 : meta_room_rights(rooms, (uint16_t)i);
 
         page->keepers += (rights & META_RIGHT_STAYS) != 0;
-        targets += (rights & META_RIGHT_TARGET) != 0;
+        targets += (rights & META_RIGHT_TARGET) != 0 && absent->is_healthy[i] &&
+                   meta_room_fits(rooms, (uint16_t)i, meta->config.block_min_bytes);
     }
     page->room_bytes = meta_rooms_free(rooms, absent->at);
     if (targets >= needed || meta_nodes_placeable(meta) < needed)
         return;
     (void)snprintf(words, DFS_WORDS_BYTES_MAX,
-                   "new files could not be stored: %u data servers must accept blocks, but only %u would be left",
+                   "new files could not be stored: %u data servers must accept blocks, but only %u would be left that "
+"are healthy and have free space",
                    needed, targets);
     page->refusal = dfs_text_of(words);
 }
@@ -114,6 +118,8 @@ struct meta_result meta_on_without(struct dfs_meta *meta, struct meta_request *r
             return meta_status(DFS_NOT_FOUND, "no such data server");
         absent->at[node->index] = true;
     }
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        absent->is_healthy[i] = meta_node_is_healthy(meta, meta->nodes->by_index[i]);
     look_at_servers(meta, absent, &page, words);
     for (; number <= meta->map->blocks.used && page.blocks < meta->config.bounds.fsck_blocks; number++) {
         if (meta_blockmap_block(meta->map, number)->file != NULL)

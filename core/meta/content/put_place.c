@@ -5,7 +5,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/put.h"
 #include "core/meta/content/quota.h"
-#include "core/meta/nodes/table.h"
+#include "core/meta/members/evidence.h"
 #include "core/meta/server/reply.h"
 
 static void placed_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
@@ -63,6 +63,8 @@ static void exclude(const struct dfs_meta *meta, const struct dfs_w_failure *fai
 
     if (excluded->count == META_EXCLUDED_MAX || !meta_nodes_find(meta, &failure->node, &node))
         return;
+    if (failure->status == DFS_UNREACHABLE || failure->status == DFS_TIMEOUT)
+        meta_evidence_on_complaint(meta, meta_node_at(meta, node));
     if (failure->status == DFS_NO_SPACE) {
         excluded->nodes[excluded->count++] = excluded->nodes[excluded->full];
         excluded->nodes[excluded->full++] = node;

@@ -74,7 +74,8 @@ uint64_t meta_rebalance_look(const struct dfs_meta *meta)
     uint64_t left_bytes = 0;
 
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
-        shares[i] = (struct meta_share){.takes_part = (meta_room_rights(rooms, i) & needed) == needed,
+        shares[i] = (struct meta_share){.takes_part = (meta_room_rights(rooms, i) & needed) == needed &&
+                                                      meta_room_fitness(rooms, i) != META_UNFIT,
                                         .has_bytes = meta_blockmap_node(meta->map, i).bytes};
         if (shares[i].takes_part)
             shares[rooms->at[i].first].sharers++;

@@ -235,6 +235,7 @@ void meta_repair_close(struct meta_repair *repair);
 /* What a data server may be used for, or its free bytes beyond the reserve: noted in the rooms, with what follows for copies and queues. What it may no longer
  * do ends: copies from it without SOURCE, copies to it without TARGET. Blocks are not evaluated: the caller scans them when COUNTS or STAYS changed. */
 void meta_repair_rights(struct meta_repair *repair, uint16_t index, uint8_t rights, dfs_time_ns now);
+void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_verdict fitness, dfs_time_ns now);
 void meta_repair_room(struct meta_repair *repair, uint16_t index, uint64_t room_bytes, dfs_time_ns now);
 void meta_repair_flaps(struct meta_repair *repair, uint16_t index, uint32_t flaps);
 /* Ends all copies from a server: its control connection broke, so orders and answers may be lost. */

@@ -17,6 +17,7 @@ struct around {
     uint32_t others_count;
     uint16_t avoid;
     bool limited; /* only targets that can take a copy now */
+    enum meta_verdict worst; /* of a target */
     dfs_time_ns now;
 };
 
@@ -32,6 +33,7 @@ static void around_fill(struct around *around, const struct meta_repair *repair,
     around->others_count = 0;
     around->avoid = META_NODE_NONE;
     around->limited = false;
+    around->worst = META_UNFIT;
     around->now = now;
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0 && seen < META_COPIES_EXAMINED_MAX;
          seen++, no = meta_blockmap_next(repair->map, no)) {
@@ -72,7 +74,8 @@ static bool may_be_target(void *ctx, uint16_t index)
     if (node == NULL || (meta_room_rights(around->repair->rooms, index) & META_RIGHT_TARGET) == 0 ||
         index == around->avoid || is_among(around->others, around->others_count, index))
         return false;
-    if (!meta_room_fits(around->repair->rooms, index, around->block->length_bytes))
+    if (!meta_room_fits(around->repair->rooms, index, around->block->length_bytes) ||
+        meta_room_fitness(around->repair->rooms, index) > around->worst)
         return false;
     return !around->limited || meta_repair_side_is_free(around->repair, node, META_TARGET, around->now);
 }
@@ -80,7 +83,7 @@ static bool may_be_target(void *ctx, uint16_t index)
 static uint16_t pick_target(struct around *around, bool limited, uint16_t avoid)
 {
     const struct dfs_placement_rule rule = {
-        .ctx = around, .eligible = may_be_target, .holders = around->holders, .holders_count = around->holders_count};
+        .ctx = around, .eligible = may_be_target, .holders = around->holders, .holders_count = around->holders_count, .rooms = around->repair->rooms};
     const struct meta_block *block = around->block;
     uint16_t found[DFS_REPLICAS_MAX];
 
@@ -146,6 +149,8 @@ uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_
     /* A busy server in a domain of its own is better than an idle one beside another copy, so the block waits for it. */
     const unsigned gain = gain_of(around, best);
 
+    if (best != avoid) /* the same holds for a busy server that is fitter */
+        around->worst = meta_room_fitness(repair->rooms, best);
     target = pick_target(around, true, avoid);
     if (target != META_NODE_NONE && gain_of(around, target) >= gain)
         return target;
@@ -278,8 +283,10 @@ bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no numbe
          no = meta_blockmap_next(repair->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
 
+        /* A replica on an unfit server makes no other one surplus, and suspicion is no reason to delete it. */
         if ((copy->flags & (META_COPY_BAD | META_COPY_DOUBTED | META_COPY_EXCESS)) == 0 &&
-            (meta_repair_rights_on(repair, copy) & needed) == needed)
+            (meta_repair_rights_on(repair, copy) & needed) == needed &&
+            meta_room_fitness(repair->rooms, copy->node) != META_UNFIT)
             left[count++] = no;
     }
     if (count <= wanted)

@@ -113,6 +113,15 @@ void meta_repair_room(struct meta_repair *repair, uint16_t index, uint64_t room_
     room->free_bytes = room_bytes;
 }
 
+void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_verdict fitness, dfs_time_ns now)
+{
+    if (fitness == meta_room_fitness(repair->rooms, index))
+        return;
+    meta_room_fitness_set(repair->rooms, index, fitness);
+    repair->openings++;
+    meta_repair_node_wake(repair, meta_repair_node_need(repair, index), now);
+}
+
 void meta_repair_flaps(struct meta_repair *repair, uint16_t index, uint32_t flaps)
 {
     meta_repair_node_need(repair, index)->flaps = flaps;

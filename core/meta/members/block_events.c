@@ -9,6 +9,7 @@
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/copies/upload_copies.h"
+#include "core/meta/members/fitness.h"
 #include "core/meta/members/inventory.h"
 #include "core/meta/members/members.h"
 #include "core/meta/server/handlers.h"
@@ -26,12 +27,16 @@ struct reported {
 /* Copies that repair has ordered, those that are known already, and those reported after an inventory say nothing about the speed of their server. */
 static void note_lateness(struct dfs_meta *meta, struct meta_node *node, const struct reported *reported)
 {
+    const bool was_slow = meta_lateness_is_slow(&node->lateness);
+
     if (node->state == DFS_NODE_ACTIVE &&
         (reported->block == 0 ||
          (reported->copy == 0 && meta_repair_find_to(meta->repair, reported->block, node->index) == NULL)))
         meta_lateness_stored(meta->nodes->late_blocks, &node->lateness,
                              dfs_placement_hash(&reported->id.file, reported->id.index, reported->id.generation),
                              meta->fair);
+    if (meta_lateness_is_slow(&node->lateness) != was_slow)
+        meta_node_judge(meta, node);
 }
 
 static void added(struct dfs_meta *meta, struct meta_node *node, const struct reported *reported)

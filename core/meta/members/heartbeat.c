@@ -6,6 +6,7 @@
 #include "core/meta/members/heartbeat.h"
 
 #include "core/meta/journal/lead.h"
+#include "core/meta/members/evidence.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/position.h"
 
@@ -63,6 +64,7 @@ static void accept(struct dfs_meta *meta, struct meta_node *node, const struct d
         meta_node_probe(meta, node);
     meta_control_test(meta, node, beat->change);
     meta_member_refresh(meta, node, "heartbeat");
+    meta_evidence_on_heartbeat(meta, node, beat->load);
     if (node->state == before)
         say_stay(meta, node, "heartbeat");
 }

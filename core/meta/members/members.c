@@ -5,6 +5,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/verify.h"
+#include "core/meta/members/evidence.h"
 #include "core/meta/persist/append.h"
 
 #include <string.h>
@@ -139,6 +140,7 @@ static void on_evicted(struct dfs_meta *meta, struct meta_node *node, const char
     trace_node(meta, node, DFS_TRACE_EVICTED, node->heard_mono);
     meta->counters.evictions++;
     node->member.present = false;
+    meta_evidence_reset(meta, node);
     if (node->counts)
         node->absence.gone_at = dfs_time_max(meta->fair, 1);
     node->counts = false;
@@ -269,6 +271,7 @@ void meta_member_begin(struct dfs_meta *meta, struct meta_node *node, struct met
     if (node->is_early)
         node->report.blocks = 0;
     node->heard_mono = meta->now;
+    meta_evidence_reset(meta, node);
     meta_node_keys_init(meta, node);
     meta_node_link(meta, node, peer);
     if (before == DFS_NODE_JOINING)

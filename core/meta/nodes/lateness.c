@@ -8,6 +8,9 @@ void meta_lateness_stored(struct meta_late_block blocks[META_LATE_BLOCKS], struc
 {
     struct meta_late_block *block = &blocks[key % META_LATE_BLOCKS];
 
+    lateness->measured_at = now;
+    if (block->key != key || block->second_at == 0 || now - block->second_at < META_LATE_NO_MORE_NS)
+        lateness->trial_at = 0;
     if (block->key != key) {
         *block = (struct meta_late_block){.key = key};
         return;
@@ -42,4 +45,10 @@ void meta_lateness_answered(struct meta_lateness *lateness, bool late)
         lateness->late_answers = 0;
     else if (lateness->late_answers < META_LATE_ANSWERS)
         lateness->late_answers++;
+}
+
+void meta_lateness_expire(struct meta_lateness *lateness, dfs_time_ns now)
+{
+    if (meta_lateness_is_slow(lateness) && now - lateness->measured_at >= META_LATE_KEEP_NS)
+        *lateness = (struct meta_lateness){0};
 }

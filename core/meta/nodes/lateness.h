@@ -7,8 +7,6 @@
  * Answers: a client that waits for a quorum commits as soon as the servers in front of the last one have answered. When it commits long after two copies were
  * stored, one of these answered late. A server with which this happens every time is slow; the others are soon seen without it.
  *
- * A slow server is the last in the chain of a new block, and is left out of the first plan of a reader if there are two others.
- *
  * Pure: `now` is fair time, `key` a hash of the block's id.
  */
 #ifndef DFS_CORE_META_NODES_LATENESS_H
@@ -23,6 +21,12 @@
 #define META_LATE_NS (500 * DFS_MILLISECONDS)
 #define META_LATE_NO_MORE_NS (250 * DFS_MILLISECONDS)
 
+/* A slow server gets a block this often, and the next one at once if that was in time. */
+#define META_TRIAL_EVERY_NS (10 * DFS_SECONDS)
+
+/* Without any block, the measurements expire. */
+#define META_LATE_KEEP_NS (25 * DFS_SECONDS)
+
 /* Late answers in a row that make a server slow. */
 #define META_LATE_ANSWERS 3
 
@@ -32,6 +36,8 @@
 /* Part of struct meta_node. */
 struct meta_lateness {
     dfs_duration_ns typical_ns; /* of its copies; the newest count most */
+    dfs_time_ns measured_at;
+    dfs_time_ns trial_at; /* when it may get another block although it is slow */
     bool stores_late;
     uint8_t late_answers; /* in a row */
 };
@@ -65,5 +71,8 @@ bool meta_lateness_judge(const struct meta_late_block blocks[META_LATE_BLOCKS], 
                          bool *ret_late);
 /* A data server has answered, perhaps late. */
 void meta_lateness_answered(struct meta_lateness *lateness, bool late);
+
+
+void meta_lateness_expire(struct meta_lateness *lateness, dfs_time_ns now);
 
 #endif

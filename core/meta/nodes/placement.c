@@ -72,6 +72,7 @@ struct dfs_domains dfs_placement_domains(const struct dfs_keyring *ring, const u
 struct walk {
     const struct dfs_keyring *ring;
     const struct dfs_placement_rule *rule;
+    enum meta_verdict worst; /* that is accepted */
     const struct dfs_keyring_position *at;
     struct seen seen;
     uint32_t members_left;
@@ -81,6 +82,11 @@ struct walk {
     uint32_t taken_count;
     struct dfs_domains unused; /* domains of the ring's members that none of `taken` is in */
 };
+
+static enum meta_verdict fitness_of(const struct dfs_placement_rule *rule, uint16_t index)
+{
+    return rule->on_trial != NULL && *rule->on_trial == index ? META_FIT : meta_room_fitness(rule->rooms, index);
+}
 
 /* Appends the next eligible server to `found`; false: there is none. */
 static bool walk_on(struct walk *walk)
@@ -92,7 +98,8 @@ static bool walk_on(struct walk *walk)
         if (seen_before(&walk->seen, index))
             continue;
         walk->members_left--;
-        if (walk->rule->eligible(walk->rule->ctx, index)) {
+        if ((walk->worst == META_UNFIT || fitness_of(walk->rule, index) <= walk->worst) &&
+            walk->rule->eligible(walk->rule->ctx, index)) {
             walk->found[walk->found_count++] = index;
             return true;
         }
@@ -129,13 +136,14 @@ static bool can_gain(const struct walk *walk, unsigned gain)
            ((gain & DFS_GAINS_HOST) == 0 || walk->unused.hosts > 0);
 }
 
-uint32_t dfs_placement_choose(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
-                              const struct dfs_placement_rule *rule, uint16_t ret_nodes[DFS_REPLICAS_MAX])
+static uint32_t search(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
+                       const struct dfs_placement_rule *rule, enum meta_verdict worst, uint16_t *ret_nodes)
 {
     struct walk walk; /* not zeroed: a small ring shall not pay for the largest */
     uint32_t chosen = 0;
 
-    DFS_ASSERT(count <= DFS_REPLICAS_MAX && rule->holders_count <= DFS_HOLDERS_MAX);
+    DFS_ASSERT(count <= DFS_REPLICAS_MAX && rule->holders_count + count <= DFS_HOLDERS_MAX + DFS_REPLICAS_MAX);
+    walk.worst = worst;
     walk.ring = ring;
     walk.rule = rule;
     walk.at = dfs_keyring_at(ring, hash);
@@ -156,5 +164,37 @@ uint32_t dfs_placement_choose(const struct dfs_keyring *ring, uint64_t hash, uin
                 ret_nodes[chosen++] = walk.found[i];
         }
     }
+    return chosen;
+}
+
+static bool choose_next(const struct dfs_keyring *ring, uint64_t hash, const struct dfs_placement_rule *rule,
+                        uint16_t *ret_node)
+{
+    uint16_t fit;
+
+    if (search(ring, hash, 1, rule, META_SLOW, ret_node) == 0)
+        return search(ring, hash, 1, rule, META_UNFIT, ret_node) == 1;
+    if (fitness_of(rule, *ret_node) == META_SLOW && search(ring, hash, 1, rule, META_FIT, &fit) == 1 &&
+        dfs_placement_gain(ring, rule->holders, rule->holders_count, fit) >=
+            dfs_placement_gain(ring, rule->holders, rule->holders_count, *ret_node))
+        *ret_node = fit;
+    return true;
+}
+
+uint32_t dfs_placement_choose(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
+                              const struct dfs_placement_rule *rule, uint16_t ret_nodes[DFS_REPLICAS_MAX])
+{
+    uint16_t holders[DFS_HOLDERS_MAX + DFS_REPLICAS_MAX];
+    struct dfs_placement_rule next = *rule;
+    uint32_t chosen = 0;
+
+    DFS_ASSERT(count <= DFS_REPLICAS_MAX && rule->holders_count <= DFS_HOLDERS_MAX);
+    if (rule->rooms == NULL || rule->rooms->impaired == 0)
+        return search(ring, hash, count, rule, META_UNFIT, ret_nodes);
+    for (uint32_t i = 0; i < rule->holders_count; i++)
+        holders[i] = rule->holders[i];
+    next.holders = holders;
+    while (chosen < count && choose_next(ring, hash, &next, &ret_nodes[chosen]))
+        holders[next.holders_count++] = ret_nodes[chosen++];
     return chosen;
 }

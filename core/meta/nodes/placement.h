@@ -9,6 +9,7 @@
 #define DFS_CORE_META_NODES_PLACEMENT_H
 
 #include "core/meta/nodes/keyring.h"
+#include "core/meta/nodes/room.h"
 
 #define DFS_HOLDERS_MAX 64
 
@@ -20,6 +21,8 @@ struct dfs_placement_rule {
     /* Servers that hold the block already: never chosen again, and their zones and hosts count as used. */
     const uint16_t *holders;
     uint32_t holders_count; /* at most DFS_HOLDERS_MAX */
+    const struct meta_rooms *rooms; /* for the servers' fitness; NULL: all are fit */
+    const uint16_t *on_trial; /* a slow server that counts as fit this time, or NULL */
 };
 
 /* What a replica adds to the other replicas of its block, as bits. A higher number is better. */
@@ -40,6 +43,8 @@ uint64_t dfs_placement_hash(const struct dfs_id *file, uint32_t block_index, uin
  * found. Each has the highest gain that is left, and among equals comes first in the search. Fewer than `count`: there
  * are not enough eligible servers; the caller decides whether that is enough and may retry after the next change of
  * membership.
+ *
+ * A slow server is chosen only if it gains more than any fit one, and an unfit one only if there is no other.
  */
 uint32_t dfs_placement_choose(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
                               const struct dfs_placement_rule *rule, uint16_t ret_nodes[DFS_REPLICAS_MAX]);

@@ -53,6 +53,15 @@ static void firsts_set(struct meta_rooms *rooms, uint64_t filesystem)
     }
 }
 
+void meta_room_fitness_set(struct meta_rooms *rooms, uint16_t index, enum meta_verdict fitness)
+{
+    struct meta_room *room = meta_room_need(rooms, index);
+
+    rooms->impaired -= room->fitness != META_FIT;
+    rooms->impaired += fitness != META_FIT;
+    room->fitness = (uint8_t)fitness;
+}
+
 void meta_room_filesystem_set(struct meta_rooms *rooms, uint16_t index, uint64_t filesystem)
 {
     struct meta_room *room = meta_room_need(rooms, index);

@@ -16,18 +16,23 @@
 #define META_RIGHT_SOURCE 4u /* takes orders: may send copies, verify, remove */
 #define META_RIGHT_TARGET 8u /* may receive copies */
 
+/* The verdict of members/fitness.h. An unfit server is unreachable, or fails many reads. */
+enum meta_verdict { META_FIT, META_SLOW, META_UNFIT };
+
 struct meta_room {
     uint64_t free_bytes;
     uint64_t reserved_bytes; /* of these, for copies under way to it */
     uint64_t filesystem;     /* equal for servers that report the same free space; 0: its space is its own */
     uint16_t first;          /* the lowest index of the servers on that file system */
     uint8_t rights;
+    uint8_t fitness; /* enum meta_verdict */
 };
 
 struct meta_rooms {
     struct meta_room *at; /* by index of the data server */
     uint32_t count;
     uint32_t targets; /* data servers with META_RIGHT_TARGET */
+    uint32_t impaired; /* those that are not META_FIT */
 };
 
 void meta_rooms_close(struct meta_rooms *rooms);
@@ -36,6 +41,13 @@ void meta_rooms_close(struct meta_rooms *rooms);
 struct meta_room *meta_room_need(struct meta_rooms *rooms, uint16_t index);
 
 void meta_room_rights_set(struct meta_rooms *rooms, uint16_t index, uint8_t rights);
+
+void meta_room_fitness_set(struct meta_rooms *rooms, uint16_t index, enum meta_verdict fitness);
+
+static inline enum meta_verdict meta_room_fitness(const struct meta_rooms *rooms, uint16_t index)
+{
+    return index < rooms->count ? (enum meta_verdict)rooms->at[index].fitness : META_FIT;
+}
 
 /* O(data servers). */
 void meta_room_filesystem_set(struct meta_rooms *rooms, uint16_t index, uint64_t filesystem);

@@ -467,19 +467,40 @@ static bool may_take(void *ctx, uint16_t index)
            meta_room_fits(rooms, index, rule->length_bytes);
 }
 
+static dfs_duration_ns chain_rank(const struct dfs_meta *meta, uint16_t index)
+{
+    return meta_room_fitness(&meta->nodes->rooms, index) * (DFS_NEVER / 4) +
+           meta_lateness_rank(&meta_node_at(meta, index)->lateness);
+}
+
 /* Slow servers go behind the others, the slowest last: nobody waits for what the last one of a chain passes on. A server that only waited for a slow one before it
  * may count as slow, too. */
 static void put_slow_last(const struct dfs_meta *meta, uint16_t *nodes, uint32_t count)
 {
     for (uint32_t i = 1; i < count; i++) {
         const uint16_t node = nodes[i];
-        const dfs_duration_ns rank = meta_lateness_rank(&meta_node_at(meta, node)->lateness);
+        const dfs_duration_ns rank = chain_rank(meta, node);
         uint32_t at = i;
 
-        for (; at > 0 && meta_lateness_rank(&meta_node_at(meta, nodes[at - 1])->lateness) > rank; at--)
+        for (; at > 0 && chain_rank(meta, nodes[at - 1]) > rank; at--)
             nodes[at] = nodes[at - 1];
         nodes[at] = node;
     }
+}
+
+/* A server that is avoided only for late blocks gets one now and then, since nothing else could clear it. */
+static struct meta_node *next_on_trial(const struct dfs_meta *meta)
+{
+    const struct meta_nodes *nodes = meta->nodes;
+
+    for (uint16_t i = 0; i < nodes->count && nodes->rooms.impaired > 0; i++) {
+        struct meta_node *node = nodes->by_index[i];
+
+        if (meta_room_fitness(&nodes->rooms, i) == META_SLOW && meta_lateness_is_slow(&node->lateness) &&
+            node->evidence.disk.sync_ms * DFS_MILLISECONDS < META_SLOW_NS && meta->fair >= node->lateness.trial_at)
+            return node;
+    }
+    return NULL;
 }
 
 uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *block, uint32_t length_bytes,
@@ -487,11 +508,14 @@ uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *bloc
 {
     struct place_rule rule = {
         .meta = meta, .excluded = excluded, .excluded_count = excluded_count, .length_bytes = length_bytes};
-    const struct dfs_placement_rule placement = {.ctx = &rule, .eligible = may_take};
+    struct meta_node *trial = next_on_trial(meta);
+    const struct dfs_placement_rule placement = {.ctx = &rule, .eligible = may_take, .rooms = &meta->nodes->rooms, .on_trial = trial != NULL ? &trial->index : NULL};
     const uint64_t hash = dfs_placement_hash(&block->file, block->index, block->generation);
 
     DFS_ASSERT(count <= DFS_REPLICAS_MAX);
     count = dfs_placement_choose(&meta->nodes->ring, hash, count, &placement, ret_nodes);
+    if (trial != NULL && is_among(trial->index, ret_nodes, count))
+        trial->lateness.trial_at = meta->fair + META_TRIAL_EVERY_NS;
     put_slow_last(meta, ret_nodes, count);
     return count;
 }
@@ -510,12 +534,12 @@ uint32_t meta_nodes_with_room(const struct dfs_meta *meta, uint32_t length_bytes
     return count;
 }
 
-uint32_t meta_nodes_slow(const struct dfs_meta *meta)
+uint32_t meta_nodes_unfit(const struct dfs_meta *meta)
 {
     uint32_t count = 0;
 
-    for (uint32_t i = 0; i < meta->nodes->count; i++)
-        count += meta_lateness_is_slow(&meta->nodes->by_index[i]->lateness) && meta->nodes->by_index[i]->member.present;
+    for (uint16_t i = 0; i < meta->nodes->count; i++)
+        count += meta_node_at(meta, i)->member.present && meta_room_fitness(&meta->nodes->rooms, i) == META_UNFIT;
     return count;
 }
 

@@ -27,6 +27,19 @@ struct meta_absence {
     dfs_time_ns flaps_at; /* when they were counted */
 };
 
+/* What members/fitness.h judges it by. */
+struct meta_evidence {
+    struct dfs_m_condition disk; /* as last reported */
+    uint32_t load; /* block operations in progress, by its last heartbeat */
+    dfs_time_ns excused_until; /* it fell behind in a busy cluster, and is not called slow before; 0: it did not */
+    dfs_time_ns probe_due;
+    dfs_time_ns probed_at; /* also the serial number of that probe */
+    bool is_probing;
+    uint16_t prober;       /* of the last probe */
+    uint8_t failures;      /* of probes in a row */
+    enum dfs_status cause; /* of the last failure */
+};
+
 struct meta_node {
     uint16_t index;
     struct dfs_id id;
@@ -47,6 +60,7 @@ struct meta_node {
     dfs_time_ns heard_mono;             /* of the last accepted heartbeat or JOINED, for traces and people; 0: never */
     struct meta_absence absence;
     struct meta_lateness lateness;
+    struct meta_evidence evidence;
     uint16_t version; /* of the protocol, as agreed at its last JOIN since this start; 0: none */
     uint32_t release; /* as of that JOIN (core/wire/release.h) */
 
@@ -173,14 +187,14 @@ bool meta_nodes_are_all_here(const struct dfs_meta *meta);
 
 /* Placement: up to `count` servers for a new block of at most length_bytes, the primary first and slow ones last, none of the
  * excluded; returns how many were found. Only servers that may take writes (ACTIVE or early, lease good, room over
- * the reserve). */
+ * the reserve). Slow and unfit ones are avoided (placement.h). */
 uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *block, uint32_t length_bytes,
                           uint32_t count, const uint16_t *excluded, uint32_t excluded_count, uint16_t *ret_nodes);
 /* How many members have room for it, or may have it again (suspected or fenced just now, or without a store that takes writes), none of the excluded. */
 uint32_t meta_nodes_with_room(const struct dfs_meta *meta, uint32_t length_bytes, const uint16_t *excluded,
                               uint32_t excluded_count);
-/* How many members are slow (lateness.h). */
-uint32_t meta_nodes_slow(const struct dfs_meta *meta);
+/* How many members are unfit (members/fitness.h). */
+uint32_t meta_nodes_unfit(const struct dfs_meta *meta);
 /* How many servers may take writes now. */
 uint32_t meta_nodes_placeable(const struct dfs_meta *meta);
 

@@ -27,7 +27,8 @@
     X(INVENTORY_END, inventory_end, META_FROM_DATA) X(BLOCK_EVENTS, block_events, META_FROM_DATA | META_QUIET) \
     X(COPY_DONE, copy_done, META_FROM_DATA) X(REMOVE_DONE, remove_done, META_FROM_DATA) \
     X(VERIFY_DONE, verify_done, META_FROM_DATA) X(LEAVE, leave, META_FROM_DATA) \
-    X(LOCATED, located, META_FROM_DATA | META_QUIET)
+    X(LOCATED, located, META_FROM_DATA | META_QUIET) X(PROBED, probed, META_FROM_DATA | META_QUIET) \
+    X(CONDITION, condition, META_FROM_DATA | META_QUIET)
 /* clang-format on */
 
 #define X(NAME, name, from) \

@@ -88,7 +88,7 @@ uint32_t meta_block_readable(const struct dfs_meta *meta, meta_block_no block, u
 
 static bool is_slow(const struct dfs_meta *meta, uint16_t node)
 {
-    return meta_lateness_is_slow(&meta_node_at(meta, node)->lateness);
+    return meta_room_fitness(&meta->nodes->rooms, node) != META_FIT;
 }
 
 uint32_t meta_block_without_slow(const struct dfs_meta *meta, meta_block_no block, uint16_t nodes[DFS_REPLICAS_MAX],

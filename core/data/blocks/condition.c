@@ -1,0 +1,48 @@
+#include "core/data/blocks/condition.h"
+
+/* One failed check may be a hiccup of the controller. */
+#define UNREADABLE_CHECKS 2
+
+static bool is_equal(const struct dfs_m_condition *a, const struct dfs_m_condition *b)
+{
+    return a->inodes == b->inodes && a->sync_ms == b->sync_ms && a->has_read_errors == b->has_read_errors &&
+           a->wants_scrub == b->wants_scrub;
+}
+
+void data_condition_step(struct data_condition *condition)
+{
+    struct data_control *control = condition->control;
+    struct data_store *store = control->store;
+
+    if (control->peers->closed)
+        return;
+    data_speed_step(&condition->speed, &store->probe);
+    if (condition->scrub->hurries) /* it finds the errors itself */
+        condition->doubts->has_news = false;
+    if (!data_control_serves(control) || control->version < DFS_PROTOCOL_7)
+        return;
+    const bool is_unreadable = store->marker.found && store->watch.errors >= UNREADABLE_CHECKS;
+    const struct dfs_m_condition now = {
+        .inodes = (uint8_t)store->room.inodes,
+        .sync_ms = data_speed_ms(&condition->speed, control->server),
+        .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,
+        .wants_scrub = condition->doubts->has_news && condition->scrub->begun};
+    /* The last report may have been lost with its connection. */
+    const bool is_repeated = condition->told_on != 0 && condition->told_on != control->connection;
+
+    if (is_equal(&now, &condition->told) && !is_repeated)
+        return;
+    dfs_link_send(&control->peer->link, 0, DFS_MSG_CONDITION, &now);
+    condition->told = now;
+    condition->told_on = control->connection;
+}
+
+void data_on_scrub(struct data_condition *condition, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    (void)peer, (void)in;
+    if (!condition->doubts->has_news || condition->scrub->hurries)
+        return;
+    dfs_trace_note(&condition->control->server->env, DFS_IO,
+                   "the disk has returned read errors, so all its blocks are being verified now; check the kernel log");
+    data_scrub_hurry(condition->scrub);
+}

@@ -1,0 +1,27 @@
+/*
+ * condition.h - tells the metadata server what is wrong with the disk, whenever that changes.
+ *
+ * The metadata server judges it, since only it can compare the disks. It also decides when a disk with read errors is
+ * scrubbed, since urgent repairs come first.
+ */
+#ifndef DFS_CORE_DATA_BLOCKS_CONDITION_H
+#define DFS_CORE_DATA_BLOCKS_CONDITION_H
+
+#include "core/data/blocks/scrub.h"
+#include "core/data/store/speed.h"
+
+struct data_condition {
+    struct data_control *control;
+    struct data_doubts *doubts;
+    struct data_scrub *scrub;
+    struct data_speed speed;
+    struct dfs_m_condition told;
+    uint64_t told_on; /* control->connection at that time */
+};
+
+/* At the end of each step. */
+void data_condition_step(struct data_condition *condition);
+
+void data_on_scrub(struct data_condition *condition, struct data_peer *peer, const struct dfs_incoming *in);
+
+#endif

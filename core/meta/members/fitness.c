@@ -1,0 +1,132 @@
+#include "core/meta/members/fitness.h"
+
+#include "core/meta/copies/repair.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/journal/lead.h"
+#include "core/meta/persist/servers.h"
+
+/* A slow server needs META_SLOW_NS, and so many times as long as half of all servers. */
+#define SLOW_TIMES 8
+
+/* A cluster is busy if half of its servers have so many block operations in progress. */
+#define BUSY_LOAD 4
+#define EXCUSED_NS (30 * DFS_SECONDS)
+
+/* The median of a measure, rounded up to a power of two. 0 means unknown. DFS_NEVER: no server has one. */
+static dfs_duration_ns median(const struct dfs_meta *meta, dfs_duration_ns (*measure)(const struct meta_node *node))
+{
+    uint32_t counts[64] = {0}; /* by the highest bit of the time */
+    uint32_t known = 0;
+    uint32_t bit = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (!node->member.present || measure(node) == 0)
+            continue;
+        counts[63 - __builtin_clzll(measure(node))]++;
+        known++;
+    }
+    if (known == 0)
+        return DFS_NEVER;
+    for (uint32_t below = counts[0]; 2 * below < known; below += counts[bit])
+        bit++;
+    return UINT64_C(2) << bit;
+}
+
+static dfs_duration_ns answer_of(const struct meta_node *node)
+{
+    return node->control.took_ns;
+}
+
+/* A fast disk reports no figure. */
+static dfs_duration_ns sync_of(const struct meta_node *node)
+{
+    return node->evidence.disk.sync_ms * DFS_MILLISECONDS + 1;
+}
+
+static dfs_duration_ns lateness_of(const struct meta_node *node)
+{
+    return meta_lateness_is_slow(&node->lateness) ? META_LATE_NS : 1;
+}
+
+dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    const struct meta_control *control = &node->control;
+    /* While etcd accepts nothing, the request has not even been sent. */
+    const bool is_held =
+        meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full || meta->journal->shared.is_full;
+    const dfs_duration_ns waited = control->asked_since == 0 || is_held ? 0 : meta->fair - control->asked_since;
+
+    return waited > control->took_ns ? waited : control->took_ns;
+}
+
+static bool is_busy(const struct dfs_meta *meta)
+{
+    uint32_t present = 0;
+    uint32_t busy = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        present += node->member.present;
+        busy += node->member.present && node->evidence.load >= BUSY_LOAD;
+    }
+    return 2 * busy >= present;
+}
+
+static bool stands_out(const struct dfs_meta *meta, dfs_duration_ns own_ns,
+                       dfs_duration_ns (*measure)(const struct meta_node *node))
+{
+    return own_ns >= META_SLOW_NS && own_ns / SLOW_TIMES >= median(meta, measure);
+}
+
+static enum meta_slowness lag_of(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    if (!node->member.present)
+        return META_SLOW_NOT;
+    if (stands_out(meta, sync_of(node), sync_of))
+        return META_SLOW_DISK;
+    if (stands_out(meta, lateness_of(node), lateness_of))
+        return META_SLOW_WRITES;
+    if (node->control.peer != NULL && stands_out(meta, meta_node_answer(meta, node), answer_of))
+        return META_SLOW_ANSWERS;
+    return META_SLOW_NOT;
+}
+
+enum meta_slowness meta_node_slowness(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    const bool is_judged = meta_room_fitness(&meta->nodes->rooms, node->index) != META_FIT;
+    const enum meta_slowness lag = lag_of(meta, node);
+
+    if (lag == META_SLOW_NOT || (is_judged ? meta->fair < node->evidence.excused_until : is_busy(meta)))
+        return META_SLOW_NOT;
+    return lag;
+}
+
+bool meta_node_is_unreachable(const struct meta_node *node)
+{
+    return node->member.present && node->evidence.failures >= META_PROBES_FAILED;
+}
+
+bool meta_node_fails_reads(const struct meta_node *node)
+{
+    return node->member.present && node->evidence.disk.has_read_errors != 0;
+}
+
+bool meta_node_is_healthy(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    return !meta_node_is_unreachable(node) && !meta_node_fails_reads(node) &&
+           meta_node_slowness(meta, node) == META_SLOW_NOT;
+}
+
+void meta_node_judge(struct dfs_meta *meta, struct meta_node *node)
+{
+    enum meta_verdict fitness = lag_of(meta, node) != META_SLOW_NOT ? META_SLOW : META_FIT;
+
+    if (fitness == META_SLOW && meta_room_fitness(&meta->nodes->rooms, node->index) == META_FIT)
+        node->evidence.excused_until = is_busy(meta) ? meta->fair + EXCUSED_NS : 0;
+    if (meta_node_is_unreachable(node) || meta_node_fails_reads(node))
+        fitness = META_UNFIT;
+    meta_repair_fitness(meta->repair, node->index, fitness, meta->fair);
+}

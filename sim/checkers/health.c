@@ -1,0 +1,279 @@
+/*
+ * health: the leader's status tells the truth about lasting failures. Once nothing has changed for a minute:
+ *
+ *   - It names each data server that its peers cannot reach, or whose disk is full, unreadable or very slow.
+ *   - It calls no server unreachable that its peers can reach, and accuses no disk without a fault.
+ *   - Every block survives as many failures as it says.
+ *   - No PUT fails for lack of servers or space while it reports no problem.
+ *
+ * The truth is read from the simulated network and disks.
+ */
+#include "core/meta/status.h"
+#include "net_sim/partition.h"
+#include "sim/checkers/checkers.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/replicas/copies.h"
+#include "sim/world/figures.h"
+
+#define NOTICE_NS (60 * DFS_SECONDS)
+
+#define VERY_SLOW_NS DFS_SECONDS
+#define FAST_NS (20 * DFS_MILLISECONDS)
+
+/* A status with this many findings may have left some out. */
+#define FINDINGS_MAX 48
+
+struct state {
+    dfs_time_ns changed_at; /* a fault, a host or the leader */
+    dfs_time_ns due;
+    struct sim_host_set rotten; /* data servers on which damage may still be found */
+};
+
+static void note_change(const struct sim_run *run, struct state *state)
+{
+    state->changed_at = sim_world_now(run->world);
+    state->due = state->changed_at + NOTICE_NS;
+}
+
+static void on_begun(struct sim_run *run, void *arg)
+{
+    note_change(run, arg);
+}
+
+static void on_host(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
+{
+    (void)host, (void)change;
+    note_change(run, arg);
+}
+
+static bool leaves_damage(enum sim_fault_kind kind)
+{
+    return kind == SIM_FAULT_BIT_ROT || kind == SIM_FAULT_SYNC_ERROR || kind == SIM_FAULT_DISK_VANISH ||
+           kind == SIM_FAULT_DISK_STALE || kind == SIM_FAULT_DISK_MISDIRECT || kind == SIM_FAULT_START_ON;
+}
+
+static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault,
+                     struct sim_host *host, bool begins)
+{
+    struct state *state = arg;
+
+    (void)index, (void)begins;
+    note_change(run, state);
+    if (sim_checker_role(run, host) == DFS_ROLE_DATA && leaves_damage(fault->kind))
+        sim_host_set_add(&state->rotten, (uint32_t)((const struct sim_node *)sim_host_user(host) - run->cluster->data));
+}
+
+/* The truth -------------------------------------------------------------------------------------------------------- */
+
+/* The server has been a member for the whole minute. */
+static bool is_member(const struct sim_run *run, uint32_t data)
+{
+    const dfs_time_ns since = sim_copies_active_since(run, data);
+
+    return since != DFS_NEVER && sim_world_now(run->world) - since >= NOTICE_NS;
+}
+
+static bool is_unreachable(const struct sim_run *run, uint32_t data)
+{
+    const struct sim_node *nodes = run->cluster->data;
+    uint32_t probers = 0;
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (i == data || !sim_host_is_up(nodes[i].host))
+            continue;
+        if (!sim_partition_blocks(nodes[i].host, nodes[data].host))
+            return false;
+        probers += is_member(run, i) && (nodes[i].protocol == 0 || nodes[i].protocol >= DFS_PROTOCOL_7);
+    }
+    return probers > 0;
+}
+
+static bool is_very_slow(const struct sim_run *run, uint32_t data)
+{
+    uint32_t fast = 0;
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++)
+        fast += is_member(run, i) && sim_disk_read_ns(run->cluster->data[i].disk, 0) <= FAST_NS;
+    return sim_disk_read_ns(run->cluster->data[data].disk, 0) >= VERY_SLOW_NS && 2 * fast > run->cluster->options.data;
+}
+
+/* NULL: nothing that the status must report. Older data servers report only their free space. */
+static const char *failure_of(const struct sim_run *run, uint32_t data)
+{
+    const struct sim_node *node = &run->cluster->data[data];
+
+    if (is_unreachable(run, data))
+        return "its peers cannot reach it";
+    if (sim_disk_is_full(node->disk))
+        return "its disk is full";
+    if (node->protocol != 0 && node->protocol < DFS_PROTOCOL_7)
+        return NULL;
+    if (sim_disk_is_unreadable(node->disk))
+        return "its disk is unreadable";
+    return is_very_slow(run, data) ? "its disk is very slow" : NULL;
+}
+
+/* The status ------------------------------------------------------------------------------------------------------- */
+
+static bool names(const struct dfs_m_health_done *health, const struct dfs_id *node)
+{
+    for (uint32_t i = 0; i < health->checks_count; i++) {
+        if (dfs_id_equal(&health->checks[i].node, node))
+            return true;
+    }
+    return false;
+}
+
+/* No fault of the scenario can lose connections, except a partition that separates this server from a peer. */
+static bool is_surely_reachable(const struct sim_run *run, uint32_t data)
+{
+    for (size_t i = 0; i < run->scenario->faults_count; i++) {
+        const enum sim_fault_kind kind = run->scenario->faults[i].kind;
+
+        if (kind != SIM_FAULT_PARTITION && kind != SIM_FAULT_CRASH && kind != SIM_FAULT_DISK_SLOW &&
+            kind != SIM_FAULT_DISK_FULL && kind != SIM_FAULT_DISK_ERROR)
+            return false;
+    }
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (sim_partition_blocks(run->cluster->data[i].host, run->cluster->data[data].host) ||
+            sim_partition_blocks(run->cluster->data[data].host, run->cluster->data[i].host))
+            return false;
+    }
+    return true;
+}
+
+static void check_server(struct sim_run *run, const struct state *state, const struct dfs_m_health_done *health,
+                         uint32_t data)
+{
+    const struct sim_node *node = &run->cluster->data[data];
+    const char *failure = failure_of(run, data);
+    struct sim_host *leader = sim_cluster_meta_host(run->cluster);
+
+    if (failure != NULL && !names(health, &node->id))
+        sim_run_violation(run, "health", leader, "the status does not name d%u after a minute, although %s", data + 1,
+                          failure);
+    if (sim_findings(health, "SERVER_UNREACHABLE", &node->id) > 0 && is_surely_reachable(run, data))
+        sim_run_violation(run, "health", leader, "the status calls d%u unreachable, but all its peers can reach it",
+                          data + 1);
+    /* An unreadable replica is tried again every minute. */
+    if (sim_findings(health, "SERVER_READ_ERRORS", &node->id) > 0 && !sim_host_set_has(&state->rotten, data) &&
+        !sim_nemesis_touches(run->nemesis, 2 + data, 2 * NOTICE_NS))
+        sim_run_violation(run, "health", leader, "the status reports read errors of d%u, whose disk works", data + 1);
+}
+
+struct survey {
+    struct sim_run *run;
+    struct sim_host_set unusable;
+    uint32_t least; /* usable replicas of any block */
+};
+
+static void survey_block(void *arg, const struct sim_version *version, const struct sim_block *block,
+                         const struct sim_block_copies *copies)
+{
+    struct survey *survey = arg;
+    uint32_t usable = copies->maintained;
+
+    (void)version;
+    for (uint64_t places = copies->places; places != 0; places &= places - 1)
+        usable += !sim_host_set_has(&survey->unusable, block->holders[__builtin_ctzll(places)].data);
+    /* Damage that nobody has read yet is for the scrubber to find. */
+    if (usable < survey->least && !sim_copies_was_taken(survey->run, block))
+        survey->least = usable;
+}
+
+static void check_losses(struct sim_run *run, const struct dfs_m_health_done *health)
+{
+    struct survey survey = {.run = run, .least = UINT32_MAX};
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        const struct sim_node *node = &run->cluster->data[i];
+        const bool is_old = node->protocol != 0 && node->protocol < DFS_PROTOCOL_7;
+
+        if (is_unreachable(run, i))
+            sim_host_set_add(&survey.unusable, i);
+        /* Membership is changing, or the failure cannot be known. */
+        if ((sim_host_is_up(node->host) && !is_member(run, i)) || (is_old && sim_disk_is_unreadable(node->disk)))
+            return;
+    }
+    (void)sim_copies_each(run, survey_block, &survey);
+    if (survey.least <= health->losses_survivable)
+        sim_run_violation(run, "health", sim_cluster_meta_host(run->cluster),
+                          "the status says that %u failures are tolerated, but a block has only %u usable replicas",
+                          health->losses_survivable, survey.least);
+}
+
+/* NULL: there is no leader of this release. */
+static struct dfs_meta_status *status_of(const struct sim_run *run)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+
+    if (meta == NULL || run->nemesis == NULL || sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS) ||
+        sim_nemesis_was_outdated(run->nemesis, 0))
+        return NULL;
+    const uint16_t cap = dfs_meta_config_of(meta)->protocol_cap;
+    struct dfs_meta_status *status = cap == 0 || cap >= DFS_PROTOCOL_7 ? dfs_meta_status_new(meta, true) : NULL;
+
+    if (status == NULL || (status->is_leader && status->health.checks_count < FINDINGS_MAX))
+        return status;
+    dfs_meta_status_free(status);
+    return NULL;
+}
+
+static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
+                       dfs_time_ns deadline)
+{
+    struct state *state = arg;
+    const dfs_time_ns now = sim_world_now(run->world);
+
+    (void)host, (void)event, (void)deadline;
+    if (state->due == 0 || now < state->due)
+        return;
+    state->due = now + (now - state->changed_at) / 4; /* long runs have many blocks */
+    struct dfs_meta_status *status = status_of(run);
+
+    if (status == NULL)
+        return;
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (is_member(run, i))
+            check_server(run, state, &status->health, i);
+    }
+    if (status->health.losses_survivable > 0 && status->health.under == 0)
+        check_losses(run, &status->health);
+    dfs_meta_status_free(status);
+}
+
+static void on_answered(struct sim_run *run, void *arg, const struct sim_operation *operation,
+                        const struct dfs_client_result *result)
+{
+    const struct state *state = arg;
+    const struct sim_cluster *cluster = run->cluster;
+
+    if (operation->kind != SIM_OP_PUT || result == NULL || result->status == DFS_OK || state->due == 0 ||
+        sim_world_now(run->world) - state->changed_at < NOTICE_NS + (operation->answered_at - operation->asked_at))
+        return;
+    const bool is_cut_off = run->nemesis == NULL ||
+                            sim_nemesis_touches(run->nemesis, 2 + cluster->options.data + operation->client, NOTICE_NS);
+    const bool is_small = operation->size_bytes <= (uint64_t)cluster->options.settings.block_min_bytes;
+
+    if (result->status != DFS_NOT_ENOUGH_NODES && (result->status != DFS_NO_SPACE || !is_small) &&
+        (result->status != DFS_UNREACHABLE || is_cut_off))
+        return;
+    struct dfs_meta_status *status = status_of(run);
+
+    if (status == NULL)
+        return;
+    if (status->health.checks_count == 0 && status->health.nodes[DFS_NODE_MAINTENANCE].value == 0)
+        sim_run_violation(run, "health", sim_cluster_meta_host(cluster),
+                          "the status reports no problem, but a PUT has failed with %s", dfs_status_name(result->status));
+    dfs_meta_status_free(status);
+}
+
+const struct sim_checker sim_checker_health = {.name = "health",
+                                               .state_bytes = sizeof(struct state),
+                                               .hooks = {.begun = on_begun,
+                                                         .steps = 1u << DFS_ROLE_META,
+                                                         .after_step = after_step,
+                                                         .host_changed = on_host,
+                                                         .metadata_changed = on_host,
+                                                         .fault = on_fault,
+                                                         .answered = on_answered}};
