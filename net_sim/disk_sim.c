@@ -604,8 +604,8 @@ static enum dfs_status do_create(struct sim_disk *disk, const struct sim_disk_pe
         return DFS_IO;
     if (pending->name->file != NULL)
         return DFS_EXISTS;
-    if (sim_disk_is_full(disk) || pending->length > SIM_FILE_BYTES_MAX || pending->length > disk->options.capacity_bytes ||
-        !has_room(disk, sim_file_charge_for(disk, pending->length)))
+    if (sim_disk_is_full(disk) || pending->length > SIM_FILE_BYTES_MAX ||
+        pending->length > disk->options.capacity_bytes || !has_room(disk, sim_file_charge_for(disk, pending->length)))
         return DFS_NO_SPACE;
     file = sim_file_new(disk, pending->name, pending->length);
     file->open = true;

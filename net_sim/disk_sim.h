@@ -82,7 +82,7 @@ enum sim_unsynced {
 
 void sim_disk_slow(struct sim_disk *disk, uint32_t factor);      /* multiplies latencies and transfers; 1 is normal */
 void sim_disk_sync_slow(struct sim_disk *disk, uint32_t factor); /* multiplies SYNC and SYNC_DIR once more */
-void sim_disk_full(struct sim_disk *disk, bool full); /* CREATE and each WRITE that needs room get NO_SPACE */
+void sim_disk_full(struct sim_disk *disk, bool full);         /* CREATE and each WRITE that needs room get NO_SPACE */
 void sim_disk_lack_inodes(struct sim_disk *disk, bool lacks); /* CREATE gets NO_SPACE, although bytes are free */
 void sim_disk_vanish(struct sim_disk *disk,
                      bool gone); /* the directory is empty, CREATE fails, and open files fail for ever */

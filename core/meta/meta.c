@@ -650,6 +650,9 @@ bool dfs_meta_node_at(const struct dfs_meta *meta, size_t index, struct dfs_meta
         return false;
     node = meta->nodes->by_index[meta->nodes->by_id[index]];
     *ret_view =
-        (struct dfs_meta_node_view){.node = node->id, .incarnation = node->member.incarnation, .state = node->state, .is_unfit = meta_room_fitness(&meta->nodes->rooms, node->index) == META_UNFIT};
+        (struct dfs_meta_node_view){.node = node->id,
+                                    .incarnation = node->member.incarnation,
+                                    .state = node->state,
+                                    .is_unfit = meta_room_fitness(&meta->nodes->rooms, node->index) == META_UNFIT};
     return true;
 }

@@ -52,8 +52,8 @@ static bool leaves_damage(enum sim_fault_kind kind)
            kind == SIM_FAULT_DISK_STALE || kind == SIM_FAULT_DISK_MISDIRECT || kind == SIM_FAULT_START_ON;
 }
 
-static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault,
-                     struct sim_host *host, bool begins)
+static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
+                     bool begins)
 {
     struct state *state = arg;
 
@@ -264,7 +264,8 @@ static void on_answered(struct sim_run *run, void *arg, const struct sim_operati
         return;
     if (status->health.checks_count == 0 && status->health.nodes[DFS_NODE_MAINTENANCE].value == 0)
         sim_run_violation(run, "health", sim_cluster_meta_host(cluster),
-                          "the status reports no problem, but a PUT has failed with %s", dfs_status_name(result->status));
+                          "the status reports no problem, but a PUT has failed with %s",
+                          dfs_status_name(result->status));
     dfs_meta_status_free(status);
 }
 

@@ -249,6 +249,8 @@ TROUBLES = (
     Trouble("the cable of a data server is cut", fault("d2", lambda cluster: {"cut": {"addr": "127.0.0.1:0"}}), ("SERVER_GONE", "d2", "the network")),
     Trouble("the UDP of a data server is blocked", fault("d2", lambda cluster: {"drop": {"message": "HEARTBEAT"}}), ("UDP_BLOCKED", "d2", "allow UDP")),
     Trouble("a data server is slow", fault("d2", lambda cluster: {"delay": {"by": "700ms", "message": "STATUS"}}), ("SERVER_SLOW", "d2", "disk and network"), slow=True),
+    Trouble("a data server advertises a wrong address", configured("d2", lambda cluster: {"advertise": address(cluster, "auth")}),
+            ("SERVER_UNREACHABLE", "d2", "cannot reach it", "firewall"), slow=True),
     Trouble("the disk of a data server is full", configured("d2", lambda cluster: {"capacity": "1MB"}), ("SERVER_FULL", "d2", "free some space"), slow=True),
     Trouble("the disk of a data server is gone", files_moved_away("d2"), ("SERVER_DISK", "d2", "mount"), slow=True),
     Trouble("the disk of a data server is read-only", read_only("d2"), ("SERVER_DISK", "d2", "rejects writes", "mount"), slow=True),

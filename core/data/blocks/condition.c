@@ -22,11 +22,10 @@ void data_condition_step(struct data_condition *condition)
     if (!data_control_serves(control) || control->version < DFS_PROTOCOL_7)
         return;
     const bool is_unreadable = store->marker.found && store->watch.errors >= UNREADABLE_CHECKS;
-    const struct dfs_m_condition now = {
-        .inodes = (uint8_t)store->room.inodes,
-        .sync_ms = data_speed_ms(&condition->speed, control->server),
-        .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,
-        .wants_scrub = condition->doubts->has_news && condition->scrub->begun};
+    const struct dfs_m_condition now = {.inodes = (uint8_t)store->room.inodes,
+                                        .sync_ms = data_speed_ms(&condition->speed, control->server),
+                                        .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,
+                                        .wants_scrub = condition->doubts->has_news && condition->scrub->begun};
     /* The last report may have been lost with its connection. */
     const bool is_repeated = condition->told_on != 0 && condition->told_on != control->connection;
 

@@ -56,7 +56,7 @@ struct data_control {
     struct dfs_id boot;         /* drawn by this process */
     bool may_be_old;            /* metadata closed the connection at JOIN_2, so the next one begins with HELLO */
     uint32_t hello_request;     /* of that HELLO; 0: none waits for its answer */
-    uint16_t version; /* of the protocol, as in JOINED */
+    uint16_t version;           /* of the protocol, as in JOINED */
     bool is_early;              /* as in JOINED */
     bool accepted;              /* --accept-older-journal has been used up */
     uint64_t epoch;             /* of the metadata server that was joined */

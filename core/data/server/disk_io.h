@@ -28,7 +28,7 @@ struct data_io {
     struct dfs_buf *buf;
     uint64_t tag;
     dfs_time_ns submitted_at; /* fair */
-    bool is_brief; /* listing or syncing the whole store may take minutes on a sound disk */
+    bool is_brief;            /* listing or syncing the whole store may take minutes on a sound disk */
 };
 
 struct data_disk {

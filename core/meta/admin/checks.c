@@ -118,7 +118,7 @@ struct saying {
     const struct dfs_meta *meta;
     meta_check_say say;
     void *ctx;
-    uint32_t *labels;      /* of data servers so far */
+    uint32_t *labels; /* of data servers so far */
 };
 
 __attribute__((format(printf, 4, 5))) static void say(const struct saying *saying, enum meta_check_name check,
@@ -200,7 +200,8 @@ static void check_disk(const struct saying *saying, const struct meta_node *node
     else if (room->free_bytes < node->capacity_bytes / NEARLY_FULL_PART)
         say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk is nearly full");
     else if (node->evidence.disk.inodes == DFS_INODES_FEW)
-        say(saying, META_CHECK_SERVER_NEARLY_FULL, node, "the server's disk has few free inodes; each replica needs one");
+        say(saying, META_CHECK_SERVER_NEARLY_FULL, node,
+            "the server's disk has few free inodes; each replica needs one");
 }
 
 static void check_fitness(const struct saying *saying, const struct meta_node *node)
@@ -216,8 +217,8 @@ static void check_fitness(const struct saying *saying, const struct meta_node *n
     if (meta_node_fails_reads(node))
         say(saying, META_CHECK_SERVER_READ_ERRORS, node, "the server's disk fails to read many replicas");
     if (slowness == META_SLOW_DISK)
-        say(saying, META_CHECK_SERVER_SLOW, node, "the server's disk takes over %u ms to sync, much longer than the others",
-            node->evidence.disk.sync_ms);
+        say(saying, META_CHECK_SERVER_SLOW, node,
+            "the server's disk takes over %u ms to sync, much longer than the others", node->evidence.disk.sync_ms);
     else if (slowness == META_SLOW_WRITES)
         say(saying, META_CHECK_SERVER_SLOW, node,
             "this server stores or acknowledges new blocks much more slowly than the others");
@@ -547,8 +548,7 @@ static void check_quotas(const struct saying *saying)
 void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
 {
     uint32_t labels = 0;
-    const struct saying saying = {
-        .meta = meta, .say = say_one, .ctx = ctx, .labels = &labels};
+    const struct saying saying = {.meta = meta, .say = say_one, .ctx = ctx, .labels = &labels};
 
     if (!meta_is_serving(meta))
         return;

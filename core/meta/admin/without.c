@@ -15,7 +15,7 @@
 
 /* The servers that are asked about. */
 struct absent {
-    bool at[DFS_NODES_MAX]; /* by index */
+    bool at[DFS_NODES_MAX];         /* by index */
     bool is_healthy[DFS_NODES_MAX]; /* of all servers: only these are relied on */
 };
 
@@ -90,7 +90,7 @@ static void look_at_servers(const struct dfs_meta *meta, const struct absent *ab
         return;
     (void)snprintf(words, DFS_WORDS_BYTES_MAX,
                    "new files could not be stored: %u data servers must accept blocks, but only %u would be left that "
-"are healthy and have free space",
+                   "are healthy and have free space",
                    needed, targets);
     page->refusal = dfs_text_of(words);
 }

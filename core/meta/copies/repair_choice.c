@@ -16,7 +16,7 @@ struct around {
     uint32_t holders_count;
     uint32_t others_count;
     uint16_t avoid;
-    bool limited; /* only targets that can take a copy now */
+    bool limited;            /* only targets that can take a copy now */
     enum meta_verdict worst; /* of a target */
     dfs_time_ns now;
 };
@@ -82,8 +82,11 @@ static bool may_be_target(void *ctx, uint16_t index)
 
 static uint16_t pick_target(struct around *around, bool limited, uint16_t avoid)
 {
-    const struct dfs_placement_rule rule = {
-        .ctx = around, .eligible = may_be_target, .holders = around->holders, .holders_count = around->holders_count, .rooms = around->repair->rooms};
+    const struct dfs_placement_rule rule = {.ctx = around,
+                                            .eligible = may_be_target,
+                                            .holders = around->holders,
+                                            .holders_count = around->holders_count,
+                                            .rooms = around->repair->rooms};
     const struct meta_block *block = around->block;
     uint16_t found[DFS_REPLICAS_MAX];
 

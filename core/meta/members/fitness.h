@@ -26,7 +26,6 @@ enum meta_slowness meta_node_slowness(const struct dfs_meta *meta, const struct 
 bool meta_node_is_unreachable(const struct meta_node *node);
 bool meta_node_fails_reads(const struct meta_node *node);
 
-
 /* It is neither unfit nor slow. */
 bool meta_node_is_healthy(const struct dfs_meta *meta, const struct meta_node *node);
 

@@ -72,7 +72,6 @@ bool meta_lateness_judge(const struct meta_late_block blocks[META_LATE_BLOCKS], 
 /* A data server has answered, perhaps late. */
 void meta_lateness_answered(struct meta_lateness *lateness, bool late);
 
-
 void meta_lateness_expire(struct meta_lateness *lateness, dfs_time_ns now);
 
 #endif

@@ -20,9 +20,9 @@ struct dfs_placement_rule {
     bool (*eligible)(void *ctx, uint16_t index);
     /* Servers that hold the block already: never chosen again, and their zones and hosts count as used. */
     const uint16_t *holders;
-    uint32_t holders_count; /* at most DFS_HOLDERS_MAX */
+    uint32_t holders_count;         /* at most DFS_HOLDERS_MAX */
     const struct meta_rooms *rooms; /* for the servers' fitness; NULL: all are fit */
-    const uint16_t *on_trial; /* a slow server that counts as fit this time, or NULL */
+    const uint16_t *on_trial;       /* a slow server that counts as fit this time, or NULL */
 };
 
 /* What a replica adds to the other replicas of its block, as bits. A higher number is better. */

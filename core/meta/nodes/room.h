@@ -31,7 +31,7 @@ struct meta_room {
 struct meta_rooms {
     struct meta_room *at; /* by index of the data server */
     uint32_t count;
-    uint32_t targets; /* data servers with META_RIGHT_TARGET */
+    uint32_t targets;  /* data servers with META_RIGHT_TARGET */
     uint32_t impaired; /* those that are not META_FIT */
 };
 

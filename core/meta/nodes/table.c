@@ -509,7 +509,10 @@ uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *bloc
     struct place_rule rule = {
         .meta = meta, .excluded = excluded, .excluded_count = excluded_count, .length_bytes = length_bytes};
     struct meta_node *trial = next_on_trial(meta);
-    const struct dfs_placement_rule placement = {.ctx = &rule, .eligible = may_take, .rooms = &meta->nodes->rooms, .on_trial = trial != NULL ? &trial->index : NULL};
+    const struct dfs_placement_rule placement = {.ctx = &rule,
+                                                 .eligible = may_take,
+                                                 .rooms = &meta->nodes->rooms,
+                                                 .on_trial = trial != NULL ? &trial->index : NULL};
     const uint64_t hash = dfs_placement_hash(&block->file, block->index, block->generation);
 
     DFS_ASSERT(count <= DFS_REPLICAS_MAX);

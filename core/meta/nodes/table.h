@@ -30,8 +30,8 @@ struct meta_absence {
 /* What members/fitness.h judges it by. */
 struct meta_evidence {
     struct dfs_m_condition disk; /* as last reported */
-    uint32_t load; /* block operations in progress, by its last heartbeat */
-    dfs_time_ns excused_until; /* it fell behind in a busy cluster, and is not called slow before; 0: it did not */
+    uint32_t load;               /* block operations in progress, by its last heartbeat */
+    dfs_time_ns excused_until;   /* it fell behind in a busy cluster, and is not called slow before; 0: it did not */
     dfs_time_ns probe_due;
     dfs_time_ns probed_at; /* also the serial number of that probe */
     bool is_probing;
