@@ -235,9 +235,12 @@ static bool keeps_entry(const struct sim_inodes *model, struct sim_inode_version
 static sim_statuses restore(struct sim_inodes *model, const struct sim_inodes_change *change)
 {
     struct sim_inode_version version = model->trash[change->trashed].version;
+    /* Outside its scope, the guest reads a version only while that is kept for open files, which may end soon. */
+    const bool has_lost_access = (model->access[change->name] & SIM_ACCESS_READ) == 0 && change->entry != 0 &&
+                                 change->entry != model->entries[version.inode];
     /* A version that the guest cannot read must not appear under a name that it can. */
-    const bool would_disclose =
-        change->is_guest && !change->can_read && sim_inodes_names(model, version.inode, SIM_ACCESS_READ) != 0;
+    const bool would_disclose = change->is_guest && (!change->can_read || has_lost_access) &&
+                                sim_inodes_names(model, version.inode, SIM_ACCESS_READ) != 0;
 
     trash_remove(model, change->trashed);
     if (model->names[change->name].inode == version.inode && !would_disclose) {
