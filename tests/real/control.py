@@ -451,7 +451,7 @@ def test_handover_of_the_primary_auth_server() -> None:
         for host in site.all:
             host.kill("auth")
         other.kill("meta")
-        wait_until(lambda: b"logins are unavailable" in run(program("dfs"), "status", "--config-dir", other.etc)[1], 60,
+        wait_until(lambda: b"logins are unavailable" in run(program("dfs"), "status", "--config-dir", other.etc)[1], 10,
                    "dfs status works without a login, and without the host's own servers")
 
 
