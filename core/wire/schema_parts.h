@@ -41,6 +41,17 @@ enum dfs_grant_operation {
 #define DFS_ROOM_NONE 0
 #define DFS_ROOM_FULL 1
 
+enum dfs_disk_state {
+    DFS_DISK_STATE_UNREPORTED,  /* by an older server */
+    DFS_DISK_STATE_UNCONFIRMED, /* it has not completed a write yet, or is slow at present */
+    DFS_DISK_STATE_OK,
+    DFS_DISK_STATE_NEARLY_FULL,
+    DFS_DISK_STATE_FULL,
+    DFS_DISK_STATE_FAILING,
+    DFS_DISK_STATE_HANGING,
+    DFS_DISK_STATE_COUNT
+};
+
 enum dfs_change { DFS_CHANGE_ADDED = 1, DFS_CHANGE_REMOVED, DFS_CHANGE_BAD, DFS_CHANGE_LAST = DFS_CHANGE_BAD };
 /* Why metadata orders the removal of a copy. core/meta/copies/deletion.h has the rules. */
 enum dfs_remove_reason {
@@ -171,7 +182,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(METADATA_SERVER, metadata_server) X(SEAL, seal) X(TAG_KEY, tag_key) X(TAG, tag) \
     X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
-    X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
+    X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
     X(RELEASE_COUNT, release_count) X(LINKS, links)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -416,6 +427,10 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 /* The hard links that an account has made, and their limit. Zeros for a directory, and from an older server. */
 #define DFS_FIELDS_LINKS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, count) DFS_BOOL(NUM, S, is_limited) DFS_U64(NUM, S, max)
+
+/* The disk of a metadata server. state: enum dfs_disk_state; newer servers may report others. */
+#define DFS_FIELDS_DISK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, state) DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes)
 
 /* How many servers run a release (core/wire/release.h). */
 #define DFS_FIELDS_RELEASE_COUNT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

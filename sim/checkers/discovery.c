@@ -1,8 +1,10 @@
 /*
  * discovery: a revoked metadata server never leads, and no host has revoked the leader. A leader hands over on its own
- * only if a fault may have cut it off. At the end, each active data server knows all metadata servers, the revoked
+ * only if a fault may have cut it off, or may have affected its disk; in that case never to a server whose disk was full
+ * all along. At the end, each active data server knows all metadata servers, the revoked
  * ones and data_transport.
  */
+#include "core/env/trouble.h"
 #include "core/meta/server/server.h"
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/nemesis.h"
@@ -21,7 +23,22 @@
     (KIND(CRASH) | KIND(RESTART) | KIND(LEAVE) | KIND(START_ON) | KIND(DRAIN) | KIND(UNDRAIN) | KIND(REBALANCE) | \
      KIND(BIT_ROT) | KIND(SET) | KIND(HAND_OVER) | KIND(CONTROL_HOSTS) | KIND(ADD_SECRET))
 
+#define HARM_DISKS \
+    (KIND(DISK_FULL) | KIND(DISK_ERROR) | KIND(DISK_SLOW) | KIND(DISK_VANISH) | KIND(SYNC_ERROR) | KIND(SYNC_SLOW) | \
+     KIND(EXHAUST) | KIND(SLOW) | KIND(START_ON))
+
+/* A standby measures its disk and reports it well within this time. */
+#define FULL_KNOWN_NS (20 * DFS_SECONDS)
+
+struct disk {
+    bool may_be_harmed;
+    dfs_time_ns full_since; /* 0: it is not full */
+    size_t fault;           /* that has filled it */
+    bool has_overlap;       /* of two such faults, so the end of either frees it */
+};
+
 struct state {
+    struct disk disks[DFS_METADATA_MAX]; /* of the metadata servers */
     bool may_be_isolated;
     bool is_journal_replaced;
     dfs_time_ns stale_since; /* 0: all maps were right at the last look */
@@ -32,7 +49,22 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 {
     struct state *state = arg;
 
-    (void)index, (void)begins;
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
+        struct disk *disk = &state->disks[i];
+
+        if (!begins && fault->kind == SIM_FAULT_DISK_FULL) /* the end of a fault names no host */
+            disk->full_since = index == disk->fault || disk->has_overlap ? 0 : disk->full_since;
+        if (!begins || host != sim_cluster_meta_node(run->cluster, i)->host)
+            continue;
+        disk->may_be_harmed |= sim_fault_kinds_have(HARM_DISKS, fault->kind);
+        if (fault->kind == SIM_FAULT_START_ON)
+            disk->full_since = 0;
+        if (fault->kind != SIM_FAULT_DISK_FULL)
+            continue;
+        disk->has_overlap |= disk->full_since != 0;
+        disk->full_since = sim_world_now(run->world);
+        disk->fault = index;
+    }
     state->may_be_isolated |= !sim_fault_kinds_have(NEVER_ISOLATE, fault->kind);
     state->is_journal_replaced |= sim_checker_replaces_journal(run, fault, host);
 }
@@ -50,6 +82,22 @@ static void check_leader(struct sim_run *run, const struct sim_node *leader)
     }
 }
 
+static void check_unfit_leader(struct sim_run *run, const struct state *state, struct sim_host *host, const char *note)
+{
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
+        const struct sim_node *node = sim_cluster_meta_node(run->cluster, i);
+        const struct disk *disk = &state->disks[i];
+        char addr[DFS_HOST_TEXT_BYTES];
+
+        if (node->host == host && !disk->may_be_harmed && run->scenario->script[0] == '\0')
+            sim_run_violation(run, "discovery", host, "handed over the leadership although its disk had no fault");
+        if (disk->full_since != 0 && sim_world_now(run->world) - disk->full_since >= FULL_KNOWN_NS &&
+            strstr(note, dfs_addr_text(sim_host_addr(node->host), addr)) != NULL)
+            sim_run_violation(run, "discovery", host, "handed over the leadership to %s, whose disk is full",
+                              sim_host_name(node->host));
+    }
+}
+
 static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
 {
     const struct state *state = arg;
@@ -58,6 +106,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
         if (!state->may_be_isolated && run->scenario->network.loss_ppb + run->scenario->between_sites.loss_ppb == 0 &&
             trace->text != NULL && strstr(trace->text, "data servers can reach it") != NULL)
             sim_run_violation(run, "discovery", host, "handed over the leadership although no fault had cut it off");
+        if (trace->text != NULL && strstr(trace->text, ": this server's disk ") != NULL)
+            check_unfit_leader(run, state, host, trace->text);
     } else if (run->cluster->has_control_hosts && !state->is_journal_replaced &&
                host == sim_cluster_meta_host(run->cluster) && strcmp(trace->text, "meta") == 0 &&
                strcmp(trace->text3, "SERVING") == 0) {

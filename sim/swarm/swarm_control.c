@@ -7,6 +7,7 @@
 #define HOSTS_PERCENT 20
 #define REMOVAL_PERCENT 25
 #define HAND_OVER_PERCENT 30
+#define UNFIT_DISK_PERCENT 12
 #define ISOLATION_PERCENT 15
 #define ONE_ADDRESS_PERCENT 40
 #define SLOW_INVENTORY_PERCENT 25
@@ -189,6 +190,26 @@ static void hand_auth_over(struct dice *dice)
                   MS(roll(dice, 500, 5000)));
 }
 
+/* For long enough that the leader hands over, unless the standbys have the same fault. */
+static void harm_disks(struct dice *dice)
+{
+    const bool is_full = hits(dice, 50);
+    struct sim_fault *fault = add(dice, is_full ? SIM_FAULT_DISK_FULL : SIM_FAULT_DISK_ERROR);
+
+    fault->for_ns = MS(roll(dice, 9000, 30000));
+    if (!is_full) {
+        fault->operation = 1 + DFS_DISK_WRITE;
+        fault->ppb = DFS_SHARE_ONE;
+        fault->ppb_seen = true;
+    }
+    if (!is_full || hits(dice, 50)) {
+        sim_host_refs_add(&fault->hosts, SIM_HOST_LEADER, 0);
+        return;
+    }
+    for (uint32_t i = 0; i < dice->swarm.scenario->cluster.metadata; i++)
+        sim_host_refs_add(&fault->hosts, SIM_HOST_META, i);
+}
+
 void sim_swarm_control_metadata(const struct swarm *swarm)
 {
     struct sim_cluster_words *cluster = &swarm->scenario->cluster;
@@ -215,4 +236,6 @@ void sim_swarm_control_metadata(const struct swarm *swarm)
     cluster->one_address = hits(&dice, ONE_ADDRESS_PERCENT) && keeps_first && cluster->auth == 1;
     for (size_t i = 0; i < cluster->owns_count; i++)
         cluster->one_address &= cluster->owns[i].protocol == 0;
+    if (hits(&dice, UNFIT_DISK_PERCENT))
+        harm_disks(&dice);
 }

@@ -12,6 +12,11 @@
 static const char critical_checks[] = "LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|"
                                       "CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|ETCD_LOST_DATA|JOURNAL_AWAY";
 
+/* Nothing has failed yet, so these are listed last. */
+static const char advisory_checks[] =
+    "CLUSTER_NEARLY_FULL|SERVER_NEARLY_FULL|METADATA_DISK_NEARLY_FULL|ETCD_NEARLY_FULL|"
+    "QUOTA_NEARLY_FULL|ETCD_NOT_COMPACTED|SETTINGS_DIFFER|OLD_CLIENT|NO_BACKUP|OLD_BACKUP";
+
 json_t *dfs_json_id(const struct dfs_id *id)
 {
     char text[DFS_ID_TEXT_BYTES];
@@ -48,21 +53,23 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
     if (done->checked == 0)
         return;
     json_t *checks = json_array();
+    size_t failures = 0;
 
     for (uint32_t i = 0; i < done->checks_count; i++) {
         const struct dfs_w_check *check = &done->checks[i];
         json_t *one = json_pack("{s:o, s:o, s:o}", "name", dfs_json_text(&check->name), "text",
                                 dfs_json_text(&check->words), "remedy", dfs_json_text(&check->remedy));
-        const bool is_critical = dfs_words_find(critical_checks, json_string_value(json_object_get(one, "name"))) >= 0;
+        const char *name = json_string_value(json_object_get(one, "name"));
+        const bool is_critical = dfs_words_find(critical_checks, name) >= 0;
 
         (void)json_object_set_new(one, "severity", json_string(is_critical ? "critical" : "warning"));
         if (!dfs_id_is_zero(&check->node))
             (void)json_object_set_new(one, "node", dfs_json_id(&check->node));
-        (void)json_array_append_new(checks, one);
+        (void)json_array_insert_new(checks, dfs_words_find(advisory_checks, name) >= 0 ? i : failures++, one);
     }
     /* The server's summary knows only blocks and data servers. */
     if (done->checks_count > 0 && strcmp(json_string_value(json_object_get(health, "health")), "well") == 0)
-        (void)json_object_set_new(health, "health", dfs_json_text(&done->checks[0].words));
+        (void)json_object_set(health, "health", json_object_get(json_array_get(checks, 0), "text"));
     (void)json_object_set_new(health, "checks", checks);
     (void)json_object_set_new(health, "room",
                               json_pack("{s:o, s:o, s:o, s:o}", "capacity_bytes", dfs_json_number(done->capacity_bytes),
@@ -86,6 +93,19 @@ static void add_domains(json_t *health, const struct dfs_m_health_done *done)
                                         dfs_json_number(done->misplaced)));
 }
 
+/* null: the server is too old to report it, or has not measured it yet. */
+static json_t *disk_json(const struct dfs_w_disk *disk)
+{
+    static const char *const states[DFS_DISK_STATE_COUNT] = {"unknown", "unknown", "ok",     "nearly_full",
+                                                             "full",    "failing", "hanging"};
+
+    if (disk->state <= DFS_DISK_STATE_UNCONFIRMED && disk->capacity_bytes == 0)
+        return json_null();
+    return json_pack("{s:s, s:o, s:o}", "state", disk->state < DFS_DISK_STATE_COUNT ? states[disk->state] : "unknown",
+                     "capacity_bytes", dfs_json_number(disk->capacity_bytes), "free_bytes",
+                     dfs_json_number(disk->free_bytes));
+}
+
 /* Of several metadata servers that share a journal. */
 static void add_metadata(json_t *health, const struct dfs_m_health_done *done)
 {
@@ -107,6 +127,8 @@ static void add_metadata(json_t *health, const struct dfs_m_health_done *done)
         (void)json_object_set_new(one, "unsaved",
                                   server->unsaved == UINT64_MAX ? json_null() : dfs_json_number(server->unsaved));
         (void)json_object_set_new(one, "version", dfs_version_json(dfs_release_of_metadata(done, i)));
+        (void)json_object_set_new(one, "disk",
+                                  i < done->metadata_disks_count ? disk_json(&done->metadata_disks[i]) : json_null());
         (void)json_array_append_new(servers, one);
     }
     (void)json_object_set_new(health, "metadata", servers);
@@ -152,6 +174,7 @@ json_t *dfs_control_json(const struct dfs_m_health_done *done)
                                                      (host->flags & DFS_HOST_WITNESS) != 0, "joining",
                                                      (host->flags & DFS_HOST_JOINING) != 0));
     }
+    (void)json_object_set_new(control, "metadata_disk", disk_json(&done->disk));
     if (done->metadata_count > 0)
         add_metadata(control, done);
     return control;

@@ -206,12 +206,20 @@ function servers({servers: all, status, now_ms}) {
         el(".host", muted(`Host ${host}`), onHost.map(server => dataServer(server, status.checks, now_ms))))))))];
 }
 
+function metadataDisk(disk) {
+  if (!disk) return null;
+  const tone = {nearly_full: "warning", full: "critical", failing: "critical", hanging: "critical"}[disk.state];
+  return pair(muted(`Disk: ${size(disk.free_bytes)} of ${size(disk.capacity_bytes)} free`),
+    tone && badge(tone, disk.state.replace("_", " ")));
+}
+
 function metadataServer(server) {
   const name = [el("b", server.name), " ", el(server.name ? "small" : "b", server.address), version(server)];
   if (!server.responding)
     return row(name, badge("critical", "down"), muted(`Not responding for ${duration(server.silent_ms / 1000)}`));
   return row(name, server.leads ? badge("good", "leader") : badge("neutral", "standby"),
-    !server.leads && server.behind > 0 && muted(`${plural(server.behind, "journal write")} behind`));
+    !server.leads && server.behind > 0 && muted(`${plural(server.behind, "journal write")} behind`),
+    metadataDisk(server.disk));
 }
 
 function service(server) {
@@ -228,7 +236,7 @@ function control(data) {
   if (!metadata && role !== "leader") return null;
   return [heading("Control servers", hosts.map(label).join(", ")), el(".grid",
     card("Metadata", metadata ? byName(metadata).map(metadataServer) :
-      row([el("b", name || "This server"), version(data)], badge("good", "leader"),
+      row([el("b", name || "This server"), version(data)], badge("good", "leader"), metadataDisk(status.metadata_disk),
         muted(withCommands("No standby. Add control hosts with dfs control token.")))),
     journal && card("etcd", byName(etcd).map(service), el(".row",
       journal.members > 0 && pair("Members responding", `${journal.members_present} of ${journal.members}`),

@@ -6,6 +6,7 @@
 #include "core/meta/members/fitness.h"
 #include "core/meta/persist/agreement.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/fitness.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
@@ -100,6 +101,9 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed)
         return "start all data servers. If that does not help, stop this control host, and recover a more recent one, "
                "or accept the loss with dfs control recover --force";
+    if (check == META_CHECK_METADATA_DISK_FULL && meta->servers->count > 1)
+        return "free some space on that server's disk; the leadership moves automatically as soon as a standby can "
+               "write to its own disk";
     if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
         return control_remedies[check];
     return checks[check].remedy;
@@ -313,6 +317,35 @@ static void check_room(const struct saying *saying)
         say(saying, META_CHECK_CLUSTER_NEARLY_FULL, NULL, "the cluster's disks are nearly full");
 }
 
+static void check_metadata_disk(const struct saying *saying, const struct meta_server *server, struct dfs_w_disk disk,
+                                bool leads)
+{
+    char label[META_SERVER_LABEL_BYTES];
+
+    (void)meta_server_label(server, label);
+    if (disk.state == DFS_DISK_STATE_FULL && leads)
+        say(saying, META_CHECK_METADATA_DISK_FULL, NULL, "the metadata server %s: " META_WORDS_DISK_FULL, label);
+    else if (meta_disk_is_unfit(disk.state))
+        say(saying, disk.state == DFS_DISK_STATE_FULL ? META_CHECK_STANDBY_DISK_FULL : META_CHECK_METADATA_DISK_FAILING,
+            NULL, "the metadata server %s: its disk %s", label, meta_disk_trouble(disk.state));
+    else if (disk.state == DFS_DISK_STATE_NEARLY_FULL)
+        say(saying, META_CHECK_METADATA_DISK_NEARLY_FULL, NULL,
+            "the metadata server %s: its disk is nearly full, with %llu MB free", label,
+            (unsigned long long)(disk.free_bytes / 1000000));
+}
+
+static void check_own_disk(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct meta_server *reported = meta_servers_find(meta->servers, &meta->config.node);
+    const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &meta->config.node);
+    const struct dfs_text name = host != NULL ? host->name : dfs_text_of(meta->config.name);
+    struct meta_server own = {.told.addr = meta->config.addr};
+
+    (void)snprintf(own.name, sizeof own.name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");
+    check_metadata_disk(saying, reported != NULL ? reported : &own, meta_fitness_disk(meta), true);
+}
+
 static void check_metadata(const struct saying *saying)
 {
     const struct dfs_meta *meta = saying->meta;
@@ -320,8 +353,7 @@ static void check_metadata(const struct saying *saying)
 
     if (meta->presence->lost)
         say(saying, META_CHECK_METADATA_FILES_GONE, NULL, "%s", META_WORDS_FILES_REMOVED);
-    if (meta->space->is_short)
-        say(saying, META_CHECK_METADATA_DISK_FULL, NULL, "%s", META_WORDS_DISK_FULL);
+    check_own_disk(saying);
     if (meta->unconfirmed)
         say(saying, META_CHECK_OTHER_JOURNAL, NULL, "%s", meta_following_trouble(meta));
     else if (refusals > 0)
@@ -366,6 +398,9 @@ static void check_standby(const struct saying *saying, const struct meta_server 
     (void)meta_server_label(server, text);
     if (!meta_server_is_heard(meta, server) && !meta->servers->is_engine_full) /* nobody can write to a full one */
         say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server %s is not responding", text);
+    /* A server may be down because of what it reported last. */
+    if (meta_server_is_heard(meta, server) || meta_disk_is_unfit(server->told.disk.state))
+        check_metadata_disk(saying, server, server->told.disk, false);
     if (is_settled && meta_agreement_differs(&meta->config, server->told.settings, names))
         say(saying, META_CHECK_SETTINGS_DIFFER, NULL,
             "the metadata server %s has different settings than the leader: %s", text, names);

@@ -41,6 +41,11 @@
     X(SAFE_MODE, \
       "look for a common cause of the failures; normal repair resumes automatically once the failures stop") \
     X(METADATA_DISK_FULL, "free some space on the metadata server's disk") \
+    X(METADATA_DISK_NEARLY_FULL, "free some space on that server's metadata disk, or enlarge it") \
+    X(METADATA_DISK_FAILING, \
+      "check that the disk is mounted and writable; see the kernel log and the log of dfs-meta " \
+      "on that host") \
+    X(STANDBY_DISK_FULL, "free some space on that server's metadata disk; until then it cannot replace the leader") \
     X(METADATA_FILES_GONE, "do not touch the metadata directory; the server rewrites the deleted files automatically") \
     X(OTHER_JOURNAL, "put the newest metadata directory back, or restore a backup with dfs meta restore") \
     X(STANDBY_GONE, "restart that metadata server and check its log; if it is permanently lost, run dfs node " \

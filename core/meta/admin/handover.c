@@ -4,6 +4,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/fitness.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/servers.h"
@@ -21,6 +22,11 @@
 #define FOLLOW_NS DFS_SECONDS
 /* For this long, a leader without data servers reads the reports more often. */
 #define HURRY_NS (6 * DFS_SECONDS)
+/* The disk must be unfit for this long. By then a checkpoint has cured a single error, and the standbys have reported
+ * whether theirs are in the same state. */
+#define UNFIT_NS (8 * DFS_SECONDS)
+/* A server that leads because data servers reach no other keeps the term for this long, whatever its disk does. */
+#define CALLED_NS (600 * DFS_SECONDS)
 
 static bool can_lead(const struct dfs_meta *meta, const struct meta_server *server)
 {
@@ -53,6 +59,9 @@ struct meta_result meta_on_hand_over(struct dfs_meta *meta, struct meta_request 
         return meta_status(DFS_NOT_FOUND, "no such standby metadata server; see dfs status");
     if (!can_lead(meta, server))
         return meta_status(DFS_REFUSED, "that standby is not following the journal; see dfs status");
+    /* It would hand the term back. The agent of a host that is being removed has no choice. */
+    if (meta_disk_is_unfit(server->told.disk.state) && request->peer->kind != META_PEER_STANDBY)
+        return meta_status(DFS_REFUSED, "that standby cannot write to its metadata disk; see dfs status");
     meta_audit_node(meta, request->peer, "leadership transferred", &body->node);
     meta_reply_status(meta, request->peer, request->id, DFS_OK, NULL);
     begin(meta, server, "an administrator requested it");
@@ -93,9 +102,55 @@ static void check_isolation(struct dfs_meta *meta)
         const struct meta_server *server = meta_servers_find(meta->servers, &handover->called);
 
         handover->called_at = 0;
-        if (server != NULL && can_lead(meta, server))
+        meta->lead->is_isolated = server != NULL && can_lead(meta, server);
+        if (meta->lead->is_isolated)
             begin(meta, server, "data servers can reach it, but not this server");
     }
+}
+
+/* 0: it must not take over from an unfit leader. An older server is the last resort; it never hands the term back. */
+static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *server)
+{
+    if (!can_lead(meta, server))
+        return 0;
+    if (meta_disk_is_fit(server->told.disk.state))
+        return server->told.disk.state == DFS_DISK_STATE_OK ? 3 : 2;
+    return server->told.disk.state == DFS_DISK_STATE_UNREPORTED;
+}
+
+static void check_disk(struct dfs_meta *meta)
+{
+    struct meta_handover *handover = meta->handover;
+    const uint8_t state = meta_fitness_disk(meta).state;
+    const struct meta_server *best = NULL;
+    unsigned best_rank = 0;
+    char reason[64];
+
+    if (handover->fit_at == 0 && meta->lead->was_called)
+        handover->stays_until = meta->fair + CALLED_NS;
+    if (handover->fit_at == 0 || !meta_disk_is_unfit(state))
+        handover->fit_at = meta->fair;
+    if (meta->fair - handover->fit_at < UNFIT_NS || meta->fair < handover->stays_until)
+        return;
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const unsigned rank = rank_of(meta, &meta->servers->at[i]);
+
+        if (rank > best_rank) {
+            best = &meta->servers->at[i];
+            best_rank = rank;
+        }
+    }
+    if (best == NULL)
+        return;
+    (void)snprintf(reason, sizeof reason, "this server's disk %s", meta_disk_trouble(state));
+    begin(meta, best, reason);
+}
+
+static void check_leadership(struct dfs_meta *meta)
+{
+    check_isolation(meta);
+    if (meta_is_serving(meta))
+        check_disk(meta);
 }
 
 void meta_handover_step(struct dfs_meta *meta)
@@ -103,7 +158,7 @@ void meta_handover_step(struct dfs_meta *meta)
     const struct meta_lead *lead = meta->lead;
 
     if (meta_is_serving(meta) && lead->phase == META_LEAD_LEADING)
-        check_isolation(meta);
+        check_leadership(meta);
     else if (!dfs_id_is_zero(&lead->successor) && lead->phase == META_LEAD_FOLLOWING && !lead->claiming)
         meta_fail(meta, DFS_SUPERSEDED, "the leadership was transferred; this server is now a standby");
 }

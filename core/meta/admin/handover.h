@@ -1,5 +1,6 @@
 /*
- * handover.h - the leader passes its term to a standby: on request, or because no data server reaches it.
+ * handover.h - the leader passes its term to a standby: on request, because no data server reaches it, or because it
+ * cannot write to its disk (persist/fitness.h).
  *
  * It stops as for a shutdown, but without a checkpoint, and then fails with SUPERSEDED, so that its host restarts it
  * as a standby. If the successor does not claim the term within lead_timeout, any server may.
@@ -14,6 +15,8 @@ struct meta_handover {
     dfs_time_ns reached_at; /* a data server was last in contact; 0: this server is not yet the leader */
     dfs_time_ns called_at;  /* `called` was seen to be in contact with one; void unless after reached_at */
     struct dfs_id called;
+    dfs_time_ns fit_at;      /* its disk was last not known to be unfit, or it became the leader */
+    dfs_time_ns stays_until; /* an unfit disk causes no handover before this */
 };
 
 /* In each step, while the server is the leader or is stopping without a command. */

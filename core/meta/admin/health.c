@@ -12,6 +12,7 @@
 #include "core/meta/copies/transfers.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/persist/fitness.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
@@ -320,8 +321,11 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, s
     const struct meta_servers *servers = meta->servers;
     const uint64_t newest = meta->journal->synced;
 
+    done->disk = meta_fitness_disk(meta);
     if (meta_lead_is_alone(meta->lead))
         return;
+    done->metadata_disks = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_disks);
+    done->metadata_disks_count = servers->count;
     done->metadata = take(arena, DFS_METADATA_MAX, sizeof *done->metadata);
     done->metadata_names = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_names);
     for (uint32_t i = 0; i < servers->count; i++) {
@@ -330,6 +334,7 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, s
         const bool is_own = dfs_id_equal(&server->id, &meta->config.node);
         const bool has_term = dfs_id_equal(&server->id, &meta->lead->term.node) && meta->lead->term.released == 0;
 
+        done->metadata_disks[i] = is_own ? done->disk : told->disk;
         done->metadata_names[i].words = dfs_text_of(server->name);
         done->metadata[i] =
             (struct dfs_w_metadata_server){.node = server->id,

@@ -15,6 +15,9 @@
 /* After so many times the time after which another server may lead, this one is of no use to anybody. */
 #define SILENCES_MAX 2
 
+/* A standby that yields claims later than the others, by this part of the timeout. */
+#define YIELD_PART 2
+
 static const char *const phase_names[META_LEAD_PHASE_COUNT] = {
 #define X(name) #name,
     META_LEAD_PHASE_MAP(X)
@@ -113,9 +116,16 @@ dfs_time_ns meta_lead_claim_at(const struct meta_lead *lead)
 
     const bool is_invited =
         dfs_id_is_zero(&lead->term.successor) || dfs_id_equal(&lead->term.successor, &lead->who.node);
+    const bool yields = lead->yields && !dfs_id_equal(&lead->term.successor, &lead->who.node);
 
-    if (lead->term_seen.count == 0 || (lead->term.released != 0 && is_invited))
+    if (lead->term_seen.count == 0 || (lead->term.released != 0 && is_invited && !yields))
         return dfs_time_max(lead->now, lead->claim_again_at);
+    if (yields) {
+        const dfs_time_ns free_at =
+            dfs_time_add(lead->beat_at, lead->term.released != 0 && is_invited ? 0 : silence_ns);
+
+        return dfs_time_max(dfs_time_add(free_at, lead->who.timeout_ns / YIELD_PART), lead->claim_again_at);
+    }
     /* An earlier process of this very server, which has died. Two beats of it are missed first: another process may have the same identity by mistake. */
     if (dfs_id_equal(&lead->term.node, &lead->who.node) && silence_ns != DFS_NEVER && is_invited)
         silence_ns = silence_ns / META_LEAD_BEATS * 2;
@@ -152,6 +162,7 @@ void meta_lead_claim(struct meta_lead *lead, uint64_t epoch, uint64_t first)
                                      .draw = lead->draw,
                                      .root = lead->who.root};
 
+    lead->was_called = lead->term.was_isolated != 0 && dfs_id_equal(&lead->term.successor, &lead->who.node);
     if (lead->phase == META_LEAD_FOLLOWING)
         enter(lead, META_LEAD_CLAIMING, "timeout");
     submit_claim(lead, &term, first);
@@ -175,6 +186,7 @@ void meta_lead_release(struct meta_lead *lead, bool for_good)
     DFS_ASSERT(meta_lead_can_release(lead));
     term.released = !for_good;
     term.successor = lead->successor;
+    term.was_isolated = lead->is_isolated;
     if (for_good)
         term.timeout_ns = DFS_NEVER;
     enter(lead, META_LEAD_FOLLOWING, "command");

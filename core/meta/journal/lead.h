@@ -63,6 +63,9 @@ struct meta_lead {
     dfs_time_ns claim_again_at;    /* after a claim that the log had no space for */
 
     struct dfs_id successor; /* gets the term when it is released; zeros: any server */
+    bool is_isolated;        /* the reason for that: data servers cannot reach this server */
+    bool was_called;         /* the previous leader named this server for that reason */
+    bool yields;             /* other standbys are better suited, so this one claims later */
     bool has_led;            /* this process has had the term */
     uint64_t beats;
     dfs_time_ns beat_due;

@@ -259,12 +259,12 @@
  * Three records are in no batch, but stand beside the batches of a journal that several servers share (lead.h).
  *
  * Who may write it. draw: a random number of this claim. root: shows whether another server has the same root secret. released: the server has stopped, and
- * another one may claim at once. successor: this one should; zeros: any.
+ * another one may claim at once. successor: this one should; zeros: any. was_isolated: data servers reach only the successor.
  */
 #define META_FIELDS_R_TERM(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) ID(S, node) ADDR(S, addr) DFS_U64(NUM, S, timeout_ns) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, root) \
     DFS_BOOL(NUM, S, released) \
-    ID(S, successor)
+    ID(S, successor) DFS_BOOL(NUM, S, was_isolated)
 
 /* A sign of life of that server: the `count`-th of this claim. */
 #define META_FIELDS_R_BEAT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, draw) DFS_U64(NUM, S, count)
@@ -281,7 +281,7 @@
     DFS_U64(NUM, S, certificate_s) FIXED(S, settings, META_TOLD_SETTINGS_BYTES) DFS_BOOL(NUM, S, ahead) \
     DFS_U32(NUM, S, format) \
     DFS_U64(NUM, S, boot) ADDR(S, twin) DFS_U32(NUM, S, secret) DFS_BOOL(NUM, S, is_called) \
-    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, release)
+    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, release) PART(S, disk, disk)
 
 /* clang-format on */
 

@@ -22,6 +22,10 @@
 /* A small segment, the outcomes that a checkpoint repeats, and what others write meanwhile. */
 #define ROOM_LEAST_BYTES (8u * 1024 * 1024)
 
+/* A disk is nearly full with less than this part of it free, unless that is plenty. */
+#define LOW_PART 10
+#define PLENTY_BYTES UINT64_C(2000000000)
+
 /* Checkpoints that are made to free room while the disk is short: the second removes the segments that the first one still needed. */
 #define CHECKPOINTS_WHILE_SHORT 2
 
@@ -45,6 +49,19 @@ static uint64_t room_needed(const struct dfs_meta *meta)
     return ROOM_LEAST_BYTES + state_bytes / 10 * 9 + account_names_bytes(meta->ns);
 }
 
+bool meta_space_is_low(const struct dfs_meta *meta)
+{
+    const struct meta_space *space = meta->space;
+
+    return space->free_bytes < 2 * space->needed_bytes ||
+           (space->free_bytes < space->capacity_bytes / LOW_PART && space->free_bytes < PLENTY_BYTES);
+}
+
+static bool is_running(const struct dfs_meta *meta)
+{
+    return meta_is_serving(meta) || meta->phase == META_FOLLOWING;
+}
+
 static void set_short(struct dfs_meta *meta)
 {
     if (meta->space->is_short)
@@ -52,7 +69,9 @@ static void set_short(struct dfs_meta *meta)
     meta->space->is_short = true;
     meta->space->checkpoints = 0;
     dfs_trace_note(&meta->env, DFS_NO_SPACE,
-                   "the metadata disk is full: changes are blocked until space is freed, but reads continue");
+                   meta->phase == META_FOLLOWING
+                       ? "the metadata disk is full: this standby could not accept changes as the leader"
+                       : META_WORDS_DISK_FULL);
 }
 
 void meta_space_ran_out(struct dfs_meta *meta)
@@ -77,10 +96,10 @@ dfs_time_ns meta_space_step(struct dfs_meta *meta)
     struct meta_space *space = meta->space;
     const struct dfs_disk_op op = {.verb = DFS_DISK_SPACE, .token = META_DISK_TOKEN(META_DISK_SPACE, 0)};
 
-    const bool is_idle = !space->is_short && meta->journal->bytes_written == space->bytes_seen;
+    const bool is_idle = !space->is_short && !space->is_urgent && meta->journal->bytes_written == space->bytes_seen;
     const dfs_time_ns due = is_idle ? dfs_time_add(space->due, LOOK_IDLE_NS - LOOK_EVERY_NS) : space->due;
 
-    if (space->asked || (is_idle && !meta_is_serving(meta)))
+    if (space->asked || (is_idle && !is_running(meta)))
         return DFS_NEVER; /* the answer wakes metadata, or the next write */
     if (meta->now < due)
         return due;
@@ -107,8 +126,11 @@ void meta_space_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     DFS_ASSERT(space->asked);
     space->asked = false;
     space->due = dfs_time_add(meta->now, LOOK_EVERY_NS);
-    if (done->status == DFS_OK)
+    if (done->status == DFS_OK) {
         space->free_bytes = done->free_bytes;
+        space->capacity_bytes = done->capacity_bytes;
+        space->needed_bytes = room_needed(meta);
+    }
     if (meta->journal->blocked) {
         if (meta->phase == META_STOPPING)
             meta_fail(meta, DFS_NO_SPACE,
@@ -118,13 +140,15 @@ void meta_space_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
             meta_journal_retry(meta->journal);
         return;
     }
-    if (!meta_is_serving(meta) || done->status != DFS_OK || meta_checkpoint_is_running(meta))
+    if (!is_running(meta) || done->status != DFS_OK || meta_checkpoint_is_running(meta))
         return; /* a checkpoint uses the room that is kept for it */
-    if (done->free_bytes < room_needed(meta)) {
+    if (done->free_bytes < space->needed_bytes) {
         free_some(meta);
     } else if (space->is_short) {
         space->is_short = false;
-        dfs_trace_note(&meta->env, DFS_OK, "the metadata disk has free space again; accepting changes");
+        dfs_trace_note(&meta->env, DFS_OK,
+                       meta_is_serving(meta) ? "the metadata disk has free space again; accepting changes"
+                                             : "the metadata disk has free space again");
         meta_checkpoint_ask(meta); /* the one that failed for want of room */
     }
 }

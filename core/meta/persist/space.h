@@ -17,6 +17,9 @@ struct meta_space {
     dfs_time_ns due;      /* mono: when the disk may be asked again */
     uint64_t bytes_seen;  /* what the journal had written when the disk was asked last */
     uint64_t free_bytes;  /* 0: not known yet, or none */
+    uint64_t capacity_bytes;
+    uint64_t needed_bytes; /* for a checkpoint, when the disk answered last */
+    bool is_urgent;        /* the leader may hand over to this server, so the figures must be recent */
 };
 
 void meta_space_init(struct dfs_meta *meta);
@@ -25,6 +28,8 @@ void meta_space_close(struct dfs_meta *meta);
 /* Asks the disk for its free room: often while the journal grows or room is short. Returns the next deadline (mono). */
 dfs_time_ns meta_space_step(struct dfs_meta *meta);
 void meta_space_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
+/* The disk will soon be short, as of its last answer. */
+bool meta_space_is_low(const struct dfs_meta *meta);
 /* A write of metadata has found no room on the disk. */
 void meta_space_ran_out(struct dfs_meta *meta);
 
