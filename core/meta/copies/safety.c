@@ -40,6 +40,7 @@ void meta_safety_test(struct dfs_meta *meta)
     if (!meta_safe_mode_is_due(gone, live + gone, meta->config.brake_share_ppb, meta->config.brake_nodes))
         return;
     meta->safety->until = meta->fair + intervals(meta, meta->config.brake_release_intervals);
+    meta->safety->awaits_late = false;
     if (meta->safety->safe_mode)
         return;
     meta->safety->safe_mode = true;
@@ -157,6 +158,7 @@ void meta_safety_met(struct dfs_meta *meta, struct meta_node *node)
 static void warm_up_end(struct dfs_meta *meta)
 {
     struct meta_nodes *nodes = meta->nodes;
+    const bool has_losses = meta->safety->safe_mode;
 
     DFS_ASSERT(!nodes->warm);
     nodes->warm = true;
@@ -176,6 +178,19 @@ static void warm_up_end(struct dfs_meta *meta)
     nodes->expected = 0;
     dfs_trace_note(&meta->env, DFS_OK, "startup is complete: no longer waiting for data servers to rejoin");
     meta_safety_test(meta);
+    meta->safety->awaits_late = meta->safety->safe_mode && !has_losses;
+}
+
+/* Servers that were only started after the metadata server, as in a restore, have not failed. */
+static bool have_late_servers_come(const struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (node->state == DFS_NODE_JOINING || (node->state == DFS_NODE_EVICTED && node->absence.gone_at > 0))
+            return false;
+    }
+    return true;
 }
 
 /* Time --------------------------------------------------------------------------------------------------- */
@@ -204,7 +219,8 @@ bool meta_safety_step(struct dfs_meta *meta)
         warm_up_end(meta);
     if (meta->nodes->warm && meta->fair >= meta->safety->away_next)
         expire_maintenance(meta);
-    if (meta->safety->safe_mode && meta->fair >= meta->safety->until)
+    if (meta->safety->safe_mode &&
+        (meta->fair >= meta->safety->until || (meta->safety->awaits_late && have_late_servers_come(meta))))
         meta_safety_release(meta);
     return warm_now;
 }

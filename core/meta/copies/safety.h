@@ -27,6 +27,7 @@
 struct meta_safety {
     dfs_time_ns away_next;  /* the earliest meta_node.away_until */
     dfs_time_ns warm_until; /* fair: the end of start-up safe mode (nodes->warm) */
+    bool awaits_late;       /* safe mode began only because servers had not joined when startup ended */
     bool safe_mode;
     dfs_time_ns until; /* fair: safe mode ends, if no further server vanishes */
 };
