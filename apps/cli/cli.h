@@ -50,6 +50,7 @@ int cli_versions(int argc, char **argv);
 int cli_node(int argc, char **argv);
 int cli_nodes(int argc, char **argv);
 int cli_rebalance(int argc, char **argv);
+int cli_replication(int argc, char **argv);
 int cli_fsck(int argc, char **argv);
 int cli_explain(int argc, char **argv);
 int cli_status(int argc, char **argv);

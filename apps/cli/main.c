@@ -43,6 +43,8 @@ static const struct cli_command commands[] = {
     {"drain", "NAME", "Alias for dfs node drain.", cli_drain},
     {"undrain", "NAME", "Alias for dfs node undrain.", cli_undrain},
     {"rebalance", "[--dry-run] [--stop]", "Move blocks between data servers to even out disk usage.", cli_rebalance},
+    {"replication", "[set N | raise] [PATH] [-r] [--wait]", "Show or change the number of replicas of existing files.",
+     cli_replication},
     {"fsck", "[PREFIX]", "Check all files; exit with 1 if replicas are missing or corrupt.", cli_fsck},
     {"explain", "PATH", "Show why a file is under-replicated, and the state of its repair.", cli_explain},
     {"sessions", "[end ID [--yes]]", "List the clients that have open files or locks, or end a client's session.",
@@ -76,6 +78,12 @@ const struct cli_command *cli_find(const char *name)
     return NULL;
 }
 
+/* A long name takes its room from the usage, so that the descriptions stay aligned. */
+static int usage_width(const char *name)
+{
+    return strlen(name) > 9 ? 47 - (int)strlen(name) : 38;
+}
+
 static void help(void)
 {
     (void)printf("usage: dfs COMMAND [OPTION...] ...\n");
@@ -83,7 +91,8 @@ static void help(void)
         if (commands[i].run == NULL)
             (void)printf("\n%s:\n", commands[i].help);
         else
-            (void)printf("  %-9s %-38s %s\n", commands[i].name, commands[i].usage, commands[i].help);
+            (void)printf("  %-9s %-*s %s\n", commands[i].name, usage_width(commands[i].name), commands[i].usage,
+                         commands[i].help);
     (void)printf("\n"
                  "Every command accepts --help, --profile FILE and --json. "
                  "Put \"--\" before names that start with \"-\".\n"

@@ -633,6 +633,35 @@ enum dfs_status dfs_set_link_quota(struct dfs *dfs, const char *account, uint64_
 enum dfs_status dfs_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page,
                                 struct dfs_fault *ret_fault);
 
+/* Replication of existing files; since 0.4 ------------------------------------------------------------------------- */
+
+#define DFS_REPLICATION_MAX 9
+#define DFS_RAISE 0 /* as `replicas`: gives the low files the cluster's setting, and leaves the others alone */
+
+/* The figures of one page of files. */
+struct dfs_replication {
+    uint64_t files;
+    uint64_t changed_files;
+    uint64_t low_files; /* have fewer replicas than the cluster's setting, but were not set to fewer */
+    uint64_t files_with[DFS_REPLICATION_MAX + 1]; /* by the number of replicas that their weakest block is to have */
+    uint64_t blocks;
+    uint64_t short_blocks;   /* have yet to gain replicas */
+    uint64_t surplus_blocks; /* have yet to lose replicas */
+    uint64_t shared_blocks;  /* keep more replicas, because another version needs them */
+    uint64_t reserved[4];
+    char next[DFS_PATH_BYTES + 1]; /* pass it as `after` for the next page; "": there is none */
+};
+
+/*
+ * Both cover the file at `path` and all files below that directory, one page for each call. Begin with `after` NULL.
+ * dfs_set_replication is for administrators. Replicas are added or deleted in the background, until `short_blocks` and
+ * `surplus_blocks` are 0. For the asynchronous versions, `ret_page` must stay valid until `done` is called.
+ */
+enum dfs_status dfs_get_replication(struct dfs *dfs, const char *path, const char *after,
+                                    struct dfs_replication *ret_page, struct dfs_fault *ret_fault);
+enum dfs_status dfs_set_replication(struct dfs *dfs, const char *path, unsigned replicas, const char *after,
+                                    struct dfs_replication *ret_page, struct dfs_fault *ret_fault);
+
 /* Asynchronous calls ----------------------------------------------------------------------------------------------- */
 
 /* Valid only until `done` returns. */
@@ -718,6 +747,10 @@ uint64_t dfs_start_set_quota(struct dfs *dfs, enum dfs_usage_of of, const char *
                              uint64_t max_files, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_set_link_quota(struct dfs *dfs, const char *account, uint64_t max_links, dfs_done *done,
                                   void *done_ctx);
+uint64_t dfs_start_get_replication(struct dfs *dfs, const char *path, const char *after,
+                                   struct dfs_replication *ret_page, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_set_replication(struct dfs *dfs, const char *path, unsigned replicas, const char *after,
+                                   struct dfs_replication *ret_page, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page, dfs_done *done,
                                void *done_ctx);
 

@@ -21,7 +21,10 @@ _dfs() {
         COMPREPLY=($(compgen -W enable -- "$word"))
     elif [ "$command" = quota ] && [ "$COMP_CWORD" -eq 2 ]; then
         COMPREPLY=($(compgen -W "list set unset" -- "$word"))
-    elif [[ " du quota ls stat get mkdir rmdir mv ln rm restore versions touch chmod chown set fsck explain " == *" $command "* ]]; then
+    elif [ "$command" = replication ] && [ "$COMP_CWORD" -eq 2 ]; then
+        COMPREPLY=($(compgen -W "set raise" -- "$word"))
+        [ "${#COMPREPLY[@]}" -gt 0 ] || _dfs_paths "$word"
+    elif [[ " replication du quota ls stat get mkdir rmdir mv ln rm restore versions touch chmod chown set fsck explain " == *" $command "* ]]; then
         _dfs_paths "$word"
     fi
 }

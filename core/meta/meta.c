@@ -11,6 +11,7 @@
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
+#include "core/meta/copies/replication.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
@@ -307,6 +308,7 @@ static void on_serving(struct dfs_meta *meta)
 {
     meta_members_start(meta);
     meta_clients_start(meta);
+    meta_replication_start(meta);
     if (meta->restored && meta_restored_orphan_hidden(meta))
         meta_after_sync(meta, end_restore, &(struct meta_after){.id = {{0}}}); /* a crash until then repeats it */
     else
@@ -570,6 +572,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         meta_leases_step(meta);
         next = dfs_time_min(next, meta_expiry_step(meta));
         next = dfs_time_min(next, meta_backup_step(meta));
+        next = dfs_time_min(next, meta_replication_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
         meta_following_step(meta);
         next = dfs_time_min(next, meta_auth_primary_step(meta, &meta->hello->primary));

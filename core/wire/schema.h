@@ -311,7 +311,10 @@
     MESSAGE(225, PROBE, probe, V7, "The metadata server asks a data server to connect to another one.") \
     MESSAGE(226, PROBED, probed, V7, "A data server reports whether it has reached the other one.") \
     MESSAGE(227, CONDITION, condition, V7, "A data server reports the condition of its disk.") \
-    MESSAGE(228, SCRUB, scrub, V7, "The metadata server lets a data server verify all blocks after read errors.")
+    MESSAGE(228, SCRUB, scrub, V7, "The metadata server lets a data server verify all blocks after read errors.") \
+    REQUEST(229, REPLICATION, replication, V7, "A client inspects, or an operator changes, the replication of existing files.", \
+            REPLICATION_PAGE, INTENT, 0, "replication of") \
+    REPLY(230, REPLICATION_PAGE, replication_page, V7, "Paginated figures on the replication of files.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -1153,6 +1156,25 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* mode: enum dfs_mount_mode. features: DFS_FEATURE_... */
 #define DFS_FIELDS_M_MOUNT_DEFAULTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, mode) DFS_U32(NUM, S, features)
+
+/* Version 7: replication of existing files -------------------------------------------------------------------------- */
+
+/* One page of the file `path` and, if is_recursive, of the files below that directory. SET gives them `replicas`. RAISE
+ * gives the cluster's setting to the low files: those that have fewer replicas, but were not set to fewer. Both may be
+ * repeated. after: `last` of the previous page. */
+enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPLICATION_RAISE };
+#define DFS_FIELDS_M_REPLICATION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_recursive) \
+    NUM(S, action, uint8_t, 1, 0, DFS_REPLICATION_RAISE) NUM(S, replicas, uint8_t, 1, 0, DFS_REPLICAS_MAX)
+/* The figures are of this page, after the change. last: empty on the last page. files_with: at index N - 1, the files
+ * whose weakest block is to have N replicas. short_blocks, surplus_blocks: have yet to gain or lose replicas.
+ * shared_blocks: keep more for another version. low: the low files; status is unused. cluster_low: of all files,
+ * if the client may read them all. */
+#define DFS_FIELDS_M_REPLICATION_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, last, DFS_PATH_BYTES_MAX) DFS_U32(NUM, S, files) DFS_U32(NUM, S, changed) \
+    LIST(S, files_with, number, DFS_REPLICAS_MAX) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, short_blocks) \
+    DFS_U64(NUM, S, surplus_blocks) DFS_U64(NUM, S, shared_blocks) LIST(S, low, fsck_path, DFS_LIST_PAGE_MAX) \
+    DFS_U8(NUM, S, setting) DFS_U64(NUM, S, cluster_low)
 
 /* clang-format on */
 

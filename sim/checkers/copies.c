@@ -52,7 +52,7 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
     (void)arg;
     if (event->done->status != DFS_OK || !dfs_block_name_parse(event->name, &id))
         return;
-    const uint32_t wanted = sim_copies_wanted(run, &id);
+    const uint32_t wanted = sim_copies_least(run, &id);
     const struct sim_block *block = sim_copies_block(run->copies, &id);
     const struct sim_version *version = block == NULL ? NULL : sim_copies_owner(run, &id, sim_copies_are_kept);
     const char *checker =
@@ -104,13 +104,47 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
                           trace->block.index);
 }
 
+struct state {
+    bool is_journal_replaced;
+};
+
+static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
+                     bool begins)
+{
+    (void)index, (void)begins;
+    ((struct state *)arg)->is_journal_replaced |= sim_checker_replaces_journal(run, fault, host);
+}
+
+/* The operator's last change of replication has reached each file that stayed in its place meanwhile. */
+static void check_replicated(struct sim_run *run, const struct sim_version *version)
+{
+    const uint32_t replicas = run->cluster->replicated.last;
+
+    if (!sim_version_is_live(version) || version->committed_at >= run->cluster->replicated.began_at ||
+        version->stays != NULL || version->removed_at != 0)
+        return;
+    for (uint32_t i = 0; i < version->blocks_count; i++) {
+        const struct sim_block *block = version->blocks[i];
+        const uint32_t wanted = block != NULL ? sim_copies_wanted(run, &block->id) : replicas;
+        const bool may_keep_more =
+            version->is_edit || version->own != NULL || (block != NULL && block->sharers != NULL);
+
+        if (wanted < replicas || (wanted > replicas && !may_keep_more))
+            sim_run_violation(run, "copies", NULL, "block %u of \"%s\" is kept with %u replicas, but was set to %u", i,
+                              version->path, wanted, replicas);
+    }
+}
+
 static void end(struct sim_run *run, void *arg, bool settled)
 {
     struct sim_copies_count count;
 
-    (void)arg;
     if (!settled)
         return;
+    if (run->cluster->replicated.last != 0 && !((struct state *)arg)->is_journal_replaced) {
+        for (const struct sim_version *at = NULL; (at = sim_copies_version_next(run->copies, at)) != NULL;)
+            check_replicated(run, at);
+    }
     sim_copies_look(run, NULL, &count);
     /* The count leaves out three cases: blocks that are lost (acked_data reports them), copies on servers in
      * maintenance, and copies whose rot no read has found yet. */
@@ -127,9 +161,10 @@ static const struct sim_message_hook messages[] = {
 };
 
 const struct sim_checker sim_checker_copies = {.name = "copies",
-                                               .state_bytes = 1,
+                                               .state_bytes = sizeof(struct state),
                                                .hooks = {.traces = 1u << DFS_TRACE_PUBLISHED,
                                                          .trace = on_trace,
+                                                         .fault = on_fault,
                                                          .disk_done_verbs = 1u << DFS_DISK_REMOVE,
                                                          .disk_done_of = 1u << DFS_ROLE_DATA,
                                                          .disk_done = on_disk_done,

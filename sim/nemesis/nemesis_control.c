@@ -1,10 +1,12 @@
-/* The operator who changes settings, control hosts and the leader, one command at a time. */
+/* The operator who changes settings, replication, control hosts and the leader, one command at a time. */
 #include "sim/nemesis/nemesis_internal.h"
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scale.h"
 #include "sim/world/settings.h"
+
+#include <stdio.h>
 
 #define ADDRESS 0x20003u
 #define RETRY_NS (500 * DFS_MILLISECONDS)
@@ -23,6 +25,7 @@ struct sim_control {
     struct order *orders;
     size_t count;
     size_t done;
+    char after[DFS_PATH_BYTES_MAX + 1]; /* REPLICATION: the end of the last page */
     /* The reply to HOSTS. */
     bool has_hosts;
     uint64_t revision;
@@ -58,6 +61,33 @@ static void send_setting(struct sim_control *control, const struct sim_changes *
     control->run->ledger.forgets |= scaled.durability == DFS_SETTING_DURABILITY_ASYNC;
     sim_setting_requested(control->run->cluster, setting, set.is_set, (int64_t)set.value);
     send_command(control, DFS_CLIENT_SET_SETTING, &set, sizeof set);
+}
+
+static void send_replication(struct sim_control *control, uint32_t replicas)
+{
+    struct sim_cluster *cluster = control->run->cluster;
+    const struct dfs_m_replication set = {.path = dfs_text_of(""),
+                                          .after = dfs_text_of(control->after),
+                                          .is_recursive = 1,
+                                          .action = DFS_REPLICATION_SET,
+                                          .replicas = (uint8_t)replicas};
+
+    if (control->after[0] == '\0')
+        cluster->replicated.began_at = sim_run_time(control->run);
+    if (cluster->replicated.least == 0 || replicas < cluster->replicated.least)
+        cluster->replicated.least = replicas;
+    cluster->replicated.last = 0;
+    send_command(control, DFS_CLIENT_REPLICATION, &set, sizeof set);
+}
+
+/* true: another page follows. */
+static bool take_replication(struct sim_control *control, const struct dfs_m_replication_page *page)
+{
+    (void)snprintf(control->after, sizeof control->after, "%.*s", (int)page->last.count,
+                   page->last.count > 0 ? page->last.at : "");
+    if (page->last.count == 0)
+        control->run->cluster->replicated.last = (uint32_t)control->orders[control->done].injection->fault->replicas;
+    return page->last.count > 0;
 }
 
 static void send_hand_over(struct sim_control *control, struct dfs_id node)
@@ -137,6 +167,8 @@ static void send_next(void *arg, struct sim_world *world)
         control->done = control->count;
     else if (fault->kind == SIM_FAULT_SET)
         send_setting(control, &fault->stored, order->item);
+    else if (fault->kind == SIM_FAULT_REPLICATION)
+        send_replication(control, (uint32_t)fault->replicas);
     else if (fault->kind == SIM_FAULT_HAND_OVER)
         send_hand_over(control, sim_host_peer(sim_run_host(control->run, order->item))->node);
     else if (control->has_hosts)
@@ -177,7 +209,12 @@ static void on_answer(void *arg, uint64_t code, const void *answer)
         sim_setting_answered(run->cluster, result->status);
     else if (code == DFS_CLIENT_SET_HOSTS)
         note_revoked(control, order, is_ok);
-    if (is_ok && (order->injection->fault->kind != SIM_FAULT_CONTROL_HOSTS || code == DFS_CLIENT_SET_HOSTS)) {
+    const bool has_more = code == DFS_CLIENT_REPLICATION && is_ok && take_replication(control, result->message);
+
+    if (!is_ok)
+        control->after[0] = '\0';
+    if (is_ok && !has_more &&
+        (order->injection->fault->kind != SIM_FAULT_CONTROL_HOSTS || code == DFS_CLIENT_SET_HOSTS)) {
         sim_injection_effect(order->injection, sim_cluster_meta_host(run->cluster));
         control->done++;
     } else if (result->status == DFS_REFUSED || result->status == DFS_NOT_FOUND) {
@@ -228,6 +265,11 @@ void sim_injection_set(struct sim_injection *injection)
 {
     for (uint32_t i = 0; i < injection->fault->stored.count; i++)
         enqueue(injection, i);
+}
+
+void sim_injection_replication(struct sim_injection *injection)
+{
+    enqueue(injection, 0);
 }
 
 void sim_injection_control_hosts(struct sim_injection *injection)

@@ -123,8 +123,11 @@ const struct sim_version *sim_copies_version_next(const struct sim_copies *copie
 /* The version of this file; NULL: none was seen. */
 const struct sim_version *sim_copies_version_of(const struct sim_copies *copies, const struct dfs_id *file);
 
-/* How many replicas the block needs: the setting `replication` at the time of its upload. */
+/* How many replicas the block needs: the setting `replication` at the time of its upload. After an operator's change
+ * of replication it is the leader's figure, which the checker `copies` judges, but no less than sim_copies_least. */
 uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id *block);
+/* The fewest that the block may ever have needed. */
+uint32_t sim_copies_least(const struct sim_run *run, const struct dfs_block_id *block);
 
 /* The leader is about to fail during a change of a file below `prefix`, which the ledger does not know. That change may
  * leave no trace, so these files are uncertain from now on. */

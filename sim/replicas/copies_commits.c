@@ -3,6 +3,8 @@
  */
 #include "sim/replicas/copies_internal.h"
 
+#include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
 #include "core/base/mem.h"
 
 static struct sim_block *receipt_block(struct sim_copies *copies, const struct dfs_w_receipt *receipt)
@@ -121,11 +123,27 @@ void sim_commits_on_plan(struct sim_run *run, void *state, const struct sim_seen
         sim_version_of(*(struct sim_copies **)state, &plan->file)->replication = plan->copies_wanted;
 }
 
-uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id *block)
+static uint32_t planned(const struct sim_run *run, const struct dfs_block_id *block)
 {
     const struct sim_version *version =
         run->cluster->values_count > 0 ? sim_copies_version_of(run->copies, &block->file) : NULL;
 
     return version != NULL && version->replication != 0 ? version->replication
                                                         : (uint32_t)run->scenario->cluster.settings.replication;
+}
+
+uint32_t sim_copies_least(const struct sim_run *run, const struct dfs_block_id *block)
+{
+    const uint32_t least = run->cluster->replicated.least;
+
+    return least != 0 && least < planned(run, block) ? least : planned(run, block);
+}
+
+uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id *block)
+{
+    const struct dfs_meta *meta = run->cluster->replicated.least != 0 ? sim_cluster_meta(run->cluster) : NULL;
+    const struct meta_version *origin = meta != NULL ? meta_namespace_file(meta->ns, &block->file) : NULL;
+    const uint32_t least = sim_copies_least(run, block);
+
+    return origin != NULL && origin->file.copies_wanted > least ? origin->file.copies_wanted : least;
 }

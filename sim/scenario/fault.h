@@ -99,7 +99,8 @@ int sim_trigger_log_verb(int operation);
     X(SET, "set", false) \
     X(HAND_OVER, "hand_over", false) \
     X(CONTROL_HOSTS, "control_hosts", false) \
-    X(ADD_SECRET, "add_secret", false)
+    X(ADD_SECRET, "add_secret", false) \
+    X(REPLICATION, "replication", false)
 
 enum sim_fault_kind {
 #define X(name, text, drawn) SIM_FAULT_##name,
@@ -238,6 +239,7 @@ struct sim_fault {
     int64_t drift_ppm;
     bool now;          /* ROTATE_KEYS: the old keys end at once */
     bool inodes;       /* DISK_FULL */
+    int64_t replicas;  /* REPLICATION */
     int64_t blocks;    /* BIT_ROT */
     bool checksums;    /* BIT_ROT: they change, too */
     bool undetectable; /* BIT_ROT: they stay right */

@@ -723,6 +723,8 @@ static const struct dfs_conf_key rows[] = {
     KIND(SET, "set", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = AT(stored), .read = sim_stored_read,
          .schema = SIM_REF_SCHEMA("stored_settings"), .words = "cluster-wide settings",
          .help = "An operator runs `dfs config set` for each setting, or `dfs config unset` if its value is null."),
+    KIND(REPLICATION, "replication", DFS_KEY_COUNT, .offset = AT(replicas), .min = 1, .max = DFS_REPLICAS_MAX,
+         .help = "An operator gives all existing files this many replicas, with `dfs replication set N / -r`."),
     KIND(HAND_OVER, "hand_over", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN(ONE_METADATA),
          .help = "An operator makes this metadata server the leader with `dfs meta leader`."),
     KIND(CONTROL_HOSTS, "control_hosts", DFS_KEY_CUSTOM, OF_HOSTS,

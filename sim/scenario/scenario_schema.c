@@ -119,7 +119,8 @@ static const struct {
             HAS("restart") "," HAS("reset") "," HAS("half_open") "," HAS("bit_rot") "," HAS("forge") "," HAS("replay") "," HAS(
                 "rotate_keys") "," HAS("impersonate") "," HAS("undrain") "," HAS("rebalance") "," HAS("promote")),
         HAS_NOT("for"))},
-    {"fault", IF(ANY_OF(HAS("set") "," HAS("control_hosts")), ALL_OF(HAS_NOT("for") "," HAS_NOT("in_turn")))},
+    {"fault", IF(ANY_OF(HAS("set") "," HAS("control_hosts") "," HAS("replication")),
+                 ALL_OF(HAS_NOT("for") "," HAS_NOT("in_turn")))},
     {"fault", IF(ANY_OF(HAS("hand_over") "," HAS("add_secret")), HAS_NOT("for"))},
     {"clock", ANY_OF(HAS("offset") "," HAS("drift_ppm"))},
     {"link", "{\"minProperties\":3}"},

@@ -232,6 +232,8 @@ static json_t *kind_json(const struct sim_fault *fault, const struct sim_fault *
         return fault->now ? json_string("now") : json_true();
     case SIM_FAULT_SET:
         return changes_json(&fault->stored);
+    case SIM_FAULT_REPLICATION:
+        return json_integer(fault->replicas);
     case SIM_FAULT_REBALANCE:
         return json_true();
     default:

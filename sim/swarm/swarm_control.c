@@ -8,6 +8,7 @@
 #define REMOVAL_PERCENT 25
 #define HAND_OVER_PERCENT 30
 #define UNFIT_DISK_PERCENT 12
+#define REPLICATION_PERCENT 15
 #define ISOLATION_PERCENT 15
 #define ONE_ADDRESS_PERCENT 40
 #define SLOW_INVENTORY_PERCENT 25
@@ -111,6 +112,18 @@ static void slow_inventories(struct dice *dice)
     cluster->bounds.data_inventory_window = 1;
 }
 
+/* Never below the initial setting, for which the faults were planned. */
+static void change_replication(struct dice *dice)
+{
+    const int64_t setting = dice->swarm.scenario->cluster.replication;
+    struct sim_fault *fault = add(dice, SIM_FAULT_REPLICATION);
+    const int64_t at_ns = fault->at_ns;
+
+    fault->replicas = setting + 1;
+    if (hits(dice, 60))
+        sim_swarm_fault(&dice->swarm, SIM_FAULT_REPLICATION, at_ns + MS(roll(dice, 1, 8000)), 0)->replicas = setting;
+}
+
 void sim_swarm_control(const struct swarm *swarm)
 {
     struct dice dice = dice_of(swarm);
@@ -130,6 +143,8 @@ void sim_swarm_control(const struct swarm *swarm)
         sim_host_refs_add(&add(&dice, SIM_FAULT_CONTROL_HOSTS)->hosts, SIM_HOST_ALL_META, 0);
     if (hits(&dice, SLOW_INVENTORY_PERCENT))
         slow_inventories(&dice);
+    if (hits(&dice, REPLICATION_PERCENT) && swarm->scenario->cluster.data > swarm->scenario->cluster.replication)
+        change_replication(&dice);
 }
 
 static void remove_host(struct dice *dice, uint32_t removed)

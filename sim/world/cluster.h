@@ -153,6 +153,12 @@ struct sim_cluster {
     void *script;
     struct sim_setting_value *values; /* settings.h */
     size_t values_count;
+    /* The operator's commands that set the replication of all files. */
+    struct {
+        uint32_t least;       /* that any has asked for; 0: there was none */
+        uint32_t last;        /* of the newest, once it has succeeded; otherwise 0 */
+        dfs_time_ns began_at; /* the newest; in the scenario's time */
+    } replicated;
     bool has_control_hosts; /* an operator has asked to store a list of them */
     struct sim_node stranger;
     struct sim_admin *admin; /* NULL: no data server was drained yet */

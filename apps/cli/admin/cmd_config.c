@@ -192,6 +192,9 @@ static void print_change(json_t *setting)
     (void)printf("%s is now %s (source: ", name, value);
     print_source(setting);
     (void)printf(")\n");
+    if (strcmp(name, "replication") == 0)
+        (void)printf("Existing files keep their replicas. Change those with dfs replication raise, or dfs replication "
+                     "set N PATH.\n");
     if (strcmp(name, "mount_mode") == 0)
         (void)printf("Running mounts keep their mode until they are remounted. Mounts older than 0.4 ignore it.\n");
     if (strcmp(name, "data_transport") != 0)
@@ -202,6 +205,29 @@ static void print_change(json_t *setting)
     else
         (void)printf("New files are stored%s unencrypted. Clients with \"require_sealed\": true cannot write.\n",
                      strcmp(value, "plain") == 0 ? " and sent" : "");
+}
+
+/* Says what a value gives up. */
+static void warn(const struct command *command)
+{
+    static const struct {
+        const char *name;
+        int64_t value;
+        const char *words;
+    } risks[] = {
+        {"replication", 1,
+         "new files have no redundancy: the failure of one disk loses them, and they cannot be read while their data "
+         "server is down"},
+        {"trash_keep", 0,
+         "deleted and replaced files can no longer be restored, and those in the trash now are being deleted "
+         "permanently; a metadata backup loses every file that is deleted or replaced after it"},
+        {"durability", DFS_SETTING_DURABILITY_ASYNC,
+         "writes are acknowledged before they reach the disks, so a power failure can lose recently stored files"},
+    };
+
+    for (size_t i = 0; i < sizeof risks / sizeof risks[0]; i++)
+        if (strcmp(command->row->name, risks[i].name) == 0 && command->value == risks[i].value)
+            (void)fprintf(stderr, "dfs: config: warning: %s\n", risks[i].words);
 }
 
 static void print(const struct command *command, bool is_json)
@@ -235,6 +261,8 @@ int cli_config(int argc, char **argv)
     rc = request(&cli, &command);
     if (rc == 0)
         print(&command, cli.json);
+    if (rc == 0 && command.verb == VERB_SET && command.row != NULL)
+        warn(&command);
     json_decref(command.settings);
     return rc;
 }

@@ -2,6 +2,7 @@
  * dfs fsck, explain, status: how the cluster is, which files are not whole, and why.
  */
 #include "apps/cli/admin/host_session.h"
+#include "apps/cli/admin/replication.h"
 #include "apps/cli/admin/servers.h"
 #include "apps/common/os/deadline.h"
 #include "apps/common/os/output.h"
@@ -38,6 +39,7 @@ struct fsck {
     uint64_t orphans;
     json_t *paths;
     json_t *misplaced; /* paths of whole files whose replicas could be spread over more hosts or zones */
+    json_t *low;       /* paths of files that have fewer replicas than the cluster's setting */
     bool more;
     bool has_closed;
     char after[DFS_PATH_BYTES_MAX + 1];
@@ -79,11 +81,12 @@ static void print_fsck(struct fsck *fsck, bool as_json)
     size_t i;
 
     if (as_json) {
-        cli_print_json(json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O, s:O}", "files", cli_json_number(fsck->files),
-                                 "blocks", cli_json_number(fsck->blocks), "whole", cli_json_number(fsck->whole),
-                                 "under", cli_json_number(fsck->under), "missing", cli_json_number(fsck->missing),
-                                 "corrupt", cli_json_number(fsck->corrupt), "orphans", cli_json_number(fsck->orphans),
-                                 "paths", fsck->paths, "misplaced", fsck->misplaced));
+        cli_print_json(json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O, s:O, s:O}", "files",
+                                 cli_json_number(fsck->files), "blocks", cli_json_number(fsck->blocks), "whole",
+                                 cli_json_number(fsck->whole), "under", cli_json_number(fsck->under), "missing",
+                                 cli_json_number(fsck->missing), "corrupt", cli_json_number(fsck->corrupt), "orphans",
+                                 cli_json_number(fsck->orphans), "paths", fsck->paths, "misplaced", fsck->misplaced,
+                                 "low_replication", fsck->low));
         return;
     }
     json_array_foreach(fsck->paths, i, entry)
@@ -98,6 +101,15 @@ static void print_fsck(struct fsck *fsck, bool as_json)
 
         (void)printf("MISPLACED  %s\n", cli_shown(json_string_value(entry), path));
     }
+    json_array_foreach(fsck->low, i, entry)
+    {
+        char path[CLI_SHOWN_BYTES];
+
+        (void)printf("LOW_REPLICATION  %s\n", cli_shown(json_string_value(entry), path));
+    }
+    if (json_array_size(fsck->low) > 0)
+        (void)printf("LOW_REPLICATION: stored with fewer replicas than the cluster's setting; run dfs replication "
+                     "raise.\n");
     if (json_array_size(fsck->misplaced) > 0)
         (void)printf("MISPLACED: replicas of %zu intact file%s share a host or zone, although other hosts or zones "
                      "are\n"
@@ -134,6 +146,7 @@ int cli_fsck(int argc, char **argv)
         return rc;
     fsck.paths = json_array();
     fsck.misplaced = json_array();
+    fsck.low = json_array();
     cli_progress_begin(&progress, true);
     do {
         const struct dfs_m_fsck ask = {.prefix = dfs_text_of(prefix), .after = dfs_text_of(fsck.after)};
@@ -143,12 +156,15 @@ int cli_fsck(int argc, char **argv)
         cli_progress_count(&progress, "files checked", fsck.files, DFS_SIZE_UNKNOWN);
     } while (rc == 0 && fsck.more && session.interrupts == 0);
     cli_progress_end(&progress);
+    if (rc == 0 && session.interrupts == 0)
+        rc = cli_list_low_files(&session, what, prefix, fsck.low);
     if (rc == 0) {
         print_fsck(&fsck, cli.json);
         rc = fsck.under + fsck.missing + fsck.corrupt > 0 ? 1 : 0; /* the command worked, but the answer is no */
     }
     json_decref(fsck.paths);
     json_decref(fsck.misplaced);
+    json_decref(fsck.low);
     cli_session_close(&session);
     return rc;
 }

@@ -15,7 +15,7 @@ static const char critical_checks[] = "LOST_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADA
 /* Nothing has failed yet, so these are listed last. */
 static const char advisory_checks[] =
     "CLUSTER_NEARLY_FULL|SERVER_NEARLY_FULL|METADATA_DISK_NEARLY_FULL|ETCD_NEARLY_FULL|"
-    "QUOTA_NEARLY_FULL|ETCD_NOT_COMPACTED|SETTINGS_DIFFER|OLD_CLIENT|NO_BACKUP|OLD_BACKUP";
+    "QUOTA_NEARLY_FULL|ETCD_NOT_COMPACTED|SETTINGS_DIFFER|OLD_CLIENT|LOW_REPLICATION|NO_BACKUP|OLD_BACKUP";
 
 json_t *dfs_json_id(const struct dfs_id *id)
 {

@@ -10,6 +10,7 @@
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
+#include "core/meta/persist/replication.h"
 #include "core/meta/persist/servers.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/space.h"
@@ -101,6 +102,9 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed)
         return "start all data servers. If that does not help, stop this control host, and recover a more recent one, "
                "or accept the loss with dfs control recover --force";
+    if ((check == META_CHECK_SERVER_GONE || check == META_CHECK_STANDBY_GONE) && meta_following_trouble(meta) != NULL)
+        return "start that server. If it is permanently lost, resolve OTHER_JOURNAL first: no server can be removed "
+               "while changes are blocked";
     if (check == META_CHECK_METADATA_DISK_FULL && meta->servers->count > 1)
         return "free some space on that server's disk; the leadership moves automatically as soon as a standby can "
                "write to its own disk";
@@ -185,6 +189,15 @@ static void check_blocks(const struct saying *saying)
     if (unplaced > 0)
         say(saying, META_CHECK_FEW_COPIES, NULL,
             "%u blocks are under-replicated, and no other data server can accept a replica", unplaced);
+}
+
+static void check_replication(const struct saying *saying)
+{
+    const uint64_t low = meta_low_files(saying->meta);
+
+    if (low > 0)
+        say(saying, META_CHECK_LOW_REPLICATION, NULL, "%llu file%s stored with fewer than the cluster's %u replicas",
+            (unsigned long long)low, low == 1 ? " is" : "s are", saying->meta->config.replication);
 }
 
 /* Data servers --------------------------------------------------------------------------------------------- */
@@ -365,8 +378,8 @@ static void check_metadata(const struct saying *saying)
             "the metadata server has just started and is waiting for %u data servers to rejoin", meta->nodes->expected);
     if (meta->safety->safe_mode)
         say(saying, META_CHECK_SAFE_MODE, NULL,
-            "many data servers failed at once: only blocks with a single replica are repaired, and "
-            "nothing is deleted");
+            "many data servers %s: only blocks with a single replica are repaired, and nothing is deleted",
+            meta->safety->awaits_late ? "have not joined since the metadata server started" : "failed at once");
 }
 
 static void check_etcd_certificate(const struct saying *saying, const struct meta_server *server, uint64_t end_s)
@@ -594,6 +607,7 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     check_auth(&saying);
     check_clients(&saying);
     check_quotas(&saying);
+    check_replication(&saying);
     /* After those: an answer has room for a limited number of checks. */
     for (uint32_t i = 0; i < meta->nodes->count; i++)
         check_server(&saying, meta->nodes->by_index[meta->nodes->by_id[i]]);

@@ -14,6 +14,8 @@
     X(ONE_COPY, "keep all data servers running until these blocks are re-replicated") \
     X(FEW_COPIES, \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
+    X(LOW_REPLICATION, "run dfs replication raise; dfs fsck lists the files. To keep fewer replicas on purpose, run " \
+                       "dfs replication set N PATH") \
     X(REJECTED_REPLICAS, "wait until dfs replaces the damaged replicas with intact ones; if dfs fsck reports a file " \
                          "as BLOCK_LOST, store it again") \
     X(NO_SERVERS, "start the data servers; if they cannot join, check their logs") \

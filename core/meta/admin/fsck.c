@@ -11,8 +11,6 @@
 #include "core/meta/state/walk.h"
 #include "core/meta/tree/read.h"
 
-#include <string.h>
-
 /* A path on the wire. */
 #define PATH_BYTES 3
 
@@ -92,23 +90,6 @@ static void path_check(struct dfs_meta *meta, const struct meta_path *path, stru
                                       : DFS_OK;
 }
 
-/* Moves on to the folder's own name, or to what lies below it; false: there is nothing more. Names that only begin like the folder, such as "docs-old" and
- * "docs2" beside "docs", do not belong to it. */
-static bool is_inside(const struct dfs_meta *meta, struct meta_walk *walk, struct dfs_text folder)
-{
-    char key[DFS_PATH_BYTES_MAX + 1];
-
-    if (walk->path == NULL || folder.count == 0)
-        return walk->path != NULL;
-    if (walk->text_bytes == folder.count && memcmp(walk->text, folder.at, folder.count) == 0)
-        return true;
-    memcpy(key, folder.at, folder.count);
-    key[folder.count] = '/';
-    if (memcmp(walk->text, key, walk->text_bytes < folder.count + 1 ? walk->text_bytes : folder.count + 1) < 0)
-        meta_walk_seek(walk, meta->ns, key, folder.count + 1, false);
-    return walk->path != NULL && walk->text_bytes > folder.count && memcmp(walk->text, key, folder.count + 1) == 0;
-}
-
 struct meta_intent meta_intent_fsck(struct dfs_m_fsck *body)
 {
     return (struct meta_intent){
@@ -126,8 +107,8 @@ struct meta_result meta_on_fsck(struct dfs_meta *meta, struct meta_request *requ
 
     page.paths = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page.paths);
     DFS_ASSERT(page.paths != NULL);
-    for (meta_walk_seek(&walk, meta->ns, from->at, from->count, body->after.count > 0); is_inside(meta, &walk, folder);
-         meta_walk_next(&walk)) {
+    for (meta_walk_seek(&walk, meta->ns, from->at, from->count, body->after.count > 0);
+         meta_walk_is_inside(&walk, folder.at, folder.count); meta_walk_next(&walk)) {
         if (!dfs_scope_allows(request->peer->claims.scope, 'r', walk.text, walk.text_bytes))
             continue;
         bytes += PATH_BYTES + walk.text_bytes;

@@ -5,6 +5,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/copies/removals.h"
+#include "core/meta/copies/replication.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/verify.h"
 
@@ -202,7 +203,7 @@ static void trim_begin(struct dfs_meta *meta, struct meta_trim *trim, uint32_t s
 static bool can_begin(const struct dfs_meta *meta)
 {
     return !meta_deletions_are_held(meta) && meta->trims->running < meta->config.bounds.trims &&
-           !meta->verifies->is_full;
+           !meta->verifies->is_full && !meta_replication_holds_trims(meta);
 }
 
 void meta_trim_step(struct dfs_meta *meta)

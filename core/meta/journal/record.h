@@ -47,9 +47,9 @@
     X(26, ATTRIBUTES, attributes) X(27, RUNS, runs) X(28, NAMELESS, nameless) X(29, PROPERTIES, properties) \
     X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
     X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts) \
-    X(40, QUOTA, quota)
+    X(40, QUOTA, quota) X(41, REPLICATION, replication)
 
-#define META_RECORD_NUMBER_MAX 40
+#define META_RECORD_NUMBER_MAX 41
 #define META_RECORD_OPEN_FIRST 11
 
 /*
@@ -59,10 +59,11 @@
  *   3  directories
  *   4  sealed files
  *   5  sessions, slices, hard links, special files, "user." attributes, stored settings, control hosts and quotas
- *   6  ACLs, other extended attributes, and the setting mount_mode
+ *   6  ACLs, other extended attributes, the setting mount_mode, and changes of replication
  */
 #define META_FORMAT 6
 #define META_FORMAT_ACLS 6
+#define META_FORMAT_REPLICATION 6
 #define META_FORMAT_SESSIONS 5
 #define META_FORMAT_SEALED 4
 #define META_FORMAT_UNSEALED 3
@@ -172,7 +173,8 @@
  * are the file. secret: the name of the data secret from which the keys of its blocks come (core/meta/persist/seal.h); 0: they are not sealed.
  * generation: counts the replacements of the entry. is_reserved, is_spilled, is_alias: as in state/namespace.h.
  * is_sliced: its content is the tree below the PAGE `root`; 0: one hole. special: FIFO, SOCKET or 0.
- * account: that is charged for it and its blocks; empty: none. linker: the same for an alias, which older readers would count as a file. */
+ * account: that is charged for it and its blocks; empty: none. linker: the same for an alias, which older readers would count as a file.
+ * choice: as in REPLICATION. */
 #define META_FIELDS_R_FILE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, folder) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, current) DFS_U64(NUM, S, version) \
     DFS_U64(NUM, S, serial) DFS_U64(NUM, S, created_ms) DFS_U64(NUM, S, removed_ms) DFS_U64(NUM, S, size_bytes) \
@@ -185,7 +187,7 @@
     DFS_U32(NUM, S, generation) DFS_BOOL(NUM, S, is_reserved) DFS_BOOL(NUM, S, is_spilled) \
     DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, root) DFS_BOOL(NUM, S, is_alias) \
     NUM(S, special, uint8_t, 1, 0, DFS_KIND_LAST) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
-    TEXT(S, account, DFS_USER_BYTES_MAX) TEXT(S, linker, DFS_USER_BYTES_MAX) META_CHANGED_MS(NUM, S)
+    TEXT(S, account, DFS_USER_BYTES_MAX) TEXT(S, linker, DFS_USER_BYTES_MAX) META_CHANGED_MS(NUM, S) DFS_U8(NUM, S, choice)
 
 /* As PLACE, with a name in a folder. touched_ns and from: as in FOLDER. entry, generation: as in FILE_2; 0: as before. */
 #define META_FIELDS_R_PLACE_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -209,6 +211,11 @@
     ID(S, file) NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
     DFS_U32(NUM, S, changed_s) \
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) META_CHANGED_MS(NUM, S)
+
+/* copies_wanted: of the blocks that were uploaded for a known file, even an expired one. choice: what an operator has
+ * chosen for this version (state/replication.h). */
+#define META_FIELDS_R_REPLICATION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, file) NUM(S, copies_wanted, uint8_t, 1, 1, DFS_REPLICAS_MAX) DFS_U8(NUM, S, choice)
 
 /* All that is noted of a known file. */
 #define META_FIELDS_R_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

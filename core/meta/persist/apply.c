@@ -6,6 +6,7 @@
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/numbers.h"
+#include "core/meta/persist/replication.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
@@ -17,6 +18,8 @@
 #include <string.h>
 
 #define STAGED_ROOM_FIRST 16
+
+_Static_assert(DFS_ACK_LAST <= 3 && DFS_DURABILITY_LAST <= 3, "struct meta_file has two bits for each");
 
 /* State -------------------------------------------------------------------------------------------------- */
 
@@ -77,6 +80,7 @@ void meta_state_init(struct dfs_meta *meta)
     meta->epochs = dfs_alloc_zero(sizeof *meta->epochs);
     meta->sessions = dfs_alloc_zero(sizeof *meta->sessions);
     meta->hosts = dfs_alloc_zero(sizeof *meta->hosts);
+    meta->replication = dfs_alloc_zero(sizeof *meta->replication);
     meta_settings_init(meta);
     meta->records = dfs_alloc_zero(sizeof *meta->records);
     state_begin(meta);
@@ -111,6 +115,8 @@ void meta_state_close(struct dfs_meta *meta)
     dfs_free(meta->epochs);
     dfs_free(meta->sessions);
     dfs_free(meta->hosts);
+    dfs_free(meta->replication->notes);
+    dfs_free(meta->replication);
     meta_settings_close(meta);
     dfs_free(meta->records);
     meta->ns = NULL;
@@ -230,8 +236,9 @@ static struct meta_version *version_make(struct dfs_meta *meta, const struct met
     version->digest = record->digest;
     version->block_size_bytes = record->block_size_bytes & 0xffffff; /* a block has at most 10 MB: this loses nothing */
     version->file.copies_wanted = record->copies_wanted;
-    version->file.ack = record->ack;
-    version->file.durability = record->durability;
+    version->file.choice = record->choice;
+    version->file.ack = record->ack & 3u;
+    version->file.durability = record->durability & 3u;
     version->file.flags = (record->even != 0 ? META_FILE_EVEN : 0) | (record->is_alias != 0 ? META_FILE_ALIAS : 0);
     meta_seal_note(meta, version, record->secret);
     meta_blockmap_add(meta->map, &version->file, staged->extents, record->blocks);
@@ -268,7 +275,10 @@ static enum dfs_status apply_root(struct dfs_meta *meta, const struct meta_r_roo
 
     if (version == NULL || !meta_version_is_sliced(version))
         return DFS_OK; /* it expired before the checkpoint reached it */
-    return tree_assign(meta, version, record->root) ? DFS_OK : DFS_BAD_REQUEST;
+    if (!tree_assign(meta, version, record->root))
+        return DFS_BAD_REQUEST;
+    meta_replication_changed(meta, version);
+    return DFS_OK;
 }
 
 /* Some blocks of a file that has expired. */
@@ -280,8 +290,8 @@ static enum dfs_status apply_nameless(struct dfs_meta *meta, const struct meta_r
         version = meta_namespace_add(meta->ns, &record->file, 0);
         meta_version_account_set(meta->ns, version, record->account.at, record->account.count);
         version->file.copies_wanted = record->copies_wanted;
-        version->file.ack = record->ack;
-        version->file.durability = record->durability;
+        version->file.ack = record->ack & 3u;
+        version->file.durability = record->durability & 3u;
         meta_seal_note(meta, version, record->secret);
         meta_blockmap_add_none(meta->map, &version->file, record->blocks);
         meta_namespace_unname(meta->ns, version);
@@ -363,7 +373,7 @@ static enum dfs_status apply_file_2(struct dfs_meta *meta, const struct meta_r_f
     struct meta_folder *folder = folder_named(meta, record->folder);
     struct meta_version *version;
 
-    if (folder == NULL || !name_is_valid(record->name))
+    if (folder == NULL || !name_is_valid(record->name) || !meta_choice_is_valid(record->choice))
         return DFS_BAD_REQUEST;
     version = version_make(meta, record);
     if (version == NULL || !link_is_possible(version, record))
@@ -380,6 +390,7 @@ static enum dfs_status apply_file_2(struct dfs_meta *meta, const struct meta_r_f
     version_assign(meta, version,
                    (struct meta_place){.folder = folder->no, .name = record->name.at, .name_bytes = record->name.count},
                    record->current != 0, record->version, record->removed_ms);
+    meta_replication_changed(meta, version);
     return DFS_OK;
 }
 
@@ -600,6 +611,8 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         return meta_trees_add_page(meta->trees, &record->page) ? DFS_OK : DFS_BAD_REQUEST;
     case META_RECORD_ROOT:
         return apply_root(meta, &record->root);
+    case META_RECORD_REPLICATION:
+        return meta_replication_apply(meta, &record->replication);
     case META_RECORD_SETTINGS:
         return meta_settings_apply(meta, &record->settings);
     case META_RECORD_HOSTS:

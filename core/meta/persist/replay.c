@@ -6,6 +6,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/numbers.h"
+#include "core/meta/persist/replication.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/trash.h"
@@ -72,6 +73,7 @@ bool meta_replay_end(struct dfs_meta *meta)
                   "backup (dfs meta restore)");
         return false;
     }
+    meta_replication_replayed(meta);
     if (!meta_seal_check(meta))
         return false;
     meta_seal_log_unreadable(meta);

@@ -1,6 +1,7 @@
 #include "core/meta/persist/slices.h"
 
 #include "core/base/minmax.h"
+#include "core/meta/state/replication.h"
 
 uint32_t meta_version_block_with(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset)
 {
@@ -68,7 +69,7 @@ struct meta_sums meta_version_sums(const struct dfs_meta *meta, const struct met
     return sums;
 }
 
-struct meta_traits meta_version_traits(const struct dfs_meta *meta, const struct meta_version *version)
+static struct meta_traits traits_of_blocks(const struct dfs_meta *meta, const struct meta_version *version)
 {
     struct meta_traits traits = {.copies_wanted = 0};
 
@@ -82,6 +83,17 @@ struct meta_traits meta_version_traits(const struct dfs_meta *meta, const struct
         return meta_file_traits(&version->file);
     for (uint32_t i = 0; i < layout->runs_count; i++)
         meta_traits_add(&traits, meta_file_traits(layout->parts[i].file));
+    return traits;
+}
+
+struct meta_traits meta_version_traits(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    struct meta_traits traits = traits_of_blocks(meta, version);
+
+    if (version->file.choice != 0 && traits.copies_wanted != 0) {
+        traits.copies_wanted = meta_choice_replicas(version->file.choice);
+        traits.copies_least = (uint8_t)dfs_max(traits.copies_least, traits.copies_wanted);
+    }
     return traits;
 }
 

@@ -40,6 +40,7 @@ void meta_version_record(const struct dfs_meta *meta, const struct meta_version 
         .even = (version->file.flags & META_FILE_EVEN) != 0,
         .blocks = version->file.blocks_count,
         .copies_wanted = version->file.copies_wanted,
+        .choice = version->file.choice,
         .ack = version->file.ack,
         .durability = version->file.durability,
         .secret = meta_seal_name(meta, version->secret),

@@ -127,6 +127,7 @@ struct dfs_meta {
     struct meta_hosts *hosts;
     struct meta_discovery *discovery;
     struct meta_fitness *fitness;
+    struct meta_replication *replication;
     struct meta_handover *handover;
     struct meta_export *export;
     struct meta_fetch *fetch;

@@ -38,9 +38,11 @@ struct meta_file {
     } blocks;           /* numbers in the block map's pool: meta_file_at() */
     uint32_t blocks_count;
     uint8_t copies_wanted;
-    uint8_t ack;        /* enum dfs_ack */
-    uint8_t durability; /* enum dfs_durability */
-    uint8_t flags;      /* META_FILE_... */
+    uint8_t ack : 2;        /* enum dfs_ack */
+    uint8_t durability : 2; /* enum dfs_durability */
+    uint8_t counted : 4;    /* its index in files_by_replicas; not journaled */
+    uint8_t choice;         /* of replication (replication.h) */
+    uint8_t flags;          /* META_FILE_... */
 };
 
 /* Blocks are equal to within a byte (the size was known); otherwise block_size_bytes each, the last may be shorter. */
@@ -157,7 +159,9 @@ struct meta_namespace {
     struct dfs_heap due;       /* meta_trash.by_due */
     uint64_t sequence;         /* the newest version number given */
     meta_total trash_bytes;    /* the sum of the sizes of the versions in the trash */
-    uint32_t nameless;         /* versions */
+    /* Current files by the replication of their weakest block. At 0: those without blocks, or lowered on purpose. */
+    uint64_t files_by_replicas[DFS_REPLICAS_MAX + 1];
+    uint32_t nameless; /* versions */
     bool replaying;
 };
 

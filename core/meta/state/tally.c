@@ -2,6 +2,8 @@
 
 #include "core/base/mem.h"
 
+#include <string.h>
+
 struct meta_usage meta_usage_of_name(const struct meta_version *version)
 {
     if (!meta_version_is_public(version))
@@ -34,6 +36,8 @@ void meta_tally_version(struct meta_namespace *ns, const struct meta_version *ve
     const struct meta_usage usage = usage_now(version);
 
     add_above(ns, version->path, usage, sign);
+    if (usage.files > 0)
+        ns->files_by_replicas[version->file.counted] += sign > 0 ? 1 : UINT64_MAX;
     if (account != NULL)
         account->usage.trash_bytes += sign * usage.trash_bytes;
 }
@@ -69,6 +73,7 @@ void meta_tally_reset(struct meta_namespace *ns)
     struct meta_folder *folder;
     meta_folder_no no = 0;
 
+    memset(ns->files_by_replicas, 0, sizeof ns->files_by_replicas);
     while ((folder = meta_folders_each(&ns->folders, &no)) != NULL)
         folder->usage = (struct meta_usage){.files = 0};
     for (struct meta_account *at = meta_accounts_from(&ns->accounts, 0); at != NULL; at = meta_account_next(at))
@@ -79,14 +84,17 @@ bool meta_tally_is_sound(const struct meta_namespace *ns)
 {
     struct meta_usage *sums = dfs_alloc_zero_array((size_t)ns->folders.pool.used + 1, sizeof *sums);
     const struct meta_folder *folder;
-    bool is_sound = true;
+    uint64_t by_replicas[DFS_REPLICAS_MAX + 1] = {0};
 
     for (meta_version_no number = 1; number <= ns->versions.used; number++) {
         const struct meta_version *version = meta_version_at(ns, number);
 
         if (version->path != 0)
             meta_usage_add(&sums[meta_path_at(&ns->paths, version->path)->folder], usage_now(version), 1);
+        by_replicas[version->file.counted] += version->path != 0 && usage_now(version).files > 0;
     }
+    bool is_sound = memcmp(by_replicas, ns->files_by_replicas, sizeof by_replicas) == 0;
+
     for (meta_folder_no no = META_ROOT; (folder = meta_folders_each(&ns->folders, &no)) != NULL;)
         meta_usage_add(&sums[meta_path_at(&ns->paths, folder->path)->folder], folder->usage, 1);
     for (meta_folder_no no = 0; is_sound && (folder = meta_folders_each(&ns->folders, &no)) != NULL;)

@@ -28,7 +28,9 @@ struct meta_sums {
 
 /* What holds for the blocks behind some slices. */
 struct meta_traits {
-    uint8_t copies_wanted; /* the most that any of them has */
+    /* The most and the fewest replicas that any of them has. Pages miss later changes (persist/replication.h). */
+    uint8_t copies_wanted;
+    uint8_t copies_least;
     bool has_sealed;
     bool has_partial; /* a slice that is not a whole block */
 };
@@ -41,6 +43,8 @@ struct meta_page {
     uint32_t count;
     uint32_t holders; /* pages and trees; 0: it is pending */
     struct meta_traits traits;
+    uint32_t survey; /* the newest that has visited it, and with which need (persist/replication.h) */
+    uint8_t survey_need;
     uint64_t from; /* the first slice below it begins here, and the last ends at `to` */
     uint64_t to;
     struct meta_sums sums;

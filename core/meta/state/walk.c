@@ -54,3 +54,18 @@ void meta_walk_next(struct meta_walk *walk)
 {
     settle(walk, meta_folder_at(&walk->ns->folders, walk->path->folder), meta_order_next(&walk->ns->paths, walk->path));
 }
+
+bool meta_walk_is_inside(struct meta_walk *walk, const char *folder, size_t folder_bytes)
+{
+    char key[DFS_PATH_BYTES_MAX + 1];
+
+    if (walk->path == NULL || folder_bytes == 0)
+        return walk->path != NULL;
+    if (walk->text_bytes == folder_bytes && memcmp(walk->text, folder, folder_bytes) == 0)
+        return true;
+    memcpy(key, folder, folder_bytes);
+    key[folder_bytes] = '/';
+    if (memcmp(walk->text, key, walk->text_bytes < folder_bytes + 1 ? walk->text_bytes : folder_bytes + 1) < 0)
+        meta_walk_seek(walk, walk->ns, key, folder_bytes + 1, false);
+    return walk->path != NULL && walk->text_bytes > folder_bytes && memcmp(walk->text, key, folder_bytes + 1) == 0;
+}

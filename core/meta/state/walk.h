@@ -17,6 +17,9 @@ struct meta_walk {
 /* To the first file whose path is >= (or, with `after`, >) this key. Any bytes are a key. */
 void meta_walk_seek(struct meta_walk *walk, const struct meta_namespace *ns, const char *key, size_t key_bytes,
                     bool after);
+/* Moves on to the file `folder`, or to what is below that directory; false: there is nothing more. Names that only begin
+ * like it, such as "docs-old" and "docs2" beside "docs", do not belong to it. */
+bool meta_walk_is_inside(struct meta_walk *walk, const char *folder, size_t folder_bytes);
 void meta_walk_next(struct meta_walk *walk);
 
 #endif

@@ -1,6 +1,7 @@
 #include "core/meta/tree/inode.h"
 
 #include "core/meta/persist/append.h"
+#include "core/meta/persist/replication.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/clone.h"
 #include "core/meta/tree/directory.h"
@@ -146,6 +147,7 @@ void meta_inode_set_content(struct dfs_meta *meta, const struct meta_request *re
     const uint64_t other_batch = meta->answers->other_batch;
 
     content->touched_ns = meta_inode_shows_at(meta, previous);
+    meta_replication_inherit(meta, previous, content);
     meta_version_discard(meta, previous, ends);
     if (was_reserved) /* for other clients this only adds a file, so it needs no sync of its own */
         meta->answers->other_batch = other_batch;
@@ -159,6 +161,7 @@ void meta_inode_add_hidden(struct dfs_meta *meta, const struct meta_version *ino
 {
     DFS_ASSERT(content->is_spilled != 0 || inode->trash != 0);
     content->entry = inode->entry;
+    meta_replication_inherit(meta, inode, content);
     meta_append_group(meta);
     append_hidden(meta, meta_spot_of(meta->ns, meta_version_path(meta->ns, inode)), content);
 }
