@@ -1,8 +1,7 @@
 /*
  * discovery: a revoked metadata server never leads, and no host has revoked the leader. A leader hands over on its own
- * only if a fault may have cut it off, or may have affected its disk; in that case never to a server whose disk was full
- * all along. At the end, each active data server knows all metadata servers, the revoked
- * ones and data_transport.
+ * only if a fault may have cut it off, or may have affected its disk; in that case never to a server whose disk has
+ * long been full. At the end, each active data server knows all metadata servers, the revoked ones and data_transport.
  */
 #include "core/env/trouble.h"
 #include "core/meta/server/server.h"

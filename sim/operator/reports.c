@@ -309,7 +309,7 @@ static void check_old_list(struct sim_console *console, const struct census *cen
 static void check_without(struct sim_console *console, const struct census *census, uint64_t absent)
 {
     const uint32_t left = count_of(census->up & ~absent);
-    const struct sim_range replication = sim_setting_range(census->run->cluster, DFS_SETTING_AT_replication, 0);
+    struct sim_range replication = sim_setting_range(census->run->cluster, DFS_SETTING_AT_replication, 0);
     struct dfs_w_member members[SERVERS_MAX];
     struct dfs_m_without_page expected = {0};
     struct dfs_m_without_page sum = {0};
@@ -322,6 +322,10 @@ static void check_without(struct sim_console *console, const struct census *cens
         const uint32_t wanted = sim_copies_wanted(census->run, &block->id);
         const uint64_t missing = staying < wanted ? wanted - staying : 0;
 
+        if (census->run->cluster->replicated.least != 0) { /* an operator has chosen other numbers */
+            replication.min = wanted < replication.min ? wanted : replication.min;
+            replication.max = wanted > replication.max ? wanted : replication.max;
+        }
         expected.unreadable += staying == 0;
         expected.thin += missing > 0;
         expected.thin_bytes += missing * block->length_bytes;

@@ -14,7 +14,8 @@ from harness import NEVER_EVICTS, Cluster, expect, program, run, wait_until
 from mount_rig import Mount, expect_content, write
 from sealed import blocks_with, new_secret, sealing, start_metadata
 
-COVERS = ["apps/cli/admin/cmd_config.c", "apps/cli/admin/setting_value.*", "apps/common/daemon/secrets.*"]
+COVERS = ["apps/cli/admin/cmd_config.c", "apps/cli/admin/setting_value.*", "apps/common/daemon/secrets.*",
+          "apps/cli/admin/cmd_replication.c", "apps/lib/replication.c"]
 
 ACCEPTED = {
     "trash_keep 7 days": "7d", "Trash-Keep=2weeks": "14d", "trash_keep = 1 Hour 30 min": "90m", "trash_keep 0": "0s",
@@ -34,6 +35,32 @@ REFUSED = {
 def source(cluster: Cluster, name: str) -> tuple[object, ...]:
     setting = cluster.json("config", "get", name)
     return setting["value"], setting["source"], setting["conflict"]
+
+
+def test_replication_of_existing_files() -> None:
+    with Cluster(data=3, config=(NEVER_EVICTS, "replication=1")) as cluster:
+        for name in ("d/early", "d/scratch"):
+            cluster.good("put", "-", name, stdin=b"one replica")
+        expect(b"dfs replication raise" in cluster.good("config", "set", "replication", 3), "the command is named")
+        expect([check["name"] for check in cluster.status()["checks"]] == ["LOW_REPLICATION"], cluster.status())
+        expect(cluster.json("fsck")["low_replication"] == ["d/early", "d/scratch"], "fsck lists the files")
+        expect(b"LOW_REPLICATION  d/early" in cluster.good("fsck", "d/"), "also for people")
+        cluster.bad(2, "from 1 to 9", "replication", "set", "0", "d")
+        cluster.bad(2, "PATH", "replication", "set", "2")
+        cluster.bad(3, "--recursive", "replication", "set", "2", "d")
+        cluster.bad(3, "fewer data servers", "replication", "set", "4", "d", "-r")
+        cluster.bad(3, "NOT_FOUND", "replication", "missing")
+        expect(b"changed 1 of 1 file" in cluster.good("replication", "set", "2", "/d/scratch"), "one file")
+        raised = cluster.json("replication", "raise", "--wait")
+        expect((raised["changed_files"], raised["low_files"], raised["short_blocks"]) == (1, 0, 0), raised)
+        expect(raised["by_replicas"] == [{"replicas": 2, "files": 1}, {"replicas": 3, "files": 1}], raised)
+        status = cluster.status()
+        expect(status["checks"] == [] and status["losses_survivable"] == 1, status)
+        expect(status["metadata_disk"]["state"] == "ok" and status["metadata_disk"]["free_bytes"] > 0, status)
+        for name, value, loss in (("replication", "1", b"one disk"), ("trash_keep", "0s", b"restored"),
+                                  ("durability", "async", b"power failure")):
+            expect(loss in cluster.dfs("config", "set", name, value)[2], f"{name} {value} warns")
+        expect(cluster.dfs("config", "set", "replication", "2")[2] == b"", "other values do not")
 
 
 def test_values_and_sources() -> None:

@@ -330,12 +330,8 @@ static void check_room(const struct saying *saying)
         say(saying, META_CHECK_CLUSTER_NEARLY_FULL, NULL, "the cluster's disks are nearly full");
 }
 
-static void check_metadata_disk(const struct saying *saying, const struct meta_server *server, struct dfs_w_disk disk,
-                                bool leads)
+static void check_metadata_disk(const struct saying *saying, const char *label, struct dfs_w_disk disk, bool leads)
 {
-    char label[META_SERVER_LABEL_BYTES];
-
-    (void)meta_server_label(server, label);
     if (disk.state == DFS_DISK_STATE_FULL && leads)
         say(saying, META_CHECK_METADATA_DISK_FULL, NULL, "the metadata server %s: " META_WORDS_DISK_FULL, label);
     else if (meta_disk_is_unfit(disk.state))
@@ -353,10 +349,15 @@ static void check_own_disk(const struct saying *saying)
     const struct meta_server *reported = meta_servers_find(meta->servers, &meta->config.node);
     const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &meta->config.node);
     const struct dfs_text name = host != NULL ? host->name : dfs_text_of(meta->config.name);
-    struct meta_server own = {.told.addr = meta->config.addr};
+    const struct meta_server unnamed = {.told.addr = meta->config.addr};
+    char label[META_SERVER_LABEL_BYTES];
 
-    (void)snprintf(own.name, sizeof own.name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");
-    check_metadata_disk(saying, reported != NULL ? reported : &own, meta_fitness_disk(meta), true);
+    /* A single server may listen on all addresses, so its name says more. */
+    if (reported == NULL && name.count > 0)
+        (void)snprintf(label, sizeof label, "%.*s", (int)name.count, name.at);
+    else
+        (void)meta_server_label(reported != NULL ? reported : &unnamed, label);
+    check_metadata_disk(saying, label, meta_fitness_disk(meta), true);
 }
 
 static void check_metadata(const struct saying *saying)
@@ -413,7 +414,7 @@ static void check_standby(const struct saying *saying, const struct meta_server 
         say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server %s is not responding", text);
     /* A server may be down because of what it reported last. */
     if (meta_server_is_heard(meta, server) || meta_disk_is_unfit(server->told.disk.state))
-        check_metadata_disk(saying, server, server->told.disk, false);
+        check_metadata_disk(saying, text, server->told.disk, false);
     if (is_settled && meta_agreement_differs(&meta->config, server->told.settings, names))
         say(saying, META_CHECK_SETTINGS_DIFFER, NULL,
             "the metadata server %s has different settings than the leader: %s", text, names);

@@ -185,11 +185,24 @@ static uint64_t interval_bytes(const struct dfs_meta *meta)
     return dfs_max(meta->checkpoint->interval_min_bytes, meta->checkpoint->newest_bytes / 2);
 }
 
-uint64_t meta_segment_reserve(const struct dfs_meta *meta)
+static uint64_t full_reserve(const struct dfs_meta *meta)
 {
     const uint64_t every = interval_bytes(meta);
     const uint64_t most = SEGMENT_RESERVE_BYTES_MAX - SEGMENT_SLACK_BYTES;
-    const uint64_t reserve = (every < most ? every : most) + SEGMENT_SLACK_BYTES;
+
+    return (every < most ? every : most) + SEGMENT_SLACK_BYTES;
+}
+
+uint64_t meta_checkpoint_reclaimable_bytes(const struct dfs_meta *meta)
+{
+    const size_t count = meta->checkpoint->segments.count;
+
+    return count > 2 ? (count - 2) * full_reserve(meta) : 0;
+}
+
+uint64_t meta_segment_reserve(const struct dfs_meta *meta)
+{
+    const uint64_t reserve = full_reserve(meta);
     const uint64_t half = meta->space->free_bytes / 2; /* the checkpoint needs room too */
 
     return half > 0 && half < reserve ? half : reserve;

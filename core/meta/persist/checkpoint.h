@@ -58,6 +58,9 @@ void meta_checkpoint_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *
 /* How many bytes a new segment of the journal reserves on the disk. */
 uint64_t meta_segment_reserve(const struct dfs_meta *meta);
 
+/* About how much space checkpoints would free, because each start leaves a segment with its reservation. */
+uint64_t meta_checkpoint_reclaimable_bytes(const struct dfs_meta *meta);
+
 extern const struct dfs_gate meta_checkpoint_gate;
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * replication.h - applies choices of replication (state/replication.h), and counts the files that have too few replicas.
+ * replication.h - applies choices of replication (state/replication.h), and counts the files with too few replicas.
  *
  * Nothing records which versions share a block. A *survey* finds that out for all origins at once: each version is
  * visited, and notes at the origins of its blocks how many replicas it needs. Versions that appear or change meanwhile

@@ -52,9 +52,9 @@ static uint64_t room_needed(const struct dfs_meta *meta)
 bool meta_space_is_low(const struct dfs_meta *meta)
 {
     const struct meta_space *space = meta->space;
+    const uint64_t bytes = space->free_bytes + meta_checkpoint_reclaimable_bytes(meta);
 
-    return space->free_bytes < 2 * space->needed_bytes ||
-           (space->free_bytes < space->capacity_bytes / LOW_PART && space->free_bytes < PLENTY_BYTES);
+    return bytes < 2 * space->needed_bytes || (bytes < space->capacity_bytes / LOW_PART && bytes < PLENTY_BYTES);
 }
 
 static bool is_running(const struct dfs_meta *meta)

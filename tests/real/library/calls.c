@@ -393,6 +393,24 @@ static void use_quotas(const char *folder)
     CHECK(dfs_get_usage(dfs, DFS_OF_ACCOUNT, "ann", &usage, NULL) == DFS_OK && usage.max_links == 7);
 }
 
+static void use_replication(const char *folder)
+{
+    struct dfs_replication page;
+    struct dfs_fault fault;
+    char path[100];
+
+    snprintf(path, sizeof path, "%s/replicated", folder);
+    GOOD(dfs_put_buffer(dfs, "x", 1, path, NULL, NULL, &fault));
+    CHECK(dfs_set_replication(dfs, path, DFS_REPLICATION_MAX + 1, NULL, &page, NULL) == DFS_BAD_USAGE);
+    GOOD(dfs_set_replication(dfs, path, 1, NULL, &page, &fault));
+    CHECK(page.files == 1 && page.changed_files == 1 && page.next[0] == '\0');
+    GOOD(dfs_set_replication(dfs, path, DFS_RAISE, NULL, &page, &fault));
+    CHECK(page.changed_files == 0);
+    GOOD(dfs_get_replication(dfs, path, NULL, &page, &fault));
+    CHECK(page.files_with[1] == 1 && page.low_files == 0 && page.blocks == 1);
+    GOOD(dfs_remove(dfs, path, 0, &fault));
+}
+
 static void use_hard_links(const char *folder)
 {
     const struct dfs_attributes early = {.size = sizeof early, .sets = DFS_SETS_MODIFIED, .modified_ns = (uint64_t)-5};
