@@ -118,7 +118,9 @@ static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen,
     const struct sim_range replication = sim_setting_range(run->cluster, DFS_SETTING_AT_replication, 0);
     const uint32_t secret = plan->secret & DFS_DATA_SECRET_MAX;
 
-    if (plan->copies_wanted < replication.min || plan->copies_wanted > replication.max)
+    /* A rewrite keeps what an operator has given the file. */
+    if (plan->copies_wanted < replication.min ||
+        (plan->copies_wanted > replication.max && plan->copies_wanted > run->cluster->replicated.most))
         sim_run_violation(run, "cluster_settings", seen->message->from,
                           "planned an upload with %u replicas, which was never configured", plan->copies_wanted);
     for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {

@@ -76,6 +76,8 @@ static void send_replication(struct sim_control *control, uint32_t replicas)
         cluster->replicated.began_at = sim_run_time(control->run);
     if (cluster->replicated.least == 0 || replicas < cluster->replicated.least)
         cluster->replicated.least = replicas;
+    if (replicas > cluster->replicated.most)
+        cluster->replicated.most = replicas;
     cluster->replicated.last = 0;
     send_command(control, DFS_CLIENT_REPLICATION, &set, sizeof set);
 }

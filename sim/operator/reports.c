@@ -315,6 +315,10 @@ static void check_without(struct sim_console *console, const struct census *cens
     struct dfs_m_without_page sum = {0};
     uint32_t count = 0;
 
+    if (census->run->cluster->replicated.least != 0 && census->run->cluster->replicated.least < replication.min)
+        replication.min = census->run->cluster->replicated.least;
+    if (census->run->cluster->replicated.most > replication.max)
+        replication.max = census->run->cluster->replicated.most;
     for (uint64_t rest = absent; rest != 0; rest &= rest - 1)
         members[count++].node = console->run->cluster->data[__builtin_ctzll(rest)].id;
     for (const struct block *block = census->blocks; block != NULL; block = block->next) {
@@ -322,10 +326,6 @@ static void check_without(struct sim_console *console, const struct census *cens
         const uint32_t wanted = sim_copies_wanted(census->run, &block->id);
         const uint64_t missing = staying < wanted ? wanted - staying : 0;
 
-        if (census->run->cluster->replicated.least != 0) { /* an operator has chosen other numbers */
-            replication.min = wanted < replication.min ? wanted : replication.min;
-            replication.max = wanted > replication.max ? wanted : replication.max;
-        }
         expected.unreadable += staying == 0;
         expected.thin += missing > 0;
         expected.thin_bytes += missing * block->length_bytes;

@@ -156,6 +156,7 @@ struct sim_cluster {
     /* The operator's commands that set the replication of all files. */
     struct {
         uint32_t least;       /* that any has asked for; 0: there was none */
+        uint32_t most;
         uint32_t last;        /* of the newest, once it has succeeded; otherwise 0 */
         dfs_time_ns began_at; /* the newest; in the scenario's time */
     } replicated;

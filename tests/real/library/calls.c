@@ -527,6 +527,7 @@ static void *use_all(void *ctx)
     use_attributes(folder);
     use_properties(folder);
     use_quotas(folder);
+    use_replication(folder);
     use_hard_links(folder);
     use_xattrs(folder);
     use_holes(folder, bytes);
