@@ -31,7 +31,7 @@
 #include "core/meta/persist/discovery.h"
 #include "core/meta/persist/export.h"
 #include "core/meta/persist/fetch.h"
-#include "core/meta/persist/fitness.h"
+#include "core/meta/persist/own_disk.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/presence.h"
@@ -112,7 +112,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_recovery_init(meta);
     meta_servers_init(meta);
     meta->discovery = dfs_alloc_zero(sizeof *meta->discovery);
-    meta->fitness = dfs_alloc_zero(sizeof *meta->fitness);
+    meta->own_disk = dfs_alloc_zero(sizeof *meta->own_disk);
     meta->handover = dfs_alloc_zero(sizeof *meta->handover);
     meta_export_init(meta);
     meta_fetch_init(meta);
@@ -181,7 +181,7 @@ void dfs_meta_free(struct dfs_meta *meta)
     meta_fetch_close(meta);
     meta_export_close(meta);
     dfs_free(meta->discovery);
-    dfs_free(meta->fitness);
+    dfs_free(meta->own_disk);
     dfs_free(meta->handover);
     meta_servers_close(meta);
     meta_recovery_close(meta);
@@ -349,7 +349,7 @@ static void checkpoint_ended(struct dfs_meta *meta)
     command_answer(meta, &meta->commands->checkpoint, status);
     meta_backup_on_checkpoint(meta, status);
     meta_presence_on_checkpoint(meta, status);
-    meta_fitness_on_checkpoint(meta, status);
+    meta_own_disk_on_checkpoint(meta, status);
     if (meta->phase == META_STOPPING && meta->commands->is_stop_asked && !meta_checkpoint_is_running(meta)) {
         meta->commands->stops = true;
         meta->commands->stops_status = status;
@@ -536,7 +536,7 @@ static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
         return;
     case DFS_EV_DISK:
         on_disk(meta, &event->disk);
-        meta_fitness_on_disk(meta, &event->disk);
+        meta_own_disk_on_disk(meta, &event->disk);
         return;
     case DFS_EV_COMMAND:
         on_command(meta, event);
@@ -614,7 +614,7 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
         next = dfs_time_min(next, meta_journal_flush(meta->journal, meta->now,
                                                      meta->phase == META_SERVING && !meta_answers_need_sync(meta)));
         next = dfs_time_min(next, log_step(meta));
-        meta_fitness_step(meta);
+        meta_own_disk_step(meta);
         stop_when_done(meta);
     }
     if (meta->phase == META_FAILED)

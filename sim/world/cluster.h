@@ -155,7 +155,7 @@ struct sim_cluster {
     size_t values_count;
     /* The operator's commands that set the replication of all files. */
     struct {
-        uint32_t least;       /* that any has asked for; 0: there was none */
+        uint32_t least; /* that any has asked for; 0: there was none */
         uint32_t most;
         uint32_t last;        /* of the newest, once it has succeeded; otherwise 0 */
         dfs_time_ns began_at; /* the newest; in the scenario's time */

@@ -6,7 +6,7 @@
 #include "core/meta/members/fitness.h"
 #include "core/meta/persist/agreement.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/persist/fitness.h"
+#include "core/meta/persist/own_disk.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
@@ -357,7 +357,7 @@ static void check_own_disk(const struct saying *saying)
         (void)snprintf(label, sizeof label, "%.*s", (int)name.count, name.at);
     else
         (void)meta_server_label(reported != NULL ? reported : &unnamed, label);
-    check_metadata_disk(saying, label, meta_fitness_disk(meta), true);
+    check_metadata_disk(saying, label, meta_own_disk_report(meta), true);
 }
 
 static void check_metadata(const struct saying *saying)

@@ -4,7 +4,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/persist/fitness.h"
+#include "core/meta/persist/own_disk.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/position.h"
 #include "core/meta/persist/servers.h"
@@ -121,7 +121,7 @@ static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *s
 static void check_disk(struct dfs_meta *meta)
 {
     struct meta_handover *handover = meta->handover;
-    const uint8_t state = meta_fitness_disk(meta).state;
+    const uint8_t state = meta_own_disk_report(meta).state;
     const struct meta_server *best = NULL;
     unsigned best_rank = 0;
     char reason[64];

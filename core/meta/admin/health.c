@@ -12,7 +12,7 @@
 #include "core/meta/copies/transfers.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/persist/fitness.h"
+#include "core/meta/persist/own_disk.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
@@ -321,7 +321,7 @@ static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, s
     const struct meta_servers *servers = meta->servers;
     const uint64_t newest = meta->journal->synced;
 
-    done->disk = meta_fitness_disk(meta);
+    done->disk = meta_own_disk_report(meta);
     if (meta_lead_is_alone(meta->lead))
         return;
     done->metadata_disks = take(arena, DFS_METADATA_MAX, sizeof *done->metadata_disks);

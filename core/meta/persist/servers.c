@@ -6,7 +6,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/agreement.h"
 #include "core/meta/persist/checkpoint.h"
-#include "core/meta/persist/fitness.h"
+#include "core/meta/persist/own_disk.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/seal.h"
 
@@ -78,7 +78,7 @@ static void tell(struct dfs_meta *meta)
                                .is_called = servers->is_called && meta->phase == META_FOLLOWING,
                                .name = dfs_text_of(meta->config.name),
                                .release = meta->config.release,
-                               .disk = meta_fitness_disk(meta)};
+                               .disk = meta_own_disk_report(meta)};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 

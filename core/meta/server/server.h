@@ -126,7 +126,7 @@ struct dfs_meta {
     struct meta_settings *settings;
     struct meta_hosts *hosts;
     struct meta_discovery *discovery;
-    struct meta_fitness *fitness;
+    struct meta_own_disk *own_disk;
     struct meta_replication *replication;
     struct meta_handover *handover;
     struct meta_export *export;

@@ -1,15 +1,15 @@
 /*
- * fitness.h - whether a metadata server can write to its own disk.
+ * own_disk.h - whether a metadata server can write to its own disk.
  *
  * Each server judges its disk by the operations that it performs anyway, and reports the result to the others
  * (servers.h). An unfit leader hands over (admin/handover.h), and an unfit standby lets fit ones claim the term first.
  */
-#ifndef DFS_CORE_META_PERSIST_FITNESS_H
-#define DFS_CORE_META_PERSIST_FITNESS_H
+#ifndef DFS_CORE_META_PERSIST_OWN_DISK_H
+#define DFS_CORE_META_PERSIST_OWN_DISK_H
 
 #include "core/meta/server/server.h"
 
-struct meta_fitness {
+struct meta_own_disk {
     bool has_written;     /* this process has synced a batch or a checkpoint */
     bool has_failed;      /* a write has failed since the last good checkpoint */
     dfs_time_ns retry_at; /* mono: no checkpoint tests the disk before this */
@@ -33,13 +33,13 @@ static inline bool meta_disk_is_unfit(uint8_t state)
 const char *meta_disk_trouble(uint8_t state);
 
 /* This server's disk, as of now. */
-struct dfs_w_disk meta_fitness_disk(const struct dfs_meta *meta);
+struct dfs_w_disk meta_own_disk_report(const struct dfs_meta *meta);
 
 /* For every disk operation, after its owner has handled it; and for every checkpoint that ends. */
-void meta_fitness_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
-void meta_fitness_on_checkpoint(struct dfs_meta *meta, enum dfs_status status);
+void meta_own_disk_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
+void meta_own_disk_on_checkpoint(struct dfs_meta *meta, enum dfs_status status);
 
 /* At the end of each step. It needs no deadline, because reports and heartbeats wake the server. */
-void meta_fitness_step(struct dfs_meta *meta);
+void meta_own_disk_step(struct dfs_meta *meta);
 
 #endif

@@ -1,4 +1,4 @@
-#include "core/meta/persist/fitness.h"
+#include "core/meta/persist/own_disk.h"
 
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/checkpoint.h"
@@ -22,10 +22,10 @@ const char *meta_disk_trouble(uint8_t state)
 
 static bool has_waited(const struct dfs_meta *meta, dfs_duration_ns duration)
 {
-    const struct meta_fitness *fitness = meta->fitness;
+    const struct meta_own_disk *disk = meta->own_disk;
 
-    return (fitness->writing_since != 0 && meta->fair >= fitness->writing_since + duration) ||
-           (fitness->asking_since != 0 && meta->fair >= fitness->asking_since + duration);
+    return (disk->writing_since != 0 && meta->fair >= disk->writing_since + duration) ||
+           (disk->asking_since != 0 && meta->fair >= disk->asking_since + duration);
 }
 
 static enum dfs_disk_state state_of(const struct dfs_meta *meta)
@@ -34,45 +34,45 @@ static enum dfs_disk_state state_of(const struct dfs_meta *meta)
         return DFS_DISK_STATE_FULL;
     if (has_waited(meta, HANG_NS))
         return DFS_DISK_STATE_HANGING;
-    if (meta->fitness->has_failed)
+    if (meta->own_disk->has_failed)
         return DFS_DISK_STATE_FAILING;
-    if (!meta->fitness->has_written || meta->space->capacity_bytes == 0 || has_waited(meta, SLOW_NS))
+    if (!meta->own_disk->has_written || meta->space->capacity_bytes == 0 || has_waited(meta, SLOW_NS))
         return DFS_DISK_STATE_UNCONFIRMED;
     return meta_space_is_low(meta) ? DFS_DISK_STATE_NEARLY_FULL : DFS_DISK_STATE_OK;
 }
 
-struct dfs_w_disk meta_fitness_disk(const struct dfs_meta *meta)
+struct dfs_w_disk meta_own_disk_report(const struct dfs_meta *meta)
 {
     return (struct dfs_w_disk){.state = (uint8_t)state_of(meta),
                                .capacity_bytes = meta->space->capacity_bytes,
                                .free_bytes = meta->space->free_bytes};
 }
 
-void meta_fitness_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
+void meta_own_disk_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
 {
-    struct meta_fitness *fitness = meta->fitness;
+    struct meta_own_disk *disk = meta->own_disk;
     const unsigned owner = META_DISK_OWNER(done->token);
 
     if (owner == META_DISK_SPACE)
-        fitness->asking_since = 0;
+        disk->asking_since = 0;
     if (owner != META_DISK_MIRROR && owner != META_DISK_JOURNAL)
         return;
-    fitness->writing_since = 0;
-    fitness->has_written |= done->verb == DFS_DISK_SYNC && done->status == DFS_OK;
-    fitness->has_failed |= meta->journal->mirror.broken && done->status != DFS_OK && done->status != DFS_NO_SPACE;
+    disk->writing_since = 0;
+    disk->has_written |= done->verb == DFS_DISK_SYNC && done->status == DFS_OK;
+    disk->has_failed |= meta->journal->mirror.broken && done->status != DFS_OK && done->status != DFS_NO_SPACE;
 }
 
-void meta_fitness_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
+void meta_own_disk_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
 {
-    struct meta_fitness *fitness = meta->fitness;
+    struct meta_own_disk *disk = meta->own_disk;
 
-    fitness->retry_at = status == DFS_OK ? 0 : dfs_time_add(meta->now, RETRY_NS);
-    fitness->has_written |= status == DFS_OK;
+    disk->retry_at = status == DFS_OK ? 0 : dfs_time_add(meta->now, RETRY_NS);
+    disk->has_written |= status == DFS_OK;
     if (status == DFS_OK && !meta->journal->mirror.broken)
-        fitness->has_failed = false;
+        disk->has_failed = false;
     /* A local journal tests the disk with every change, and each attempt would begin another segment. */
     else if (status != DFS_OK && !meta->space->is_short && !meta_lead_is_alone(meta->lead))
-        fitness->has_failed = true;
+        disk->has_failed = true;
 }
 
 static void time_wait(const struct dfs_meta *meta, dfs_time_ns *since, bool is_pending)
@@ -89,16 +89,16 @@ static bool is_standby_fit(const struct dfs_meta *meta, const struct meta_server
            !dfs_id_equal(&server->id, &meta->config.node) && !dfs_id_equal(&server->id, &meta->lead->term.node);
 }
 
-void meta_fitness_step(struct dfs_meta *meta)
+void meta_own_disk_step(struct dfs_meta *meta)
 {
-    struct meta_fitness *fitness = meta->fitness;
+    struct meta_own_disk *disk = meta->own_disk;
     const struct meta_journal *journal = meta->journal;
     const bool is_alone = meta_lead_is_alone(meta->lead);
     bool has_fit_standby = false;
     bool is_needed = false;
 
-    time_wait(meta, &fitness->asking_since, meta->space->asked);
-    time_wait(meta, &fitness->writing_since,
+    time_wait(meta, &disk->asking_since, meta->space->asked);
+    time_wait(meta, &disk->writing_since,
               is_alone ? !meta_journal_is_synced(journal) && !journal->blocked : journal->mirror.busy);
     if (is_alone || (meta->phase != META_SERVING && meta->phase != META_FOLLOWING))
         return;
@@ -111,7 +111,7 @@ void meta_fitness_step(struct dfs_meta *meta)
     meta->lead->yields = has_fit_standby && meta_disk_is_unfit((uint8_t)state_of(meta));
     meta->space->is_urgent = is_needed;
     /* A leader whose disk is full appends nothing, so a restarted standby has nothing else to prove its disk with. */
-    if ((fitness->has_failed || (is_needed && !fitness->has_written)) && meta->now >= fitness->retry_at &&
+    if ((disk->has_failed || (is_needed && !disk->has_written)) && meta->now >= disk->retry_at &&
         !meta->space->is_short && !journal->mirror.broken && !meta_checkpoint_is_running(meta))
         meta_checkpoint_ask(meta);
 }
