@@ -3,6 +3,9 @@
 /* Of the typical lateness, one part in so many is that of the newest copy. */
 #define NEWEST_PART 4
 
+/* So a single block, which may have been stuck in the network, makes no server slow. */
+#define SAMPLE_MAX_NS (3 * META_LATE_NS)
+
 void meta_lateness_stored(struct meta_late_block blocks[META_LATE_BLOCKS], struct meta_lateness *lateness, uint64_t key,
                           dfs_time_ns now)
 {
@@ -17,7 +20,8 @@ void meta_lateness_stored(struct meta_late_block blocks[META_LATE_BLOCKS], struc
     }
     if (block->second_at == 0)
         block->second_at = now;
-    lateness->typical_ns += (now - block->second_at) / NEWEST_PART - lateness->typical_ns / NEWEST_PART;
+    lateness->typical_ns +=
+        dfs_time_min(now - block->second_at, SAMPLE_MAX_NS) / NEWEST_PART - lateness->typical_ns / NEWEST_PART;
     if (lateness->typical_ns >= META_LATE_NS)
         lateness->stores_late = true;
     else if (lateness->typical_ns < META_LATE_NO_MORE_NS)

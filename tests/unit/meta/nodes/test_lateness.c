@@ -44,6 +44,8 @@ static void a_server_that_stores_late_is_slow_until_it_is_fast(void **state)
     (void)state;
     store((const unsigned[]){0, 1, 2}, 2, 20);
     assert_false(meta_lateness_is_slow(&nodes[2]));
+    store((const unsigned[]){0, 1, 2}, 2, 100000);
+    assert_false(meta_lateness_is_slow(&nodes[2])); /* one block proves nothing */
     store((const unsigned[]){0, 1, 2}, 2, 3000);
     assert_true(meta_lateness_is_slow(&nodes[2]));
     assert_false(meta_lateness_is_slow(&nodes[0]) || meta_lateness_is_slow(&nodes[1]));
