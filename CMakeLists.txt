@@ -209,7 +209,8 @@ endforeach()
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), age, passwd, procps, libcurl4 | libcurl4t64")
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SUGGESTS etcd-server)
-set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/apps/packages/postinst)
+set(scripts ${PROJECT_SOURCE_DIR}/apps/packages)
+set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_CONTROL_EXTRA ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm)
 set(CPACK_COMPONENT_DFS-SERVER_DESCRIPTION
   "Auth, metadata and data servers of the dfs distributed file system.\nSet up a cluster with dfs cluster init and dfs node join.")
 set(CPACK_DEBIAN_DFS-CLIENT_PACKAGE_SECTION net)
@@ -217,7 +218,7 @@ set(CPACK_COMPONENT_DFS-CLIENT_DESCRIPTION
   "Command-line client and manual for the dfs distributed file system.\nThe dfs command transfers files and administers the cluster.")
 set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), fuse3")
-set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/apps/packages/mount/preinst)
+set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_CONTROL_EXTRA ${scripts}/mount/preinst ${scripts}/mount/prerm ${scripts}/mount/postrm)
 set(CPACK_COMPONENT_DFS-MOUNT_DESCRIPTION
   "FUSE mount for the dfs distributed file system.")
 set(CPACK_DEBIAN_DFS-SIM_PACKAGE_SECTION devel)
