@@ -58,7 +58,7 @@ UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit
 PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "story/*")
 
 # Scripts of tests/real that have no COVERS, because they are run in another way.
-REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover",
+REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover", "hosts_soak",
                   "discovery_control", "library_sanitized", "mount_soak", "old_kernel")
 
 # A change to one of these adds the tests in fresh Debian systems, which download them.
@@ -288,8 +288,9 @@ def sanitized() -> list[Test]:
         Test("fuzz", "ci/fuzz --quick", ("build/asan",), 30))
 
 
-def hosts(name: str, script: str) -> Test:
-    return Test(name, f"ci/stages/hosts.sh {script}", RELEASE, 400, waits=True, tools=("mmdebstrap", "ip", "dpkg"))
+def hosts(name: str, script: str, environment: str = "") -> Test:
+    return Test(name, f"{environment} ci/stages/hosts.sh {script}".strip(), RELEASE, 400, waits=True,
+                tools=("mmdebstrap", "ip", "dpkg", "systemd-nspawn"))
 
 
 def fresh_systems() -> list[Test]:

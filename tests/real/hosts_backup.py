@@ -10,7 +10,7 @@ import harness
 from harness import expect, wait_until
 from hosts import DATA_HOSTS, PACKAGES, active, set_up
 from hosts_control import add_control_hosts, follow_manual, wait_until_redundant
-from hosts_rig import Host, Site, page_lines, sh
+from hosts_rig import Host, Site, page_lines
 
 ARCHIVE = "/srv/cluster.tar.age"
 
@@ -20,15 +20,10 @@ def follow(host: Host, heading: str, more: str = "") -> list[str]:
 
 
 def check_timer(host: Host) -> None:
-    """There is no systemd here, so this runs the unit's command as its user."""
     public = host.run("age-keygen -o /srv/backup.key && age-keygen -y /srv/backup.key").strip()
-    *preparation, enable = page_lines("backup.md", "Nightly backups")
-    for line in preparation:
+    for line in page_lines("backup.md", "Nightly backups"):
         host.run(line.replace("PUBLIC_KEY", public))
-    sh("systemd-analyze", "verify", "--man=no", "--recursive-errors=no", f"--root={host.site.system}",
-       enable.split()[-1], "dfs-backup.service")
-    host.run("setpriv --reuid dfs --regid dfs --init-groups "
-             "$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/dfs-backup.service)")
+    host.run("systemctl is-active dfs-backup.timer && systemctl start dfs-backup.service")
     host.run("dfs cluster verify /var/backups/dfs/* --identity /srv/backup.key")
 
 
@@ -41,9 +36,6 @@ def test_all_control_hosts_are_lost() -> None:
         add_control_hosts(site)
         client.run("dfs config set data_transport sealed && echo sealed-text | dfs put - sealed")
         check_timer(site["meta2"])
-        for host in (site["meta3"], new):  # a passphrase needs a terminal
-            sh("mount", "--make-private", host.root + "/dev")
-            sh("mount", "-t", "devpts", "devpts", host.root + "/dev/pts")
         follow(site["meta3"], "Back up the cluster")
         shutil.copy(site["meta3"].root + ARCHIVE, new.root + ARCHIVE)
         running = {name: site[name].pids() for name in DATA_HOSTS}

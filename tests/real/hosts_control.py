@@ -12,7 +12,7 @@ from typing import Any
 
 import harness
 from harness import expect, wait_until
-from hosts import DATA_HOSTS, PACKAGES, active, set_up
+from hosts import DATA_HOSTS, PACKAGES, active, set_up, stop_and_start
 from hosts_rig import Site, page_commands, page_lines
 
 
@@ -89,6 +89,9 @@ def test_the_commands_of_the_manual() -> None:
                "the files are intact")
         site["data1"].run("dfs ca renew /etc/dfs/disk1.json")
         expect(all(site[name].pids() == running[name] for name in DATA_HOSTS), "the data servers kept running")
+
+        stop_and_start(site, ("meta2", "meta3", "meta4"))
+        expect(client.run("dfs get sealed -") == "confidential-text\n", "the whole cluster stops and starts")
 
 
 if __name__ == "__main__":

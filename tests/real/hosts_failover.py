@@ -23,7 +23,7 @@ from hosts_rig import Host, Site
 
 # The fault, its repair, and the longest stall allowed in seconds.
 FAULTS: dict[str, tuple[Callable[[Host], object], Callable[[Host], object], int]] = {
-    "kill": (Host.kill, lambda host: host.run("systemctl start dfs-auth dfs-meta"), 5),
+    "kill": (Host.kill, Host.boot, 5),
     "freeze": (lambda host: host.signal(signal.SIGSTOP), lambda host: host.signal(signal.SIGCONT), 10),
     "cut": (lambda host: host.plug(False), lambda host: host.plug(True), 10),
 }
@@ -56,9 +56,9 @@ class Load(threading.Thread):
         expect(self.is_alive(), f"an operation of {self.name} failed")
 
 
-def start_loads(client: Host) -> list[Load]:
+def start_loads(client: Host, mount_pause_s: float = 0.05, put_pause_s: float = 0.3) -> list[Load]:
     client.run("dfs mkdir load && dfs mount /mnt >/var/log/mount.log 2>&1")
-    mount = pathlib.Path(f"/proc/{client.pids()[0]}/root/mnt")  # only its own mount namespace has it
+    mount = pathlib.Path(f"/proc/{client.init}/root/mnt")  # only its own mount namespace has it
 
     def write(path: str, data: bytes) -> None:
         with open(mount / path, "wb", buffering=0) as file:
@@ -69,7 +69,21 @@ def start_loads(client: Host) -> list[Load]:
         pathlib.Path(client.root, "tmp/file").write_bytes(data)
         client.run(f"dfs put /tmp/file {path}")
 
-    return [Load("mount", write, 0.05), Load("put", put, 0.3)]
+    return [Load("mount", write, mount_pause_s), Load("put", put, put_pause_s)]
+
+
+def check_loads(client: Host, loads: list[Load]) -> None:
+    """Ends the loads, and reads back all that they stored."""
+    for load in loads:
+        load.done.set()
+        load.join()
+    client.run("dfs get -r load /tmp/back")
+    found = {path.name: path for path in pathlib.Path(client.root, "tmp/back").rglob("*")}
+    for load in loads:
+        for number in range(load.stored):
+            name = f"{load.name}-{number}"
+            expect(name in found and found[name].read_bytes() == content(number), f"{name} is lost or changed")
+    print(f"    {sum(load.stored for load in loads)} acknowledged files are intact")
 
 
 def longest_stall(loads: list[Load], what: str) -> float:
@@ -114,16 +128,7 @@ def test_no_original_host_is_left() -> None:
             if longest_stall(loads, f"replace {old}") > FAULTS["cut"][2]:
                 too_long.append(f"replace {old}")
 
-        for load in loads:
-            load.done.set()
-            load.join()
-        client.run("dfs get -r load /tmp/back")
-        found = {path.name: path for path in pathlib.Path(client.root, "tmp/back").rglob("*")}
-        for load in loads:
-            for number in range(load.stored):
-                name = f"{load.name}-{number}"
-                expect(name in found and found[name].read_bytes() == content(number), f"{name} is lost or changed")
-        print(f"    {sum(load.stored for load in loads)} acknowledged files are intact")
+        check_loads(client, loads)
         expect([site[name].pids() for name in DATA_HOSTS] == data_servers, "the data servers kept running")
     expect(not too_long or not os.environ.get("DFS_CHECK_STALLS"), f"stalled for too long: {too_long}")
 

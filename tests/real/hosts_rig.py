@@ -1,4 +1,4 @@
-"""Hosts for tests: each is a fresh Debian with the packages of dfs, an address and a process table of its own. Needs root.
+"""Hosts for tests: each is a fresh Debian with the packages of dfs, booted with systemd in a container. Needs root.
 
 All hosts share one installed system, over which each has a layer of its own. They are connected by a switch that nothing else is connected to.
 """
@@ -20,41 +20,9 @@ from harness import COMMAND_S, Failed, expect, wait_until
 
 RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")  # the packages need the libraries of this one
 
-# Takes the place of systemd, which cannot run here: starts what ExecStart says, as the user of the unit, and waits until the daemon says READY=1 (Type=notify).
-SYSTEMCTL = r"""#!/bin/sh
-start() { # LOG COMMAND PIDFILE
-    perl -MSocket -e '
-        my ($log, $command, $pidfile) = @ARGV;
-        my $path = "/run/notify-$$";
-        my $socket;
-        socket($socket, AF_UNIX, SOCK_DGRAM, 0) && bind($socket, pack_sockaddr_un($path)) && chmod(0777, $path) or die "$path: $!";
-        if (!fork) {
-            open my $pid, ">", $pidfile; print $pid $$; close $pid;
-            $ENV{NOTIFY_SOCKET} = $path;
-            open STDIN, "<", "/dev/null"; open STDOUT, ">>", $log; open STDERR, ">&", \*STDOUT;
-            exec "setsid", "setpriv", "--reuid", "dfs", "--regid", "dfs", "--init-groups", "sh", "-c", "exec $command";
-        }
-        $SIG{CHLD} = sub { unlink $path; die "$command: ended before it was ready; see $log
-" };
-        my $news = "";
-        recv($socket, $news, 4096, 0) until $news =~ /^READY=1/m;
-        unlink $path;' "$@"
-}
-verb=$1; shift; [ "$1" = --now ] && shift
-runs() { [ -n "$pid" ] && [ "$(readlink /proc/$pid/ns/net)" = "$(readlink /proc/$$/ns/net)" ]; }
-for unit; do
-    file=/usr/lib/systemd/system/$(echo "$unit" | sed 's/@.*/@/').service
-    command=$(sed -n 's/^ExecStart=//p' "$file" | sed "s/%i/${unit#*@}/")
-    pid=$(cat "/run/$unit.pid" 2>/dev/null)
-    case $verb in
-    enable|start)
-        "$0" start $(sed -n 's/^Wants=.* \(dfs-.*\)\.service/\1/p' "$file") || exit 1
-        runs || start "/var/log/$unit.log" "$command" "/run/$unit.pid" || exit 1 ;;
-    reload) runs && kill -HUP "$pid" ;;
-    stop) runs && kill "$pid"; while runs; do sleep 0.1; done ;;
-    esac
-done
-"""
+# Work that a host would start by itself, and the service of the etcd package, which dfs does not use.
+MASKED = ("apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "console-getty.service", "etcd.service")
+CGROUPS = ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup")  # a hybrid system has the first two
 
 
 def sh(*words: object, code: int = 0, stdin: str = "") -> str:
@@ -74,11 +42,58 @@ class Host:
             os.mkdir(folder)
         os.chmod(layers["upper"], 0o755)
         sh("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={site.system},upperdir={layers['upper']},workdir={layers['work']}", self.root)
-        sh("mount", "-t", "proc", "proc", os.path.join(self.root, "proc"))
-        sh("mount", "--bind", "/dev", os.path.join(self.root, "dev"))
+        for path, options in site.volumes.items():
+            os.makedirs(self.root + path, exist_ok=True)
+            old = os.stat(self.root + path)
+            options += f",uid={old.st_uid},gid={old.st_gid},mode={old.st_mode & 0o777:o}"
+            sh("mount", "-t", "tmpfs", "-o", options, "tmpfs", self.root + path)
         with open(os.path.join(self.root, "etc/hostname"), "w", encoding="utf-8") as file:
             file.write(name + "\n")
         self.connect(f"10.77.0.{number}")
+        self.cgroups = [os.path.join(top, self.space) for top in CGROUPS if os.path.exists(f"{top}/cgroup.procs")]
+        self.container: subprocess.Popen[bytes] | None = None
+        self.init = 0  # the pid of the host's systemd, while it runs
+
+    def boot(self) -> None:
+        """Returns when the host accepts commands. Its enabled units may still be starting."""
+        enter = "".join(f"mkdir -p {group} && echo $$ >{group}/cgroup.procs && " for group in self.cgroups)
+        settings = {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1", "SYSTEMD_NSPAWN_TMPFS_TMP": "0"}
+        with open(self.root + ".console", "w+", encoding="utf-8", errors="replace") as console:
+            container = self.container = subprocess.Popen(
+                ["sh", "-c", enter + 'exec "$@"', "sh", "systemd-nspawn", "--boot", "--directory", self.root,
+                 f"--network-namespace-path=/run/netns/{self.space}", "--bind=/dev/fuse", "--register=no",
+                 "--keep-unit", "--resolv-conf=off", "--timezone=off", "--link-journal=no", "--console=read-only"],
+                stdin=subprocess.DEVNULL, stdout=console, stderr=console, env=os.environ | settings)
+
+            def has_booted() -> bool:
+                if container.poll() is not None:
+                    console.seek(0)
+                    raise Failed(f"{self.name} does not boot: {console.read()[-2000:]}")
+                self.init = int(sh("sh", "-c", f"pgrep -P {container.pid} -x systemd || echo 0"))
+                return self.init != 0 and self.run("systemctl is-active basic.target || true") == "active\n"
+
+            wait_until(has_booted, 60, f"{self.name} boots")
+
+    def wait_until_off(self) -> None:
+        if self.container:
+            self.container.wait(COMMAND_S)
+        self.container, self.init = None, 0
+        for group in self.cgroups:
+            for folder, _, _ in os.walk(group, topdown=False):
+                os.rmdir(folder)
+
+    def power_off(self) -> None:
+        os.kill(self.init, signal.SIGRTMIN + 4)
+        self.wait_until_off()
+
+    def kill(self) -> None:
+        """A crash, except that the page cache survives. The host stays off until `boot`."""
+        if self.init:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(self.init, signal.SIGKILL)
+        elif self.container:
+            self.container.kill()
+        self.wait_until_off()
 
     def connect(self, address: str) -> None:
         """Gives the host its address, and a cable to the switch."""
@@ -99,28 +114,24 @@ class Host:
 
     def run(self, command: str, code: int = 0, stdin: str = "") -> str:
         """Runs a line of shell on this host, as root."""
-        return sh("ip", "netns", "exec", self.space, "unshare", "--uts", "sh", "-c", 'hostname "$1"; exec chroot "$2" sh -c "$3"', "sh", self.name, self.root, command,
-                  code=code, stdin=stdin)
+        expect(self.init, f"{self.name} is off, and cannot run: {command}")
+        return sh("nsenter", f"--target={self.init}", "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd",
+                  "env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/root", "sh", "-c", command, code=code, stdin=stdin)
 
     def log(self, unit: str) -> str:
-        with open(os.path.join(self.root, "var/log", unit + ".log"), encoding="utf-8", errors="replace") as file:
-            return file.read()
+        return self.run(f"journalctl --output=cat --unit={unit}")
 
     def pids(self) -> list[int]:
-        listed = subprocess.run(["ip", "netns", "pids", self.space], capture_output=True, text=True, check=False)
-        return sorted(map(int, listed.stdout.split()))
+        """The daemons of dfs on this host, with etcd and the mount."""
+        if not self.init:
+            return []
+        listed = sh("sh", "-c", f"pgrep --ns {self.init} --nslist pid '^(dfs-|etcd$|mount.dfs$)' || true")
+        return sorted(map(int, listed.split()))
 
-    def signal(self, number: int) -> bool:
-        """Signals each process of this host. Returns whether there was one."""
-        pids = self.pids()
-        for pid in pids:
+    def signal(self, number: int) -> None:
+        for pid in self.pids():
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, number)
-        return bool(pids)
-
-    def kill(self) -> None:
-        """Repeats, because a shell may start something while the others are killed."""
-        wait_until(lambda: not self.signal(signal.SIGKILL), 10, f"the processes of {self.name} end")
 
     def plug(self, is_connected: bool) -> None:
         """The switch drops its packets silently."""
@@ -136,9 +147,9 @@ class Host:
 class Site:
     """A switch, and hosts that are made when somebody asks for them by name."""
 
-    def __init__(self, packages: str, with_etcd: bool = False) -> None:
-        """`with_etcd`: the hosts also get etcd and the mount."""
-        self.with_etcd = with_etcd
+    def __init__(self, packages: str, with_etcd: bool = False, volumes: dict[str, str] | None = None) -> None:
+        """`with_etcd`: the hosts also get etcd and the mount. `volumes`: tmpfs options by path; they survive boots."""
+        self.with_etcd, self.volumes = with_etcd, volumes or {}
         self.top = tempfile.mkdtemp(prefix="dfs-hosts-")
         os.chmod(self.top, 0o755)
         self.tag = "dfs" + self.top[-4:].replace("_", "x")
@@ -159,7 +170,7 @@ class Site:
         return self
 
     def install(self) -> None:
-        """A Debian with nothing but apt, and in it the packages, by the command of the page."""
+        """A Debian with nothing but apt and systemd, and in it the packages, by the command of the page."""
         debs = sorted(glob.glob(os.path.join(self.packages, "dfs-server_*.deb")) + glob.glob(os.path.join(self.packages, "dfs-client_*.deb")))
         expect(len(debs) == 2, f"{self.packages} has the packages dfs-server and dfs-client")
         command = next(line for host, line in page_commands() if host == "every")
@@ -167,11 +178,10 @@ class Site:
             debs += glob.glob(os.path.join(self.packages, "dfs-mount_*.deb"))
             command += " ./dfs-mount_*.deb etcd-server"
         copies = [f"--customize-hook=copy-in {deb} /root" for deb in debs]
-        sh("mmdebstrap", "--quiet", "--variant=apt", "--include=procps", *copies,
+        sh("mmdebstrap", "--quiet", "--variant=apt", "--include=procps,systemd,systemd-sysv,dbus", *copies,
            f"--customize-hook=chroot \"$1\" sh -c 'cd /root && DEBIAN_FRONTEND=noninteractive {command} -y'", RELEASE, self.system)
-        with open(os.path.join(self.system, "usr/local/bin/systemctl"), "w", encoding="utf-8") as file:
-            file.write(SYSTEMCTL)
-        os.chmod(os.path.join(self.system, "usr/local/bin/systemctl"), 0o755)
+        sh("systemctl", f"--root={self.system}", "mask", *MASKED)
+        sh("truncate", "--size=0", os.path.join(self.system, "etc/machine-id"))
 
     def __exit__(self, *_: object) -> None:
         for host in self.hosts.values():
@@ -183,6 +193,7 @@ class Site:
         if name not in self.hosts:
             self.hosts[name] = Host(self, name, len(self.hosts) + 1)
             self.name_all()
+            self.hosts[name].boot()
         return self.hosts[name]
 
     def name_all(self) -> None:
