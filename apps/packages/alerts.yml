@@ -28,6 +28,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: no metadata server is ready; check the log of dfs-meta"}
+      - alert: DfsTargetIsDown
+        expr: up == 0 and on (job, instance) last_over_time(dfs_build_info[1d])
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "dfs: {{ $labels.instance }} does not answer Prometheus; run dfs status, and check its log"}
       - alert: DfsAuthIsAlone
         expr: dfs_auth_alone_seconds > 3600
         labels: {severity: warning}

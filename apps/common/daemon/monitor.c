@@ -25,12 +25,15 @@ static void emit_seconds(const struct emitting *emitting, const char *prefix, co
 {
     const bool is_total = ends_with(name, bytes, "_ns_total");
     const int stem = (int)(bytes - (is_total ? sizeof "ns_total" : sizeof "ns") + 1);
+    const char *unit = strstr(help, "nanoseconds");
+    const int before_unit = (int)(unit != NULL ? (size_t)(unit - help) : strlen(help));
     char whole[128];
 
     if (!is_total && !ends_with(name, bytes, "_ns"))
         return;
     (void)snprintf(whole, sizeof whole, "%s%.*sseconds%s", prefix, stem, name, is_total ? "_total" : "");
-    dfs_conf_text_add(emitting->text, "# HELP %s %s\n# TYPE %s %s\n%s %llu.%09llu\n", whole, help, whole, type, whole,
+    dfs_conf_text_add(emitting->text, "# HELP %s %.*s%s\n# TYPE %s %s\n%s %llu.%09llu\n", whole, before_unit, help,
+                      unit != NULL ? unit + strlen("nano") : "", whole, type, whole,
                       (unsigned long long)(value / DFS_SECONDS), (unsigned long long)(value % DFS_SECONDS));
 }
 
