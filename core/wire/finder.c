@@ -92,6 +92,22 @@ void dfs_finder_found(struct dfs_finder *finder)
     finder->hint.port = 0;
 }
 
+/* The length of the clauses that fit, or else of the words: a part of an address would look like another address. */
+static int fitting_bytes(const char *reason, int room)
+{
+    int word_end = 0;
+
+    if ((int)strlen(reason) <= room)
+        return room;
+    for (int at = room; at > 0; at--) {
+        if (reason[at] == ';')
+            return at;
+        if (word_end == 0 && reason[at] == ' ')
+            word_end = at;
+    }
+    return word_end;
+}
+
 /* "HOST (REASON)", cut to this server's part of the text. */
 static void note(struct dfs_finder *finder, const char *reason)
 {
@@ -101,7 +117,7 @@ static void note(struct dfs_finder *finder, const char *reason)
     const int host_count = (int)strlen(dfs_finder_host(finder, host));
 
     (void)snprintf(finder->said + have, sizeof finder->said - have, "%s%.*s (%.*s)", have > 0 ? ", " : "", room, host,
-                   host_count < room ? room - host_count : 0, reason);
+                   fitting_bytes(reason, room - host_count), reason);
 }
 
 static bool is_due(const struct dfs_finder *finder, uint32_t number)

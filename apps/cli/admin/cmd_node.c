@@ -334,6 +334,41 @@ static void print_verdict(const struct without *without, bool safe, bool as_json
     json_array_foreach(without->paths, i, path)(void) printf("  %s\n", dfs_quote_text(json_string_value(path)).text);
 }
 
+static void take_control(void *ctx, const struct dfs_client_result *result)
+{
+    json_t **control = ctx;
+
+    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
+        *control = dfs_control_json(result->message);
+}
+
+static bool has_name(json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(cli_text_of(json_array_get(list, i), "name"), name) == 0)
+            return true;
+    return false;
+}
+
+/* The verdict is about data servers. Stopping their whole hosts may also stop the control hosts of the same names. */
+static int warn_of_control_hosts(struct cli_session *session, const struct cli_options *cli)
+{
+    json_t *control = NULL;
+    const int rc = cli_session_do(session, "SAFE-TO-STOP", DFS_CLIENT_HEALTH, NULL, take_control, &control);
+    json_t *hosts = json_object_get(control, "control_hosts");
+    size_t named = 0;
+
+    for (int i = 0; i < cli->options.arguments_count; i++)
+        named += has_name(hosts, cli->options.arguments[i]);
+    if (named > 0 && 2 * named >= json_array_size(hosts))
+        (void)fprintf(stderr,
+                      "warning: these names include %zu of %zu control hosts; stop only their data servers, because "
+                      "the cluster stops without a majority of its control hosts\n",
+                      named, json_array_size(hosts));
+    json_decref(control);
+    return rc;
+}
+
 static int node_safe_to_stop(int argc, char **argv)
 {
     struct without without = {.paths = NULL};
@@ -352,6 +387,8 @@ static int node_safe_to_stop(int argc, char **argv)
     rc = take_servers(&session, &cli, "SAFE-TO-STOP", &typed, &servers);
     if (rc == 0)
         rc = look_without(&session, "SAFE-TO-STOP", &typed, &without);
+    if (rc == 0)
+        rc = warn_of_control_hosts(&session, &cli);
     if (rc == 0) {
         rc = without.unreadable > 0 || without.refusal[0] != '\0' ? 1 : 0;
         print_verdict(&without, rc == 0, cli.json);
@@ -371,22 +408,6 @@ static const struct dfs_option forget_list[] = {
                        "also revoke its certificate, immediately and permanently (for a compromised server)"},
     CLI_OPTIONS,
 };
-
-static void take_control(void *ctx, const struct dfs_client_result *result)
-{
-    json_t **control = ctx;
-
-    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
-        *control = dfs_control_json(result->message);
-}
-
-static bool has_name(json_t *list, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strcmp(cli_text_of(json_array_get(list, i), "name"), name) == 0)
-            return true;
-    return false;
-}
 
 /* Both kinds of server are named after their host by default. The data server then has precedence. */
 static int find_to_forget(struct cli_session *session, const char *what, const char *typed, struct dfs_id *ret_node)

@@ -118,6 +118,14 @@ static void the_profile_names_only_a_standby(void **state)
     ask_in_vain(r, DFS_UNAVAILABLE, "10.0.0.9:7002", "list all metadata servers");
 }
 
+static void the_address_of_the_leader_is_not_cut(void **state)
+{
+    struct client_rig *r = *state;
+
+    all_refuse(r, 3, "this metadata server is a standby; the leader is at 10.100.100.109:7002");
+    ask_in_vain(r, DFS_UNAVAILABLE, "(this metadata server is a standby)", "list all metadata servers");
+}
+
 static void metadata_has_started_without_auth(void **state)
 {
     struct client_rig *r = *state;
@@ -225,6 +233,7 @@ int main(void)
         STORY(etcd_explains_more_than_a_server_that_is_down),
         STORY(the_remedy_of_a_server_is_shown_whole),
         STORY(the_profile_names_only_a_standby),
+        STORY(the_address_of_the_leader_is_not_cut),
         STORY(metadata_has_started_without_auth),
         STORY(a_released_server_lacks_etcd),
         STORY(a_released_server_is_a_standby),
