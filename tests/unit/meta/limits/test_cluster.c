@@ -136,7 +136,7 @@ static void assert_reports_show(unsigned count, enum dfs_node_state state)
 
 static struct dfs_text zone_of(const struct dfs_w_replica *replica)
 {
-    return meta_node_describe(r.n.meta, meta_node_by_id(r.n.meta, &replica->node), 0).zone;
+    return meta_node_describe(r.n.meta, meta_node_by_id(r.n.meta, &replica->node)).zone;
 }
 
 /* Returns how many zones the replicas of a new block get. */
