@@ -78,7 +78,8 @@ def test_names_need_a_token() -> None:
         token = page_token(cluster)
         shown, status = page_json(cluster, token=token), cluster.status()
         expect([quota["name"] for quota in shown["quotas"]] == [SECRET, "secret-ann"], f"{shown['quotas']}")
-        expect({**shown["status"], "room": 0} == {**status, "room": 0}, f"{shown['status']} differs from {status}")
+        changing = {"room": 0, "metadata_disk": 0}  # free space, which other programs use too
+        expect({**shown["status"], **changing} == {**status, **changing}, f"{shown['status']} differs from {status}")
         expect(SECRET in json.dumps(status["checks"]), "a check names the directory")
 
         access, certificate, signature = token.split("~")
