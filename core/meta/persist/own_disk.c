@@ -100,6 +100,7 @@ void meta_own_disk_step(struct dfs_meta *meta)
     time_wait(meta, &disk->asking_since, meta->space->asked);
     time_wait(meta, &disk->writing_since,
               is_alone ? !meta_journal_is_synced(journal) && !journal->blocked : journal->mirror.busy);
+    disk->report = meta_own_disk_report(meta);
     if (is_alone || (meta->phase != META_SERVING && meta->phase != META_FOLLOWING))
         return;
     for (uint32_t i = 0; i < meta->servers->count; i++) {

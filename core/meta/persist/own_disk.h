@@ -16,6 +16,7 @@ struct meta_own_disk {
     /* In fair time: since when a write, or the query of the free space, has had no answer. 0: none is pending. */
     dfs_time_ns writing_since;
     dfs_time_ns asking_since;
+    struct dfs_w_disk report; /* as of the end of the last step */
 };
 
 /* Neither holds while the state is unknown. `state`: enum dfs_disk_state. */
