@@ -240,13 +240,32 @@ static bool sign_node(X509 *x509, X509 *issuer, EVP_PKEY *issuer_key, const char
 struct subject {
     char name[COMMON_NAME_BYTES];
     char alt_names[256];
+    const struct dfs_id *serial; /* NULL: a random one */
 };
+
+static ASN1_INTEGER *serial_of(const struct dfs_id *id)
+{
+    BIGNUM *number = BN_bin2bn(id->bytes, sizeof id->bytes, NULL);
+    ASN1_INTEGER *serial = number != NULL ? BN_to_ASN1_INTEGER(number, NULL) : NULL;
+
+    BN_free(number);
+    return serial;
+}
+
+static bool replace_serial(X509 *x509, const struct dfs_id *id)
+{
+    ASN1_INTEGER *serial = serial_of(id);
+    const bool good = serial != NULL && X509_set_serialNumber(x509, serial) == 1;
+
+    ASN1_INTEGER_free(serial);
+    return good;
+}
 
 static struct subject node_subject(enum dfs_role role, const struct dfs_id *cluster, const struct dfs_id *node)
 {
     char cluster_text[DFS_ID_TEXT_BYTES];
     char node_text[DFS_ID_TEXT_BYTES];
-    struct subject subject;
+    struct subject subject = {.serial = NULL};
 
     DFS_ASSERT(role == DFS_ROLE_AUTH || role == DFS_ROLE_META || role == DFS_ROLE_DATA);
     dfs_id_print(cluster, cluster_text);
@@ -263,7 +282,8 @@ static X509 *make_node(X509 *issuer, EVP_PKEY *issuer_key, EVP_PKEY *key, struct
 {
     X509 *x509 = draft(subject.name, key, DFS_CERT_DAYS);
 
-    if (x509 != NULL && set_dates(x509, issuer, life_s) && sign_node(x509, issuer, issuer_key, subject.alt_names))
+    if (x509 != NULL && (subject.serial == NULL || replace_serial(x509, subject.serial)) &&
+        set_dates(x509, issuer, life_s) && sign_node(x509, issuer, issuer_key, subject.alt_names))
         return x509;
     X509_free(x509);
     return NULL;
@@ -374,17 +394,76 @@ enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, e
 }
 
 enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
-                                 const struct dfs_addr *addr, uint64_t life_s, char **ret_certificate)
+                                 const struct dfs_id *id, const struct dfs_addr *addr, uint64_t life_s,
+                                 char **ret_certificate)
 {
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     const bool is_v4 = memcmp(addr->ip, mapped, sizeof mapped) == 0;
     char ip[INET6_ADDRSTRLEN] = "";
-    struct subject subject;
+    struct subject subject = {.serial = id};
 
     (void)inet_ntop(is_v4 ? AF_INET : AF_INET6, addr->ip + (is_v4 ? sizeof mapped : 0), ip, sizeof ip);
     (void)snprintf(subject.name, sizeof subject.name, "%s", name);
     (void)snprintf(subject.alt_names, sizeof subject.alt_names, "IP:%s", ip);
     return sign(ca, public_key, subject, life_s, ret_certificate);
+}
+
+bool dfs_cert_has_serial(const char *pem, const struct dfs_id *id)
+{
+    X509 *x509 = read_certificate(pem);
+    ASN1_INTEGER *serial = serial_of(id);
+    const bool has = x509 != NULL && serial != NULL && ASN1_INTEGER_cmp(X509_get0_serialNumber(x509), serial) == 0;
+
+    ASN1_INTEGER_free(serial);
+    X509_free(x509);
+    return has;
+}
+
+static bool add_revoked(X509_CRL *crl, const struct dfs_id *id, ASN1_TIME *since)
+{
+    X509_REVOKED *entry = X509_REVOKED_new();
+    ASN1_INTEGER *serial = serial_of(id);
+    const bool good = entry != NULL && serial != NULL && X509_REVOKED_set_serialNumber(entry, serial) == 1 &&
+                      X509_REVOKED_set_revocationDate(entry, since) == 1 && X509_CRL_add0_revoked(crl, entry) == 1;
+
+    if (!good)
+        X509_REVOKED_free(entry);
+    ASN1_INTEGER_free(serial);
+    return good;
+}
+
+static bool fill_crl(X509_CRL *crl, const struct issuer *issuer, const struct dfs_id *ids, size_t count)
+{
+    ASN1_TIME *since = X509_getm_notBefore(issuer->x509);
+    bool good = X509_CRL_set_version(crl, X509_CRL_VERSION_2) == 1 &&
+                X509_CRL_set_issuer_name(crl, X509_get_subject_name(issuer->x509)) == 1 &&
+                X509_CRL_set1_lastUpdate(crl, since) == 1;
+
+    for (size_t i = 0; i < count && good; i++)
+        good = add_revoked(crl, &ids[i], since);
+    return good && X509_CRL_sign(crl, issuer->key, EVP_sha256()) > 0;
+}
+
+enum dfs_status dfs_cert_revocation_list(const struct dfs_cert *signer, const struct dfs_id *ids, size_t count,
+                                         uint8_t **ret_bytes, size_t *ret_count)
+{
+    forget_reason();
+
+    X509_CRL *crl = X509_CRL_new();
+    struct issuer issuer;
+    enum dfs_status status = issuer_open(signer, &issuer) ? DFS_INTERNAL : DFS_BAD_CONFIG;
+    const int bytes =
+        status != DFS_BAD_CONFIG && crl != NULL && fill_crl(crl, &issuer, ids, count) ? i2d_X509_CRL(crl, NULL) : 0;
+
+    if (bytes > 0) {
+        uint8_t *at = *ret_bytes = dfs_alloc((size_t)bytes);
+
+        *ret_count = (size_t)i2d_X509_CRL(crl, &at);
+        status = DFS_OK;
+    }
+    X509_CRL_free(crl);
+    issuer_close(&issuer);
+    return status;
 }
 
 char *dfs_cert_public_key(const char *private_key)

@@ -58,9 +58,20 @@ enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, e
                             const struct dfs_id *cluster, const struct dfs_id *node, uint64_t life_s,
                             char **ret_certificate) DFS_MUST_CHECK;
 
-/* The same for a server that its peers know by IP address, such as an etcd member. It has no identity in dfs. */
+/*
+ * The same for a server that its peers know by IP address, such as an etcd member. All of its certificates have `id` as
+ * their serial number, so that they can be revoked without a record of each.
+ */
 enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
-                                 const struct dfs_addr *addr, uint64_t life_s, char **ret_certificate) DFS_MUST_CHECK;
+                                 const struct dfs_id *id, const struct dfs_addr *addr, uint64_t life_s,
+                                 char **ret_certificate) DFS_MUST_CHECK;
+
+/* Whether the PEM certificate's serial number is this ID. */
+bool dfs_cert_has_serial(const char *pem, const struct dfs_id *id);
+
+/* A revocation list of these serial numbers, in DER, to be freed with dfs_free. BAD_CONFIG: `signer` is unusable. */
+enum dfs_status dfs_cert_revocation_list(const struct dfs_cert *signer, const struct dfs_id *ids, size_t count,
+                                         uint8_t **ret_bytes, size_t *ret_count) DFS_MUST_CHECK;
 
 /* The public half of a private key, both PEM, to be freed with dfs_free. NULL: it is no private key. */
 char *dfs_cert_public_key(const char *private_key);

@@ -2,6 +2,7 @@
 #include "apps/common/setup/making.h"
 #include "apps/common/os/file.h"
 #include "apps/control/certificates.h"
+#include "apps/control/etcd_admin.h"
 #include "apps/control/request.h"
 
 #include <openssl/crypto.h>
@@ -170,6 +171,27 @@ static enum dfs_status describe_host(struct request *request, const char *name, 
     return status;
 }
 
+static enum dfs_status check_release(struct request *request)
+{
+    const struct control_release joining = control_release_of(control_text(request->body, "etcd"));
+    struct control_members members;
+    struct control_etcd etcd;
+
+    if (joining.series == 0) /* dfs 0.3 does not send it */
+        return DFS_OK;
+    if (control_find_etcd(&etcd, NULL) != DFS_OK)
+        return REQUEST_REFUSE(request, DFS_REFUSED, "%s has no usable etcd; install it there", request->local->name);
+    etcd_admin_observe(request->local, &request->hosts, &members, NULL);
+    const struct control_release cluster = control_cluster_release(&members, etcd.release);
+
+    if (control_release_can_join(joining, cluster))
+        return DFS_OK;
+    return REQUEST_REFUSE(request, DFS_REFUSED,
+                          "this host has etcd %s, which cannot join the cluster's etcd %s; "
+                          "install the same minor version here, and run this command again",
+                          joining.text, cluster.text);
+}
+
 /* The first host enters the list with the address at which the second one has reached it. */
 static enum dfs_status add_first_host(struct request *request)
 {
@@ -251,6 +273,8 @@ static enum dfs_status admit(struct request *request, json_t *tokens, const char
         status = request_refresh(request);
     if (status == DFS_OK)
         status = check_name(request, name);
+    if (status == DFS_OK)
+        status = check_release(request);
     if (status == DFS_OK)
         status = add_first_host(request);
     if (status == DFS_OK)

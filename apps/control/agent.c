@@ -24,7 +24,7 @@
 #define WARN_AFTER_NS (10 * DFS_SECONDS)
 #define WARN_EVERY_NS (60 * DFS_SECONDS)
 
-enum task { START, LIST, PEERS, CERTIFICATE, ETCD, JOIN, AUTH, META, PLAN, TASKS };
+enum task { START, LIST, PEERS, CERTIFICATE, CRL, ETCD, SPACE, JOIN, AUTH, META, PLAN, TASKS };
 
 struct agent {
     const char *directory;
@@ -36,6 +36,7 @@ struct agent {
     struct control_hosts hosts;
     int own; /* this host in `hosts`, or -1 */
     bool is_removed;
+    bool is_crl_current;
     dfs_time_ns busy_until;
     dfs_time_ns peers_at;
     dfs_time_ns renew_at;
@@ -46,8 +47,8 @@ struct agent {
 /* Logs a task that keeps failing. Returns whether it has succeeded. */
 static bool report(struct agent *agent, enum task task, enum dfs_status status)
 {
-    static const char *const names[TASKS] = {"start", "hosts", "peers",    "certificate", "etcd",
-                                             "join",  "auth",  "metadata", "step"};
+    static const char *const names[TASKS] = {"start", "hosts", "peers", "certificate", "revocation", "etcd",
+                                             "space", "join",  "auth",  "metadata",    "step"};
     const dfs_time_ns now = dfs_real_mono();
 
     if (status == DFS_OK) {
@@ -85,6 +86,7 @@ static enum dfs_status activate(struct agent *agent)
     agent->own = control_find_node(&agent->hosts, &agent->local.node);
     agent->is_active = true;
     agent->is_removed = false;
+    agent->is_crl_current = false;
     agent->busy_until = dfs_time_add(dfs_real_mono(), BUSY_NS);
     dfs_log(DFS_LOG_INFO, "active", "this is the %s %s", agent->local.is_witness ? "witness" : "control host",
             agent->local.name);
@@ -105,6 +107,8 @@ static enum dfs_status adopt(struct agent *agent, const struct control_hosts *ho
 {
     if (hosts->revision != agent->hosts.revision)
         agent->busy_until = dfs_time_add(dfs_real_mono(), BUSY_NS);
+    if (hosts->revision != agent->hosts.revision || hosts->revoked_count != agent->hosts.revoked_count)
+        agent->is_crl_current = false;
     agent->hosts = *hosts;
     agent->own = control_find_node(hosts, &agent->local.node);
     return control_write_json(agent->directory, CONTROL_HOSTS_FILE, control_hosts_to_json(hosts), &agent->why);
@@ -147,6 +151,13 @@ static bool is_revoked_by_successor(struct control_route route)
     return status == DFS_FENCED;
 }
 
+/* An agent of 0.3 passes on the list without the revoked identities. */
+static bool is_newer(const struct control_hosts *hosts, const struct control_hosts *known)
+{
+    return hosts->revision > known->revision ||
+           (hosts->revision == known->revision && hosts->revoked_count > known->revoked_count);
+}
+
 static enum dfs_status ask_peer(struct agent *agent, const struct control_host *peer)
 {
     const struct control_route route = control_route_to(&agent->local, peer);
@@ -161,7 +172,7 @@ static enum dfs_status ask_peer(struct agent *agent, const struct control_host *
                              &agent->why);
     agent->is_removed |= status == DFS_FENCED || (status == DFS_UNREACHABLE && is_revoked_by_successor(route));
     if (status == DFS_OK && control_hosts_from_json(json_object_get(reply, "list"), &hosts) &&
-        hosts.revision > agent->hosts.revision)
+        is_newer(&hosts, &agent->hosts))
         status = adopt(agent, &hosts);
     if (status == DFS_OK && !agent->local.is_witness && json_object_get(reply, "secrets") != NULL)
         status = data_secrets_append(&agent->local, control_text(reply, "secrets"), &agent->why);
@@ -192,13 +203,14 @@ static enum dfs_status ask_peers(struct agent *agent)
 static enum dfs_status renew(struct agent *agent)
 {
     if (dfs_real_mono() < agent->renew_at || !control_has(agent->directory, CONTROL_ETCD_CA) ||
-        !certificates_are_due(&agent->local))
+        !certificates_are_due(&agent->local, &agent->hosts.at[agent->own]))
         return DFS_OK;
     const enum dfs_status status = certificates_renew(&agent->local, &agent->hosts, agent->own, &agent->why);
 
     if (status != DFS_OK)
         return status;
-    if (certificates_are_due(&agent->local)) /* the clocks differ, so another attempt would not help */
+    if (certificates_are_due(&agent->local,
+                             &agent->hosts.at[agent->own])) /* the signer has another clock, or is older */
         agent->renew_at = dfs_time_add(dfs_real_mono(), RENEW_EVERY_NS);
     dfs_log(DFS_LOG_INFO, "certificate", "renewed the certificate for etcd");
     return reload_meta(agent); /* etcd reads the file for each connection */
@@ -209,6 +221,8 @@ static void tend_etcd(struct agent *agent)
     if (agent->own < 0)
         return;
     (void)report(agent, CERTIFICATE, renew(agent));
+    if (!agent->is_crl_current && control_has(agent->directory, CONTROL_ETCD_CA))
+        agent->is_crl_current = report(agent, CRL, certificates_revoke(&agent->local, &agent->hosts, &agent->why));
     (void)report(agent, ETCD, etcd_process_tend(&agent->etcd, &agent->local, &agent->hosts, agent->own, &agent->why));
 }
 
@@ -257,6 +271,8 @@ static unsigned reconcile(struct agent *agent)
     if (agent->is_removed || agent->own < 0)
         return QUIET_MS;
     tend_etcd(agent);
+    if (agent->etcd.pid != 0)
+        (void)report(agent, SPACE, coordinator_free_space(local, hosts, agent->own, &agent->why));
     if (control_is(&hosts->at[agent->own], DFS_HOST_JOINING))
         (void)report(agent, JOIN, announce_start(agent));
     if (is_current)

@@ -21,8 +21,8 @@ enum dfs_status certificates_sign(const struct control_local *local, const struc
 
     if (status == DFS_OK)
         status = read_pem(local, CONTROL_ETCD_CA_KEY, &ca.key, ret_why);
-    if (status == DFS_OK &&
-        (status = dfs_ca_sign_host(&ca, public_key, host->name, &host->etcd, life_s, &certificate)) != DFS_OK)
+    if (status == DFS_OK && (status = dfs_ca_sign_host(&ca, public_key, host->name, &host->auth_node, &host->etcd,
+                                                       life_s, &certificate)) != DFS_OK)
         dfs_why_set(ret_why, "cannot issue a certificate for etcd: %s", dfs_ca_reason());
     if (status == DFS_OK)
         (void)json_object_set_new(reply, "certificate", json_string(certificate));
@@ -31,15 +31,15 @@ enum dfs_status certificates_sign(const struct control_local *local, const struc
     return status;
 }
 
-bool certificates_are_due(const struct control_local *local)
+bool certificates_are_due(const struct control_local *local, const struct control_host *own)
 {
     char *pem = NULL;
     struct dfs_cert_life life;
-    const bool is_read =
-        read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK && dfs_cert_life(pem, &life) == DFS_OK;
+    const bool is_good = read_pem(local, CONTROL_ETCD_CERTIFICATE, &pem, NULL) == DFS_OK &&
+                         dfs_cert_life(pem, &life) == DFS_OK && dfs_cert_has_serial(pem, &own->auth_node);
 
     dfs_free(pem);
-    return !is_read || dfs_cert_is_due_at(&life, dfs_real_wall() / DFS_SECONDS);
+    return !is_good || dfs_cert_is_due_at(&life, dfs_real_wall() / DFS_SECONDS);
 }
 
 static enum dfs_status obtain(const struct control_local *local, const struct control_hosts *hosts, int own,
@@ -79,6 +79,27 @@ enum dfs_status certificates_renew(const struct control_local *local, const stru
     json_decref(reply);
     dfs_free(public_key);
     dfs_cert_close(&pair);
+    return status;
+}
+
+/* A witness has no CA key, so each host signs with its own. etcd trusts the file, and checks no signature. */
+enum dfs_status certificates_revoke(const struct control_local *local, const struct control_hosts *hosts,
+                                    struct dfs_why *ret_why)
+{
+    struct dfs_cert own = {0};
+    uint8_t *bytes = NULL;
+    size_t count = 0;
+    enum dfs_status status = read_pem(local, CONTROL_ETCD_CERTIFICATE, &own.certificate, ret_why);
+
+    if (status == DFS_OK)
+        status = read_pem(local, CONTROL_ETCD_KEY, &own.key, ret_why);
+    if (status == DFS_OK &&
+        (status = dfs_cert_revocation_list(&own, hosts->revoked, hosts->revoked_count, &bytes, &count)) != DFS_OK)
+        dfs_why_set(ret_why, "cannot create the revocation list for etcd: %s", dfs_ca_reason());
+    if (status == DFS_OK)
+        status = dfs_file_write(control_path(local->directory, CONTROL_ETCD_CRL).text, bytes, count, 0600, ret_why);
+    dfs_free(bytes);
+    dfs_cert_close(&own);
     return status;
 }
 

@@ -12,11 +12,15 @@ enum dfs_status certificates_create(const struct control_local *local, const str
 enum dfs_status certificates_sign(const struct control_local *local, const struct control_host *host,
                                   const char *public_key, json_t *reply, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
-/* Whether this host's certificate is unreadable, or past two thirds of its lifetime. */
-bool certificates_are_due(const struct control_local *local);
+/* Whether this host's certificate is unreadable, cannot be revoked, or is past two thirds of its lifetime. */
+bool certificates_are_due(const struct control_local *local, const struct control_host *own);
 
 /* A witness asks the other hosts. The key stays the same, so that one rename replaces the pair. */
 enum dfs_status certificates_renew(const struct control_local *local, const struct control_hosts *hosts, int own,
                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Writes CONTROL_ETCD_CRL with the removed hosts. etcd reads it for each connection, and accepts none without it. */
+enum dfs_status certificates_revoke(const struct control_local *local, const struct control_hosts *hosts,
+                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

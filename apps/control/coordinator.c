@@ -24,6 +24,7 @@ static const struct {
     [CONTROL_MOVE_JOURNAL] = {"move the journal to etcd", false},
     [CONTROL_RECORD_MOVE] = {"record that the journal is in etcd", false},
     [CONTROL_DEFRAGMENT] = {"defragment the etcd member of ", true},
+    [CONTROL_CLEAR_ALARM] = {"clear etcd's NOSPACE alarm", false},
 };
 
 static enum dfs_status hand_over(const struct control_local *local, const struct control_hosts *hosts,
@@ -58,6 +59,7 @@ static enum dfs_status carry_out(const struct control_local *local, const struct
     case CONTROL_ADD_LEARNER:
     case CONTROL_PROMOTE_LEARNER:
     case CONTROL_DEFRAGMENT:
+    case CONTROL_CLEAR_ALARM:
         return etcd_admin_change(local, hosts, members, step, ret_why);
     case CONTROL_DROP_HOST:
         control_hosts_drop(&next, step.host);
@@ -89,6 +91,21 @@ static void note_failures(struct coordinator *coordinator, struct control_member
     }
 }
 
+/* `why` has what the observation has found. */
+static enum dfs_status take(const struct control_local *local, const struct control_hosts *hosts,
+                            const struct control_members *members, struct control_step step, struct dfs_why why,
+                            struct dfs_why *ret_why)
+{
+    const char *name = descriptions[step.action].names_host ? hosts->at[step.host].name : "";
+    const enum dfs_status status = carry_out(local, hosts, members, step, &why);
+
+    if (status == DFS_OK)
+        dfs_log(DFS_LOG_INFO, "step", "%s%s", descriptions[step.action].text, name);
+    else
+        dfs_why_set(ret_why, "%s%s: %s", descriptions[step.action].text, name, why.text);
+    return status;
+}
+
 enum dfs_status coordinator_step(struct coordinator *coordinator, const struct control_local *local,
                                  const struct control_hosts *hosts, bool *ret_has_acted, struct dfs_why *ret_why)
 {
@@ -102,13 +119,24 @@ enum dfs_status coordinator_step(struct coordinator *coordinator, const struct c
 
     if (step.action == CONTROL_REST)
         return DFS_OK;
-    const char *name = descriptions[step.action].names_host ? hosts->at[step.host].name : "";
-    const enum dfs_status status = carry_out(local, hosts, &members, step, &why);
+    const enum dfs_status status = take(local, hosts, &members, step, why, ret_why);
 
     *ret_has_acted = status == DFS_OK;
-    if (status == DFS_OK)
-        dfs_log(DFS_LOG_INFO, "step", "%s%s", descriptions[step.action].text, name);
-    else
-        dfs_why_set(ret_why, "%s%s: %s", descriptions[step.action].text, name, why.text);
     return status;
+}
+
+enum dfs_status coordinator_free_space(const struct control_local *local, const struct control_hosts *hosts, int own,
+                                       struct dfs_why *ret_why)
+{
+    struct dfs_why why = {.text = "the database is full, and its history is not compacted yet"};
+    struct control_members members;
+
+    if (!etcd_admin_is_full(local, &hosts->at[own]))
+        return DFS_OK;
+    etcd_admin_observe(local, hosts, &members, &why);
+    const struct control_step step = control_plan_space(hosts, &members);
+
+    if (step.action == CONTROL_REST || (step.action != CONTROL_WAIT && step.host != own))
+        return DFS_OK;
+    return take(local, hosts, &members, step, why, ret_why);
 }

@@ -1,4 +1,4 @@
-/* coordinator.h - carries out the plan. Only the agent on the metadata leader's host does this. */
+/* coordinator.h - carries out the plan. */
 #ifndef DFS_APPS_CONTROL_COORDINATOR_H
 #define DFS_APPS_CONTROL_COORDINATOR_H
 
@@ -12,9 +12,13 @@ struct coordinator {
     } down[DFS_METADATA_MAX];
 };
 
-/* Takes at most one step. *ret_has_acted: the next one may follow at once. */
+/* On the metadata leader's host: takes at most one step. *ret_has_acted: the next one may follow at once. */
 enum dfs_status coordinator_step(struct coordinator *coordinator, const struct control_local *local,
                                  const struct control_hosts *hosts, bool *ret_has_acted,
                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* On every host with a member: if etcd is full, takes the next step out of that, provided it is this host's. */
+enum dfs_status coordinator_free_space(const struct control_local *local, const struct control_hosts *hosts, int own,
+                                       struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

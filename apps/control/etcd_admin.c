@@ -120,6 +120,14 @@ static void *query(const struct control_local *local, const struct control_host 
     return call_member(local, host, &rpc, ret_why) == DFS_OK ? rpc.reply : NULL;
 }
 
+static bool has_space_alarm(const Admin__Status *status)
+{
+    for (size_t i = 0; i < status->n_errors; i++)
+        if (strstr(status->errors[i], "NOSPACE") != NULL)
+            return true;
+    return false;
+}
+
 static void observe_status(const struct control_local *local, const struct control_host *host,
                            struct control_member *member, struct dfs_why *ret_why)
 {
@@ -130,6 +138,9 @@ static void observe_status(const struct control_local *local, const struct contr
     if (status->header != NULL && (host->member == 0 || host->member == status->header->member_id))
         *member = (struct control_member){.is_healthy = status->leader != 0,
                                           .is_leader = status->leader == status->header->member_id,
+                                          .is_full = has_space_alarm(status),
+                                          .applied = status->raft_applied_index,
+                                          .release = control_release_of(status->version),
                                           .size_bytes = status->db_size,
                                           .used_bytes = status->db_size_in_use};
     admin__status__free_unpacked(status, NULL);
@@ -179,6 +190,39 @@ void etcd_admin_observe(const struct control_local *local, const struct control_
     admin__member_list__free_unpacked(list, NULL);
 }
 
+bool etcd_admin_is_full(const struct control_local *local, const struct control_host *host)
+{
+    struct control_member member = {0};
+
+    observe_status(local, host, &member, NULL);
+    return member.is_full;
+}
+
+/* Each member that ran out of space has its own alarm, which remains even if the member is removed. */
+static enum dfs_status clear_alarms(const struct control_local *local, const struct control_host *host,
+                                    struct dfs_why *ret_why)
+{
+    Admin__AlarmRequest request = ADMIN__ALARM_REQUEST__INIT;
+    struct rpc rpc = {.method = "etcdserverpb.Maintenance/Alarm",
+                      .request = &request.base,
+                      .reply_type = &admin__alarm_list__descriptor};
+
+    request.alarm = ADMIN__ALARM_REQUEST__TYPE__NOSPACE;
+    enum dfs_status status = call_member(local, host, &rpc, ret_why);
+    Admin__AlarmList *list = rpc.reply;
+
+    if (list == NULL)
+        return status != DFS_OK ? status : DFS_UNAVAILABLE;
+    rpc.reply_type = NULL;
+    request.action = ADMIN__ALARM_REQUEST__ACTION__DEACTIVATE;
+    for (size_t i = 0; i < list->n_alarms && status == DFS_OK; i++) {
+        request.member_id = list->alarms[i]->member_id;
+        status = call_member(local, host, &rpc, ret_why);
+    }
+    admin__alarm_list__free_unpacked(list, NULL);
+    return status;
+}
+
 enum dfs_status etcd_admin_change(const struct control_local *local, const struct control_hosts *hosts,
                                   const struct control_members *members, struct control_step step,
                                   struct dfs_why *ret_why)
@@ -191,6 +235,9 @@ enum dfs_status etcd_admin_change(const struct control_local *local, const struc
         [CONTROL_PROMOTE_LEARNER] = "etcdserverpb.Cluster/MemberPromote",
         [CONTROL_DEFRAGMENT] = "etcdserverpb.Maintenance/Defragment",
     };
+
+    if (step.action == CONTROL_CLEAR_ALARM)
+        return clear_alarms(local, &hosts->at[step.host], ret_why);
     const int callee = step.action == CONTROL_DEFRAGMENT ? step.host : leader_of(members);
     struct url peer = url_of(&hosts->at[step.host], CONTROL_PORT_PEER);
     char *urls[] = {peer.text};

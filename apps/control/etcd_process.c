@@ -2,24 +2,22 @@
 
 #include "apps/common/control/plan.h"
 #include "apps/common/os/file.h"
+#include "core/base/assert.h"
 #include "net_real/real.h"
 
 #include <errno.h>
 #include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CONFIG_FILE "control/etcd.json"
 #define RESTART_NS (3 * DFS_SECONDS)
 #define STOP_NS (8 * DFS_SECONDS)
 #define STOP_POLL_US 20000
-/* etcd keeps this many entries in memory, and one has up to half a megabyte. */
-#define SNAPSHOT_COUNT 5000
-/* The largest quota that etcd recommends. The journal takes at most half. */
-#define QUOTA_BYTES ((json_int_t)8 << 30)
+/* etcd releases its log only at a snapshot, and an entry has up to half a megabyte. */
+#define SNAPSHOT_COUNT "1000"
+#define ARGUMENTS_MAX 40
 
 static struct control_path data_dir_of(const struct control_local *local, uint32_t generation)
 {
@@ -55,17 +53,19 @@ static json_t *initial_cluster(const struct control_hosts *hosts, int own)
     return json;
 }
 
-static json_t *configuration(const struct control_local *local, const struct control_hosts *hosts, int own, bool is_new)
+/* Flags, because etcd's configuration file has no keys for a revocation list. */
+static json_t *member_flags(const struct control_local *local, const struct control_hosts *hosts, int own, bool is_new,
+                            struct control_release release)
 {
     const uint32_t generation = hosts->flags / CONTROL_GENERATION;
     json_t *client = control_address_json("https://", hosts->at[own].etcd);
     json_t *peer = control_address_json("https://", control_address(&hosts->at[own], CONTROL_PORT_PEER));
-    json_t *tls =
-        json_pack("{s:s, s:s, s:s, s:b}", "trusted-ca-file", control_path(local->directory, CONTROL_ETCD_CA).text,
-                  "cert-file", control_path(local->directory, CONTROL_ETCD_CERTIFICATE).text, "key-file",
-                  control_path(local->directory, CONTROL_ETCD_KEY).text, "client-cert-auth", true);
+    json_t *ca = json_string(control_path(local->directory, CONTROL_ETCD_CA).text);
+    json_t *certificate = json_string(control_path(local->directory, CONTROL_ETCD_CERTIFICATE).text);
+    json_t *key = json_string(control_path(local->directory, CONTROL_ETCD_KEY).text);
+    json_t *crl = json_string(control_path(local->directory, CONTROL_ETCD_CRL).text);
     const struct {
-        const char *key;
+        const char *name;
         json_t *value;
     } settings[] = {
         {"name", json_string(hosts->at[own].name)},
@@ -74,46 +74,63 @@ static json_t *configuration(const struct control_local *local, const struct con
         {"advertise-client-urls", json_incref(client)},
         {"listen-peer-urls", peer},
         {"initial-advertise-peer-urls", json_incref(peer)},
-        {"client-transport-security", tls},
-        {"peer-transport-security", json_incref(tls)},
+        {"client-cert-auth", json_string("true")},
+        {"trusted-ca-file", ca},
+        {"cert-file", certificate},
+        {"key-file", key},
+        {"client-crl-file", crl},
+        {"peer-client-cert-auth", json_string("true")},
+        {"peer-trusted-ca-file", json_incref(ca)},
+        {"peer-cert-file", json_incref(certificate)},
+        {"peer-key-file", json_incref(key)},
+        {"peer-crl-file", json_incref(crl)},
+        /* A host with several addresses may connect from another one than its certificate has. */
+        {release.series < CONTROL_SERIES(3, 6) ? "experimental-peer-skip-client-san-verification"
+                                               : "peer-skip-client-san-verification",
+         json_string("true")},
         {"initial-cluster", initial_cluster(hosts, own)},
         {"initial-cluster-state", json_string(is_new ? "new" : "existing")},
         {"initial-cluster-token", json_sprintf("dfs-%u", generation)},
-        {"strict-reconfig-check", json_true()},
-        {"pre-vote", json_true()}, /* a member that returns from a partition forces no election */
-        {"snapshot-count", json_integer(SNAPSHOT_COUNT)},
-        {"quota-backend-bytes", json_integer(QUOTA_BYTES)},
+        {"strict-reconfig-check", json_string("true")},
+        {"pre-vote", json_string("true")}, /* a member that returns from a partition forces no election */
+        {"snapshot-count", json_string(SNAPSHOT_COUNT)},
         {"auto-compaction-mode", json_string("periodic")},
         {"auto-compaction-retention", json_string("5m")},
-        {"logger", json_string("zap")},
-        {"log-level", json_string("error")},
     };
-    json_t *config = json_object();
+    json_t *flags = json_object();
 
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
-        (void)json_object_set_new(config, settings[i].key, settings[i].value);
-    return config;
+        (void)json_object_set_new(flags, settings[i].name, settings[i].value);
+    return flags;
 }
 
-static pid_t spawn(struct control_path program, struct control_path config)
+enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, int output, pid_t *ret_pid,
+                                   struct dfs_why *ret_why)
 {
-    char option[] = "--config-file";
-    char arm[] = "ETCD_UNSUPPORTED_ARCH=arm64"; /* etcd 3.4 needs it there, and ignores it elsewhere */
-    char *const argv[] = {program.text, option, config.text, NULL};
-    char *const environment[] = {arm, NULL};
-    const pid_t parent = getpid();
-    const pid_t pid = fork();
-    sigset_t none;
+    struct dfs_conf_text texts[ARGUMENTS_MAX] = {0};
+    char *argv[ARGUMENTS_MAX + 2] = {etcd->path};
+    size_t count = 0;
+    const char *name;
+    json_t *value;
 
-    if (pid != 0)
-        return pid;
-    (void)sigemptyset(&none);
-    (void)sigprocmask(SIG_SETMASK, &none, NULL);
-    (void)closefrom(3);
-    /* An orphan would hold the ports and the directory against the next agent. */
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
-        (void)execve(program.text, argv, environment);
-    _exit(127);
+    (void)json_object_update_new(
+        take_flags, json_pack("{s:s, s:s, s:o}", "logger", "zap", "log-level", "error", "quota-backend-bytes",
+                              json_sprintf("%llu", (unsigned long long)CONTROL_ETCD_QUOTA_BYTES)));
+    json_object_foreach(take_flags, name, value)
+    {
+        DFS_ASSERT(count < ARGUMENTS_MAX);
+        dfs_conf_text_add(&texts[count], "--%s=%s", name, json_string_value(value));
+        argv[count + 1] = texts[count].bytes;
+        count++;
+    }
+    const pid_t pid = control_spawn_etcd(argv, output);
+    const enum dfs_status status = pid < 0 ? dfs_file_failed(etcd->path, errno, ret_why) : DFS_OK;
+
+    while (count > 0)
+        dfs_conf_text_close(&texts[--count]);
+    json_decref(take_flags);
+    *ret_pid = pid < 0 ? 0 : pid;
+    return status;
 }
 
 static enum dfs_status start(struct etcd_process *process, const struct control_local *local,
@@ -121,7 +138,7 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
 {
     const struct control_path data_dir = data_dir_of(local, process->generation);
     const enum control_etcd_mode mode = control_etcd_mode(hosts, own, control_has(data_dir.text, "member/wal"));
-    struct control_path program;
+    struct control_etcd etcd;
 
     if (mode == CONTROL_ETCD_OFF)
         return DFS_OK;
@@ -132,27 +149,20 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
                     data_dir.text);
         return DFS_STORE_LOST;
     }
-    if (!control_find_etcd(&program)) {
-        dfs_why_set(ret_why, CONTROL_NO_ETCD);
+    if (control_find_etcd(&etcd, ret_why) != DFS_OK)
         return DFS_BAD_CONFIG;
-    }
     /* Earlier generations never held the journal. */
     for (uint32_t old = 0; old < process->generation; old++)
         (void)nftw(data_dir_of(local, old).text, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
     enum dfs_status status = dfs_directory_make(data_dir.text, 0700, ret_why);
 
     if (status == DFS_OK)
-        status = control_write_json(local->directory, CONFIG_FILE,
-                                    configuration(local, hosts, own, mode == CONTROL_ETCD_NEW), ret_why);
+        status = etcd_process_spawn(&etcd, member_flags(local, hosts, own, mode == CONTROL_ETCD_NEW, etcd.release), -1,
+                                    &process->pid, ret_why);
     if (status != DFS_OK)
         return status;
-    const pid_t pid = spawn(program, control_path(local->directory, CONFIG_FILE));
-
-    if (pid < 0)
-        return dfs_file_failed(program.text, errno, ret_why);
-    process->pid = pid;
     process->start_at = dfs_time_add(dfs_real_mono(), RESTART_NS);
-    dfs_log(DFS_LOG_INFO, "etcd", "started %s as process %d", program.text, (int)pid);
+    dfs_log(DFS_LOG_INFO, "etcd", "started %s %s as process %d", etcd.path, etcd.release.text, (int)process->pid);
     return DFS_OK;
 }
 

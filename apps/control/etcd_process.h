@@ -2,6 +2,7 @@
 #ifndef DFS_APPS_CONTROL_ETCD_PROCESS_H
 #define DFS_APPS_CONTROL_ETCD_PROCESS_H
 
+#include "apps/common/control/etcd_program.h"
 #include "apps/common/control/local.h"
 
 #include <sys/types.h>
@@ -16,5 +17,9 @@ struct etcd_process {
 enum dfs_status etcd_process_tend(struct etcd_process *process, const struct control_local *local,
                                   const struct control_hosts *hosts, int own, struct dfs_why *ret_why) DFS_MUST_CHECK;
 void etcd_process_stop(struct etcd_process *process);
+
+/* Starts etcd with these flags, an object of strings without the dashes. `output`: as for control_spawn_etcd. */
+enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, int output, pid_t *ret_pid,
+                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

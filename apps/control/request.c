@@ -128,6 +128,8 @@ static const char *trouble_of(const struct request *request, const struct contro
 {
     if (control_is(host, CONTROL_HOST_VOTER) && !member->is_healthy)
         return member->size_bytes > 0 ? "no majority" : "down";
+    if (host->member != 0 && !member->is_healthy)
+        return "not ready";
     if (!control_serves(host))
         return NULL;
     json_t *state = auth_state_of(request, host);

@@ -4,13 +4,16 @@
 from __future__ import annotations
 
 import json
+import os
 import pathlib
 import re
 import shutil
+import ssl
 import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 from typing import Any
 
 import harness
@@ -86,6 +89,19 @@ class Host:
     def hosts(self) -> dict[str, Any]:
         return {host["name"]: host for host in self.good("control", "list")["hosts"]}
 
+    def ask_etcd(self, method: str, body: Any, by: Host | None = None) -> Any:
+        """Calls this host's member with the certificate of `by`. None: it refuses the connection."""
+        files = (by or self).etc / "control"
+        context = ssl.create_default_context(cafile=files / "etcd-ca.pem")
+        context.load_cert_chain(files / "etcd.pem", files / "etcd.key")
+        ip, port = self.address.split(":")
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+        try:
+            with opener.open(f"https://{ip}:{int(port) - 2}/v3/{method}", json.dumps(body).encode(), 20) as reply:
+                return json.load(reply)
+        except OSError:
+            return None
+
     def wait_for_voters(self, count: int) -> None:
         def is_ready() -> bool:
             time.sleep(0.5)
@@ -155,6 +171,11 @@ def test_refusals() -> None:
         h2.bad("malformed", *h2.join_words(h1, token[:-1]))
         h2.bad("unknown", *h2.join_words(h1, f"{name}.{secret[::-1]}.{fingerprint}"))
         h2.bad("another cluster", *h2.join_words(h1, f"{name}.{secret}.{other}"))
+        (site.top / "etcd").touch(0o755)
+        for version, reason in (("3.3.27", "install 3.4 or later"), ("3.99.1", "etcd 3.99.1, which cannot join"),
+                                ("", "reports no version")):
+            (site.top / "etcd").write_text(f"#!/bin/sh\necho 'etcd Version: {version}'\n")
+            h2.bad(reason, *h2.join_words(h1, token), env={"PATH": f"{site.top}:{os.environ['PATH']}"})
         h2.bad("stop them", *h2.join_words(h1, token), "--address", h1.address)
         foreign.bad("another cluster", *foreign.join_words(h1, token))
         foreign.configure("meta", journal="etcd", journal_servers=f"http://{foreign.address}")
@@ -224,6 +245,35 @@ def test_failover_right_after_joining() -> None:
         h1.kill()
         site.client("mkdir", "after")
         expect("before" in site.client("ls"), h2.log("meta"))
+
+
+def test_full_etcd_and_revoked_certificates() -> None:
+    """h2's connections come from 127.0.0.1, which is not the address in its certificate."""
+    with Site() as site:
+        h1, h2 = site.start(), site.host("h2")
+        h2.address = h2.address.replace("127.0.0.1", "127.0.0.2")
+        h2.layout = ("--address", h2.address, *h2.layout[2:])
+        h2.join(h1)
+        witness = site.host("w").join(h1, "--witness")
+        h1.wait_for_voters(3)
+        for host in (h1, h2):
+            host.kill("meta")  # no leader can be elected while the alarm lasts
+        for member in (1, 2):
+            expect(h1.ask_etcd("maintenance/alarm", {"action": "ACTIVATE", "memberID": member, "alarm": "NOSPACE"}),
+                   "etcd raises the alarm")
+        wait_until(lambda: h1.ask_etcd("maintenance/status", {}).get("errors") is None, 30, "an agent clears it")
+        for host in (h1, h2):
+            host.start("meta")
+        site.client("mkdir", "after")
+
+        h4 = site.host("h4").join(h1)
+        h1.wait_for_voters(4)
+        read = ("kv/range", {"key": "AA==", "range_end": "AA==", "count_only": True})
+        expect(all(host.ask_etcd(*read, by=h4) for host in site.all), "a control host reads the journal")
+        h1.good("control", "remove", "h4")
+        for host in (h1, h2, witness):
+            wait_until(lambda: host.ask_etcd(*read, by=h4) is None, 30, f"{host.name} refuses the removed host")
+            expect(host.ask_etcd(*read, by=h1), f"{host.name} accepts the others")
 
 
 def test_recovery_without_etcd() -> None:

@@ -5,6 +5,7 @@
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
+#include "apps/common/control/etcd_program.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/os/password.h"
@@ -133,10 +134,10 @@ static int check_names(const struct command *command)
 static enum dfs_status request_tokens(struct command *command, int64_t life_s, json_t **ret_tokens)
 {
     const bool is_first = !control_has(command->directory, CONTROL_HOST_FILE);
-    struct control_path etcd;
+    struct control_etcd etcd;
 
-    if (!control_find_etcd(&etcd))
-        return refuse(command, DFS_BAD_CONFIG, CONTROL_NO_ETCD);
+    if (control_find_etcd(&etcd, &command->why) != DFS_OK)
+        return DFS_BAD_CONFIG;
     if (command->local.auth.ca_key[0] == '\0')
         return refuse(command, DFS_BAD_CONFIG,
                       "control hosts need the CA's private key, but \"ca_key\" is not set in auth.json");
@@ -432,8 +433,7 @@ static void print_removal(const struct command *command, const struct control_ho
     (void)printf("%s was removed, and its identity is revoked. It knew:\n", command->arguments[0]);
     for (size_t i = 0; i < json_array_size(known); i++)
         (void)printf("  %s\n", json_string_value(json_array_get(known, i)));
-    (void)printf("Erase its disk, and close etcd's ports to it: etcd accepts its certificate until that expires.\n"
-                 "If someone else may have read the disk, see \"After a leak\" in SECURITY.md.\n");
+    (void)printf("Erase its disk. If someone else may have read it, see \"After a leak\" in SECURITY.md.\n");
     if (primary >= 0)
         (void)printf("The primary auth server is on %s.\n", hosts->at[primary].name);
     print_shortfall(hosts);

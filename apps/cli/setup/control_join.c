@@ -4,6 +4,7 @@
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/control/call.h"
+#include "apps/common/control/etcd_program.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "core/base/mem.h"
@@ -27,6 +28,7 @@ struct join {
     struct dfs_addr agent;
     struct dfs_addr own; /* with the auth server's port */
     struct dfs_ca_fetched ca;
+    struct control_etcd program;
     struct dfs_cert etcd;
     json_t *reply;
     struct control_hosts hosts;
@@ -75,12 +77,8 @@ static bool has_files(const char *directory)
 
 static enum dfs_status check_host(struct join *join)
 {
-    struct control_path etcd;
-
-    if (!control_find_etcd(&etcd)) {
-        dfs_why_set(&join->why, CONTROL_NO_ETCD);
+    if (control_find_etcd(&join->program, &join->why) != DFS_OK)
         return DFS_BAD_CONFIG;
-    }
     if (control_has(join->directory, CONTROL_JOIN_FILE) || control_has(join->directory, CONTROL_REMOVED_FILE))
         return DFS_OK;
     if (control_has(join->directory, "auth.json") || control_has(join->directory, "meta.json")) {
@@ -217,9 +215,10 @@ static enum dfs_status ask(struct join *join)
                                         .token = join->token.name,
                                         .secret = join->token.secret};
     char *public_key = dfs_cert_public_key(join->etcd.key);
-    json_t *request = json_pack("{s:s, s:b, s:o, s:o, s:s}", "verb", "join", "witness", join->options->is_witness,
-                                "address", control_address_json("", join->own), "reached",
-                                control_address_json("", join->agent), "public_key", public_key);
+    json_t *request =
+        json_pack("{s:s, s:b, s:o, s:o, s:s, s:s}", "verb", "join", "witness", join->options->is_witness, "address",
+                  control_address_json("", join->own), "reached", control_address_json("", join->agent), "public_key",
+                  public_key, "etcd", join->program.release.text);
 
     dfs_free(public_key);
     return control_ask(&route, request, &join->reply, &join->why);

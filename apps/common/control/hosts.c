@@ -145,7 +145,10 @@ static json_t *id_json(const struct dfs_id *id)
 json_t *control_hosts_to_json(const struct control_hosts *hosts)
 {
     json_t *list = json_array();
+    json_t *revoked = json_array();
 
+    for (uint32_t i = 0; i < hosts->revoked_count; i++)
+        (void)json_array_append_new(revoked, id_json(&hosts->revoked[i]));
     for (int i = 0; i < hosts->count; i++) {
         const struct control_host *host = &hosts->at[i];
 
@@ -157,9 +160,9 @@ json_t *control_hosts_to_json(const struct control_hosts *hosts)
                                                     json_sprintf("%llx", (unsigned long long)host->member),
                                                     "has_metadata", host->has_metadata));
     }
-    return json_pack("{s:I, s:I, s:o, s:b, s:o}", "revision", (json_int_t)hosts->revision, "flags",
+    return json_pack("{s:I, s:I, s:o, s:b, s:o, s:o}", "revision", (json_int_t)hosts->revision, "flags",
                      (json_int_t)hosts->flags, "leader", id_json(&hosts->leader), "shared", hosts->is_shared, "hosts",
-                     list);
+                     list, "revoked", revoked);
 }
 
 static bool host_from_json(json_t *json, struct control_host *host)
@@ -182,6 +185,7 @@ static bool host_from_json(json_t *json, struct control_host *host)
 bool control_hosts_from_json(json_t *json, struct control_hosts *ret_hosts)
 {
     json_t *list = json_object_get(json, "hosts");
+    json_t *revoked = json_object_get(json, "revoked");
     struct control_hosts hosts = {.revision = control_number(json, "revision"),
                                   .flags = (uint32_t)control_number(json, "flags"),
                                   .is_shared = json_is_true(json_object_get(json, "shared"))};
@@ -191,6 +195,12 @@ bool control_hosts_from_json(json_t *json, struct control_hosts *ret_hosts)
     for (size_t i = 0; i < json_array_size(list); i++)
         if (!host_from_json(json_array_get(list, i), &hosts.at[hosts.count++]))
             return false;
+    for (size_t i = 0; i < json_array_size(revoked); i++) {
+        const char *text = json_string_value(json_array_get(revoked, i));
+
+        if (i == DFS_REVOKED_MAX || text == NULL || !dfs_id_parse(text, &hosts.revoked[hosts.revoked_count++]))
+            return false;
+    }
     *ret_hosts = hosts;
     return true;
 }

@@ -41,7 +41,7 @@ struct control_hosts {
     struct control_host at[DFS_METADATA_MAX];
     struct dfs_id leader;
     bool is_shared;
-    uint32_t revoked_count; /* not in the JSON */
+    uint32_t revoked_count;
     struct dfs_id revoked[DFS_REVOKED_MAX];
 };
 

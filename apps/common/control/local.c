@@ -308,16 +308,3 @@ bool control_has_external_etcd(const char *directory)
     json_decref(config);
     return is_external;
 }
-
-bool control_find_etcd(struct control_path *ret_program)
-{
-    for (const char *at = getenv("PATH"); at != NULL && *at != '\0';) {
-        const size_t count = strcspn(at, ":");
-
-        (void)snprintf(ret_program->text, sizeof ret_program->text, "%.*s/etcd", (int)count, at);
-        if (access(ret_program->text, X_OK) == 0)
-            return true;
-        at += count + (at[count] == ':');
-    }
-    return false;
-}

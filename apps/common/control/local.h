@@ -16,9 +16,9 @@
 #define CONTROL_ETCD_CA_KEY "control/etcd-ca.key"
 #define CONTROL_ETCD_CERTIFICATE "control/etcd.pem"
 #define CONTROL_ETCD_KEY "control/etcd.key"
+#define CONTROL_ETCD_CRL "control/etcd.crl"
 
 #define CONTROL_TOKEN_PREFIX "control-"
-#define CONTROL_NO_ETCD "etcd is not installed on this host; install it (Debian: apt install etcd-server)"
 
 struct control_path {
     char text[2 * DFS_CONFIG_PATH_BYTES];
@@ -86,8 +86,5 @@ void control_drop_etcd(json_t *meta_config);
 
 /* Whether the metadata server is configured for an etcd that the operator runs. */
 bool control_has_external_etcd(const char *directory);
-
-/* Looks in PATH. false: it is not installed. */
-bool control_find_etcd(struct control_path *ret_program);
 
 #endif

@@ -3,6 +3,11 @@
 /* A member stalls while it is defragmented, so that must free at least this, and half of its file. */
 #define WASTE_BYTES_MIN (UINT64_C(64) << 20)
 
+/* An alarm that was cleared with less free space than this leaves would soon return. */
+#define ROOMY_BYTES (CONTROL_ETCD_QUOTA_BYTES / 10 * 9)
+/* etcd sends a snapshot to a member that is 5,000 entries behind. */
+#define LAG_ENTRIES_MAX 1000
+
 struct tally {
     int voters;
     int healthy;
@@ -103,6 +108,45 @@ static struct control_step plan_growth(const struct control_hosts *hosts, const 
     return step(CONTROL_REST, 0);
 }
 
+static bool is_full(const struct control_members *members)
+{
+    for (int i = 0; i < DFS_METADATA_MAX; i++)
+        if (members->at[i].is_full)
+            return true;
+    return false;
+}
+
+/* Many releases of etcd can corrupt a member that installs a snapshot while it is defragmented. */
+static bool is_caught_up(const struct control_members *members, int host)
+{
+    for (int i = 0; i < DFS_METADATA_MAX; i++)
+        if (members->at[i].applied > members->at[host].applied + LAG_ENTRIES_MAX)
+            return false;
+    return true;
+}
+
+struct control_step control_plan_space(const struct control_hosts *hosts, const struct control_members *members)
+{
+    struct control_step next = step(CONTROL_WAIT, 0);
+    bool has_room = true;
+
+    if (!is_full(members))
+        return step(CONTROL_REST, 0);
+    for (int i = 0; i < hosts->count && members->is_known; i++) {
+        const struct control_member *member = &members->at[i];
+
+        if (member->is_leader)
+            next = step(CONTROL_CLEAR_ALARM, i);
+        if (member->size_bytes < ROOMY_BYTES)
+            continue;
+        /* Otherwise etcd has yet to compact its history, which it does by itself. */
+        if (member->used_bytes < ROOMY_BYTES && is_caught_up(members, i))
+            return step(CONTROL_DEFRAGMENT, i);
+        has_room = false;
+    }
+    return has_room ? next : step(CONTROL_WAIT, 0);
+}
+
 static struct control_step plan_upkeep(const struct control_hosts *hosts, const struct control_members *members)
 {
     const struct tally all = tally_without(hosts, members, -1);
@@ -112,10 +156,11 @@ static struct control_step plan_upkeep(const struct control_hosts *hosts, const 
         return step(can_spare_one ? CONTROL_COMMIT : CONTROL_WAIT, 0);
     if (!hosts->is_shared && (hosts->flags & CONTROL_MOVED) == 0)
         return step(can_spare_one ? CONTROL_MOVE_JOURNAL : CONTROL_WAIT, 0);
-    for (int i = 0; i < hosts->count && can_spare_one; i++) {
+    for (int i = 0; i < hosts->count && can_spare_one && !is_full(members); i++) {
         const struct control_member *member = &members->at[i];
 
-        if (member->size_bytes >= member->used_bytes + WASTE_BYTES_MIN && member->size_bytes >= 2 * member->used_bytes)
+        if (member->size_bytes >= member->used_bytes + WASTE_BYTES_MIN &&
+            member->size_bytes >= 2 * member->used_bytes && is_caught_up(members, i))
             return as_follower(hosts, members, CONTROL_DEFRAGMENT, i);
     }
     return step(CONTROL_REST, 0);
@@ -148,4 +193,22 @@ enum control_etcd_mode control_etcd_mode(const struct control_hosts *hosts, int 
         return control_is(own, CONTROL_HOST_VOTER) ? CONTROL_ETCD_LOST : CONTROL_ETCD_EXISTING;
     return wants_etcd(hosts) && !is_committed(hosts) && control_is(own, DFS_HOST_PRIMARY) ? CONTROL_ETCD_NEW
                                                                                           : CONTROL_ETCD_OFF;
+}
+
+struct control_release control_cluster_release(const struct control_members *members, struct control_release installed)
+{
+    struct control_release oldest = {0};
+
+    for (int i = 0; i < DFS_METADATA_MAX; i++) {
+        const struct control_release release = members->at[i].release;
+
+        if (release.series != 0 && (oldest.series == 0 || release.series < oldest.series))
+            oldest = release;
+    }
+    return oldest.series != 0 ? oldest : installed;
+}
+
+bool control_release_can_join(struct control_release own, struct control_release cluster)
+{
+    return own.series == cluster.series || own.series == cluster.series + 1;
 }

@@ -7,7 +7,11 @@
 #ifndef DFS_APPS_COMMON_CONTROL_PLAN_H
 #define DFS_APPS_COMMON_CONTROL_PLAN_H
 
+#include "apps/common/control/etcd_program.h"
 #include "apps/common/control/hosts.h"
+
+/* The largest quota that etcd recommends. The journal takes at most half. */
+#define CONTROL_ETCD_QUOTA_BYTES (UINT64_C(8) << 30)
 
 struct control_member {
     uint64_t id; /* 0: this host has no member */
@@ -15,6 +19,9 @@ struct control_member {
     bool is_healthy; /* it responds, and has a leader */
     bool is_leader;
     bool has_just_failed;
+    bool is_full;     /* it reports the NOSPACE alarm, with which the whole cluster rejects writes */
+    uint64_t applied; /* its position in the Raft log */
+    struct control_release release;
     uint64_t size_bytes;
     uint64_t used_bytes;
 };
@@ -39,7 +46,8 @@ enum control_action {
     CONTROL_COMMIT,
     CONTROL_MOVE_JOURNAL,
     CONTROL_RECORD_MOVE,
-    CONTROL_DEFRAGMENT
+    CONTROL_DEFRAGMENT,
+    CONTROL_CLEAR_ALARM
 };
 
 struct control_step {
@@ -49,6 +57,15 @@ struct control_step {
 
 /* The next step of the agent on the metadata leader's host. */
 struct control_step control_plan(const struct control_hosts *hosts, const struct control_members *members);
+
+/* The next step out of a NOSPACE alarm. The agent of the step's host takes it, as there may be no metadata leader. */
+struct control_step control_plan_space(const struct control_hosts *hosts, const struct control_members *members);
+
+/* The oldest release among the members, which etcd's cluster works at; `installed` if no member has responded. */
+struct control_release control_cluster_release(const struct control_members *members, struct control_release installed);
+
+/* Whether a member of release `own` can join: etcd allows the cluster's minor version, and the next one. */
+bool control_release_can_join(struct control_release own, struct control_release cluster);
 
 /* Why this host must not be removed now; NULL: it may. */
 const char *control_removal_obstacle(const struct control_hosts *hosts, const struct control_members *members,

@@ -23,6 +23,7 @@ struct scene {
  *     in the list:  - started   j joining   l learner   v voter   x leaving
  *     in etcd:      L learner   V voter   * leader   ! down   f fragmented   s small and fragmented
  *                   n down only just now   ? a stray learner exists
+ *                   a alarm   q at its quota   u uncompacted   b far behind
  */
 static void describe(struct scene *scene, const char *word)
 {
@@ -43,6 +44,12 @@ static void describe(struct scene *scene, const char *word)
     member->has_just_failed = strchr(word, 'n') != NULL;
     member->used_bytes = strchr(word, 's') ? 1 : UINT64_C(100) << 20;
     member->size_bytes = strchr(word, 's') ? UINT64_C(64) << 20 : 2 * member->used_bytes - (strchr(word, 'f') == NULL);
+    member->is_full = strchr(word, 'a') != NULL;
+    member->applied = strchr(word, 'b') ? 1 : 5000;
+    if (strchr(word, 'q') != NULL)
+        member->size_bytes = CONTROL_ETCD_QUOTA_BYTES - 1;
+    if (strchr(word, 'u') != NULL)
+        member->used_bytes = member->size_bytes;
     scene->members.is_known |= member->is_leader;
     scene->members.stray_learner |= strchr(word, '?') != NULL;
 }
@@ -104,6 +111,8 @@ static void plans_the_next_step(void **state)
         {MOVED, "vV* vVs vV", CONTROL_REST, 0},
         {MOVED, "vV* vVf vV vV vV!", CONTROL_REST, 0},
         {MOVED, "vV* vVf", CONTROL_REST, 0},
+        {MOVED, "vV* vVfb vV", CONTROL_REST, 0},
+        {MOVED, "vVa* vVaq vVa", CONTROL_REST, 0},
     };
 
     (void)state;
@@ -114,6 +123,49 @@ static void plans_the_next_step(void **state)
         if (step.action != rows[i].action || step.host != rows[i].host)
             fail_msg("row %zu (%s): action %d for host %d", i, rows[i].hosts, (int)step.action, step.host);
     }
+}
+
+static void clears_the_alarm_once_there_is_space(void **state)
+{
+    static const struct {
+        const char *hosts;
+        enum control_action action;
+        int host;
+    } rows[] = {
+        {"vVq* vVq vVq", CONTROL_REST, 0},           {"vVaqu* vVaqu vVaqu", CONTROL_WAIT, 0},
+        {"vVaqu vVaq* vVaq", CONTROL_DEFRAGMENT, 1}, {"vVa vVa* vVaq", CONTROL_DEFRAGMENT, 2},
+        {"vVa vVa* vVaqb", CONTROL_WAIT, 0},         {"vVaqu vVa* vVa", CONTROL_WAIT, 0},
+        {"vVa vVa* vVa", CONTROL_CLEAR_ALARM, 1},    {"vV! vVaq vVa*", CONTROL_DEFRAGMENT, 1},
+        {"vV! vVa vVa*", CONTROL_CLEAR_ALARM, 2},    {"vV! vV! vVaq", CONTROL_WAIT, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct scene scene = scene_of(MOVED, rows[i].hosts);
+        const struct control_step step = control_plan_space(&scene.hosts, &scene.members);
+
+        if (step.action != rows[i].action || step.host != rows[i].host)
+            fail_msg("row %zu (%s): action %d for host %d", i, rows[i].hosts, (int)step.action, step.host);
+    }
+}
+
+static void admits_only_compatible_releases(void **state)
+{
+    const struct control_release installed = control_release_of("3.6.0-rc.3\n");
+    struct control_members members = {0};
+
+    (void)state;
+    assert_string_equal(control_cluster_release(&members, installed).text, "3.6.0");
+    members.at[1].release = control_release_of("3.5.16");
+    members.at[2].release = control_release_of("3.4.23");
+    const struct control_release cluster = control_cluster_release(&members, installed);
+
+    assert_string_equal(cluster.text, "3.4.23");
+    assert_true(control_release_can_join(control_release_of("3.4.1"), cluster));
+    assert_true(control_release_can_join(control_release_of("3.5.28"), cluster));
+    assert_false(control_release_can_join(installed, cluster));
+    assert_false(control_release_can_join(cluster, members.at[1].release));
+    assert_int_equal(control_release_of("3").series + control_release_of("v3.4.1").series, 0);
 }
 
 static void guards_a_removal(void **state)
@@ -191,6 +243,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(plans_the_next_step),
+        cmocka_unit_test(clears_the_alarm_once_there_is_space),
+        cmocka_unit_test(admits_only_compatible_releases),
         cmocka_unit_test(guards_a_removal),
         cmocka_unit_test(creates_etcd_only_once),
         cmocka_unit_test(discards_etcd_only_before_the_move),
