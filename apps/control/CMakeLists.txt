@@ -9,6 +9,6 @@ target_link_libraries(dfs_admin_messages PUBLIC PkgConfig::PROTOBUF_C)
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 dfs_program(dfs-control SOURCES ${sources}
   PACKAGE dfs-server ABOUT "control host agent of the dfs distributed file system")
-target_link_libraries(dfs-control PRIVATE dfs_log_etcd dfs_admin_messages)
+target_link_libraries(dfs-control PRIVATE dfs_log_etcd dfs_etcd_messages dfs_admin_messages)
 target_include_directories(dfs-control SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 install(FILES ../packages/dfs-control.service DESTINATION lib/systemd/system COMPONENT dfs-server)

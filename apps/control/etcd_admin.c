@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/cursor.h"
 #include "core/base/mem.h"
-#include "net_real/etcd/call.h"
+#include "net_real/etcd/verbs.h"
 #include "net_real/real.h"
 
 #include <admin.pb-c.h>
@@ -255,4 +255,23 @@ enum dfs_status etcd_admin_change(const struct control_local *local, const struc
         target.id = step.action == CONTROL_REMOVE_STRAY ? members->stray_learner : members->at[step.host].id;
     }
     return call_member(local, &hosts->at[callee], &rpc, ret_why);
+}
+
+void etcd_admin_run_verb(const char *socket, struct dfs_etcd_journal *journal, struct dfs_etcd_verb *verb)
+{
+    CURLM *multi = curl.multi_init();
+    struct dfs_etcd_outcome outcome;
+    struct dfs_etcd_call call;
+
+    dfs_etcd_call_init(&call, &curl);
+    (void)curl.easy_setopt(call.easy, CURLOPT_UNIX_SOCKET_PATH, socket);
+    do {
+        const struct dfs_etcd_message message = dfs_etcd_verb_ask(verb, journal);
+
+        dfs_etcd_call_begin(&call, multi, "http://localhost", NULL, &message);
+        dfs_etcd_call_end(&call, multi, await(multi, CHANGE_NS), NULL, &outcome);
+        dfs_free(message.bytes);
+    } while (!dfs_etcd_verb_take(verb, journal, &outcome));
+    dfs_etcd_call_close(&call);
+    (void)curl.multi_cleanup(multi);
 }

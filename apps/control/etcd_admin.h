@@ -20,4 +20,10 @@ enum dfs_status etcd_admin_change(const struct control_local *local, const struc
                                   const struct control_members *members, struct control_step step,
                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+struct dfs_etcd_journal;
+struct dfs_etcd_verb;
+
+/* Completes a journal operation (net_real/etcd/verbs.h) at an etcd that listens on a Unix socket, without TLS. */
+void etcd_admin_run_verb(const char *socket, struct dfs_etcd_journal *journal, struct dfs_etcd_verb *verb);
+
 #endif

@@ -19,7 +19,7 @@
 #define SNAPSHOT_COUNT "1000"
 #define ARGUMENTS_MAX 40
 
-static struct control_path data_dir_of(const struct control_local *local, uint32_t generation)
+struct control_path etcd_process_data_dir(const struct control_local *local, uint32_t generation)
 {
     char name[16];
 
@@ -33,6 +33,11 @@ static int remove_entry(const char *path, const struct stat *facts, int kind, st
     (void)kind;
     (void)walk;
     return remove(path);
+}
+
+void etcd_process_remove_data(const char *directory)
+{
+    (void)nftw(directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
 }
 
 static json_t *initial_cluster(const struct control_hosts *hosts, int own)
@@ -69,7 +74,7 @@ static json_t *member_flags(const struct control_local *local, const struct cont
         json_t *value;
     } settings[] = {
         {"name", json_string(hosts->at[own].name)},
-        {"data-dir", json_string(data_dir_of(local, generation).text)},
+        {"data-dir", json_string(etcd_process_data_dir(local, generation).text)},
         {"listen-client-urls", client},
         {"advertise-client-urls", json_incref(client)},
         {"listen-peer-urls", peer},
@@ -104,7 +109,7 @@ static json_t *member_flags(const struct control_local *local, const struct cont
     return flags;
 }
 
-enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, int output, pid_t *ret_pid,
+enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, pid_t *ret_pid,
                                    struct dfs_why *ret_why)
 {
     struct dfs_conf_text texts[ARGUMENTS_MAX] = {0};
@@ -123,7 +128,7 @@ enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags
         argv[count + 1] = texts[count].bytes;
         count++;
     }
-    const pid_t pid = control_spawn_etcd(argv, output);
+    const pid_t pid = control_spawn_etcd(argv, -1);
     const enum dfs_status status = pid < 0 ? dfs_file_failed(etcd->path, errno, ret_why) : DFS_OK;
 
     while (count > 0)
@@ -136,7 +141,7 @@ enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags
 static enum dfs_status start(struct etcd_process *process, const struct control_local *local,
                              const struct control_hosts *hosts, int own, struct dfs_why *ret_why)
 {
-    const struct control_path data_dir = data_dir_of(local, process->generation);
+    const struct control_path data_dir = etcd_process_data_dir(local, process->generation);
     const enum control_etcd_mode mode = control_etcd_mode(hosts, own, control_has(data_dir.text, "member/wal"));
     struct control_etcd etcd;
 
@@ -153,11 +158,11 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
         return DFS_BAD_CONFIG;
     /* Earlier generations never held the journal. */
     for (uint32_t old = 0; old < process->generation; old++)
-        (void)nftw(data_dir_of(local, old).text, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+        etcd_process_remove_data(etcd_process_data_dir(local, old).text);
     enum dfs_status status = dfs_directory_make(data_dir.text, 0700, ret_why);
 
     if (status == DFS_OK)
-        status = etcd_process_spawn(&etcd, member_flags(local, hosts, own, mode == CONTROL_ETCD_NEW, etcd.release), -1,
+        status = etcd_process_spawn(&etcd, member_flags(local, hosts, own, mode == CONTROL_ETCD_NEW, etcd.release),
                                     &process->pid, ret_why);
     if (status != DFS_OK)
         return status;

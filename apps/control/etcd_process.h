@@ -18,8 +18,12 @@ enum dfs_status etcd_process_tend(struct etcd_process *process, const struct con
                                   const struct control_hosts *hosts, int own, struct dfs_why *ret_why) DFS_MUST_CHECK;
 void etcd_process_stop(struct etcd_process *process);
 
-/* Starts etcd with these flags, an object of strings without the dashes. `output`: as for control_spawn_etcd. */
-enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, int output, pid_t *ret_pid,
+struct control_path etcd_process_data_dir(const struct control_local *local, uint32_t generation);
+/* Deletes the directory with all that is in it, as far as possible. */
+void etcd_process_remove_data(const char *directory);
+
+/* Starts etcd with these flags, an object of strings without the dashes. */
+enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, pid_t *ret_pid,
                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
 
 #endif

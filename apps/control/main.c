@@ -7,6 +7,7 @@
 #include "apps/common/os/owner.h"
 #include "apps/common/os/program.h"
 #include "apps/control/agent.h"
+#include "apps/control/export.h"
 #include "apps/options/options.h"
 #include "core/base/mem.h"
 
@@ -19,10 +20,12 @@
 
 #define PROGRAM "dfs-control"
 
-enum { OPTION_CONFIG_DIR, OPTION_HELP, OPTION_VERSION, OPTION_COUNT };
+enum { OPTION_CONFIG_DIR, OPTION_EXPORT, OPTION_HELP, OPTION_VERSION, OPTION_COUNT };
 
 static const struct dfs_option option_list[] = {
     [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
+    [OPTION_EXPORT] = {"export-journal", 0, "FILE",
+                       "copy the journal from the stopped etcd member, and exit; for dfs control recover"},
     [OPTION_HELP] = {"help", 'h', NULL, "show this help"},
     [OPTION_VERSION] = {"version", 0, NULL, "show the version"},
 };
@@ -76,11 +79,12 @@ static int run(int argc, char **argv)
 {
     struct dfs_options options = {.program = PROGRAM, .list = option_list, .count = OPTION_COUNT};
     const char *directory = SERVICE_CONFIG_DIR;
+    const char *export_file = NULL;
     struct dfs_why why;
     int at;
 
-    while ((at = dfs_options_next(&options, argc, argv)) == OPTION_CONFIG_DIR)
-        directory = options.value;
+    while ((at = dfs_options_next(&options, argc, argv)) == OPTION_CONFIG_DIR || at == OPTION_EXPORT)
+        *(at == OPTION_EXPORT ? &export_file : &directory) = options.value;
     if (at == OPTION_HELP) {
         (void)printf("usage: " PROGRAM " [OPTION...]\n"
                      "The control agent runs this host's etcd member, and carries out the dfs control commands.\n"
@@ -99,11 +103,13 @@ static int run(int argc, char **argv)
                       dfs_quote_text(options.arguments[0]).text);
         return dfs_status_exit_code(DFS_BAD_USAGE);
     }
-    const enum dfs_status status = take_directory(directory, &why);
+    enum dfs_status status = take_directory(directory, &why);
 
-    if (status == DFS_OK)
+    if (status == DFS_OK && export_file != NULL)
+        status = export_journal(directory, export_file, &why);
+    else if (status == DFS_OK)
         serve(directory);
-    else
+    if (status != DFS_OK)
         (void)fprintf(stderr, PROGRAM ": %s\n", why.text);
     return dfs_status_exit_code(status);
 }

@@ -114,7 +114,8 @@ struct dfs_log_engine_state {
 struct dfs_log_member {
     const char *name;
     bool is_leader;
-    const char *failure; /* why it is not present; NULL: it is */
+    const char *failure;        /* why it is not present; NULL: it is */
+    const char *flawed_release; /* its version, if that has known consistency bugs; else NULL */
 };
 
 /* All pointers are valid during the step only. */

@@ -91,7 +91,7 @@ static void journal_init(struct dfs_meta *meta)
     meta_lead_init(meta->lead, &meta->env, &who);
     meta->journal = dfs_alloc_zero(sizeof *meta->journal);
     meta_journal_init(meta->journal, &meta->env, meta->config.journal_batch);
-    derive(meta, "dfs shared journal", &key);
+    meta_shared_key(&meta->config.root, &key);
     meta_shared_init(meta->journal, meta->lead, &key);
     dfs_wipe(&key, sizeof key);
 }

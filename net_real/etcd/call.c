@@ -221,7 +221,8 @@ static void explain_answer(const struct dfs_etcd_call *call, const struct dfs_et
         outcome->status = DFS_NO_SPACE;
         (void)snprintf(
             outcome->words, sizeof outcome->words,
-            "the etcd database is full; run etcdctl compact, etcdctl defrag and etcdctl alarm disarm (%.100s)", said);
+            "the etcd database is full; unless dfs-control manages it, run etcdctl compact, etcdctl defrag and etcdctl alarm disarm (%.100s)",
+            said);
     } else if (call->grpc_status == GRPC_OUT_OF_RANGE && call->request->names_revision) {
         outcome->status = strstr(said, "compacted") != NULL ? DFS_EXISTS : DFS_NOT_FOUND;
     } else if (strstr(said, "too large") != NULL || strstr(said, "larger than max") != NULL) {

@@ -60,6 +60,24 @@ static void take_identity(struct dfs_etcd_member *member, const struct dfs_etcd_
     etcd__range_response__free_unpacked(found, NULL);
 }
 
+/* Before these releases, a linearizable read can be stale after a process pause (etcd issue 20418). */
+static void take_release(struct dfs_etcd_member *member, const char *version)
+{
+    static const struct {
+        const char *series;
+        unsigned long patch;
+    } fixes[] = {{"3.4.", 42}, {"3.5.", 28}, {"3.6.", 9}};
+
+    member->flawed_release[0] = '\0';
+    for (size_t i = 0; i < sizeof fixes / sizeof fixes[0]; i++) {
+        const size_t count = strlen(fixes[i].series);
+
+        if (strncmp(version, fixes[i].series, count) == 0 && strtoul(version + count, NULL, 10) < fixes[i].patch)
+            (void)snprintf(member->flawed_release, sizeof member->flawed_release, "%s%lu", fixes[i].series,
+                           strtoul(version + count, NULL, 10));
+    }
+}
+
 /* Returns whether it had both size and quota. */
 static bool take_status(struct dfs_etcd_member *member, const struct dfs_etcd_outcome *outcome)
 {
@@ -71,6 +89,7 @@ static bool take_status(struct dfs_etcd_member *member, const struct dfs_etcd_ou
     const bool has_quota = status->db_size_quota > 0;
 
     member->is_leader = status->leader != 0 && status->leader == member->id;
+    take_release(member, status->version);
     member->bytes = status->db_size > 0 ? (uint64_t)status->db_size : 0;
     if (has_quota)
         member->quota_bytes = (uint64_t)status->db_size_quota;

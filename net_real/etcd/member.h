@@ -31,7 +31,8 @@ struct dfs_etcd_member {
     uint64_t id;           /* 0: not known */
     uint64_t cluster;
     bool is_leader;
-    Etcd__MemberListResponse *list; /* of this round, or NULL; current, because it follows the read */
+    char flawed_release[DFS_ETCD_RELEASE_BYTES]; /* its version, if that has known consistency bugs; else "" */
+    Etcd__MemberListResponse *list;              /* of this round, or NULL; current, because it follows the read */
 };
 
 /* Begins a round. `url` must outlive it. */

@@ -250,6 +250,9 @@ static void report_member(struct dfs_etcd_verb *tell, const char *name, const st
         return;
     }
     report->members[at].is_leader = member->is_leader;
+    if (member->flawed_release[0] != '\0')
+        report->members[at].flawed_release =
+            memcpy(report->releases[at], member->flawed_release, DFS_ETCD_RELEASE_BYTES);
     engine->members_present++;
     if (member->bytes > engine->bytes)
         engine->bytes = member->bytes;

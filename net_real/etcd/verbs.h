@@ -36,11 +36,14 @@ enum dfs_etcd_step {
     DFS_ETCD_STEP_PROBE   /* COMPACT, after a refusal: has etcd compacted by itself? */
 };
 
+#define DFS_ETCD_RELEASE_BYTES 24
+
 /* What a TELL has found out about the members. */
 struct dfs_etcd_report {
     struct dfs_log_member members[DFS_LOG_SERVERS_MAX];
     char names[DFS_LOG_SERVERS_MAX][DFS_WORDS_BYTES_MAX];
     char failures[DFS_LOG_SERVERS_MAX][DFS_WORDS_BYTES_MAX];
+    char releases[DFS_LOG_SERVERS_MAX][DFS_ETCD_RELEASE_BYTES];
     char servers[DFS_LOG_SERVERS_BYTES]; /* for `learned` of struct dfs_log_start */
 };
 

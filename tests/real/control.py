@@ -347,6 +347,8 @@ def test_recovery_loses_nothing_unasked() -> None:
         for host in (h1, h2, h3):
             host.kill()
 
+        for host in (h1, h3):
+            shutil.rmtree(host.top / "var/etcd")
         h3.good("control", "recover", "--yes")
         h3.start()
         status = (program("dfs"), "status", "--profile", site.top / "profile.json")
@@ -367,6 +369,50 @@ def test_recovery_loses_nothing_unasked() -> None:
         expect(site.client("get", "last-file", "-") == pathlib.Path(__file__).read_text(), "the file is intact")
         h3.join(h1)
         wait_until(lambda: h1.hosts()["h3"]["state"] == "up", 30, "a host with an abandoned recovery joins")
+
+
+def test_recovery_from_etcd_without_a_data_server() -> None:
+    """The survivor's metadata server was down, so only its etcd member has the last changes."""
+    with Site() as site:
+        h1 = site.start()
+        for name in ("kept", "gone"):
+            data = site.host(name)
+            data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
+                      "--name", "data", "--port", ports.reserve()[0])
+            data.configure("data", name=name)
+            data.start("data")
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until(lambda: site.client("control", "list").count(" standby  ") == 2, 30, "both have the metadata")
+        site.client("meta", "leader", "h1")
+        h2.kill("meta")
+        h3.kill()  # so h2's member has every acknowledged change
+        site.client("mkdir", "only-in-etcd")
+        site.client("mkdir", "last")
+        for host in (h2, h1, data):
+            host.kill()
+
+        database = next(h2.top.glob("var/etcd/*/member/snap/db"))
+        database.rename(site.top / "db")
+        database.mkdir()
+        code, _, err = run(program("dfs"), "control", "recover", "--yes", "--config-dir", h2.etc)
+        expect(code == 3 and b"cannot read this host's etcd data" in err, f"exit {code}: {err.decode()}")
+        database.rmdir()
+        (site.top / "db").rename(database)
+        h2.bad("one data server", "control", "recover", "--lost", "a/b")
+        h2.bad("cannot be combined", "control", "recover", "--lost", "gone", "--force")
+        etcd_files = harness.tree(h2.top / "var/etcd")
+        h2.good("control", "recover", "--yes", "--lost", "mistyped")
+        expect(harness.tree(h2.top / "var/etcd") == etcd_files, "etcd's data is unchanged")
+        h2.start()
+        status = (program("dfs"), "status", "--profile", site.top / "profile.json")
+        wait_until(lambda: b"missing: gone\n" in run(*status)[1], 30, "the status names the missing server")
+        h2.bad("recovery or restore is not complete", "control", "list")
+        h2.kill()
+        h2.good("control", "recover", "--yes", "--lost", "gone", "--lost", "other")
+        h2.start()
+        wait_until(lambda: not (h2.etc / "restored.json").exists(), 60, "the other data server confirms h2")
+        expect(site.client("ls").split() == ["before/", "last/", "only-in-etcd/"], site.client("ls"))
 
 
 def test_old_data_server() -> None:

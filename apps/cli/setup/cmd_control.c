@@ -32,6 +32,7 @@ enum {
     OPTION_DATA_DIR,
     OPTION_YES,
     OPTION_FORCE,
+    OPTION_LOST,
     OPTION_CONFIG_DIR,
     OPTION_COUNT
 };
@@ -47,6 +48,7 @@ static const struct dfs_option option_list[] = {
     [OPTION_DATA_DIR] = {"data-dir", 0, "DIR", "join: directory for the servers' data; default: " SERVICE_DATA_DIR},
     [OPTION_YES] = {"yes", 0, NULL, "recover: do not ask for confirmation"},
     [OPTION_FORCE] = {"force", 0, NULL, "recover: continue even if this host's metadata is damaged or outdated"},
+    [OPTION_LOST] = {"lost", 0, "NAME", "recover: do not wait for this data server (name or ID); can be repeated"},
     [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
     CLI_OPTIONS,
 };
@@ -54,6 +56,7 @@ static const struct dfs_option option_list[] = {
 struct command {
     struct cli_options cli;
     const char *given[OPTION_COUNT];
+    json_t *lost; /* all values of --lost */
     const char *directory;
     char **arguments; /* after the subcommand */
     int count;
@@ -108,6 +111,11 @@ static enum dfs_status ask_agent(struct command *command, json_t *take_request, 
             break;
         (void)usleep(POLL_US);
     }
+    /* The agent runs, but does not listen until the metadata accepts changes. */
+    if (status == DFS_UNREACHABLE && control_has(command->directory, CONTROL_RESTORED_FILE) &&
+        dfs_directory_is_locked(command->directory))
+        status = refuse(command, status,
+                        "this host's recovery or restore is not complete; dfs status says what it waits for");
     json_decref(take_request);
     return status;
 }
@@ -469,18 +477,29 @@ static int run_remove(struct command *command)
 
 static int run_recover(struct command *command)
 {
+    const struct control_recover_options options = {.is_confirmed = command->given[OPTION_YES] != NULL,
+                                                    .accepts_loss = command->given[OPTION_FORCE] != NULL,
+                                                    .lost = command->lost};
+
+    if (options.accepts_loss && command->given[OPTION_LOST] != NULL)
+        return cli_bad_usage(&command->cli, "--lost and --force cannot be combined: --force waits for no data server");
+    for (size_t i = 0; i < json_array_size(command->lost); i++) {
+        const char *name = json_string_value(json_array_get(command->lost, i));
+
+        if (name[0] == '\0' || strlen(name) > DFS_SERVER_NAME_BYTES_MAX || strpbrk(name, "/,") != NULL)
+            return cli_bad_usage(&command->cli, "--lost takes one data server's name or ID, as dfs status shows it");
+    }
     const enum dfs_status status = open_local(command);
 
-    return status == DFS_OK ? control_recover(&command->cli, &command->local, command->given[OPTION_YES] != NULL,
-                                              command->given[OPTION_FORCE] != NULL)
+    return status == DFS_OK ? control_recover(&command->cli, &command->local, &options)
                             : cli_fail("control recover", status, command->why.text);
 }
 
-int cli_control(int argc, char **argv)
+static int run(struct command *command, int argc, char **argv)
 {
     static const char *const names[] = {"token", "join", "list", "remove", "recover"};
     static const struct {
-        int (*run)(struct command *command);
+        int (*run)(struct command *);
         int least;
         int most;
         const char *argument;
@@ -489,20 +508,22 @@ int cli_control(int argc, char **argv)
         {run_token, 1, DFS_METADATA_MAX - 1, "argument NAME (of the new host)",
          1u << OPTION_EXPIRES | 1u << OPTION_WITNESS},
         {run_join, 1, 1, "argument HOST (on which the token was created)",
-         ~(1u << OPTION_EXPIRES | 1u << OPTION_YES | 1u << OPTION_FORCE)},
+         ~(1u << OPTION_EXPIRES | 1u << OPTION_YES | 1u << OPTION_FORCE | 1u << OPTION_LOST)},
         {run_list, 0, 0, "", 0},
         {run_remove, 1, 1, "argument NAME", 0},
-        {run_recover, 0, 0, "", 1u << OPTION_YES | 1u << OPTION_FORCE},
+        {run_recover, 0, 0, "", 1u << OPTION_YES | 1u << OPTION_FORCE | 1u << OPTION_LOST},
     };
     const size_t count = sizeof verbs / sizeof verbs[0];
-    struct command command = {0};
-    struct cli_options *cli = &command.cli;
+    struct cli_options *cli = &command->cli;
     size_t verb = 0;
     int at;
 
     cli_options_init(cli, "control", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0)
-        command.given[at] = option_list[at].value != NULL ? cli->options.value : "";
+    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
+        command->given[at] = option_list[at].value != NULL ? cli->options.value : "";
+        if (at == OPTION_LOST && json_array_append_new(command->lost, json_string(cli->options.value)) != 0)
+            return cli_bad_usage(cli, "--lost: the name is not valid UTF-8");
+    }
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
     if (cli->options.arguments_count == 0)
@@ -515,13 +536,22 @@ int cli_control(int argc, char **argv)
         return cli_bad_usage(cli, "unknown command \"%s\"%s", dfs_quote_text(typed).text,
                              dfs_words_suggest(typed, names, count).text);
     for (at = 0; at < OPTION_CONFIG_DIR; at++)
-        if (command.given[at] != NULL && (verbs[verb].options >> at & 1) == 0)
+        if (command->given[at] != NULL && (verbs[verb].options >> at & 1) == 0)
             return cli_bad_usage(cli, "--%s does not apply to dfs control %s", option_list[at].name, typed);
     const int rc = cli_check_arguments(cli, 1 + verbs[verb].least, 1 + verbs[verb].most, verbs[verb].argument);
 
-    command.directory = option_or(&command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
-    command.arguments = cli->options.arguments + 1;
-    command.count = cli->options.arguments_count - 1;
+    command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
+    command->arguments = cli->options.arguments + 1;
+    command->count = cli->options.arguments_count - 1;
     (void)signal(SIGPIPE, SIG_IGN);
-    return rc >= 0 ? rc : verbs[verb].run(&command);
+    return rc >= 0 ? rc : verbs[verb].run(command);
+}
+
+int cli_control(int argc, char **argv)
+{
+    struct command command = {.lost = json_array()};
+    const int rc = run(&command, argc, argv);
+
+    json_decref(command.lost);
+    return rc;
 }

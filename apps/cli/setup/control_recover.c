@@ -4,10 +4,14 @@
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/program.h"
+#include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/persist/following.h"
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 struct recovery {
@@ -15,6 +19,7 @@ struct recovery {
     struct control_hosts hosts;
     int own;
     bool accepts_loss;
+    json_t *lost;
     struct dfs_why why;
 };
 
@@ -54,14 +59,53 @@ static enum dfs_status check(struct recovery *recovery)
     return DFS_REFUSED;
 }
 
+/* The agent's program does it, because only the servers' package can speak to etcd. It prints its own errors. */
+static bool export_journal(const char *directory, char *file)
+{
+    char *program = dfs_program_path("dfs-control");
+    char *absolute = dfs_path_absolute(directory);
+    char directory_option[] = "--config-dir";
+    char export_option[] = "--export-journal";
+    char *const argv[] = {program, directory_option, absolute, export_option, file, NULL};
+    const pid_t pid = fork();
+    int code = 0;
+
+    if (pid == 0)
+        dfs_program_become(program, NULL, argv);
+    dfs_free(absolute);
+    dfs_free(program);
+    return pid > 0 && waitpid(pid, &code, 0) == pid && code == 0;
+}
+
+/* This host's etcd member may have batches that its metadata server had not read yet. */
+static enum dfs_status restore_with_etcd(struct recovery *recovery, const char *copy, struct dfs_restored *ret_restored)
+{
+    const struct control_local *local = recovery->local;
+    const bool uses_etcd = local->meta.journal_ca[0] != '\0';
+    struct control_path file;
+    enum dfs_status status = DFS_STORE_LOST;
+
+    (void)snprintf(file.text, sizeof file.text, "%s.exported", local->meta.data_dir);
+    const bool is_exported = uses_etcd && export_journal(local->directory, file.text);
+
+    if (uses_etcd && !is_exported && !recovery->accepts_loss)
+        dfs_why_set(&recovery->why, "cannot read this host's etcd data; fix that, use another control host, "
+                                    "or add --force to discard the changes that only etcd has");
+    else /* even a failed export leaves only intact batches */
+        status = dfs_restore_mirror(local->meta.data_dir, uses_etcd && dfs_file_exists(file.text) ? file.text : NULL,
+                                    copy, ret_restored, &recovery->why);
+    (void)unlink(file.text);
+    return status;
+}
+
 static enum dfs_status copy_store(struct recovery *recovery, const char *copy)
 {
     const char *store = recovery->local->meta.data_dir;
-    struct dfs_restored restored;
+    struct dfs_restored restored = {0};
     enum dfs_status status = control_set_aside(copy, &recovery->why);
 
     if (status == DFS_OK)
-        status = dfs_restore_backup(store, copy, &restored, &recovery->why);
+        status = restore_with_etcd(recovery, copy, &restored);
     if (status != DFS_OK)
         return status;
     if (restored.is_inconsistent)
@@ -69,12 +113,25 @@ static enum dfs_status copy_store(struct recovery *recovery, const char *copy)
     else if (restored.has_gap && !recovery->accepts_loss)
         dfs_why_set(
             &recovery->why,
-            "the journal in %s is damaged; use another control host, or add --force to discard the newest changes",
+            "the journal in %s is damaged, or far behind etcd; use another control host, or add --force to discard the newest changes",
             store);
     else
         return control_set_aside(store, &recovery->why);
     dfs_restore_discard(copy);
     return DFS_STORE_LOST;
+}
+
+static enum dfs_status mark_unconfirmed(struct recovery *recovery, const char *copy)
+{
+    enum dfs_status status = control_write_text(copy, META_UNCONFIRMED_NAME, "", &recovery->why);
+
+    for (size_t i = 0; i < json_array_size(recovery->lost) && status == DFS_OK; i++) {
+        char name[DFS_FILE_NAME_BYTES_MAX];
+
+        (void)snprintf(name, sizeof name, META_LOST_PREFIX "%s", json_string_value(json_array_get(recovery->lost, i)));
+        status = control_write_text(copy, name, "", &recovery->why);
+    }
+    return status;
 }
 
 /* Turns the copy of the shared journal into a local journal. The original directory is kept. */
@@ -90,7 +147,7 @@ static enum dfs_status replace_store(struct recovery *recovery)
     if (recovery->accepts_loss)
         control_remove(copy.text, META_UNCONFIRMED_NAME);
     else if (status == DFS_OK)
-        status = control_write_text(copy.text, META_UNCONFIRMED_NAME, "", &recovery->why);
+        status = mark_unconfirmed(recovery, copy.text);
     if (status != DFS_OK)
         return status;
     if (rename(copy.text, store) != 0)
@@ -119,10 +176,12 @@ static enum dfs_status leave_etcd(struct recovery *recovery)
     return control_write_json(directory, "meta.json", config, &recovery->why);
 }
 
-int control_recover(const struct cli_options *cli, const struct control_local *local, bool is_confirmed,
-                    bool accepts_loss)
+int control_recover(const struct cli_options *cli, const struct control_local *local,
+                    const struct control_recover_options *options)
 {
-    struct recovery recovery = {.local = local, .accepts_loss = accepts_loss};
+    const bool is_confirmed = options->is_confirmed;
+    const bool accepts_loss = options->accepts_loss;
+    struct recovery recovery = {.local = local, .accepts_loss = accepts_loss, .lost = options->lost};
     enum dfs_status status = check(&recovery);
 
     if (status != DFS_OK)
@@ -148,5 +207,9 @@ int control_recover(const struct cli_options *cli, const struct control_local *l
                      "    systemctl start dfs-auth dfs-meta dfs-control\n"
                      "    dfs status\n",
                      local->name, accepts_loss ? "" : ", once the data servers have confirmed its metadata");
+    if (!cli->json && !accepts_loss)
+        (void)printf(
+            "It names the data servers that are missing. If they are permanently lost, stop the three services,\n"
+            "and repeat this command with --lost NAME for each of them.\n");
     return 0;
 }

@@ -5,8 +5,14 @@
 #include "apps/cli/cli.h"
 #include "apps/common/control/local.h"
 
+struct control_recover_options {
+    bool is_confirmed;
+    bool accepts_loss;
+    json_t *lost; /* an array: the names of data servers that need not confirm the metadata */
+};
+
 /* Returns the exit code. The agent does the rest when it starts (apps/control/restored.h). */
-int control_recover(const struct cli_options *cli, const struct control_local *local, bool is_confirmed,
-                    bool accepts_loss);
+int control_recover(const struct cli_options *cli, const struct control_local *local,
+                    const struct control_recover_options *options);
 
 #endif

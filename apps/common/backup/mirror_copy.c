@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Holds any batch that begins in its first half. */
@@ -29,7 +30,15 @@ static int put_first(struct dfs_mirror_copy *copy)
     return put(copy, bytes, meta_batch_seal(&batch, bytes, sizeof bytes));
 }
 
-static int copy_file(struct dfs_mirror_copy *copy, int from, uint8_t *piece)
+/* Then the batches that follow it continue another history. */
+static bool differs_from_last(const struct dfs_mirror_copy *copy, const uint8_t *header)
+{
+    static const uint8_t none[sizeof copy->last];
+
+    return memcmp(copy->last, none, sizeof none) != 0 && memcmp(copy->last, header, sizeof copy->last) != 0;
+}
+
+static int copy_file(struct dfs_mirror_copy *copy, int from, bool is_newer, uint8_t *piece)
 {
     bool is_damaged = false;
     int error = 0;
@@ -49,8 +58,11 @@ static int copy_file(struct dfs_mirror_copy *copy, int from, uint8_t *piece)
                 at += META_SECTOR_BYTES;
                 continue;
             }
-            if (batch.number == copy->next && !is_damaged)
+            is_damaged |= is_newer && batch.number + 1 == copy->next && differs_from_last(copy, piece + at);
+            if (batch.number == copy->next && !is_damaged) {
+                memcpy(copy->last, piece + at, sizeof copy->last);
                 error = put(copy, piece + at, meta_batch_room(batch.bytes));
+            }
             copy->newest = dfs_max(copy->newest, batch.number);
             at += meta_batch_room(batch.bytes);
         }
@@ -70,7 +82,14 @@ int dfs_mirror_copy(struct dfs_mirror_copy *copy)
         meta_mirror_name(copy->files[i], name);
         const int from = openat(copy->directory, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
-        error = from < 0 ? errno : copy_file(copy, from, piece);
+        error = from < 0 ? errno : copy_file(copy, from, false, piece);
+        if (from >= 0)
+            (void)close(from);
+    }
+    if (error == 0 && copy->newer != NULL) {
+        const int from = open(copy->newer, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+
+        error = from < 0 ? errno : copy_file(copy, from, true, piece);
         if (from >= 0)
             (void)close(from);
     }

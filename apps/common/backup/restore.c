@@ -32,8 +32,9 @@ struct restore {
     struct dfs_journal_check newest; /* of the newest whole checkpoint of a directory; number 0: there is none */
     uint64_t *mirror;                /* the numbers of its files of a shared journal */
     size_t mirror_count;
-    const char *name; /* of the archive's file that is being written */
-    int file;         /* -1: none is */
+    const char *newer; /* see dfs_restore_mirror */
+    const char *name;  /* of the archive's file that is being written */
+    int file;          /* -1: none is */
     struct dfs_why *why;
 };
 
@@ -319,13 +320,15 @@ static enum dfs_status take_mirror(struct restore *restore, int from)
     struct dfs_mirror_copy copy = {.directory = from,
                                    .files = restore->mirror,
                                    .files_count = restore->mirror_count,
+                                   .newer = restore->newer,
                                    .to = -1,
                                    .next = restore->newest.number == 0 ? 1 : restore->newest.first};
     char name[DFS_FILE_NAME_BYTES_MAX];
     enum dfs_status status = DFS_OK;
 
-    if (restore->mirror_count > 0) {
+    if (restore->mirror_count > 0)
         qsort(restore->mirror, restore->mirror_count, sizeof *restore->mirror, compare_numbers);
+    if (restore->mirror_count > 0 || restore->newer != NULL) {
         meta_segment_name(0, name);
         status = file_create(restore, name, &copy.to);
         if (status == DFS_OK && (errno = dfs_mirror_copy(&copy)) != 0)
@@ -375,10 +378,11 @@ static enum dfs_status fill(struct restore *restore, int from)
     return status;
 }
 
-enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
-                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why)
+static enum dfs_status restore_from(int source, const char *from, const char *newer, const char *directory,
+                                    struct dfs_restored *ret_restored, struct dfs_why *ret_why)
 {
-    struct restore restore = {.from = from, .path = directory, .directory = -1, .file = -1, .why = ret_why};
+    struct restore restore = {
+        .from = from, .newer = newer, .path = directory, .directory = -1, .file = -1, .why = ret_why};
     enum dfs_status status = open_directory(&restore);
 
     if (status == DFS_OK) {
@@ -395,17 +399,29 @@ enum dfs_status dfs_restore_stream(int source, const char *from, const char *dir
     return status;
 }
 
-enum dfs_status dfs_restore_backup(const char *from, const char *directory, struct dfs_restored *ret_restored,
-                                   struct dfs_why *ret_why)
+enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
+                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why)
+{
+    return restore_from(source, from, NULL, directory, ret_restored, ret_why);
+}
+
+enum dfs_status dfs_restore_mirror(const char *from, const char *newer, const char *directory,
+                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why)
 {
     const int source = strcmp(from, "-") == 0 ? dup(STDIN_FILENO) : open(from, O_RDONLY | O_CLOEXEC);
 
     if (source < 0)
         return dfs_file_failed(from, errno, ret_why);
-    const enum dfs_status status = dfs_restore_stream(source, from, directory, ret_restored, ret_why);
+    const enum dfs_status status = restore_from(source, from, newer, directory, ret_restored, ret_why);
 
     (void)close(source);
     return status;
+}
+
+enum dfs_status dfs_restore_backup(const char *from, const char *directory, struct dfs_restored *ret_restored,
+                                   struct dfs_why *ret_why)
+{
+    return dfs_restore_mirror(from, NULL, directory, ret_restored, ret_why);
 }
 
 void dfs_restore_discard(const char *directory)

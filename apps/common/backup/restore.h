@@ -37,6 +37,10 @@ enum dfs_status dfs_restore_backup(const char *from, const char *directory, stru
 enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
                                    struct dfs_restored *ret_restored, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+/* As dfs_restore_backup. A copy of a shared journal is continued with the batches in the file `newer`, unless NULL. */
+enum dfs_status dfs_restore_mirror(const char *from, const char *newer, const char *directory,
+                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 /* Deletes a directory that a restore has just created, as far as possible. */
 void dfs_restore_discard(const char *directory);
 

@@ -70,6 +70,7 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
          "dfs control remove NAME. dfs stops if etcd loses its majority"),
     [META_CHECK_JOURNAL_FULL] =
         OR_REMOVE("start the metadata server that is down, so that old journal entries can be deleted"),
+    [META_CHECK_ETCD_FULL] = META_REMEDY_MANAGED_ETCD_FULL,
     [META_CHECK_ETCD_NEARLY_FULL] = MANAGED_ETCD,
     [META_CHECK_ETCD_NOT_COMPACTED] = MANAGED_ETCD,
     [META_CHECK_ETCD_CERTIFICATE] = "dfs-control renews this certificate; check journalctl -u dfs-control on that host",
@@ -99,9 +100,12 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_LOST_BLOCKS && (servers_present(meta->nodes) == 0 || meta_following_refusals(meta) > 0))
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
-    if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed)
-        return "start all data servers. If that does not help, stop this control host, and recover a more recent one, "
+    if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed && !dfs_list_empty(&meta->following->refusals))
+        return "stop this control host, and recover a more recent one, "
                "or accept the loss with dfs control recover --force";
+    if (check == META_CHECK_OTHER_JOURNAL && meta->unconfirmed)
+        return "start all data servers. If some are permanently lost, stop this control host, and run "
+               "dfs control recover again, with --lost NAME for each";
     if ((check == META_CHECK_SERVER_GONE || check == META_CHECK_STANDBY_GONE) && meta_following_trouble(meta) != NULL)
         return "start that server. If it is permanently lost, resolve OTHER_JOURNAL first: no server can be removed "
                "while changes are blocked";
@@ -360,6 +364,27 @@ static void check_own_disk(const struct saying *saying)
     check_metadata_disk(saying, label, meta_own_disk_report(meta), true);
 }
 
+static void report_unconfirmed(const struct saying *saying)
+{
+    const struct dfs_meta *meta = saying->meta;
+    char names[DFS_WORDS_BYTES_MAX / 2] = "";
+    char more[24] = "";
+    uint32_t unnamed = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count && dfs_list_empty(&meta->following->refusals); i++) {
+        const size_t at = strlen(names);
+        char label[META_LABEL_BYTES];
+
+        if (!meta_following_awaits(meta, meta->nodes->by_index[i]))
+            continue;
+        if (at + strlen(meta_node_label(meta, meta->nodes->by_index[i], label)) + sizeof "; missing: " > sizeof names)
+            (void)snprintf(more, sizeof more, " and %u more", ++unnamed);
+        else
+            (void)snprintf(names + at, sizeof names - at, "%s%s", at == 0 ? "; missing: " : ", ", label);
+    }
+    say(saying, META_CHECK_OTHER_JOURNAL, NULL, "%s%s%s", meta_following_trouble(meta), names, more);
+}
+
 static void check_metadata(const struct saying *saying)
 {
     const struct dfs_meta *meta = saying->meta;
@@ -369,7 +394,7 @@ static void check_metadata(const struct saying *saying)
         say(saying, META_CHECK_METADATA_FILES_GONE, NULL, "%s", META_WORDS_FILES_REMOVED);
     check_own_disk(saying);
     if (meta->unconfirmed)
-        say(saying, META_CHECK_OTHER_JOURNAL, NULL, "%s", meta_following_trouble(meta));
+        report_unconfirmed(saying);
     else if (refusals > 0)
         say(saying, META_CHECK_OTHER_JOURNAL, NULL,
             "%u data servers cannot join: they have seen newer metadata than the metadata server has%s", refusals,

@@ -130,6 +130,23 @@ static bool note_history(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
     return meta_history_is_in_doubt(&meta->servers->history);
 }
 
+/* A note, because the bugs are rare, and the distributions ship these releases. */
+static bool note_etcd_release(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    for (uint32_t i = 0; i < meta->servers->engine_count; i++) {
+        const struct meta_engine_member *member = &meta->servers->engine[i];
+
+        if (member->flawed_release[0] == '\0')
+            continue;
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "etcd %s on %.64s can, in rare cases, serve stale reads after a pause; "
+                       "see \"Upgrade etcd\" in the manual for releases with the fix",
+                       member->flawed_release, member->name);
+        return true;
+    }
+    return false;
+}
+
 /* Planned, so no alarm: but somebody may have started it with a wrong configuration. */
 static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
@@ -260,8 +277,9 @@ static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WOR
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes, note_refusals, note_history, note_stopped,      note_unreadable,  note_few_hosts,
-    note_misplaced,  note_plain,    note_joining, note_availability, note_old_servers, note_many_replicas};
+    note_no_changes,  note_refusals,      note_history,     note_stopped, note_unreadable,
+    note_few_hosts,   note_misplaced,     note_plain,       note_joining, note_availability,
+    note_old_servers, note_many_replicas, note_etcd_release};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */

@@ -11,6 +11,13 @@
 /* What a token says beside the owner: the number of an append, or that a batch is read to compare it. */
 #define READ_BIT (UINT64_C(1) << 55)
 
+void meta_shared_key(const struct dfs_key *root, struct dfs_key *ret_key)
+{
+    static const char info[] = "dfs shared journal";
+
+    dfs_key_derive(root, sizeof *root, info, strlen(info), ret_key);
+}
+
 void meta_shared_init(struct meta_journal *journal, struct meta_lead *lead, const struct dfs_key *key)
 {
     journal->lead = lead;
@@ -82,6 +89,15 @@ bool meta_shared_check(struct meta_journal *journal, const uint8_t *bytes, size_
     for (unsigned i = 0; i < DFS_MAC_BYTES; i++)
         other |= tag[i] ^ bytes[count - DFS_MAC_BYTES + i]; /* in constant time */
     return other == 0;
+}
+
+bool meta_shared_is_authentic(struct dfs_mac *mac, const uint8_t *bytes, size_t count)
+{
+    uint8_t tag[DFS_MAC_BYTES];
+    const size_t mark_bytes = sizeof(uint64_t);
+
+    dfs_mac_make(mac, bytes, count - DFS_MAC_BYTES, tag);
+    return memcmp(tag + mark_bytes, bytes + count - DFS_MAC_BYTES + mark_bytes, DFS_MAC_BYTES - mark_bytes) == 0;
 }
 
 /* The batch as it goes to the log, now and at each repetition. */

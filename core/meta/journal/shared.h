@@ -14,6 +14,9 @@
 #include "core/base/mac.h"
 #include "core/meta/journal/journal.h"
 
+/* The key of the tags. */
+void meta_shared_key(const struct dfs_key *root, struct dfs_key *ret_key);
+
 /* Part of struct meta_journal; unused with a local one. */
 void meta_shared_init(struct meta_journal *journal, struct meta_lead *lead, const struct dfs_key *key);
 void meta_shared_close(struct meta_journal *journal);
@@ -42,5 +45,8 @@ bool meta_shared_parse(const uint8_t *bytes, size_t count, struct meta_batch *re
 
 /* Has a metadata server written these bytes of a batch with its tag, after an epoch with this mark? */
 bool meta_shared_check(struct meta_journal *journal, const uint8_t *bytes, size_t count, uint64_t mark);
+
+/* The same after any epoch, for a reader that does not replay the journal. */
+bool meta_shared_is_authentic(struct dfs_mac *mac, const uint8_t *bytes, size_t count);
 
 #endif

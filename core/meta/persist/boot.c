@@ -7,6 +7,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/checkpoint.h"
+#include "core/meta/persist/following.h"
 #include "core/meta/persist/replay.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/standby.h"
@@ -216,6 +217,8 @@ static void on_list(struct dfs_meta *meta, const struct dfs_disk_done *done)
             boot->half = true;
         else if (strcmp(name, META_UNCONFIRMED_NAME) == 0)
             meta->unconfirmed = true;
+        else
+            meta_following_found(meta, name);
     }
     boot->owner = dfs_directory_role(done->entries, done->count, DFS_ROLE_META);
     if (boot->segments_count > 1)

@@ -7,6 +7,11 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/numbers.h"
 
+#include <stdio.h>
+#include <string.h>
+
+#define SHORT_ID_DIGITS 8
+
 static struct meta_refusal *find(struct dfs_meta *meta, const struct dfs_id *node)
 {
     dfs_list_each(at, &meta->following->refusals)
@@ -120,6 +125,7 @@ void meta_following_close(struct dfs_meta *meta)
 
     while ((at = dfs_list_pop(&meta->following->refusals)) != NULL)
         dfs_free(dfs_container_of(at, struct meta_refusal, link));
+    dfs_free(meta->following->lost);
     dfs_free(meta->following);
     meta->following = NULL;
 }
@@ -148,6 +154,33 @@ static uint32_t count_followers(const struct meta_nodes *nodes)
     return count;
 }
 
+void meta_following_found(struct dfs_meta *meta, const char *file)
+{
+    struct meta_following *following = meta->following;
+
+    if (strncmp(file, META_LOST_PREFIX, strlen(META_LOST_PREFIX)) != 0)
+        return;
+    following->lost = dfs_realloc_array(following->lost, following->lost_count + 1, sizeof *following->lost);
+    (void)snprintf(following->lost[following->lost_count++], sizeof *following->lost, "%s",
+                   file + strlen(META_LOST_PREFIX));
+}
+
+bool meta_following_awaits(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    char id[DFS_ID_TEXT_BYTES];
+
+    if (!meta->unconfirmed || node->forgotten || node->member.present)
+        return false;
+    dfs_id_print(&node->id, id);
+    for (size_t i = 0; i < meta->following->lost_count; i++) {
+        const char *lost = meta->following->lost[i];
+
+        if (strcmp(lost, node->name) == 0 || (strlen(lost) >= SHORT_ID_DIGITS && strncmp(lost, id, strlen(lost)) == 0))
+            return false;
+    }
+    return true;
+}
+
 static void try_confirm(struct dfs_meta *meta)
 {
     const struct dfs_disk_op remove = {
@@ -157,7 +190,7 @@ static void try_confirm(struct dfs_meta *meta)
         return;
     /* A majority would not do: one host may have most of the disks, and one server may have seen the last change. */
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
-        if (!meta->nodes->by_index[i]->forgotten && !meta->nodes->by_index[i]->member.present)
+        if (meta_following_awaits(meta, meta->nodes->by_index[i]))
             return;
     }
     meta->unconfirmed = false;

@@ -7,7 +7,7 @@
  * had time to: what the others have seen is not known yet.
  *
  * A recovered copy of a shared journal may be stale, or the other servers may still be running. It is unconfirmed, and
- * accepts no changes, until all data servers follow it.
+ * accepts no changes, until all data servers follow it, except those that the operator has declared lost.
  */
 #ifndef DFS_CORE_META_PERSIST_FOLLOWING_H
 #define DFS_CORE_META_PERSIST_FOLLOWING_H
@@ -16,6 +16,9 @@
 
 /* A data server that asks again does so every five intervals at most: after this many in silence it no longer counts as one that refuses. */
 #define META_REFUSAL_INTERVALS 30
+
+/* A file with this prefix, and then a data server's name or at least eight digits of its ID, declares it lost. */
+#define META_LOST_PREFIX "unconfirmed-by-"
 
 /* A data server that this journal does not satisfy. */
 struct meta_refusal {
@@ -26,6 +29,8 @@ struct meta_refusal {
 
 struct meta_following {
     struct dfs_list refusals; /* struct meta_refusal */
+    char (*lost)[DFS_FILE_NAME_BYTES_MAX];
+    size_t lost_count;
 };
 
 void meta_following_init(struct dfs_meta *meta);
@@ -40,6 +45,13 @@ bool meta_following_admit(struct dfs_meta *meta, const struct dfs_m_join *join);
 /* Once data servers have joined after a restore, confirms the journal, or makes this epoch the last one that admits
  * those of a newer journal. */
 void meta_following_step(struct dfs_meta *meta);
+
+/* Takes note of a file that a start has found, if it begins with META_LOST_PREFIX. */
+void meta_following_found(struct dfs_meta *meta, const char *file);
+
+/* Whether the confirmation of recovered metadata waits for this data server. */
+struct meta_node;
+bool meta_following_awaits(const struct dfs_meta *meta, const struct meta_node *node);
 
 /* NULL when changes can be taken; otherwise why not, for people. */
 const char *meta_following_trouble(const struct dfs_meta *meta);

@@ -240,7 +240,8 @@ const char *meta_servers_obstacle(const struct dfs_meta *meta)
     const struct meta_servers *servers = meta->servers;
 
     if (servers->is_engine_full)
-        return META_WORDS_ETCD_FULL "; " META_REMEDY_ETCD_FULL;
+        return meta->config.has_agent ? META_WORDS_ETCD_FULL "; " META_REMEDY_MANAGED_ETCD_FULL
+                                      : META_WORDS_ETCD_FULL "; " META_REMEDY_ETCD_FULL;
     if (servers->is_denied)
         return "etcd denies access to this metadata server's user; grant it readwrite on the prefix dfs/";
     if (servers->certificate_s != 0 && servers->certificate_s <= meta->wall / DFS_SECONDS)
@@ -267,6 +268,8 @@ static void see_engine(struct dfs_meta *meta, const struct dfs_log_done *done)
 
         (void)snprintf(kept->name, sizeof kept->name, "%s", member->name);
         (void)snprintf(kept->failure, sizeof kept->failure, "%s", member->failure != NULL ? member->failure : "");
+        (void)snprintf(kept->flawed_release, sizeof kept->flawed_release, "%s",
+                       member->flawed_release != NULL ? member->flawed_release : "");
         kept->is_leader = member->is_leader;
     }
 }

@@ -20,6 +20,8 @@
 #define META_REMEDY_ETCD_FULL \
     "as etcd's root user, get REVISION from etcdctl endpoint status -w json, then run: " \
     "etcdctl compact REVISION; etcdctl defrag --cluster; etcdctl alarm disarm"
+#define META_REMEDY_MANAGED_ETCD_FULL \
+    "wait ten minutes for dfs-control to free space and clear the alarm; then check its log on the control hosts"
 #define META_REMEDY_ETCD_CERTIFICATE \
     "issue a new journal_certificate with etcd's CA, then run systemctl reload dfs-meta"
 
@@ -40,6 +42,7 @@ struct meta_server_mark {
 struct meta_engine_member {
     char name[DFS_WORDS_BYTES_MAX];
     char failure[DFS_WORDS_BYTES_MAX]; /* "": it responds */
+    char flawed_release[24];           /* "": it has no known consistency bugs */
     bool is_leader;
 };
 

@@ -89,9 +89,26 @@ static void a_full_member_counts_and_a_corrupt_one_does_not(void **state)
     assert_string_equal(member.words, "etcd at https://e1: memberID:1 alarm:CORRUPT");
 }
 
+static void a_release_with_stale_reads_is_named(void **state)
+{
+    char rows[][2][16] = {{"3.4.41", "3.4.41"},    {"3.4.42", ""}, {"3.5.16", "3.5.16"}, {"3.5.28", ""},
+                          {"3.6.0-rc.3", "3.6.0"}, {"3.6.9", ""},  {"3.7.0", ""},        {"", ""}};
+    struct dfs_etcd_member member = {.url = NULL};
+    Etcd__StatusResponse status = ETCD__STATUS_RESPONSE__INIT;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        status.version = rows[i][0];
+        (void)round_at(&member, &status, 1);
+        assert_true(member.is_present);
+        assert_string_equal(member.flawed_release, rows[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_member_that_refuses_status_is_present_and_has_a_size),
+                                       cmocka_unit_test(a_release_with_stale_reads_is_named),
                                        cmocka_unit_test(a_status_with_a_quota_needs_no_metrics),
                                        cmocka_unit_test(a_full_member_counts_and_a_corrupt_one_does_not)};
 
