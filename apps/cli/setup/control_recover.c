@@ -111,10 +111,10 @@ static enum dfs_status copy_store(struct recovery *recovery, const char *copy)
     if (restored.is_inconsistent)
         dfs_why_set(&recovery->why, "the metadata in %s is incomplete; use another control host, or a backup", store);
     else if (restored.has_gap && !recovery->accepts_loss)
-        dfs_why_set(
-            &recovery->why,
-            "the journal in %s is damaged, or far behind etcd; use another control host, or add --force to discard the newest changes",
-            store);
+        dfs_why_set(&recovery->why,
+                    "the journal in %s is damaged, or far behind etcd; use another control host, "
+                    "or add --force to discard the newest changes",
+                    store);
     else
         return control_set_aside(store, &recovery->why);
     dfs_restore_discard(copy);
