@@ -95,7 +95,8 @@ class Host:
         context = ssl.create_default_context(cafile=files / "etcd-ca.pem")
         context.load_cert_chain(files / "etcd.pem", files / "etcd.key")
         ip, port = self.address.split(":")
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                             urllib.request.HTTPSHandler(context=context))
         try:
             with opener.open(f"https://{ip}:{int(port) - 2}/v3/{method}", json.dumps(body).encode(), 20) as reply:
                 return json.load(reply)

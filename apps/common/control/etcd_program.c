@@ -30,8 +30,12 @@ struct control_release control_release_of(const char *text)
 
 pid_t control_spawn_etcd(char *const argv[], int output)
 {
-    char arm[] = "ETCD_UNSUPPORTED_ARCH=arm64"; /* etcd 3.4 needs it there, and ignores it elsewhere */
+#ifdef __aarch64__
+    char arm[] = "ETCD_UNSUPPORTED_ARCH=arm64"; /* etcd 3.4 needs it */
     char *const environment[] = {arm, NULL};
+#else
+    char *const environment[] = {NULL};
+#endif
     const pid_t parent = getpid();
     const pid_t pid = fork();
     sigset_t none;
