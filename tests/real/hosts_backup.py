@@ -52,12 +52,18 @@ def test_all_control_hosts_are_lost() -> None:
 
         follow_manual(site, "Add control hosts", meta1="meta4", meta2="meta5", meta3="meta6")
         wait_until_redundant(site, "meta4")
+        check_timer(new)
         new.kill()
         client.run("echo later-text | dfs put - later")
         expect(all(client.run(f"dfs get {name} -") == f"{name}-text\n" for name in [*listed, "later"]), "it fails over")
         stored = "".join(site[name].run("grep -rhoa '[a-z]*-text' /srv/disk1 || true") for name in DATA_HOSTS)
         expect("plain" in stored and "sealed" not in stored and "later" not in stored, f"files stay sealed: {stored}")
         expect(running == {name: site[name].pids() for name in DATA_HOSTS}, "the data servers kept running")
+
+        site["meta5"].run("dfs control remove meta4")
+        wait_until(lambda: "BACKUP_HOST_GONE" in client.run("dfs status || true"), 10, "status misses the backups")
+        check_timer(site["meta5"])
+        expect("BACKUP" not in client.run("dfs status || true"), "another host has taken them over")
 
 
 if __name__ == "__main__":

@@ -590,6 +590,9 @@ static void check_backup(const struct saying *saying)
         say(saying, META_CHECK_NO_BACKUP, NULL,
             "the metadata has not been backed up since the cluster was created or restored: if the metadata disk "
             "fails, all files stored since then will be lost");
+    else if (meta_hosts_revokes(meta->hosts, &meta->records->backup.host))
+        say(saying, META_CHECK_BACKUP_HOST_GONE, NULL,
+            "the last backup was taken on a control host that has been removed, and may be lost with it");
     else if (backup_ms != 0 && wall_ms > backup_ms + OLD_BACKUP_MS)
         say(saying, META_CHECK_OLD_BACKUP, NULL, "the last recorded metadata backup is %llu days old",
             (unsigned long long)((wall_ms - backup_ms) / FIRST_BACKUP_MS));

@@ -77,6 +77,7 @@
     X(OLD_CLIENT, "upgrade the mounts and libdfs programs of that account") \
     X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \
     X(NO_BACKUP, "back up the metadata nightly with dfs meta backup FILE") \
+    X(BACKUP_HOST_GONE, "run dfs cluster backup on another control host, and enable dfs-backup.timer there") \
     X(OLD_BACKUP, "back up the metadata nightly with dfs meta backup FILE")
 
 enum meta_check_name {

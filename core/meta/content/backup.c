@@ -328,9 +328,10 @@ struct meta_intent meta_intent_backup_end(struct dfs_m_backup_end *body)
 struct meta_result meta_on_backup_end(struct dfs_meta *meta, struct meta_request *request,
                                       const struct dfs_m_backup_end *end)
 {
-    const struct meta_r_backup record = {.wall_ms = end->taken_ms, .position = end->position};
+    struct meta_r_backup record = {.wall_ms = end->taken_ms, .position = end->position};
 
-    (void)request;
+    if (request->peer->kind == META_PEER_STANDBY)
+        record.host = request->peer->link.peer.node;
     if (dfs_id_equal(&meta->backup->operation, &end->operation))
         backup_end(meta);
     /* Its files may have gone while the client synced a large one: the backup is whole all the same. */

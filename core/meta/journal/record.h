@@ -132,9 +132,10 @@
 #define META_FIELDS_R_SERVED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, served_ms) DFS_U64(NUM, S, numbers_reserved)
 
-/* The newest backup that a client has finished: when, by the wall clock, and up to which position. */
+/* The newest backup that a client has finished: when, by the wall clock, and up to which position.
+ * host: the metadata server of the control host that took it; zeros: another client. */
 #define META_FIELDS_R_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, position)
+    DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, position) ID(S, host)
 
 /* Behind the FILE or PLACE that says that a version is in the trash: what metadata had served in all (SERVED) when it went there. Without this record, in
  * journals of format 1, removed_ms decides. is_hidden: it is kept only for the sessions that pin it. */

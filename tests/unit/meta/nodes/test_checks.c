@@ -1,6 +1,7 @@
 /* What dfs status says is wrong, and when it says that all is well. */
 #include "tests/support/nodes_test.h"
 
+#include "core/meta/persist/hosts.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/admin/checks.h"
 #include "core/meta/access/hello.h"
@@ -206,6 +207,12 @@ static void metadata_speaks_of_itself(void **state)
     r.f.wall += 40 * 24 * 3600 * DFS_SECONDS;
     nrig_live(&r, I);
     only(META_CHECK_OLD_BACKUP, "days old");
+
+    struct dfs_w_member removed = {.node = {{7}}};
+
+    meta_hosts_apply(r.meta->hosts, &(struct meta_r_hosts){.revision = 1, .revoked = &removed, .revoked_count = 1});
+    r.meta->records->backup.host = removed.node;
+    only(META_CHECK_BACKUP_HOST_GONE, "has been removed");
 }
 
 static void one_that_answers_late_is_slow(void **state)
