@@ -101,8 +101,30 @@ static enum dfs_status send(struct sim_lifecycle *life, struct sim_console *cons
     }
 }
 
+static uint64_t entry_of(struct sim_lifecycle *life, uint32_t name)
+{
+    const struct dfs_m_looked *looked =
+        SIM_REQUEST(life->owner, DFS_OK, LOOK, look, .path = dfs_text_of(life->paths[name]));
+
+    return looked != NULL ? looked->item.entry : 0;
+}
+
+/* The model tells by the inode number whether a restore has continued the inode that has this name. */
+static void learn_entry(struct sim_lifecycle *life, uint32_t name)
+{
+    const uint32_t inode = life->model.names[name].inode;
+    struct dfs_why why;
+
+    if (inode == 0 || life->model.entries[inode] != 0 || life_has_failed(life))
+        return;
+    if (!sim_inodes_judge_entry(&life->model, inode, entry_of(life, name), &why))
+        sim_console_mismatch(life->owner, "%s: %s", life->paths[name], why.text);
+}
+
 void life_command(struct sim_lifecycle *life, struct sim_inodes_change change)
 {
+    if (change.verb == SIM_INODES_RESTORE && change.is_guest)
+        learn_entry(life, change.name);
     struct sim_console *console = begin(life, &change);
 
     if (life_has_failed(life))
@@ -110,10 +132,7 @@ void life_command(struct sim_lifecycle *life, struct sim_inodes_change change)
     const enum dfs_status status = send(life, console, &change);
 
     if (status == DFS_OK && change.verb == SIM_INODES_RESTORE) {
-        const struct dfs_m_looked *looked =
-            SIM_REQUEST(life->owner, DFS_OK, LOOK, look, .path = dfs_text_of(life->paths[change.name]));
-
-        change.entry = looked != NULL ? looked->item.entry : 0;
+        change.entry = entry_of(life, change.name);
         life_predict(life, &change);
     }
     (void)life_outcome(life, status);
