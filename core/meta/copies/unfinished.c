@@ -149,6 +149,20 @@ void meta_unfinished_recall(struct dfs_meta *meta, struct meta_upload *upload, c
     }
 }
 
+/* The upload has room only for the replicas that it wants. Repairs of an earlier leader may have added more. */
+static void enter_others(struct dfs_meta *meta, const struct noted *noted)
+{
+    const meta_block_no block = meta_block_find(meta, &noted->id);
+
+    if (block == 0 || meta_blockmap_block(meta->map, block)->length_bytes != noted->length_bytes)
+        return;
+    for (const struct noted_copy *copy = noted->copies; copy < noted->copies + noted->count; copy++) {
+        if (meta_nodes_is_present(meta, copy->node, copy->incarnation) &&
+            meta_blockmap_find(meta->map, block, copy->node) == 0)
+            meta_copy_here(meta, meta_node_at(meta, copy->node), block, 0);
+    }
+}
+
 void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks)
 {
     DFS_ASSERT(blocks <= upload->placed_count);
@@ -164,6 +178,7 @@ void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *
             if (noted->copies[k].counted)
                 meta_lost_take(meta_node_at(meta, noted->copies[k].node), mark, noted->length_bytes);
         }
+        enter_others(meta, noted);
         noted_free(meta, noted);
     }
 }

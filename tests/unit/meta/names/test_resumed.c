@@ -85,6 +85,37 @@ static void an_upload_goes_on_after_a_restart(void **state)
     nrig_assert_quiet(&r.n);
 }
 
+/* The previous leader had begun to repair a block when its commit was lost. */
+static void an_extra_replica_is_not_forgotten(void **state)
+{
+    const struct crig_upload upload = store_some();
+    struct nrig_block extra = {.length_bytes = 0};
+    unsigned lacking = 0;
+
+    (void)state;
+    for (unsigned n = 0; n < 4; n++) {
+        bool has_it = false;
+
+        for (uint32_t i = 0; i < r.n.nodes[n].blocks_count; i++) {
+            if (r.n.nodes[n].blocks[i].block.index == 0) {
+                extra = r.n.nodes[n].blocks[i];
+                has_it = true;
+            }
+        }
+        lacking = has_it ? lacking : n;
+    }
+    nrig_put(&r.n, lacking, &extra, true);
+    nrig_live(&r.n, DFS_SECONDS);
+    assert_int_equal(resume(&upload), DFS_OK);
+    assert_int_equal(crig_place(&r, ann, 3, 1, 2, NULL, 0), DFS_OK);
+    crig_store(&r, 3, SIZE / 4, 0);
+    assert_int_equal(crig_commit(&r, ann, NULL), DFS_OK);
+    nrig_live(&r.n, 30 * DFS_SECONDS);
+    assert_int_equal(r.n.nodes[0].blocks_count + r.n.nodes[1].blocks_count + r.n.nodes[2].blocks_count +
+                         r.n.nodes[3].blocks_count,
+                     4 * 3);
+}
+
 /* The receipts are genuine, but the data servers no longer have the blocks. */
 static void blocks_that_are_gone_do_not_count(void **state)
 {
@@ -199,6 +230,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_upload_goes_on_after_a_restart, set_up_keeping, tear_down),
+        cmocka_unit_test_setup_teardown(an_extra_replica_is_not_forgotten, set_up_keeping, tear_down),
         cmocka_unit_test_setup_teardown(blocks_that_are_gone_do_not_count, set_up_keeping, tear_down),
         cmocka_unit_test_setup_teardown(only_an_upload_of_an_earlier_epoch_can_go_on, set_up_keeping, tear_down),
         cmocka_unit_test_setup_teardown(a_client_has_two_leases_to_come_back, set_up_keeping, tear_down),
