@@ -9,6 +9,7 @@ struct verify {
     struct data_verifies *verifies;
     struct data_check check;
     struct dfs_id operation;
+    uint64_t connection; /* by which it came; the metadata server abandons it when that ends */
     uint32_t request;
     uint32_t crc; /* that metadata knows */
 };
@@ -50,7 +51,8 @@ static void on_verified(struct data_check *check, enum dfs_status status)
         data_block_proved(verifies->doubts, block, verify->crc);
     if (status == DFS_IO)
         status = DFS_UNAVAILABLE; /* no verdict: it is read again, and metadata hears if that goes on */
-    answer(verifies, verify->request, &verify->operation, &named, status);
+    if (data_control_obeys(verifies->control, verify->connection))
+        answer(verifies, verify->request, &verify->operation, &named, status);
     verify_free(verify);
 }
 
@@ -76,6 +78,7 @@ void data_on_verify(struct data_verifies *verifies, struct data_peer *peer, cons
     verify = dfs_alloc_zero(sizeof *verify);
     verify->verifies = verifies;
     verify->operation = message->operation;
+    verify->connection = verifies->control->connection;
     verify->request = in->request;
     verify->crc = message->crc32c;
     dfs_list_init(&verify->at);
