@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/data/data.h"
 #include "core/meta/copies/repair.h"
+#include "core/meta/copies/replication.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
@@ -130,7 +131,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     dfs_meta_account(meta, &account);
     const bool was_busy = quiet->is_busy;
 
-    quiet->is_busy = account.copies_running != 0 || account.removals_waiting != 0;
+    quiet->is_busy = account.copies_running != 0 || account.removals_waiting != 0 || meta_replication_is_pending(meta);
     if (!quiet->is_busy)
         return true;
     if (!was_busy) /* the work may have just begun, for example because a session has timed out */

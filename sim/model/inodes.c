@@ -387,12 +387,17 @@ static bool moves_away(const struct sim_inodes *model, const struct sim_descript
            !allows(model, to, SIM_ACCESS_READ);
 }
 
-/* Only a move ends the guest's access to an open file. A directory takes its trash along. */
+/* Only a move ends the guest's access to an open file. A directory takes its trash along, and a restore moves a version
+ * out of the trash. */
 static bool ends_access(const struct sim_inodes *model, const struct sim_descriptor *open,
                         const struct sim_inodes_change *change)
 {
     if (change->verb == SIM_INODES_MOVE_DIRECTORY)
         return (open->names >> change->name & 1) != 0 && (change->access & SIM_ACCESS_READ) == 0;
+    if (change->verb == SIM_INODES_RESTORE)
+        return reads_from(open, &model->trash[change->trashed].version) &&
+               !allows(model, change->name, SIM_ACCESS_READ) &&
+               sim_inodes_names(model, open->inode, SIM_ACCESS_READ) == 0;
     if (change->verb == SIM_INODES_EXCHANGE && moves_away(model, open, change->to_name, change->name))
         return true;
     return (change->verb == SIM_INODES_RENAME || change->verb == SIM_INODES_EXCHANGE) &&
