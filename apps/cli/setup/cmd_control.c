@@ -96,18 +96,25 @@ static enum dfs_status open_local(struct command *command)
                             : status;
 }
 
+/* How long a request that fails in this way is retried. */
+static dfs_duration_ns patience_for(enum dfs_status status)
+{
+    if (status == DFS_PRECONDITION_FAILED) /* a handover of the primary auth server may follow a failover */
+        return 3 * RETRY_NS;
+    return status == DFS_UNREACHABLE || status == DFS_UNAVAILABLE || status == DFS_TIMEOUT ? RETRY_NS : 0;
+}
+
 static enum dfs_status ask_agent(struct command *command, json_t *take_request, json_t **ret_reply)
 {
     const struct control_route route = control_route_to(&command->local, NULL);
-    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), RETRY_NS);
+    const dfs_time_ns began = dfs_real_mono();
     struct dfs_why why;
     enum dfs_status status;
 
     while ((status = control_ask(&route, json_incref(take_request), ret_reply, &why)) != DFS_OK) {
         dfs_why_set(&command->why, "%s%s", why.text,
                     status == DFS_UNREACHABLE ? "; run systemctl start dfs-control, or check its log" : "");
-        if ((status != DFS_UNREACHABLE && status != DFS_UNAVAILABLE && status != DFS_TIMEOUT) ||
-            dfs_real_mono() >= until)
+        if (dfs_real_mono() - began >= patience_for(status))
             break;
         (void)usleep(POLL_US);
     }

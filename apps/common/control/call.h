@@ -33,7 +33,8 @@ enum dfs_status control_ask(const struct control_route *route, json_t *take_requ
 /* Looks for the leader among `hosts`, and replaces them with its list. */
 enum dfs_status control_fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
-/* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched. */
+/* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched, or the new primary auth
+ * server is not ready yet. */
 enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,
                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
 enum dfs_status control_hand_over(const struct control_local *local, const struct control_hosts *hosts, int to,

@@ -114,12 +114,13 @@ struct meta_result meta_on_set_hosts(struct dfs_meta *meta, struct meta_request 
                                 .revoked_count = now->revoked_count};
     const bool is_stale = body->revision != now->revision;
     const char *why = is_stale ? "the control hosts were changed meanwhile; retry" : objection(meta, &next);
+    const bool may_retry = is_stale || why == NULL;
 
     if (why == NULL)
         why = meta_auth_primary_carry_over(meta, &meta->hello->primary, &next);
     if (why != NULL)
         return (struct meta_result){
-            .status = is_stale ? DFS_PRECONDITION_FAILED : DFS_REFUSED, .version = now->revision, .words = why};
+            .status = may_retry ? DFS_PRECONDITION_FAILED : DFS_REFUSED, .version = now->revision, .words = why};
     memcpy(revoked, meta->hosts->revoked, sizeof revoked);
     for (uint32_t i = 0; i < now->hosts_count; i++) {
         revoke_if_gone(&next, revoked, &now->hosts[i].meta_node);
