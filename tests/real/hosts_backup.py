@@ -50,9 +50,9 @@ def test_all_control_hosts_are_lost() -> None:
         wait_until(lambda: active(site) == len(DATA_HOSTS), 10, "the data servers follow")
         expect(all(client.run(f"dfs get {name} -") == f"{name}-text\n" for name in listed), "every file is back")
 
+        check_timer(new)
         follow_manual(site, "Add control hosts", meta1="meta4", meta2="meta5", meta3="meta6")
         wait_until_redundant(site, "meta4")
-        check_timer(new)
         new.kill()
         client.run("echo later-text | dfs put - later")
         expect(all(client.run(f"dfs get {name} -") == f"{name}-text\n" for name in [*listed, "later"]), "it fails over")

@@ -60,9 +60,10 @@ static void a_member_that_refuses_status_is_present_and_has_a_size(void **state)
 static void a_status_with_a_quota_needs_no_metrics(void **state)
 {
     struct dfs_etcd_member member = {.url = NULL};
-    Etcd__StatusResponse status = ETCD__STATUS_RESPONSE__INIT;
+    Etcd__StatusResponse status;
 
     (void)state;
+    etcd__status_response__init(&status);
     status.db_size = 10;
     status.db_size_quota = 100;
     assert_int_equal(round_at(&member, &status, 1), 3);
@@ -76,9 +77,10 @@ static void a_full_member_counts_and_a_corrupt_one_does_not(void **state)
     char corrupt[] = "memberID:1 alarm:CORRUPT";
     char *errors[] = {full, corrupt};
     struct dfs_etcd_member member = {.url = NULL};
-    Etcd__StatusResponse status = ETCD__STATUS_RESPONSE__INIT;
+    Etcd__StatusResponse status;
 
     (void)state;
+    etcd__status_response__init(&status);
     status.errors = errors;
     status.n_errors = 1;
     (void)round_at(&member, &status, 1);
@@ -94,9 +96,10 @@ static void a_release_with_stale_reads_is_named(void **state)
     char rows[][2][16] = {{"3.4.41", "3.4.41"},    {"3.4.42", ""}, {"3.5.16", "3.5.16"}, {"3.5.28", ""},
                           {"3.6.0-rc.3", "3.6.0"}, {"3.6.9", ""},  {"3.7.0", ""},        {"", ""}};
     struct dfs_etcd_member member = {.url = NULL};
-    Etcd__StatusResponse status = ETCD__STATUS_RESPONSE__INIT;
+    Etcd__StatusResponse status;
 
     (void)state;
+    etcd__status_response__init(&status);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         status.version = rows[i][0];
         (void)round_at(&member, &status, 1);
