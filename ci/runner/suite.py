@@ -48,7 +48,8 @@ SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 
 # These expect something that holds only with one metadata server, or only with three.
 FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers|"
-                  "control-hosts-replaced|data-servers-away-together|secret-on-some-servers")
+                  "control-hosts-replaced|data-servers-away-together|secret-on-some-servers|"
+                  "metadata-disks-fill-in-turn")
 
 # Tests that take a minute or more each under sanitizers. ci/soak runs them that way.
 UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition",
