@@ -52,7 +52,8 @@ def restart(site: Site, day: int, *disks: str) -> None:
     """Stops all servers, and starts the first host and `disks` with clocks that are `day` days ahead."""
     for name in reversed(list(site.processes)):
         site.stop(name)
-    clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{day:+}d", "DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
+    clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{day:+}d", "DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1",
+             "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # or every timed wait for a condition variable ends at once
     for name in ("auth", "meta", *disks):
         config = site.path("host-" + name if name in disks else "first", name + ".json")
         with open(site.path(name + ".log"), "wb") as log:

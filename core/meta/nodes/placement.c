@@ -184,7 +184,7 @@ static bool choose_next(const struct dfs_keyring *ring, uint64_t hash, const str
 uint32_t dfs_placement_choose(const struct dfs_keyring *ring, uint64_t hash, uint32_t count,
                               const struct dfs_placement_rule *rule, uint16_t ret_nodes[DFS_REPLICAS_MAX])
 {
-    uint16_t holders[DFS_HOLDERS_MAX + DFS_REPLICAS_MAX];
+    uint16_t holders[DFS_HOLDERS_MAX + DFS_REPLICAS_MAX] = {0};
     struct dfs_placement_rule next = *rule;
     uint32_t chosen = 0;
 

@@ -541,8 +541,9 @@ uint32_t meta_nodes_unfit(const struct dfs_meta *meta)
 {
     uint32_t count = 0;
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++)
-        count += meta_node_at(meta, i)->member.present && meta_room_fitness(&meta->nodes->rooms, i) == META_UNFIT;
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        count += meta->nodes->by_index[i]->member.present &&
+                 meta_room_fitness(&meta->nodes->rooms, (uint16_t)i) == META_UNFIT;
     return count;
 }
 
