@@ -633,7 +633,7 @@ static void join_done(struct data_control *control, const struct dfs_m_joined *j
     data_index_renumber(&control->store->index);
     memcpy(key.bytes, joined->heartbeat_key, sizeof key.bytes);
     control_enter(control, DATA_NODE_REPORTING, "joined");
-    data_lease_extend(&control->lease, control->join_sent, "joined");
+    data_lease_joined(&control->lease, control->join_sent);
     data_heartbeat_begin(&control->heartbeat, dfs_finder_addr(&control->finder), &key);
     dfs_wipe(&key, sizeof key);
     if (data_inventory_begin(&control->inventory, &control->peer->link))

@@ -71,8 +71,16 @@ static void on_timer(struct data_timer *timer)
 {
     struct data_lease *lease = dfs_container_of(timer, struct data_lease, timer);
 
-    if (lease->state == DATA_LEASE_FENCED)
+    if (lease->state != DATA_LEASE_HELD)
         lease->fenced_long(lease);
+}
+
+void data_lease_joined(struct data_lease *lease, dfs_time_ns sent)
+{
+    data_lease_extend(lease, sent, "joined");
+    /* The reply came too late to grant a lease, so none will expire if the metadata server vanishes now. */
+    if (lease->state != DATA_LEASE_HELD)
+        data_timer_set(lease->server, &lease->timer, dfs_time_add(lease->server->now, 3 * lease->interval_ns));
 }
 
 void data_lease_resumed(struct data_lease *lease)

@@ -37,6 +37,9 @@ void data_lease_test(struct data_lease *lease); /* first in every step: fences i
 /* An answer came to what was sent at `sent`. It may be too late to mean anything. */
 void data_lease_extend(struct data_lease *lease, dfs_time_ns sent, const char *why);
 
+/* The same for the reply to a JOIN. If it is too late, `fenced_long` follows unless a heartbeat is acknowledged. */
+void data_lease_joined(struct data_lease *lease, dfs_time_ns sent);
+
 /* Metadata is in reach again: a fenced server gets another interval for its heartbeats. */
 void data_lease_resumed(struct data_lease *lease);
 
