@@ -435,6 +435,8 @@ static void chunk_left(struct files_stage *stage, uint32_t index, enum dfs_statu
     stage->is_stuck = stage->is_stuck || status != DFS_OK;
     if (chunk->used == 0) {
         chunk_reuse(stage, index);
+        if (chunk->buf != NULL && stage->first > index) /* more is to come into it */
+            stage->first = index;
     } else if (status == DFS_OK && !chunk->is_changed) {
         chunk_empty(stage, chunk);
         chunk->count = 0;
