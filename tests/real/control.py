@@ -537,7 +537,10 @@ def test_handover_of_the_primary_auth_server() -> None:
                    60, "a secondary takes over")
         site.client("login", "admin")
         new, other = (h2, h3) if h2.hosts()["h2"]["auth"] == "primary" else (h3, h2)
+        starts = h1.log("auth").count("dfs-auth started")
         h1.start()
+        # Until then, dfs-auth user would lock the directory, and the server would not start.
+        wait_until(lambda: h1.log("auth").count("dfs-auth started") > starts, 10, "h1's auth server starts")
         for host in (h1, other):
             wait_until(lambda: f"a secondary of {new.name}" in host.account("logout", "admin")[1], 30,
                        f"{host.name} names the primary")
