@@ -245,16 +245,38 @@ static struct sim_append *append_of(const struct sim_ledger *ledger, uint32_t pu
     return from < ledger->appends_count && ledger->appends[from].put == put ? &ledger->appends[from] : NULL;
 }
 
-void sim_ledger_append(struct sim_ledger *ledger, const struct sim_operation *operation, const struct dfs_id *base,
+/* The place of the PUT that made the file. One PUT may make several files, because a client begins again after a
+ * loss. */
+static uint32_t *maker_of(struct sim_ledger *ledger, const struct dfs_id *file)
+{
+    return sim_about_part(sim_files_of(&ledger->files, file), ledger->part);
+}
+
+/* Whether `put` is `earlier`, or has appended to what `earlier` stored. `put` may be 0. */
+static bool builds_on(struct sim_ledger *ledger, uint32_t put, uint32_t earlier)
+{
+    const struct sim_append *append;
+
+    for (size_t depth = 0; put != earlier && (append = append_of(ledger, put)) != NULL; depth++) {
+        DFS_ASSERT(depth < ledger->appends_count);
+        put = *maker_of(ledger, &append->base);
+    }
+    return put == earlier;
+}
+
+bool sim_ledger_append(struct sim_ledger *ledger, const struct sim_operation *operation, const struct dfs_id *base,
                        uint64_t base_version, uint64_t base_bytes)
 {
     struct sim_append *append = append_of(ledger, operation->put);
 
     DFS_ASSERT(append != NULL);
+    if (builds_on(ledger, *maker_of(ledger, base), operation->put))
+        return false;
     append->base = *base;
     append->base_version = base_version;
     append->base_bytes = base_bytes;
     put_at(ledger, operation->put)->size_bytes = base_bytes + operation->size_bytes;
+    return true;
 }
 
 const struct sim_put *sim_ledger_put_of(const struct sim_ledger *ledger, uint64_t number)
@@ -333,13 +355,6 @@ static uint64_t expected_bytes(const struct sim_operation *get, const struct sim
     return get->first < end ? end - get->first : 0;
 }
 
-/* The place of the PUT that made the file. One PUT may make several files, because a client begins again after a
- * loss. */
-static uint32_t *maker_of(struct sim_ledger *ledger, const struct dfs_id *file)
-{
-    return sim_about_part(sim_files_of(&ledger->files, file), ledger->part);
-}
-
 /* Whether what this PUT has stored has these bytes. What an APPEND found there was stored by others before. */
 static bool has_bytes(struct sim_ledger *ledger, uint32_t put, uint64_t offset, const uint8_t *bytes, uint64_t count)
 {
@@ -365,6 +380,19 @@ static bool is_got(struct sim_ledger *ledger, const struct sim_operation *get, u
            has_bytes(ledger, put, get->kind == SIM_OP_GET ? 0 : get->first, get->got, get->got_bytes);
 }
 
+/* An APPEND cannot have made its own base, even if it has added nothing to the bytes that were read. */
+static bool may_have_made(struct sim_ledger *ledger, const struct sim_operation *get, uint32_t put)
+{
+    if (!is_got(ledger, get, put))
+        return false;
+    for (const struct sim_append *append; (append = append_of(ledger, put)) != NULL;) {
+        if (dfs_id_equal(&append->base, &get->file))
+            return false;
+        put = *maker_of(ledger, &append->base);
+    }
+    return true;
+}
+
 /*
  * Finds the PUT that made the file, first by the file's id. Otherwise it is an unanswered PUT with these bytes, which
  * has thus happened. It can also be a PUT that the client began again, although its first try had succeeded.
@@ -374,11 +402,11 @@ static uint32_t put_of(struct sim_ledger *ledger, const struct sim_operation *ge
     uint32_t *maker = maker_of(ledger, &get->file);
 
     for (size_t i = 0; *maker == 0 && i < ledger->open_puts_count; i++) {
-        if (is_got(ledger, get, ledger->open_puts[i]))
+        if (may_have_made(ledger, get, ledger->open_puts[i]))
             *maker = ledger->open_puts[i];
     }
     for (uint32_t place = (uint32_t)ledger->puts_count; *maker == 0 && place > 0; place--) {
-        if (is_got(ledger, get, place))
+        if (may_have_made(ledger, get, place))
             *maker = place;
     }
     return *maker;

@@ -201,8 +201,9 @@ struct sim_operation *sim_ledger_ask(struct sim_ledger *ledger, enum sim_operati
 /* Notes the content of a PUT, also of an aborted one. */
 void sim_ledger_put(struct sim_ledger *ledger, struct sim_operation *operation, uint64_t key, uint64_t size_bytes);
 
-/* Notes to which older version the APPEND is about to add. An earlier try has failed for certain. */
-void sim_ledger_append(struct sim_ledger *ledger, const struct sim_operation *operation, const struct dfs_id *base,
+/* Notes to which older version the APPEND is about to add. An earlier try has failed for certain, so false
+ * is a violation: that version contains what the earlier try has added. */
+bool sim_ledger_append(struct sim_ledger *ledger, const struct sim_operation *operation, const struct dfs_id *base,
                        uint64_t base_version, uint64_t base_bytes);
 
 /* In a run with folders, when nothing moves any more: this version certainly stands there. */

@@ -66,8 +66,11 @@ static uint64_t store(struct sim_run *run, const struct sim_operation *operation
                                  .count = appending->base.blocks_total > 0 ? appending->base.blocks_total : 1,
                                  .length_bytes = appending->base.size_bytes,
                                  .crc32c = appending->base_crc32c};
-    sim_ledger_append(&run->ledger, operation, &appending->base.file, appending->base.version,
-                      appending->base.size_bytes);
+    if (!sim_ledger_append(&run->ledger, operation, &appending->base.file, appending->base.version,
+                           appending->base.size_bytes))
+        sim_run_violation(run, "linearizable", run->cluster->clients[operation->client].host,
+                          "a refused APPEND to \"%s\" was stored (version %llu)", operation->path->name,
+                          (unsigned long long)appending->base.version);
     return sim_client_command(run->cluster, operation->client, DFS_CLIENT_PUT, &put, sizeof put);
 }
 

@@ -641,7 +641,9 @@ static void take(struct dfs_meta *meta, const struct asker *asker, const struct 
     struct meta_upload *upload;
     enum dfs_status status;
 
-    if (meta_uploads_find(meta->uploads, &body->file) == NULL && answer_decided(meta, asker, &body->file))
+    /* A journal that may be outdated does not prove that the commit is lost. */
+    if (meta_uploads_find(meta->uploads, &body->file) == NULL &&
+        (answer_decided(meta, asker, &body->file) || meta_change_must_wait(meta, asker->peer, asker->request->id)))
         return;
     upload = meta_upload_of(meta, asker->peer, asker->request->id, &body->file, body->epoch);
     if (upload == NULL)

@@ -286,6 +286,19 @@ static void a_range_must_have_the_bytes_of_its_version(void **state)
     }
 }
 
+static void an_append_has_not_made_its_own_base(void **state)
+{
+    struct fixture *f = *state;
+    const uint64_t key = ask_put(f, "x")->key;
+    struct sim_operation *append = ask(f, SIM_OP_APPEND, "x", NULL);
+    const struct dfs_id base = file_id(1);
+
+    sim_ledger_put(&f->ledger, append, ++f->keys, 0);
+    assert_true(sim_ledger_append(&f->ledger, append, &base, 1, SIZE));
+    assert_false(get_answers(f, "x", key + 100, 1, 1));
+    assert_true(get_answers(f, "x", key, 1, 1));
+}
+
 /* A replica turned out to be damaged half-way, so its bytes are pushed again. */
 static void a_repeated_push_replaces_the_bytes(void **state)
 {
@@ -470,6 +483,7 @@ int main(void)
         TEST(a_move_takes_the_file_along),
         TEST(an_operation_with_a_bad_token_must_fail),
         TEST(a_range_must_have_the_bytes_of_its_version),
+        TEST(an_append_has_not_made_its_own_base),
         TEST(a_repeated_push_replaces_the_bytes),
         TEST(a_removed_version_is_not_shown_again),
         TEST(a_path_that_was_seen_absent_stays_absent),
