@@ -29,6 +29,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     struct dfs_data_config config = {.cluster = start->config->cluster,
                                      .node = start->config->node,
                                      .addr = start->addr,
+                                     .http = start->http,
                                      .meta = start->metadata.addr,
                                      .others = start->metadata.others,
                                      .map = start->map,

@@ -114,13 +114,18 @@ void dfs_learned_set_journal_servers(void *ctx, const char *servers)
     save(real);
 }
 
-void dfs_real_revoke(struct dfs_real *real, const struct dfs_id *nodes, uint32_t count)
+const struct dfs_cluster_map *dfs_real_map(const struct dfs_real *real)
+{
+    return &real->learned.map;
+}
+
+void dfs_real_adopt(struct dfs_real *real, const struct dfs_cluster_map *other)
 {
     struct dfs_cluster_map map = real->learned.map;
 
-    DFS_ASSERT(count <= DFS_REVOKED_MAX);
-    for (map.revoked_count = 0; map.revoked_count < count; map.revoked_count++)
-        map.revoked[map.revoked_count] = nodes[map.revoked_count];
+    map.shares_metrics = other->shares_metrics;
+    map.revoked_count = other->revoked_count;
+    memcpy(map.revoked, other->revoked, sizeof map.revoked);
     dfs_learned_set_map(real, &map);
     (void)uv_async_send(&real->wake); /* the loop closes the connections */
 }

@@ -24,9 +24,12 @@ struct dfs_learned_store {
 /* Before the start: continues from `stored`, and saves every change in the store, which may be NULL. */
 void dfs_real_remember(struct dfs_real *real, const struct dfs_learned *stored, struct dfs_learned_store *take_store);
 
-/* For a host whose machine has no map: replaces the identities that it refuses, at most DFS_REVOKED_MAX, and closes
- * their connections. */
-void dfs_real_revoke(struct dfs_real *real, const struct dfs_id *nodes, uint32_t count);
+/* The map as it was last stored or learned. */
+const struct dfs_cluster_map *dfs_real_map(const struct dfs_real *real);
+
+/* For a host whose machine has no map: takes the revocations and shares_metrics from that of another server, and
+ * closes the connections of revoked identities. */
+void dfs_real_adopt(struct dfs_real *real, const struct dfs_cluster_map *other);
 
 /* The rest is for net_real. `ctx` is the struct dfs_real. */
 void dfs_learned_set_map(void *ctx, const struct dfs_cluster_map *map);

@@ -110,6 +110,14 @@ void dfs_address_print(const struct dfs_addr *addr, char ret_text[DFS_ADDRESS_TE
     }
 }
 
+bool dfs_address_is_wildcard(const struct dfs_addr *addr)
+{
+    static const struct dfs_addr v6;
+    static const uint8_t v4[16] = {[10] = 0xff, [11] = 0xff};
+
+    return memcmp(addr->ip, v6.ip, sizeof addr->ip) == 0 || memcmp(addr->ip, v4, sizeof v4) == 0;
+}
+
 bool dfs_address_is_loopback(const struct dfs_addr *addr)
 {
     static const uint8_t one[16] = {[15] = 1};

@@ -30,6 +30,9 @@ void dfs_address_print(const struct dfs_addr *addr, char ret_text[DFS_ADDRESS_TE
 
 bool dfs_address_is_ipv4(const struct dfs_addr *addr);
 
+/* 0.0.0.0 or ::. */
+bool dfs_address_is_wildcard(const struct dfs_addr *addr);
+
 /* 127.0.0.0/8 or ::1. */
 bool dfs_address_is_loopback(const struct dfs_addr *addr);
 

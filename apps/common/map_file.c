@@ -153,6 +153,7 @@ static bool parse(const json_t *json, const struct dfs_map_key *key, struct dfs_
     if (strcmp(text_at(json, "cluster"), key->cluster) != 0 || transport < 0 ||
         !parse_revoked(json_object_get(json, "revoked"), map))
         return false;
+    map->shares_metrics = json_is_true(json_object_get(json, "shares_metrics"));
     if (strcmp(text_at(json, "configured"), key->configured) != 0)
         return true;
     map->transport = (enum dfs_transport)transport;
@@ -236,10 +237,11 @@ static json_t *learned_json(const struct dfs_map_key *key, const struct dfs_lear
         dfs_id_print(&map->revoked[i], id);
         (void)json_array_append_new(revoked, json_string(id));
     }
-    return json_pack("{s:s, s:s, s:o, s:o, s:o, s:s, s:s, s:o}", "cluster", key->cluster, "configured", key->configured,
-                     "metadata_servers", addresses_json(&map->meta), "leader", address_json(&map->leader),
-                     "auth_servers", addresses_json(&map->auth), "journal_servers", learned->journal_servers,
-                     "data_transport", dfs_words_at(TRANSPORTS, map->transport).text, "revoked", revoked);
+    return json_pack("{s:s, s:s, s:o, s:o, s:o, s:s, s:s, s:o, s:b}", "cluster", key->cluster, "configured",
+                     key->configured, "metadata_servers", addresses_json(&map->meta), "leader",
+                     address_json(&map->leader), "auth_servers", addresses_json(&map->auth), "journal_servers",
+                     learned->journal_servers, "data_transport", dfs_words_at(TRANSPORTS, map->transport).text,
+                     "revoked", revoked, "shares_metrics", map->shares_metrics);
 }
 
 /* Unlike dfs_file_write, never follows a link: nobody has named this file, and root may be writing it. */

@@ -2,7 +2,7 @@
  * map_file.h - keeps what a program has learned about its cluster in FILE.map, beside its configuration or profile.
  *
  * It is a cache in JSON. One that is missing, damaged, of another cluster or writable by another user counts as empty.
- * Once the configured addresses are edited, only its revocations still count, so that an edit always takes effect.
+ * Once the configured addresses are edited, the saved ones no longer count, so that an edit always takes effect.
  */
 #ifndef DFS_APPS_COMMON_MAP_FILE_H
 #define DFS_APPS_COMMON_MAP_FILE_H

@@ -29,7 +29,8 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "dfs: no metadata server is ready; check the log of dfs-meta"}
       - alert: DfsTargetIsDown
-        expr: up == 0 and on (job, instance) last_over_time(dfs_build_info[1d])
+        # The first part also covers a daemon that never answered. The second finds daemons in jobs with other names.
+        expr: up{job="dfs"} == 0 or (up == 0 and on (job, instance) last_over_time(dfs_build_info[1d]))
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "dfs: {{ $labels.instance }} does not answer Prometheus; run dfs status, and check its log"}

@@ -41,6 +41,7 @@ struct dfs_data_config {
     uint32_t events_page;  /* changes of a BLOCK_EVENTS */
     uint32_t release;      /* of this program (core/wire/release.h) */
     uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
+    struct dfs_addr http;  /* where it offers its metrics (core/meta/targets.h) */
     struct dfs_data_bounds bounds;
     bool fresh_store;          /* first start by an operator's word: a missing marker is written, not lost */
     bool accept_older_journal; /* --accept-older-journal */

@@ -28,7 +28,7 @@ bool dfs_cluster_map_equal(const struct dfs_cluster_map *a, const struct dfs_clu
 {
     return addrs_equal(&a->meta, &b->meta) && addrs_equal(&a->auth, &b->auth) &&
            dfs_addr_equal(&a->leader, &b->leader) && a->transport == b->transport &&
-           a->revoked_count == b->revoked_count &&
+           a->shares_metrics == b->shares_metrics && a->revoked_count == b->revoked_count &&
            memcmp(a->revoked, b->revoked, a->revoked_count * sizeof a->revoked[0]) == 0;
 }
 

@@ -22,6 +22,7 @@ struct dfs_cluster_map {
     struct dfs_addrs auth;  /* the primary comes first */
     struct dfs_addr leader; /* where this machine last reached it, if that is in `meta`; otherwise port 0 */
     enum dfs_transport transport;
+    bool shares_metrics; /* the setting metrics_access is "network" */
     uint32_t revoked_count;
     struct dfs_id revoked[DFS_REVOKED_MAX]; /* servers of removed control hosts */
 };

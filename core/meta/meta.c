@@ -111,7 +111,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_standby_init(meta);
     meta_recovery_init(meta);
     meta_servers_init(meta);
-    meta->discovery = dfs_alloc_zero(sizeof *meta->discovery);
+    meta_discovery_init(meta);
     meta->own_disk = dfs_alloc_zero(sizeof *meta->own_disk);
     meta->handover = dfs_alloc_zero(sizeof *meta->handover);
     meta_export_init(meta);
@@ -283,6 +283,10 @@ static void on_command(struct dfs_meta *meta, const struct dfs_event *event)
         return;
     case DFS_META_ADD_SECRET:
         command_answer(meta, &id, meta_seal_add(meta, event->command.argument));
+        return;
+    case DFS_META_SET_AUTH_HTTP:
+        meta->config.auth_http = *(const struct dfs_addr *)event->command.argument;
+        command_answer(meta, &id, DFS_OK);
         return;
     case DFS_META_BRAKE_RELEASE:
         if (meta_is_serving(meta))

@@ -54,7 +54,8 @@ struct dfs_data_secret {
     X(brake_release, brake_release_intervals, 0) \
     X(checkpoint_every, checkpoint_every_bytes, 0) \
     X(checkpoint_copies, checkpoint_copies, 0) \
-    X(mount_mode, mount_mode, 0)
+    X(mount_mode, mount_mode, 0) \
+    X(metrics_access, shares_metrics, 0)
 
 enum dfs_meta_setting {
     DFS_META_SETTING_data_transport,
@@ -106,6 +107,11 @@ struct dfs_meta_config {
     uint32_t token_cache;
     uint64_t checkpoint_every_bytes;
     enum dfs_mount_mode mount_mode;
+    bool shares_metrics; /* metrics_access is "network" */
+    bool shared_metrics; /* it was, in the last cluster map that the host has learned */
+    /* Where this server and the auth server of its host offer their metrics (core/meta/targets.h). */
+    struct dfs_addr http;
+    struct dfs_addr auth_http;
     /* With a journal that several servers share (env.log). */
     struct dfs_id node;   /* this server */
     struct dfs_addr addr; /* where others reach it */
@@ -157,7 +163,8 @@ enum dfs_meta_command {
     DFS_META_CHECKPOINT,
     DFS_META_BRAKE_RELEASE, /* an operator ends safe mode */
     /* struct dfs_data_secret: one more. EXISTS: another key has that number. TOO_LARGE: there are too many. */
-    DFS_META_ADD_SECRET
+    DFS_META_ADD_SECRET,
+    DFS_META_SET_AUTH_HTTP /* struct dfs_addr: replaces config.auth_http */
 };
 struct dfs_meta_answer {
     enum dfs_status status;

@@ -28,7 +28,8 @@ void dfs_discovery_on_hint(struct dfs_discovery *discovery, const struct dfs_m_c
 static void replace(struct dfs_discovery *discovery, const struct dfs_m_cluster_map *message)
 {
     const struct dfs_addr *leader = dfs_finder_addr(discovery->finder);
-    struct dfs_cluster_map next = {.revoked_count = message->revoked_count};
+    struct dfs_cluster_map next = {.shares_metrics = message->shares_metrics != 0,
+                                   .revoked_count = message->revoked_count};
 
     add_addresses(&next, message);
     if (dfs_finder_is_at_learned(discovery->finder)) /* it may be the only address that works */

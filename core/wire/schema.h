@@ -593,7 +593,7 @@
  * of that position; 0: none. accept: follow this journal even if it is older (--accept-older-journal). name: what people
  * call this server; empty in older programs. host: its failure domain below the zone; empty: the IP address of `addr`.
  * filesystem: equal for data servers that report the same free space; 0: its space is its own, or that is not known.
- * release: see core/wire/release.h.
+ * release: see core/wire/release.h. http: see core/meta/targets.h.
  * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED ends the data server. */
 #define DFS_FIELDS_M_JOIN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, least, uint16_t, 2, 1, UINT16_MAX) NUM(S, most, uint16_t, 2, 1, UINT16_MAX) DFS_U64(NUM, S, features) \
@@ -601,7 +601,7 @@
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes) DFS_U64(NUM, S, journal_seen) DFS_U64(NUM, S, mark_seen) \
     DFS_BOOL(NUM, S, store_lost) DFS_BOOL(NUM, S, accept) \
     DFS_U64(NUM, S, incarnation) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) \
-    TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem) DFS_U32(NUM, S, release)
+    TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem) DFS_U32(NUM, S, release) ADDR(S, http)
 /* journal: the newest synced position; 0 as long as this epoch has changed no file. wall_ms: metadata's wall clock, by
  * which tokens are judged (core/base/token_clock.h); 0: an older metadata server does not tell it. auth_away_ms: for how
  * long auth has not answered metadata; 0: it answers.
@@ -1079,7 +1079,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * leader: a standby's hint; port 0: none. */
 #define DFS_FIELDS_M_CLUSTER_MAP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, from_leader) ADDR(S, leader) LIST(S, meta, address, DFS_METADATA_MAX) \
-    LIST(S, auth, address, DFS_METADATA_MAX) DFS_U8(NUM, S, transport) LIST(S, revoked, member, DFS_REVOKED_MAX)
+    LIST(S, auth, address, DFS_METADATA_MAX) DFS_U8(NUM, S, transport) LIST(S, revoked, member, DFS_REVOKED_MAX) \
+    DFS_BOOL(NUM, S, shares_metrics)
 
 /* revision: counts the changes. flags: stored for the control agents. is_shared: the journal is in etcd.
  * ready: a bit for each host whose metadata server responds and has the metadata. */

@@ -197,6 +197,9 @@ static void print_change(json_t *setting)
                      "set N PATH.\n");
     if (strcmp(name, "mount_mode") == 0)
         (void)printf("Running mounts keep their mode until they are remounted. Mounts older than 0.4 ignore it.\n");
+    if (strcmp(name, "metrics_access") == 0 && strcmp(value, "network") == 0)
+        (void)printf("Anyone who reaches the servers' HTTP ports can now read their metrics, names and addresses.\n"
+                     "Prometheus finds them at /targets on a metadata server's HTTP port, by default 7411.\n");
     if (strcmp(name, "data_transport") != 0)
         return;
     if (strcmp(value, "sealed") == 0)

@@ -7,6 +7,7 @@
 #include "apps/common/os/file.h"
 #include "apps/common/daemon/http.h"
 #include "apps/common/daemon/line_socket.h"
+#include "apps/common/daemon/metrics_access.h"
 #include "apps/common/daemon/monitor.h"
 #include "apps/common/daemon/notify.h"
 #include "apps/common/daemon/orders.h"
@@ -26,7 +27,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { COMMAND_STOP = 1, COMMAND_RELOAD, COMMAND_ADD_SECRET };
+enum { COMMAND_STOP = 1, COMMAND_RELOAD, COMMAND_ADD_SECRET, COMMAND_SET_AUTH_HTTP };
 
 struct daemon {
     const struct dfs_daemon_role *role;
@@ -48,7 +49,11 @@ struct daemon {
     struct dfs_data_secrets *secrets; /* of the running machine, and for the one that follows a failover */
     struct dfs_real *real;
     void *machine; /* NULL before the start and after the end */
+    struct dfs_addr listen;
+    struct dfs_addr http_addr; /* zeros: it is off */
     struct dfs_http *http;
+    struct dfs_metrics_sharing *sharing; /* NULL: metrics_access makes no difference */
+    struct dfs_auth_beside auth_beside;  /* of a metadata server */
     struct dfs_events *events;
     struct dfs_faults *faults;
     struct dfs_line_socket *fault_line;
@@ -194,8 +199,8 @@ static void on_signal(void *ctx, int number)
         stop(ctx, number);
 }
 
-/* An auth server never talks to the leader. It refuses the identities that the metadata server of its host refuses. */
-static void follow_revocations(const struct daemon *daemon)
+/* An auth server gets no cluster map, so it follows the metadata server of its host. */
+static void adopt_map_of_meta(const struct daemon *daemon)
 {
     if (daemon->role->role != DFS_ROLE_AUTH)
         return;
@@ -204,17 +209,12 @@ static void follow_revocations(const struct daemon *daemon)
     struct dfs_learned learned;
 
     if (dfs_map_file_read(file, &key, &learned))
-        dfs_real_revoke(daemon->real, learned.map.revoked, learned.map.revoked_count);
+        dfs_real_adopt(daemon->real, &learned.map);
     dfs_free(file);
 }
 
-static void check_orders(void *ctx)
+static void check_orders(struct daemon *daemon)
 {
-    struct daemon *daemon = ctx;
-
-    if (daemon->stopping)
-        return;
-    follow_revocations(daemon);
     if (dfs_order_exists(daemon->config_file, DFS_ORDER_REMOVED)) {
         dfs_log(DFS_LOG_WARNING, "control", "this control host was removed from the cluster: stopping");
         begin_stop(daemon);
@@ -225,6 +225,21 @@ static void check_orders(void *ctx)
     } else if (dfs_order_take(daemon->config_file, DFS_ORDER_RELOAD)) {
         reload(daemon);
     }
+}
+
+static void on_tick(void *ctx)
+{
+    struct daemon *daemon = ctx;
+
+    if (daemon->stopping)
+        return;
+    adopt_map_of_meta(daemon);
+    if (daemon->sharing != NULL)
+        dfs_metrics_sharing_set(daemon->sharing, dfs_real_map(daemon->real)->shares_metrics);
+    if (daemon->role->role == DFS_ROLE_META && dfs_auth_beside_update(&daemon->auth_beside, daemon->config_file))
+        dfs_real_command(daemon->real, COMMAND_SET_AUTH_HTTP, DFS_META_SET_AUTH_HTTP, &daemon->auth_beside.http);
+    if (daemon->role->role != DFS_ROLE_DATA)
+        check_orders(daemon);
 }
 
 /* Another server has taken over. Whoever shares a journal goes on as its standby. */
@@ -303,14 +318,6 @@ void dfs_daemon_real_config(const struct dfs_daemon_config *config, enum dfs_rol
     ret_config->connect_ms = dfs_config_connect_ms(&config->settings);
 }
 
-static bool is_any(const struct dfs_addr *addr)
-{
-    static const struct dfs_addr v6;
-    static const uint8_t v4[16] = {[10] = 0xff, [11] = 0xff};
-
-    return memcmp(addr->ip, v6.ip, sizeof addr->ip) == 0 || memcmp(addr->ip, v4, sizeof v4) == 0;
-}
-
 /* How often the log repeats that a name does not resolve, and the system is asked for it. */
 #define WAITING_SAID_S 60
 #define RESOLVE_EVERY_S 1
@@ -350,7 +357,7 @@ static int resolve(const struct daemon *daemon, struct dfs_addr *ret_listen, str
     start->addr = *ret_listen;
     if (config->advertise[0] != '\0' && resolve_own(daemon, config->advertise, &start->addr, &why) != DFS_OK)
         return refuse(daemon, "advertise", why.text);
-    if (is_any(&start->addr))
+    if (dfs_address_is_wildcard(&start->addr))
         return refuse(daemon, "advertise",
                       "must be set to the address at which other hosts reach this server, because \"listen\" is a "
                       "wildcard address");
@@ -358,6 +365,19 @@ static int resolve(const struct daemon *daemon, struct dfs_addr *ret_listen, str
         return refuse(daemon, "advertise",
                       "resolves to a loopback address, which other metadata servers cannot reach; "
                       "use this host's IP address (/etc/hosts may map its name to 127.0.1.1)");
+    return 0;
+}
+
+/* Where this server and the auth server beside it offer their metrics. Returns 0, or the exit code. */
+static int resolve_http(struct daemon *daemon, struct dfs_daemon_start *start)
+{
+    struct dfs_why why;
+
+    if (daemon->config.http[0] != '\0' && resolve_own(daemon, daemon->config.http, &daemon->http_addr, &why) != DFS_OK)
+        return refuse(daemon, "http", why.text);
+    start->http = dfs_metrics_address(&daemon->http_addr);
+    if (daemon->role->role == DFS_ROLE_META && dfs_auth_beside_update(&daemon->auth_beside, daemon->config_file))
+        start->auth_http = daemon->auth_beside.http;
     return 0;
 }
 
@@ -415,7 +435,7 @@ static enum dfs_status new_real(struct daemon *daemon, struct dfs_real_config co
         return status;
     *ret_map = learned.map;
     dfs_real_remember(daemon->real, &learned, dfs_map_file_store(daemon->config_file, &key));
-    follow_revocations(daemon);
+    adopt_map_of_meta(daemon);
     return DFS_OK;
 }
 
@@ -423,15 +443,16 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
 {
     struct dfs_real_config config;
     char words[DFS_WORDS_BYTES_MAX] = "";
-    struct dfs_addr listen = {.port = 0};
     enum dfs_status status;
-    int rc = daemon->make_store ? 0 : resolve(daemon, &listen, start);
+    int rc = daemon->make_store ? 0 : resolve(daemon, &daemon->listen, start);
 
+    if (rc == 0 && !daemon->make_store)
+        rc = resolve_http(daemon, start);
     if (rc != 0)
         return rc;
     dfs_daemon_real_config(&daemon->config, daemon->role->role, &config);
     config.listens = !daemon->make_store;
-    config.listen = listen;
+    config.listen = daemon->listen;
     config.udp = daemon->make_store                    ? DFS_REAL_UDP_NONE
                  : daemon->role->role == DFS_ROLE_META ? DFS_REAL_UDP_SAME_PORT
                  : daemon->role->role == DFS_ROLE_DATA ? DFS_REAL_UDP_EPHEMERAL
@@ -463,18 +484,15 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
 
 static int open_beside(struct daemon *daemon)
 {
-    struct dfs_addr http;
     struct dfs_why why;
 
     if (daemon->event_log != NULL && !daemon->rehearses &&
         dfs_events_open(daemon->event_log, daemon->role->role, &daemon->config.node, &daemon->events, &why) != DFS_OK)
         goto failed;
     if (daemon->config.http[0] != '\0') {
-        enum dfs_status status = resolve_own(daemon, daemon->config.http, &http, &why);
+        const enum dfs_status status = dfs_http_open(&daemon->http_addr, daemon->real, answer_http, daemon,
+                                                     daemon->role->site, &daemon->machine, &daemon->http, &why);
 
-        if (status == DFS_OK)
-            status = dfs_http_open(&http, daemon->real, answer_http, daemon, daemon->role->site, &daemon->machine,
-                                   &daemon->http, &why);
         if (status == DFS_UNAVAILABLE) {
             char words[DFS_WORDS_BYTES_MAX + 128];
 
@@ -483,7 +501,7 @@ static int open_beside(struct daemon *daemon)
         }
         if (status != DFS_OK)
             return refuse(daemon, "http", why.text);
-        if (!dfs_address_is_loopback(&http))
+        if (!dfs_address_is_loopback(&daemon->http_addr))
             dfs_log(DFS_LOG_WARNING, "http", "%s served without authentication to anyone who can reach %s",
                     daemon->role->site != NULL ? "/metrics and the status page are" : "/metrics is",
                     daemon->config.http);
@@ -491,8 +509,10 @@ static int open_beside(struct daemon *daemon)
     if (!daemon->rehearses)
         daemon->renewal =
             dfs_renewal_new(daemon->real, daemon->config.certificate, daemon->config_file, on_renewed, daemon);
-    if (!daemon->rehearses && daemon->move_journal == NULL && daemon->role->role != DFS_ROLE_DATA)
-        daemon->orders = dfs_orders_timer_new(daemon->real, check_orders, daemon);
+    if (!daemon->rehearses && daemon->move_journal == NULL) {
+        daemon->sharing = dfs_metrics_sharing_new(daemon->http, &daemon->http_addr, &daemon->listen);
+        daemon->orders = dfs_orders_timer_new(daemon->real, on_tick, daemon);
+    }
     if (daemon->fault_socket != NULL && !daemon->rehearses) {
         daemon->faults = dfs_faults_new(daemon->real);
         if (dfs_line_socket_open(daemon->fault_socket, daemon->real, dfs_faults_line, daemon->faults,
@@ -516,6 +536,7 @@ static void close_beside(struct daemon *daemon)
 {
     dfs_line_socket_close(daemon->fault_line);
     dfs_line_socket_close(daemon->control_line);
+    dfs_metrics_sharing_free(daemon->sharing);
     dfs_http_close(daemon->http);
     dfs_renewal_free(daemon->renewal);
     dfs_faults_free(daemon->faults);
@@ -566,6 +587,8 @@ static void run_next(struct daemon *daemon, struct dfs_daemon_start *start)
     daemon->role->free(daemon->machine);
     daemon->failure = DFS_OK;
     start->fresh_store = false;
+    start->map = *dfs_real_map(daemon->real);
+    start->auth_http = daemon->auth_beside.http;
     dfs_real_renew(daemon->real);
     daemon->machine = daemon->role->make(start, &env);
     run(daemon);

@@ -40,7 +40,9 @@ struct dfs_daemon_start {
     struct dfs_addr addr; /* the address that others are given; not for auth, nor for metadata with a local journal */
     struct dfs_servers_at auth;           /* metadata; auth servers that follow: the first one */
     struct dfs_servers_at metadata;       /* data servers */
-    struct dfs_cluster_map map;           /* data servers */
+    struct dfs_cluster_map map;           /* as the host has last learned it */
+    struct dfs_addr http;                 /* metadata and data servers: see core/meta/targets.h */
+    struct dfs_addr auth_http;            /* metadata: the same for the auth server of its host */
     struct dfs_key root;                  /* metadata */
     struct dfs_data_secrets data_secrets; /* metadata */
     bool fresh_store;

@@ -2,6 +2,7 @@
 
 #include "apps/common/status/history.h"
 #include "apps/common/status/json.h"
+#include "apps/common/status/targets.h"
 #include "apps/common/status/token.h"
 #include "apps/common/status/versions.h"
 #include "core/env/trouble.h"
@@ -117,21 +118,32 @@ static int append(const char *bytes, size_t count, void *text)
     return 0;
 }
 
-static void answer(void *ctx, struct dfs_ask *ask, const char *token)
+static void reply(struct dfs_ask *ask, json_t *take_json, const char *otherwise)
 {
     struct dfs_conf_text text = {0};
 
-    (void)ctx;
-    if (*page.machine == NULL) {
-        dfs_conf_text_add(&text, "503 stopping\n");
+    if (take_json == NULL) {
+        dfs_conf_text_add(&text, "503 %s\n", otherwise);
     } else {
-        json_t *json = page_json(*page.machine, token);
-
         dfs_conf_text_add(&text, "200 ");
-        (void)json_dump_callback(json, append, &text, JSON_COMPACT | JSON_REAL_PRECISION(4));
-        json_decref(json);
+        (void)json_dump_callback(take_json, append, &text, JSON_COMPACT | JSON_REAL_PRECISION(4));
+        json_decref(take_json);
     }
     dfs_ask_done(ask, &text);
+}
+
+static void answer(void *ctx, struct dfs_ask *ask, const char *token)
+{
+    (void)ctx;
+    reply(ask, *page.machine != NULL ? page_json(*page.machine, token) : NULL, "stopping");
+}
+
+/* After an error, Prometheus keeps its last list. */
+static void answer_targets(void *ctx, struct dfs_ask *ask, const char *local_address)
+{
+    (void)ctx;
+    reply(ask, *page.machine != NULL ? dfs_targets_json(*page.machine, local_address) : NULL,
+          "this metadata server is starting or stopping; retry, or ask another one");
 }
 
 static void sample(void *ctx)
@@ -175,6 +187,7 @@ static const struct dfs_http_route routes[] = {
      .text = "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'>"
              "<path fill='#2f6fde' d='M1 1h14v4H1zM1 6h14v4H1zM1 11h14v4H1z'/></svg>"},
     {.path = "/status.json", .type = "application/json", .answer = answer},
+    {.path = "/targets", .type = "application/json", .answer = answer_targets, .is_shared = true},
     {.path = NULL},
 };
 

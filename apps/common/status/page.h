@@ -1,5 +1,5 @@
 /*
- * page.h - the metadata server's status page, and the /status.json that it displays.
+ * page.h - the metadata server's status page, the /status.json that it displays, and /targets.
  */
 #ifndef DFS_APPS_COMMON_STATUS_PAGE_H
 #define DFS_APPS_COMMON_STATUS_PAGE_H

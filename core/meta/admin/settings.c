@@ -100,8 +100,10 @@ static void audit(struct dfs_meta *meta, const struct meta_peer *peer, enum dfs_
 
 struct meta_intent meta_intent_set_setting(struct dfs_m_set_setting *body)
 {
+    const enum dfs_meta_setting setting = meta_setting_find(body->name);
     /* A server refuses a journal that names a setting which it does not know. */
-    const bool is_new = body->is_set != 0 && meta_setting_find(body->name) == DFS_META_SETTING_mount_mode;
+    const bool is_new =
+        body->is_set != 0 && (setting == DFS_META_SETTING_mount_mode || setting == DFS_META_SETTING_metrics_access);
 
     return (struct meta_intent){.operation = &body->operation,
                                 .appends = META_APPENDS_ALWAYS,

@@ -59,7 +59,7 @@
  *   3  directories
  *   4  sealed files
  *   5  sessions, slices, hard links, special files, "user." attributes, stored settings, control hosts and quotas
- *   6  ACLs, other extended attributes, the setting mount_mode, and changes of replication
+ *   6  ACLs, other extended attributes, the settings mount_mode and metrics_access, and changes of replication
  */
 #define META_FORMAT 6
 #define META_FORMAT_ACLS 6
@@ -147,10 +147,11 @@
 
 /* What NODE has no room for, behind the NODE record of that number. name: what people call the data server.
  * forgotten: it is gone for good, and in no list until it joins again. revoked: it may not join again. gone: why it was evicted, as far as was known, at wall
- * time gone_ms; 0: it was not. */
+ * time gone_ms; 0: it was not. http, http_host: for core/meta/targets.h. */
 #define META_FIELDS_R_SERVER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, number, uint16_t, 2, 0, DFS_NODES_MAX - 1) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_BOOL(NUM, S, forgotten) \
-    DFS_BOOL(NUM, S, revoked) TEXT(S, gone, META_GONE_BYTES_MAX) DFS_U64(NUM, S, gone_ms)
+    DFS_BOOL(NUM, S, revoked) TEXT(S, gone, META_GONE_BYTES_MAX) DFS_U64(NUM, S, gone_ms) \
+    ADDR(S, http) TEXT(S, http_host, DFS_HOST_NAME_BYTES_MAX)
 #define META_GONE_BYTES_MAX 200
 
 /*
@@ -282,14 +283,16 @@
  * fingerprints of those that all servers should share (persist/agreement.h); zeros: not known. ahead: it has batches that the journal has lost.
  * format: the newest that it reads; 0: it is older than 5. boot: identifies the process. twin: the address of another
  * process with this identity; port 0: none. secret: the name of its newest data secret. is_called: data servers have asked
- * this standby for the leader since its last report. release: see core/wire/release.h. */
+ * this standby for the leader since its last report. release: see core/wire/release.h.
+ * http, auth_http: as in struct dfs_meta_config. */
 #define META_TOLD_SETTINGS_BYTES 80
 #define META_FIELDS_R_TOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ADDR(S, addr) DFS_U64(NUM, S, applied) DFS_U64(NUM, S, checkpoint) DFS_U64(NUM, S, count) DFS_U32(NUM, S, nodes) DFS_BOOL(NUM, S, leads) \
     DFS_U64(NUM, S, certificate_s) FIXED(S, settings, META_TOLD_SETTINGS_BYTES) DFS_BOOL(NUM, S, ahead) \
     DFS_U32(NUM, S, format) \
     DFS_U64(NUM, S, boot) ADDR(S, twin) DFS_U32(NUM, S, secret) DFS_BOOL(NUM, S, is_called) \
-    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, release) PART(S, disk, disk)
+    TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, release) PART(S, disk, disk) \
+    ADDR(S, http) ADDR(S, auth_http)
 
 /* clang-format on */
 

@@ -135,6 +135,20 @@ static void send_joined(struct dfs_meta *meta, const struct meta_after *after)
     dfs_wipe(&joined.heartbeat_key, sizeof joined.heartbeat_key);
 }
 
+static void record_server(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_m_join *join)
+{
+    const struct meta_r_server record = {
+        .number = node->index,
+        .name = join->name.count > 0 ? join->name : dfs_text_of(node->name), /* an older program tells none */
+        .http = join->http,
+        .http_host = join->http.port != 0 ? join->host : dfs_text_of(""),
+    };
+
+    if (node->forgotten || node->gone_ms != 0 || !dfs_text_equal(record.name, dfs_text_of(node->name)) ||
+        !dfs_addr_equal(&record.http, &node->http) || !dfs_text_equal(record.http_host, dfs_text_of(node->http_host)))
+        meta_append(meta, META_RECORD_SERVER, &record);
+}
+
 static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_peer *peer, uint32_t request,
                   const struct dfs_m_join *join)
 {
@@ -149,16 +163,13 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
         .capacity_bytes = join->capacity_bytes,
         .draining = node != NULL && node->member.draining,
     };
-    /* An older program tells none. */
-    const struct dfs_text name = join->name.count > 0 || node == NULL ? join->name : dfs_text_of(node->name);
     const struct meta_after after = {.words = {meta_peer_name_of(peer), record.number, record.incarnation, request}};
 
     meta_append_group(meta);
     meta_append(meta, META_RECORD_NODE, &record);
     node = meta_node_at(meta, record.number);
     DFS_ASSERT(dfs_id_equal(&node->id, &join->node));
-    if (node->forgotten || node->gone_ms != 0 || !dfs_text_equal(name, dfs_text_of(node->name)))
-        meta_append(meta, META_RECORD_SERVER, &(struct meta_r_server){.number = node->index, .name = name});
+    record_server(meta, node, join);
     (void)snprintf(node->host, sizeof node->host, "%.*s", (int)join->host.count,
                    join->host.count > 0 ? join->host.at : "");
     node->filesystem = join->filesystem;

@@ -274,6 +274,8 @@ void meta_nodes_apply_server(struct dfs_meta *meta, const struct meta_r_server *
     keep_text(node->name, record->name);
     keep_text(node->gone, record->gone);
     node->gone_ms = record->gone_ms;
+    node->http = record->http;
+    keep_text(node->http_host, record->http_host);
     meta->nodes->forgotten += (record->forgotten != 0) - (uint32_t)node->forgotten;
     node->forgotten = record->forgotten != 0;
     node->revoked = record->revoked != 0;
@@ -286,7 +288,9 @@ void meta_server_record(const struct meta_node *node, struct meta_r_server *ret_
                                          .forgotten = node->forgotten,
                                          .revoked = node->revoked,
                                          .gone = dfs_text_of(node->gone),
-                                         .gone_ms = node->gone_ms};
+                                         .gone_ms = node->gone_ms,
+                                         .http = node->http,
+                                         .http_host = dfs_text_of(node->http_host)};
 }
 
 void meta_node_gone(const struct dfs_meta *meta, struct meta_node *node, const char *words)

@@ -74,6 +74,8 @@ struct meta_node {
 
     struct dfs_addr addr;
     char zone[DFS_ZONE_BYTES_MAX + 1];
+    struct dfs_addr http;                        /* core/meta/targets.h */
+    char http_host[DFS_HOST_NAME_BYTES_MAX + 1]; /* `host`, but journaled; "" without `http` */
     /* From its last JOIN since this start. */
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": the IP address of `addr` names the host */
     uint64_t filesystem;                    /* room.h */

@@ -40,7 +40,8 @@
     X(lead_timeout, config->lead_timeout_ns) \
     X(checkpoint_copies, config->checkpoint_copies) \
     X(journal_room, config->journal_room_bytes) \
-    X(mount_mode, config->mount_mode)
+    X(mount_mode, config->mount_mode) \
+    X(metrics_access, config->shares_metrics)
 
 static const char *const names[] = {
 #define X(name, value) #name,

@@ -1,5 +1,6 @@
 #include "core/meta/persist/discovery.h"
 
+#include "core/base/mem.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/hosts.h"
@@ -12,6 +13,14 @@
 #define CHECK_EVERY_NS (500 * DFS_MILLISECONDS)
 #define INVITE_EVERY_NS (5 * DFS_SECONDS)
 #define INVITES_MAX 64 /* at a time */
+
+void meta_discovery_init(struct dfs_meta *meta)
+{
+    meta->discovery = dfs_alloc_zero(sizeof *meta->discovery);
+    /* Otherwise the host would not be told if the first map is empty, and would keep sharing its metrics. */
+    meta->discovery->map.shares_metrics = meta->config.shared_metrics;
+    meta->discovery->has_changed = meta->config.shared_metrics;
+}
 
 static bool is_loopback(const struct dfs_addr *addr)
 {
@@ -41,6 +50,7 @@ static void build(const struct dfs_meta *meta, struct dfs_cluster_map *map)
     const uint32_t count = meta_hosts_serving(meta, hosts);
 
     *map = (struct dfs_cluster_map){.transport = meta_settings_transport(meta->settings),
+                                    .shares_metrics = meta->config.shares_metrics,
                                     .revoked_count = meta->hosts->record.revoked_count};
     for (uint32_t i = 0; i < count; i++) {
         dfs_addrs_add(&map->meta, &hosts[i]->meta);
@@ -82,7 +92,8 @@ static void send_map(const struct dfs_meta *meta, struct meta_peer *peer)
                                               .auth_count = map->auth.count,
                                               .transport = (uint8_t)map->transport,
                                               .revoked = revoked,
-                                              .revoked_count = map->revoked_count};
+                                              .revoked_count = map->revoked_count,
+                                              .shares_metrics = map->shares_metrics};
 
     for (uint32_t i = 0; i < DFS_METADATA_MAX; i++) {
         metas[i].addr = map->meta.at[i];

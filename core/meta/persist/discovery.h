@@ -20,6 +20,9 @@ struct meta_discovery {
     uint32_t invite_next; /* index of a data server */
 };
 
+/* dfs_free releases meta->discovery. */
+void meta_discovery_init(struct dfs_meta *meta);
+
 /* Sends changes of the map to all peers, and invites absent data servers. It needs no deadline: heartbeats and the
  * requests to the auth server cause enough steps. */
 void meta_discovery_step(struct dfs_meta *meta);

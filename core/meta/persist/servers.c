@@ -78,7 +78,9 @@ static void tell(struct dfs_meta *meta)
                                .is_called = servers->is_called && meta->phase == META_FOLLOWING,
                                .name = dfs_text_of(meta->config.name),
                                .release = meta->config.release,
-                               .disk = meta->own_disk->report};
+                               .disk = meta->own_disk->report,
+                               .http = meta->config.http,
+                               .auth_http = meta->config.auth_http};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 

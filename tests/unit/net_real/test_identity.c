@@ -254,7 +254,7 @@ static void either_side_refuses_a_revoked_node_even_with_a_ticket(void **state)
         TOY_UNTIL(conn->frames == 1, &data, &meta, NULL);
         assert_int_equal(resumed(&meta), 1);
         (void)visit(&data, &meta); /* leaves a fresh ticket */
-        dfs_real_revoke(refuser->real, &revoked, 1);
+        dfs_real_adopt(refuser->real, &(struct dfs_cluster_map){.revoked_count = 1, .revoked = {revoked}});
         struct toy_conn *next = toy_connect(&data, &meta, DFS_ROLE_META, NULL);
 
         TOY_UNTIL(conn->closed && next->closed, &data, &meta, NULL);
