@@ -190,6 +190,23 @@ def test_former_host_returns() -> None:
         expect("after" in site.client("ls"), "the original directory has the later changes")
 
 
+def test_own_metadata_server_is_down() -> None:
+    """It has not saved the others' addresses, so only the control agent's list has them."""
+    if not is_installed():
+        raise harness.Skipped("no etcd")
+    with Site() as site:
+        h1, recipient = start_with_a_sealed_file(site), key_pair(site.top / "key")
+        h2 = site.host("h2").join(h1)
+        site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        h1.kill("meta")
+        (h1.etc / "meta.json.map").unlink()
+        wait_until(lambda: any(host["metadata"] == "leader" for host in h2.hosts().values()), 20, "a failover")
+        h1.good("cluster", "token", "--replace", "data")
+        h1.good("cluster", "backup", site.top / "backup", "--recipient", recipient)
+        h1.good("cluster", "verify", site.top / "backup", "--identity", site.top / "key")
+
+
 def test_old_metadata_server() -> None:
     programs = released()
     with Site() as site:

@@ -30,7 +30,7 @@ bool cli_host_session_is_default(const struct cli_options *cli, const char *conf
     return lacks_login;
 }
 
-/* For a diagnosis: this host's own server may be down, and may never have stored the others' addresses. */
+/* This host's own server may be down, and may never have stored the others' addresses. */
 static void add_control_hosts(const struct control_local *local, struct dfs_addrs *addrs)
 {
     struct control_hosts hosts;
@@ -57,8 +57,7 @@ static enum dfs_status connect_as_host(const struct control_local *local, unsign
     (void)snprintf(profile->certificate, sizeof profile->certificate, "%.*s", PATH_MAX, local->certificate.text);
     (void)snprintf(profile->key, sizeof profile->key, "%.*s", PATH_MAX, local->key.text);
     (void)dfs_map_file_read(control_path(local->directory, "meta.json").text, &key, &account->learned);
-    if (deadline != 0)
-        add_control_hosts(local, &account->learned.map.meta);
+    add_control_hosts(local, &account->learned.map.meta);
     /* Time for a server that is starting; and for a failover, another backup or a large checkpoint. */
     account->unreached_after_ns = timeout_ms / 4 * DFS_MILLISECONDS;
     account->options.give_up_after_ms = timeouts * timeout_ms;
