@@ -51,6 +51,9 @@ class Host:
                            stdin=password.encode())
         return code, err.decode()
 
+    def has_account(self, name: str) -> bool:
+        return name.encode() in run(program("dfs-auth"), "user", "list", "--config", self.etc / "auth.json")[1]
+
     def token(self, name: str, *options: str) -> str:
         return str(self.good("control", "token", name, *options)[name])
 
@@ -68,6 +71,12 @@ class Host:
             if path.exists():
                 with open(self.top / f"{role}.log", "ab") as log:
                     self.processes[role] = subprocess.Popen([program(f"dfs-{role}"), option, path], stderr=log)
+
+    def start_auth(self) -> None:
+        """Waits, because until the server has started, dfs-auth user would lock it out of its directory."""
+        starts = self.log("auth").count("dfs-auth started")
+        self.start("auth")
+        wait_until(lambda: self.log("auth").count("dfs-auth started") > starts, 10, f"{self.name}'s auth server starts")
 
     def kill(self, *roles: str) -> None:
         for role in roles or list(self.processes):
@@ -519,13 +528,37 @@ def test_crashes_and_removal_of_the_leader() -> None:
         expect(site.client("ls").split() == ["after/", "before/"], "nothing is lost")
 
 
+def wait_until_managed(site: Site) -> None:
+    wait_until(lambda: all(any(b'"managed"' in text for path, text in host.files().items() if "rank-" in path.name)
+                           for host in site.all), 30, "the leader manages the auth servers")
+
+
+def test_handover_passes_over_an_outdated_secondary() -> None:
+    """The outdated one is first the earlier, and then the later of the two in the list of hosts."""
+    with Site() as site:
+        h1 = site.start()
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until_managed(site)
+        for user, primary, current in (("ann", h1, h3), ("bob", h3, h1)):
+            h2.kill("auth")
+            wait_until(lambda: primary.account("add", user, password="a long password")[0] == 0, 30, "a change")
+            wait_until(lambda: current.has_account(user), 30, f"{current.name} copies the change")
+            primary.kill("auth")
+            h2.start_auth()
+            expect(not h2.has_account(user), "h2 has missed the change")
+            wait_until(lambda: h2.hosts()[primary.name]["auth"] != "primary", 60, "a secondary takes over")
+            expect(h2.hosts()[current.name]["auth"] == "primary", f"{current.name} takes over: {h2.hosts()}")
+            wait_until(lambda: h2.has_account(user), 30, "h2 catches up")
+            primary.start_auth()
+
+
 def test_handover_of_the_primary_auth_server() -> None:
     with Site() as site:
         h1 = site.start()
         h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
         h1.wait_for_voters(3)
-        wait_until(lambda: all(any(b'"managed"' in text for path, text in host.files().items() if "rank-" in path.name)
-                               for host in site.all), 30, "the leader manages the auth servers")
+        wait_until_managed(site)
         expect(h1.account("passwd", "admin", password="before the handover")[0] == 0, "h1 changes the password")
         site.made["password"] = "before the handover"
         site.client("login", "admin")
@@ -537,17 +570,14 @@ def test_handover_of_the_primary_auth_server() -> None:
                    60, "a secondary takes over")
         site.client("login", "admin")
         new, other = (h2, h3) if h2.hosts()["h2"]["auth"] == "primary" else (h3, h2)
-        starts = h1.log("auth").count("dfs-auth started")
-        h1.start()
-        # Until then, dfs-auth user would lock the directory, and the server would not start.
-        wait_until(lambda: h1.log("auth").count("dfs-auth started") > starts, 10, "h1's auth server starts")
+        h1.start_auth()
+        h1.start("meta", "control")
         for host in (h1, other):
             wait_until(lambda: f"a secondary of {new.name}" in host.account("logout", "admin")[1], 30,
                        f"{host.name} names the primary")
             wait_until(lambda: host.config("auth").get("follow") == new.address, 30, f"{host.name}'s file is current")
             host.bad(new.name, "cluster", "secret")
-        wait_until(lambda: b"ann" in run(program("dfs-auth"), "user", "list", "--config", h1.etc / "auth.json")[1], 30,
-                   "the former primary copies the new account")
+        wait_until(lambda: h1.has_account("ann"), 30, "the former primary copies the new account")
         for host in site.all:
             host.kill("auth")
         other.kill("meta")

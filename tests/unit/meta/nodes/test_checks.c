@@ -189,6 +189,35 @@ static void full_and_broken_disks_are_named(void **state)
     assert_int_equal(said.counts[META_CHECK_SERVER_FULL], 3);
 }
 
+/* The server looks at its disk every few seconds. */
+static void set_metadata_disk(uint64_t capacity_mb, uint64_t free_mb)
+{
+    r.f.disk_capacity_bytes = capacity_mb * 1000000;
+    r.f.disk_free_bytes = free_mb * 1000000;
+    nrig_live(&r, 10 * DFS_SECONDS);
+    look();
+}
+
+static void a_nearly_full_metadata_disk_is_named(void **state)
+{
+    (void)state;
+    start_well(5);
+    set_metadata_disk(1000, 101);
+    assert_int_equal(said.all, 0);
+    set_metadata_disk(1000, 99);
+    only(META_CHECK_METADATA_DISK_NEARLY_FULL, "its disk is nearly full, with 99 MB free");
+    set_metadata_disk(1000000, 2001); /* a small part of the disk, but plenty */
+    assert_int_equal(said.all, 0);
+    set_metadata_disk(1000000, 1999);
+    only(META_CHECK_METADATA_DISK_NEARLY_FULL, "1999 MB");
+    set_metadata_disk(30, 15); /* half of the disk, but less than two checkpoints need */
+    only(META_CHECK_METADATA_DISK_NEARLY_FULL, "15 MB");
+    set_metadata_disk(30, 1);
+    only(META_CHECK_METADATA_DISK_FULL, "metadata disk is full");
+    set_metadata_disk(1000, 500);
+    assert_int_equal(said.all, 0);
+}
+
 static void metadata_speaks_of_itself(void **state)
 {
     (void)state;
@@ -261,6 +290,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_expired_certificate_is_named, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(a_lost_file_that_is_removed_keeps_no_alarm, set_up, tear_down),
         cmocka_unit_test_setup_teardown(full_and_broken_disks_are_named, set_up_started, tear_down),
+        cmocka_unit_test_setup_teardown(a_nearly_full_metadata_disk_is_named, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(metadata_speaks_of_itself, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(one_that_answers_late_is_slow, set_up_started, tear_down),
         cmocka_unit_test(what_can_be_stored_counts_the_copies),
