@@ -632,7 +632,8 @@
  * hosts, zones: how many have data servers that keep replicas; 0: none, or not known. host_losses, zone_losses: how many of them
  * every block survives. misplaced: blocks that could be spread over more of them.
  * release: of the sender (core/wire/release.h). metadata_releases, auth_releases: one for each of `metadata` and `auth`.
- * data_releases: counts the data servers that are not evicted. disk: the sender's. metadata_disks: one for each of `metadata`. */
+ * data_releases: counts the data servers that are not evicted. disk: the sender's. metadata_disks: one for each of `metadata`.
+ * unwritable_bytes: the part of capacity_bytes, beside own_bytes, on disks that accept no writes and so report no free space. */
 #define DFS_RELEASES_MAX 16
 #define DFS_FIELDS_M_HEALTH_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_HEALTH_2_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -650,7 +651,7 @@
     LIST(S, engine, service, DFS_METADATA_MAX) LIST(S, control_hosts, host, DFS_METADATA_MAX) \
     DFS_U32(NUM, S, release) LIST(S, metadata_releases, number, DFS_METADATA_MAX) \
     LIST(S, auth_releases, number, DFS_METADATA_MAX) LIST(S, data_releases, release_count, DFS_RELEASES_MAX) \
-    PART(S, disk, disk) LIST(S, metadata_disks, disk, DFS_METADATA_MAX)
+    PART(S, disk, disk) LIST(S, metadata_disks, disk, DFS_METADATA_MAX) DFS_U64(NUM, S, unwritable_bytes)
 
 /* Lists the blocks that belong to no file, with one group for each epoch. Needs mode 'a' on the whole cluster. */
 #define DFS_FIELDS_M_LOST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, after)

@@ -8,6 +8,7 @@ import sys
 
 import harness
 from harness import NEVER_EVICTS, Cluster, expect, wait_until
+from troubles import files_moved_away
 
 COVERS = ["apps/cli/admin/cmd_node.c", "apps/cli/admin/cmd_rebalance.c", "apps/cli/admin/servers.*"]
 
@@ -87,6 +88,20 @@ def test_forget_after_a_disk_failure():
         cluster.good("node", "drain", "d1", "--wait")
         cluster.good("node", "forget", "d1")
         cluster.good("fsck")
+
+
+def test_space_of_a_disk_that_accepts_no_writes():
+    """Its free space is not known, and must not count as used by others."""
+    with Cluster(data=1, config=(NEVER_EVICTS, "replication=1")) as cluster:
+        def row():
+            return cluster.good("node", "list").decode().splitlines()[1]
+
+        fields = len(row().split())
+        expect("not known" not in row(), row())
+        files_moved_away("d1")(cluster)
+        wait_until(lambda: "not known" in row(), 20, "dfs node list admits that")
+        expect(len(row().split()) == fields, f"the fields keep their positions: {row()}")
+        expect(b" 0 B used by other programs" in cluster.dfs("status")[1], "nor does dfs status blame others")
 
 
 def test_what_is_wrong():

@@ -311,12 +311,13 @@ static void print_room(json_t *room)
     const uint64_t capacity = cli_number_of(room, "capacity_bytes");
     const uint64_t own = cli_number_of(room, "own_bytes");
     const uint64_t left = cli_number_of(room, "free_bytes");
+    const uint64_t known = own + left + cli_number_of(room, "unwritable_bytes");
     char sizes[4][CLI_SIZE_BYTES];
 
     (void)printf(
         "space    %s used by dfs, %s used by other programs, %s free; %s available for files after replication\n",
-        cli_size(own, sizes[0]), cli_size(capacity > own + left ? capacity - own - left : 0, sizes[1]),
-        cli_size(left, sizes[2]), cli_size(cli_number_of(room, "usable_bytes"), sizes[3]));
+        cli_size(own, sizes[0]), cli_size(capacity > known ? capacity - known : 0, sizes[1]), cli_size(left, sizes[2]),
+        cli_size(cli_number_of(room, "usable_bytes"), sizes[3]));
 }
 
 /* What is wrong, with the names of servers and texts that they sent. */

@@ -51,14 +51,17 @@ static void print_server(json_t *labels, json_t *server)
     const uint64_t left = cli_number_of(server, "free_bytes");
     char sizes[4][CLI_SIZE_BYTES];
     char heartbeat[CLI_SIZE_BYTES];
+    /* A server that accepts no writes does not report its free space. Two words, like a size, for scripts. */
+    const char *others =
+        left == DFS_ROOM_NONE ? "not known" : cli_size(capacity > own + left ? capacity - own - left : 0, sizes[1]);
 
     (void)snprintf(heartbeat, sizeof heartbeat, "%llu ms",
                    (unsigned long long)cli_number_of(server, "last_heartbeat_ms"));
     (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8llu  %10s  ",
                  cli_server_label(labels, cli_text_of(server, "node")), cli_text_of(server, "state"),
-                 dfs_quote_text(cli_text_of(server, "zone")).text, cli_size(own, sizes[0]),
-                 cli_size(capacity > own + left ? capacity - own - left : 0, sizes[1]), cli_size(left, sizes[2]),
-                 cli_size(capacity, sizes[3]), (unsigned long long)cli_number_of(server, "blocks"), heartbeat);
+                 dfs_quote_text(cli_text_of(server, "zone")).text, cli_size(own, sizes[0]), others,
+                 cli_size(left, sizes[2]), cli_size(capacity, sizes[3]),
+                 (unsigned long long)cli_number_of(server, "blocks"), heartbeat);
     print_address_and_version(server);
 }
 

@@ -43,6 +43,13 @@ static json_t *string_json(const char *string)
     return dfs_json_text(&text);
 }
 
+static uint64_t unwritable_bytes(const struct dfs_w_server *server)
+{
+    const bool is_unwritable = server->free_bytes == DFS_ROOM_NONE && server->capacity_bytes > server->own_bytes;
+
+    return is_unwritable ? server->capacity_bytes - server->own_bytes : 0;
+}
+
 static json_t *server_json(const struct dfs_status_server *entry)
 {
     const struct dfs_w_server *server = &entry->server;
@@ -53,13 +60,14 @@ static json_t *server_json(const struct dfs_status_server *entry)
     json_t *host = entry->host[0] == '\0' && port != NULL ? json_stringn(address, (size_t)(port - address))
                                                           : string_json(entry->host);
 
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "node", dfs_json_id(&server->node),
-                     "name", dfs_json_text(&server->name), "state", dfs_node_state_name(server->state), "zone",
-                     dfs_json_text(&server->zone), "host", host, "address", address, "capacity_bytes",
-                     dfs_json_number(server->capacity_bytes), "own_bytes", dfs_json_number(server->own_bytes),
-                     "free_bytes", dfs_json_number(server->free_bytes == DFS_ROOM_FULL ? 0 : server->free_bytes),
-                     "blocks", dfs_json_number(server->blocks), "gone_ms", dfs_json_number(server->gone_ms), "version",
-                     dfs_version_json(entry->release));
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "node",
+                     dfs_json_id(&server->node), "name", dfs_json_text(&server->name), "state",
+                     dfs_node_state_name(server->state), "zone", dfs_json_text(&server->zone), "host", host, "address",
+                     address, "capacity_bytes", dfs_json_number(server->capacity_bytes), "own_bytes",
+                     dfs_json_number(server->own_bytes), "free_bytes",
+                     dfs_json_number(server->free_bytes == DFS_ROOM_FULL ? 0 : server->free_bytes), "unwritable_bytes",
+                     dfs_json_number(unwritable_bytes(server)), "blocks", dfs_json_number(server->blocks), "gone_ms",
+                     dfs_json_number(server->gone_ms), "version", dfs_version_json(entry->release));
 }
 
 static json_t *limit_json(uint64_t limit)

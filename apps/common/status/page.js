@@ -62,7 +62,7 @@ const muted = text => el("p.muted", text);
 const withCommands = text => text.split(COMMAND).map((part, i) => i % 2 ? el("code", part) : part);
 const version = server => server.version && [" ", el("small", `dfs ${server.version}`)];
 const byName = list => [...list].sort((a, b) => compare(a.name, b.name));
-const otherBytes = disk => Math.max(0, disk.capacity_bytes - disk.own_bytes - disk.free_bytes);
+const otherBytes = disk => Math.max(0, disk.capacity_bytes - disk.own_bytes - disk.free_bytes - disk.unwritable_bytes);
 
 function bar(total, ...parts) {
   return el(".bar", parts.map(([tone, value]) => {

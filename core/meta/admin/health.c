@@ -312,22 +312,36 @@ static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id
 
 static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done)
 {
-    bool is_counted[DFS_NODES_MAX] = {false}; /* file systems, by meta_room.first */
+    /* Of file systems, by meta_room.first. */
+    bool is_counted[DFS_NODES_MAX] = {false};
+    bool is_writable[DFS_NODES_MAX] = {false};
+    uint64_t unwritable_capacity = 0;
+    uint64_t unwritable_own = 0;
 
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
+
+        if (node->member.present && node->free_bytes != DFS_ROOM_NONE)
+            is_writable[meta->nodes->rooms.at[i].first] = true;
+    }
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
 
         if (!node->member.present)
             continue;
         const uint16_t first = meta->nodes->rooms.at[i].first;
+        const uint64_t own_bytes = meta_blockmap_node(meta->map, node->index).bytes;
 
-        done->own_bytes += meta_blockmap_node(meta->map, node->index).bytes;
-        if (is_counted[first])
+        done->own_bytes += own_bytes;
+        unwritable_own += is_writable[first] ? 0 : own_bytes;
+        if (is_counted[first] || (is_writable[first] && node->free_bytes == DFS_ROOM_NONE))
             continue;
         is_counted[first] = true;
         done->capacity_bytes += node->capacity_bytes;
         done->free_bytes += node->free_bytes;
+        unwritable_capacity += is_writable[first] ? 0 : node->capacity_bytes;
     }
+    done->unwritable_bytes = unwritable_capacity > unwritable_own ? unwritable_capacity - unwritable_own : 0;
     done->rebalances = meta_rebalance_runs(meta);
     done->rebalance_bytes = done->rebalances != 0 ? meta_rebalance_look(meta) : 0;
     done->usable_bytes = meta_rooms_usable(&meta->nodes->rooms, meta->config.replication);
