@@ -1,6 +1,7 @@
 /*
  * connect.c - how connections begin and end: handles, the handshake, and how each end learns of the end.
  */
+#include "net_sim/partition.h"
 #include "net_sim/stream_internal.h"
 
 #include "core/base/mem.h"
@@ -343,7 +344,8 @@ static void handshake_go(struct sim_conn *conn)
         return;
     switch (conn->stage) {
     case SIM_CONN_HELLO:
-        if (sim_blocked(from, to) || (to->machine == NULL && to->dark) || (to->machine != NULL && to->exhausted)) {
+        if (sim_partition_blocks_connects(from, to) || (to->machine == NULL && to->dark) ||
+            (to->machine != NULL && to->exhausted)) {
             handshake_stall(conn);
         } else if (to->machine == NULL || !to->listens) {
             sim_conn_handshake_at(conn, SIM_CONN_REFUSED, from, now + handshake_way(conn, 1, SIM_CONN_REFUSED));

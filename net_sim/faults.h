@@ -43,7 +43,8 @@
  *           (chains, expiry, TLS) are not simulated; the tests of net_real cover them.
  *
  * Partitions (partition.h)
- *   does    cut any sets of hosts from each other, both ways or one way, several at a time and overlapping.
+ *   does    cut any sets of hosts from each other, both ways or one way, several at a time and overlapping;
+ *           stop only new connections, as a firewall does.
  *
  * Hosts (world.h)
  *   does    crash between any two steps: the machine loses its memory, everything that had not left the host, and

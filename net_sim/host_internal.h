@@ -166,6 +166,7 @@ struct sim_partition {
     struct sim_partition *next;
     sim_partition_id id;
     bool one_way;
+    bool is_firewall;
     uint64_t hits; /* how often something was stopped by it */
     size_t host_count;
     uint16_t group_of[]; /* by host index: the number of its group from 1; 0: none */

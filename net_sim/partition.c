@@ -28,6 +28,15 @@ sim_partition_id sim_partition_cut(struct sim_world *world, const struct sim_gro
     return partition->id;
 }
 
+sim_partition_id sim_partition_firewall(struct sim_world *world, const struct sim_group *groups, size_t group_count,
+                                        bool one_way)
+{
+    const sim_partition_id id = sim_partition_cut(world, groups, group_count, one_way);
+
+    world->partitions->is_firewall = true;
+    return id;
+}
+
 static bool heal(struct sim_world *world, sim_partition_id id)
 {
     for (struct sim_partition **at = &world->partitions; *at != NULL; at = &(*at)->next) {
@@ -73,7 +82,7 @@ uint64_t sim_partition_hits(const struct sim_world *world, sim_partition_id id)
     return 0;
 }
 
-bool sim_partition_looks(const struct sim_host *from, const struct sim_host *to)
+static bool stops(const struct sim_host *from, const struct sim_host *to, bool is_connect)
 {
     bool blocks = false;
 
@@ -83,12 +92,22 @@ bool sim_partition_looks(const struct sim_host *from, const struct sim_host *to)
 
         if (from_group == 0 || to_group == 0 || from_group == to_group)
             continue;
-        if (at->one_way && from_group != 1)
+        if ((at->one_way && from_group != 1) || (at->is_firewall && !is_connect))
             continue;
         at->hits++;
         blocks = true;
     }
     return blocks;
+}
+
+bool sim_partition_looks(const struct sim_host *from, const struct sim_host *to)
+{
+    return stops(from, to, false);
+}
+
+bool sim_partition_blocks_connects(const struct sim_host *from, const struct sim_host *to)
+{
+    return stops(from, to, true);
 }
 
 bool sim_partition_blocks(const struct sim_host *from, const struct sim_host *to)

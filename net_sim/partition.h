@@ -32,6 +32,10 @@ typedef uint32_t sim_partition_id;
 sim_partition_id sim_partition_cut(struct sim_world *world, const struct sim_group *groups, size_t group_count,
                                    bool one_way);
 
+/* The same, but stops only new connections. With `one_way`, those that the first group opens. */
+sim_partition_id sim_partition_firewall(struct sim_world *world, const struct sim_group *groups, size_t group_count,
+                                        bool one_way);
+
 /* Ends one partition. Waiting streams go on after a delay for retransmission. Returns false when it is not in force. */
 bool sim_partition_heal(struct sim_world *world, sim_partition_id id);
 
@@ -42,5 +46,8 @@ void sim_partition_heal_all(struct sim_world *world);
 
 /* Whether any partition cuts messages from -> to now. */
 bool sim_partition_blocks(const struct sim_host *from, const struct sim_host *to);
+
+/* Whether a partition or firewall keeps `from` from opening a connection to `to` now. */
+bool sim_partition_blocks_connects(const struct sim_host *from, const struct sim_host *to);
 
 #endif

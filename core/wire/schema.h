@@ -505,10 +505,11 @@
 #define DFS_FIELDS_M_PROBED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, node) DFS_U64(NUM, S, serial) DFS_STATUS_FIELD(NUM, S, status)
 /* Holds until the next one or the next JOIN; at first all fields are 0. inodes: enum dfs_inodes. sync_ms: what even the
- * fastest recent sync took, or how long the disk has hung; 0: it is fast. has_read_errors: in many blocks. */
+ * fastest recent sync took, or how long the disk has hung; 0: it is fast. has_read_errors: in many blocks.
+ * has_many_readers: at some time in the last few seconds. */
 #define DFS_FIELDS_M_CONDITION(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, inodes, uint8_t, 1, 0, DFS_INODES_NONE) DFS_U32(NUM, S, sync_ms) DFS_BOOL(NUM, S, has_read_errors) \
-    DFS_BOOL(NUM, S, wants_scrub)
+    DFS_BOOL(NUM, S, wants_scrub) DFS_BOOL(NUM, S, has_many_readers)
 #define DFS_FIELDS_M_SCRUB(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 /* Changes first, first+1, ..., without gaps within an incarnation. The request id is 0 and there is no answer.
  * BAD: the copy is damaged or gone. It stays on the list until metadata orders its removal and REMOVED follows. With

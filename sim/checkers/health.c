@@ -1,7 +1,7 @@
 /*
  * health: the leader's status tells the truth about lasting failures. Once nothing has changed for a minute:
  *
- *   - It names each data server that its peers cannot reach, or whose disk is full, unreadable or very slow.
+ *   - It names each data server that cannot connect with its peers, or whose disk is full, unreadable or very slow.
  *   - It calls no server unreachable that its peers can reach, and accuses no disk without a fault.
  *   - Every block survives as many failures as it says.
  *   - No PUT fails for lack of servers or space while it reports no problem.
@@ -73,6 +73,18 @@ static bool is_member(const struct sim_run *run, uint32_t data)
     return since != DFS_NEVER && sim_world_now(run->world) - since >= NOTICE_NS;
 }
 
+static bool cannot_connect(const struct sim_node *from, const struct sim_node *to)
+{
+    return sim_partition_blocks_connects(from->host, to->host) || sim_partition_blocks(to->host, from->host);
+}
+
+static bool can_probe(const struct sim_run *run, uint32_t data)
+{
+    const uint16_t protocol = run->cluster->data[data].protocol;
+
+    return is_member(run, data) && (protocol == 0 || protocol >= DFS_PROTOCOL_7);
+}
+
 static bool is_unreachable(const struct sim_run *run, uint32_t data)
 {
     const struct sim_node *nodes = run->cluster->data;
@@ -81,9 +93,9 @@ static bool is_unreachable(const struct sim_run *run, uint32_t data)
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         if (i == data || !sim_host_is_up(nodes[i].host))
             continue;
-        if (!sim_partition_blocks(nodes[i].host, nodes[data].host))
+        if (!cannot_connect(&nodes[i], &nodes[data]))
             return false;
-        probers += is_member(run, i) && (nodes[i].protocol == 0 || nodes[i].protocol >= DFS_PROTOCOL_7);
+        probers += can_probe(run, i);
     }
     return probers > 0;
 }
@@ -135,11 +147,29 @@ static bool is_surely_reachable(const struct sim_run *run, uint32_t data)
             return false;
     }
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
-        if (sim_partition_blocks(run->cluster->data[i].host, run->cluster->data[data].host) ||
-            sim_partition_blocks(run->cluster->data[data].host, run->cluster->data[i].host))
+        if (cannot_connect(&run->cluster->data[i], &run->cluster->data[data]) ||
+            cannot_connect(&run->cluster->data[data], &run->cluster->data[i]))
             return false;
     }
     return true;
+}
+
+/* It connects to no peer. The status may name either end of each such link. */
+static bool is_confined_unnoticed(const struct sim_run *run, const struct dfs_m_health_done *health, uint32_t data)
+{
+    const struct sim_node *nodes = run->cluster->data;
+    uint32_t unnamed = 0;
+    uint32_t probers = 0;
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (i == data || !sim_host_is_up(nodes[i].host))
+            continue;
+        if (!cannot_connect(&nodes[data], &nodes[i]))
+            return false;
+        unnamed += is_member(run, i) && !names(health, &nodes[i].id);
+        probers += can_probe(run, i);
+    }
+    return unnamed > 0 && probers > 0 && can_probe(run, data);
 }
 
 static void check_server(struct sim_run *run, const struct state *state, const struct dfs_m_health_done *health,
@@ -149,6 +179,8 @@ static void check_server(struct sim_run *run, const struct state *state, const s
     const char *failure = failure_of(run, data);
     struct sim_host *leader = sim_cluster_meta_host(run->cluster);
 
+    if (failure == NULL && is_confined_unnoticed(run, health, data))
+        failure = "it cannot connect to its peers";
     if (failure != NULL && !names(health, &node->id))
         sim_run_violation(run, "health", leader, "the status does not name d%u after a minute, although %s", data + 1,
                           failure);

@@ -345,8 +345,8 @@ static void partition(struct sim_injection *injection)
         cuts = cuts || (g > 0 && groups->groups[g].count > 0 && groups->groups[0].count > 0);
     }
     if (cuts) {
-        injection->partition =
-            sim_partition_cut(run_of(injection)->world, groups->groups, fault->groups_count, fault->one_way);
+        injection->partition = (fault->firewall ? sim_partition_firewall : sim_partition_cut)(
+            run_of(injection)->world, groups->groups, fault->groups_count, fault->one_way);
         /* It takes effect when it stops a message. */
         sim_tell_fault(run_of(injection), injection->plan->index, fault, NULL, true);
     }

@@ -17,9 +17,10 @@ static bool fault_is_real(const struct sim_fault *fault)
     case SIM_FAULT_CRASH:
     case SIM_FAULT_RESTART:
     case SIM_FAULT_PAUSE:
-    case SIM_FAULT_PARTITION:
     case SIM_FAULT_DROP:
         return true;
+    case SIM_FAULT_PARTITION:
+        return !fault->firewall;
     default:
         return false;
     }

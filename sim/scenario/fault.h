@@ -226,6 +226,7 @@ struct sim_fault {
     struct sim_host_refs groups[SIM_GROUPS_MAX]; /* PARTITION */
     uint32_t groups_count;
     bool one_way;
+    bool firewall;     /* PARTITION */
     int unsynced;      /* enum sim_unsynced */
     int streams;       /* CRASH: 0 depends on the number of hosts, 1 silent, 2 reset */
     uint32_t message;  /* DROP, DUPLICATE, DELAY, FORGE, REPLAY; 0: any (DROP, DUPLICATE, DELAY) */

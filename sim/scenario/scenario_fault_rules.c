@@ -284,8 +284,8 @@ static enum dfs_status check_kind(struct dfs_key_reader *reader, const struct df
     const enum sim_fault_kind kind = fault->kind;
     const struct dfs_json_node *value = dfs_json_get(reader->doc, object, sim_fault_name(kind));
 
-    if (fault->one_way_seen && kind != SIM_FAULT_PARTITION)
-        return belongs(reader, object, "one_way", "a partition");
+    if ((fault->one_way_seen || fault->firewall) && kind != SIM_FAULT_PARTITION)
+        return belongs(reader, object, fault->one_way_seen ? "one_way" : "firewall", "a partition");
     if ((fault->unsynced_seen || fault->streams_seen) && kind != SIM_FAULT_CRASH && kind != SIM_FAULT_START_ON)
         return belongs(reader, object, fault->unsynced_seen ? "unsynced" : "streams", "a crash or \"start_on\"");
     if (fault->nth > 0 && (fault->ppb_seen || fault->count > 0))

@@ -110,13 +110,15 @@ static void load(struct sim_script *script, struct sim_host *host, const struct 
         node, sim_cluster_disk_new(node->cluster, node, snapshot != NULL ? snapshot->disk : NULL));
 }
 
-/* disk full|missing|slow: until "heal". */
+/* disk full|missing|slow|slow_syncs: until "heal". */
 static void break_disk(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
     if (strcmp(words->at[0], "full") == 0)
         sim_disk_full(sim_host_disk(host), true);
     else if (strcmp(words->at[0], "missing") == 0)
         sim_disk_vanish(sim_host_disk(host), true);
+    else if (strcmp(words->at[0], "slow_syncs") == 0)
+        sim_disk_sync_slow(sim_host_disk(host), 10000);
     else if (strcmp(words->at[0], "slow") == 0)
         sim_disk_slow(sim_host_disk(host), 1000);
     else

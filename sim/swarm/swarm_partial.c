@@ -3,7 +3,18 @@
 #define PARTIAL_PERCENT 5
 #define DURATION_NS S(100)
 
-enum failure { UNREACHABLE, UNREACHABLE_ONE_WAY, NO_INODES, UNREADABLE, SLOW_DISK, CLIENT_CUT_OFF, FAILURE_COUNT };
+enum failure {
+    UNREACHABLE,
+    UNREACHABLE_ONE_WAY,
+    PORT_CLOSED,
+    CONFINED,
+    SOME_PEERS,
+    NO_INODES,
+    UNREADABLE,
+    SLOW_DISK,
+    CLIENT_CUT_OFF,
+    FAILURE_COUNT
+};
 
 static void isolate(struct swarm *swarm, struct sim_fault *fault, uint32_t host, bool is_from_peers)
 {
@@ -16,12 +27,23 @@ static void isolate(struct swarm *swarm, struct sim_fault *fault, uint32_t host,
     }
 }
 
+/* The host's firewall lets it connect to the metadata servers, but not to all or some of its peers. */
+static void confine(struct swarm *swarm, struct sim_fault *fault, uint32_t host, uint32_t peers)
+{
+    fault->groups_count = 2;
+    sim_host_refs_add(&fault->groups[0], SIM_HOST_DATA, host);
+    for (uint32_t i = 1; i <= peers; i++)
+        sim_host_refs_add(&fault->groups[1], SIM_HOST_DATA, (host + i) % swarm->data);
+}
+
 static void add_failure(struct swarm *swarm, uint64_t which, uint32_t host)
 {
     static const enum sim_fault_kind kinds[FAILURE_COUNT] = {
-        [UNREACHABLE] = SIM_FAULT_PARTITION, [UNREACHABLE_ONE_WAY] = SIM_FAULT_PARTITION,
-        [NO_INODES] = SIM_FAULT_DISK_FULL,   [UNREADABLE] = SIM_FAULT_DISK_ERROR,
-        [SLOW_DISK] = SIM_FAULT_DISK_SLOW,   [CLIENT_CUT_OFF] = SIM_FAULT_PARTITION};
+        [UNREACHABLE] = SIM_FAULT_PARTITION,   [UNREACHABLE_ONE_WAY] = SIM_FAULT_PARTITION,
+        [PORT_CLOSED] = SIM_FAULT_PARTITION,   [CONFINED] = SIM_FAULT_PARTITION,
+        [SOME_PEERS] = SIM_FAULT_PARTITION,    [NO_INODES] = SIM_FAULT_DISK_FULL,
+        [UNREADABLE] = SIM_FAULT_DISK_ERROR,   [SLOW_DISK] = SIM_FAULT_DISK_SLOW,
+        [CLIENT_CUT_OFF] = SIM_FAULT_PARTITION};
     const enum failure failure = (enum failure)between(swarm, DRAW_PARTIAL, which, 0, FAILURE_COUNT - 1);
     const int64_t at_ns = MS(between(swarm, DRAW_PARTIAL, which + 1, 3000, 20000));
     const int64_t for_ns = DURATION_NS - S(2) - at_ns;
@@ -29,8 +51,12 @@ static void add_failure(struct swarm *swarm, uint64_t which, uint32_t host)
 
     sim_swarm_occupy(swarm, host, at_ns, DURATION_NS);
     if (fault->kind == SIM_FAULT_PARTITION) {
-        isolate(swarm, fault, host, failure != CLIENT_CUT_OFF);
-        fault->one_way = fault->one_way_seen = failure == UNREACHABLE_ONE_WAY;
+        if ((failure == CONFINED || failure == SOME_PEERS) && swarm->data > 1)
+            confine(swarm, fault, host, failure == CONFINED ? swarm->data - 1 : swarm->data / 2);
+        else
+            isolate(swarm, fault, host, failure != CLIENT_CUT_OFF);
+        fault->firewall = failure == PORT_CLOSED || failure == CONFINED;
+        fault->one_way = fault->one_way_seen = failure == UNREACHABLE_ONE_WAY || fault->firewall;
         return;
     }
     sim_host_refs_add(&fault->hosts, SIM_HOST_DATA, host);

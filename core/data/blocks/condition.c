@@ -3,10 +3,15 @@
 /* One failed check may be a hiccup of the controller. */
 #define UNREADABLE_CHECKS 2
 
+#define MANY_READERS 4
+#define STUCK_NS (2 * DFS_SECONDS)         /* readers also pile up at a disk that answers nothing */
+#define STARVED_NS (30 * DFS_SECONDS)      /* no load explains that writes wait so long */
+#define READERS_KEPT_NS (15 * DFS_SECONDS) /* about as long as the figure for syncs remembers them */
+
 static bool is_equal(const struct dfs_m_condition *a, const struct dfs_m_condition *b)
 {
     return a->inodes == b->inodes && a->sync_ms == b->sync_ms && a->has_read_errors == b->has_read_errors &&
-           a->wants_scrub == b->wants_scrub;
+           a->wants_scrub == b->wants_scrub && a->has_many_readers == b->has_many_readers;
 }
 
 void data_condition_step(struct data_condition *condition)
@@ -17,15 +22,20 @@ void data_condition_step(struct data_condition *condition)
     if (control->peers->closed)
         return;
     data_speed_step(&condition->speed, &store->probe);
+    if (store->work.reads_count >= MANY_READERS)
+        condition->readers_until = control->server->now_fair + READERS_KEPT_NS;
+    if (data_io_silence(control->server, DATA_IO_ANY) >= STUCK_NS || data_io_hang(control->server) >= STARVED_NS)
+        condition->readers_until = 0;
     if (condition->scrub->hurries) /* it finds the errors itself */
         condition->doubts->has_news = false;
     if (!data_control_serves(control) || control->version < DFS_PROTOCOL_7)
         return;
     const bool is_unreadable = store->marker.found && store->watch.errors >= UNREADABLE_CHECKS;
     const struct dfs_m_condition now = {.inodes = (uint8_t)store->room.inodes,
-                                        .sync_ms = data_speed_ms(&condition->speed, control->server),
+                                        .sync_ms = data_speed_ms(&condition->speed),
                                         .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,
-                                        .wants_scrub = condition->doubts->has_news && condition->scrub->begun};
+                                        .wants_scrub = condition->doubts->has_news && condition->scrub->begun,
+                                        .has_many_readers = control->server->now_fair < condition->readers_until};
     /* The last report may have been lost with its connection. */
     const bool is_repeated = condition->told_on != 0 && condition->told_on != control->connection;
 

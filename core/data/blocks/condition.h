@@ -15,6 +15,7 @@ struct data_condition {
     struct data_doubts *doubts;
     struct data_scrub *scrub;
     struct data_speed speed;
+    dfs_time_ns readers_until; /* fair: it counts as having many readers until then */
     struct dfs_m_condition told;
     uint64_t told_on; /* control->connection at that time */
 };

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
 #define IOS_ROOM_FIRST 16
 
@@ -25,6 +26,20 @@ static struct data_io *io_new(struct data_disk *disk)
     return io;
 }
 
+static enum data_io_kind kind_of(const struct dfs_disk_op *op)
+{
+    if (op->verb == DFS_DISK_LIST || op->with_contents)
+        return DATA_IO_UNTIMED;
+    if (op->verb == DFS_DISK_SYNC || op->verb == DFS_DISK_SYNC_DIR)
+        return DATA_IO_SYNCS;
+    return op->verb == DFS_DISK_CREATE || op->verb == DFS_DISK_WRITE ? DATA_IO_WRITES : DATA_IO_ANY;
+}
+
+static bool is_of_kind(const struct data_io *io, unsigned kind)
+{
+    return io->kind == kind || (kind == DATA_IO_ANY && io->kind != DATA_IO_UNTIMED);
+}
+
 void data_io_submit(struct data_server *server, struct dfs_list *owner_list, data_io_done *done, void *owner,
                     uint64_t tag, struct dfs_disk_op op)
 {
@@ -40,9 +55,11 @@ void data_io_submit(struct data_server *server, struct dfs_list *owner_list, dat
     io->owner = owner;
     io->tag = tag;
     io->submitted_at = server->now_fair;
-    io->is_brief = op.verb != DFS_DISK_LIST && !op.with_contents;
-    if (io->is_brief && server->disk.pending++ == 0)
-        server->disk.progress_at = server->now_fair;
+    io->kind = kind_of(&op);
+    for (unsigned kind = 0; kind < DATA_IO_UNTIMED; kind++) {
+        if (is_of_kind(io, kind) && server->disk.progress[kind].pending++ == 0)
+            server->disk.progress[kind].at = server->now_fair;
+    }
     io->buf = op.buf == NULL ? NULL : dfs_buf_ref(op.buf);
     if (done != NULL)
         dfs_list_push(owner_list, &io->link);
@@ -72,9 +89,17 @@ dfs_duration_ns data_io_duration(const struct data_server *server, const struct 
     return server->now_fair - server->disk.ios[(uint32_t)done->token]->submitted_at;
 }
 
-dfs_duration_ns data_io_silence(const struct data_server *server)
+dfs_duration_ns data_io_silence(const struct data_server *server, enum data_io_kind kind)
 {
-    return server->disk.pending > 0 ? server->now_fair - server->disk.progress_at : 0;
+    const struct data_io_progress *progress = &server->disk.progress[kind];
+
+    return progress->pending > 0 ? server->now_fair - progress->at : 0;
+}
+
+dfs_duration_ns data_io_hang(const struct data_server *server)
+{
+    return dfs_max(data_io_silence(server, DATA_IO_ANY),
+                   dfs_max(data_io_silence(server, DATA_IO_WRITES), data_io_silence(server, DATA_IO_SYNCS)));
 }
 
 void data_io_answer(struct data_server *server, const struct dfs_disk_done *done)
@@ -85,8 +110,11 @@ void data_io_answer(struct data_server *server, const struct dfs_disk_done *done
     DFS_ASSERT(data_io_expects(server, done));
     io = server->disk.ios[(uint32_t)done->token];
     old = *io;
-    server->disk.pending -= io->is_brief;
-    server->disk.progress_at = server->now_fair;
+    for (unsigned kind = 0; kind < DATA_IO_UNTIMED; kind++) {
+        server->disk.progress[kind].pending -= is_of_kind(io, kind);
+        if (kind == DATA_IO_ANY || kind == io->kind)
+            server->disk.progress[kind].at = server->now_fair;
+    }
     io->busy = false;
     io->done = NULL;
     io->buf = NULL;

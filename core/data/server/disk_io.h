@@ -17,6 +17,15 @@ struct data_io;
 /* `io` is the caller's, and has ended: its owner, buffer and tag are those that were submitted. A callee that keeps the buffer takes a reference of its own. */
 typedef void data_io_done(const struct data_io *io, const struct dfs_disk_done *done);
 
+/* Each kind may hang while the others work, as on a frozen file system. Listing or syncing the whole store may take
+ * minutes on a sound disk, so these are not timed. */
+enum data_io_kind { DATA_IO_ANY, DATA_IO_WRITES, DATA_IO_SYNCS, DATA_IO_UNTIMED };
+
+struct data_io_progress {
+    uint32_t pending;
+    dfs_time_ns at; /* fair: the last answer, or the first submission to an idle disk */
+};
+
 struct data_io {
     struct dfs_list link; /* in the owner's list */
     uint32_t slot;
@@ -28,7 +37,7 @@ struct data_io {
     struct dfs_buf *buf;
     uint64_t tag;
     dfs_time_ns submitted_at; /* fair */
-    bool is_brief;            /* listing or syncing the whole store may take minutes on a sound disk */
+    enum data_io_kind kind;
 };
 
 struct data_disk {
@@ -36,8 +45,7 @@ struct data_disk {
     uint32_t count;
     uint32_t room;
     struct data_io *free;
-    uint32_t pending;          /* brief operations */
-    dfs_time_ns progress_at;   /* fair: the last answer, or the first submission to an idle disk */
+    struct data_io_progress progress[DATA_IO_UNTIMED];
     struct dfs_list store_ios; /* of the store's parts, which live as long as the server */
 };
 
@@ -52,7 +60,9 @@ dfs_duration_ns data_io_duration(const struct data_server *server, const struct 
 void data_io_answer(struct data_server *server, const struct dfs_disk_done *done);
 void data_io_close(struct data_server *server);
 
-/* For how long the disk has had work, and has answered nothing. */
-dfs_duration_ns data_io_silence(const struct data_server *server);
+/* For how long the disk has had work of this kind, and has completed none of it. */
+dfs_duration_ns data_io_silence(const struct data_server *server, enum data_io_kind kind);
+/* The longest silence of any kind. */
+dfs_duration_ns data_io_hang(const struct data_server *server);
 
 #endif

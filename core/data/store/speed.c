@@ -24,6 +24,9 @@ void data_speed_step(struct data_speed *speed, struct data_probe *probe)
 {
     const struct data_server *server = probe->server;
 
+    /* The end of a hang proves nothing; only a faster sync does. */
+    if (data_io_hang(server) >= HUNG_NS)
+        speed->sync_ns = speed->fastest_ns[1] = dfs_max(speed->sync_ns, data_io_hang(server));
     if (server->now_fair - speed->period_from < PERIOD_NS)
         return;
     const bool had_sync = speed->fastest_ns[0] != 0;
@@ -40,10 +43,9 @@ void data_speed_step(struct data_speed *speed, struct data_probe *probe)
     speed->had_slow_operation = false;
 }
 
-uint32_t data_speed_ms(const struct data_speed *speed, const struct data_server *server)
+uint32_t data_speed_ms(const struct data_speed *speed)
 {
-    const dfs_duration_ns silent_ns = data_io_silence(server);
-    const uint64_t ms = (silent_ns >= HUNG_NS ? dfs_max(silent_ns, speed->sync_ns) : speed->sync_ns) / DFS_MILLISECONDS;
+    const uint64_t ms = speed->sync_ns / DFS_MILLISECONDS;
 
     return ms < REPORTED_FROM_MS ? 0 : UINT32_C(1) << (63 - __builtin_clzll(dfs_min(ms, UINT32_MAX)));
 }

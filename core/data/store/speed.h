@@ -24,6 +24,6 @@ void data_speed_note(struct data_speed *speed, const struct dfs_disk_done *done,
 void data_speed_step(struct data_speed *speed, struct data_probe *probe);
 
 /* The figure, or the time for which the disk has answered nothing. A power of two; 0: it is fast. */
-uint32_t data_speed_ms(const struct data_speed *speed, const struct data_server *server);
+uint32_t data_speed_ms(const struct data_speed *speed);
 
 #endif

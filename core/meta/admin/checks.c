@@ -225,19 +225,66 @@ static void check_disk(const struct saying *saying, const struct meta_node *node
             "the server's disk has few free inodes; each replica needs one");
 }
 
+/* The peers at the other end of a server's broken links in one direction. */
+struct broken {
+    uint32_t count;
+    const struct meta_node *first;
+    const char *cause;
+};
+
+static struct broken broken_links(const struct dfs_meta *meta, const struct meta_node *node, bool is_inbound)
+{
+    struct broken broken = {.cause = ""};
+
+    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_link *link =
+            meta_link_broken(meta->nodes, is_inbound ? i : node->index, is_inbound ? node->index : i);
+
+        if (link == NULL || !meta_node_at(meta, i)->member.present || broken.count++ > 0)
+            continue;
+        broken.first = meta_node_at(meta, i);
+        broken.cause = link->cause == DFS_TIMEOUT ? "no response" : "the connection fails";
+    }
+    return broken;
+}
+
+static void check_links(const struct saying *saying, const struct meta_node *node)
+{
+    const struct broken in = broken_links(saying->meta, node, true);
+    const struct broken out = broken_links(saying->meta, node, false);
+    const bool is_inbound = in.count >= out.count;
+    const struct broken *broken = is_inbound ? &in : &out;
+    char label[META_LABEL_BYTES];
+    char addr[DFS_HOST_TEXT_BYTES];
+    char more[32] = "";
+
+    if (broken->count == 0) /* the blame ends with the next heartbeat */
+        return;
+    if (broken->count > 1)
+        (void)snprintf(more, sizeof more, " and %u more", broken->count - 1);
+    (void)meta_node_label(saying->meta, broken->first, label);
+    if (is_inbound)
+        say(saying, META_CHECK_SERVER_UNREACHABLE, node,
+            "the server sends heartbeats, but data server %s%s cannot reach it at %s (%s)", label, more,
+            dfs_addr_text(&node->addr, addr), broken->cause);
+    else
+        say(saying, META_CHECK_SERVER_UNREACHABLE, node,
+            "the server sends heartbeats, but cannot reach data server %s at %s%s (%s)", label,
+            dfs_addr_text(&broken->first->addr, addr), more, broken->cause);
+}
+
 static void check_fitness(const struct saying *saying, const struct meta_node *node)
 {
     const enum meta_slowness slowness = meta_node_slowness(saying->meta, node);
-    char addr[DFS_HOST_TEXT_BYTES];
 
     if (meta_node_is_unreachable(node))
-        say(saying, META_CHECK_SERVER_UNREACHABLE, node,
-            "the server sends heartbeats, but other data servers cannot reach it at %s (%s)",
-            dfs_addr_text(&node->addr, addr),
-            node->evidence.cause == DFS_TIMEOUT ? "no response" : "the connection fails");
+        check_links(saying, node);
     if (meta_node_fails_reads(node))
         say(saying, META_CHECK_SERVER_READ_ERRORS, node, "the server's disk fails to read many replicas");
-    if (slowness == META_SLOW_DISK)
+    if (meta_node_hangs(node))
+        say(saying, META_CHECK_SERVER_HUNG, node, "the server's disk takes over %u s for an operation",
+            node->evidence.disk.sync_ms / 1000);
+    else if (slowness == META_SLOW_DISK)
         say(saying, META_CHECK_SERVER_SLOW, node,
             "the server's disk takes over %u ms to sync, much longer than the others", node->evidence.disk.sync_ms);
     else if (slowness == META_SLOW_WRITES)
@@ -311,8 +358,7 @@ static void check_room(const struct saying *saying)
         capacity_bytes += nodes->by_index[i]->capacity_bytes;
         room_bytes += nodes->rooms.at[i].free_bytes;
         with_room += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes);
-        reachable += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes) &&
-                     !meta_node_is_unreachable(nodes->by_index[i]);
+        reachable += meta_room_fits(&nodes->rooms, i, meta->config.block_min_bytes) && !meta_links_exclude(nodes, i);
     }
     if (servers_present(nodes) == 0)
         say(saying, META_CHECK_NO_SERVERS, NULL, "no data servers are connected: nothing can be read or stored");

@@ -32,10 +32,12 @@
                    "node forget") \
     X(UDP_BLOCKED, "allow UDP to the metadata server's port in every firewall between the two hosts") \
     X(SERVER_SILENT, "if the data server does not recover, check its host and its log") \
-    X(SERVER_UNREACHABLE, "open the data server's port in the firewall, correct \"advertise\" in its configuration, " \
-                          "or fix the network's MTU; meanwhile its replicas may be unreadable") \
+    X(SERVER_UNREACHABLE, "allow connections between all data servers, correct \"advertise\" in the configuration, " \
+                          "or fix the network's MTU; meanwhile replicas may be unreadable") \
     X(SERVER_READ_ERRORS, "check the kernel log and the disk's SMART data; if the disk is failing, run dfs node " \
                           "drain and replace it") \
+    X(SERVER_HUNG, "check the kernel log and the disk's controller; if the disk does not recover, stop the data " \
+                   "server, so that its blocks are re-replicated") \
     X(SERVER_SLOW, "check the load, disk and network of the data server's host") \
     X(CERTIFICATE_ENDS, \
       "on that server's host, run dfs ca renew CONFIG, then reload the server with systemctl reload") \

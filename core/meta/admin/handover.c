@@ -25,7 +25,8 @@
 /* The disk must be unfit for this long. By then a checkpoint has cured a single error, and the standbys have reported
  * whether theirs are in the same state. */
 #define UNFIT_NS (8 * DFS_SECONDS)
-/* A server that leads because data servers reach no other keeps the term for this long, whatever its disk does. */
+/* A server that leads because data servers could not reach the last leader may be no better off. It does not hand the
+ * term back for this long, unless its own trouble is new. */
 #define CALLED_NS (600 * DFS_SECONDS)
 
 static bool can_lead(const struct dfs_meta *meta, const struct meta_server *server)
@@ -83,15 +84,28 @@ static void look_for_calls(struct dfs_meta *meta)
     }
 }
 
+/* One data server proves little: it may be on this host, behind the same firewall. */
+static bool is_reached(struct dfs_meta *meta)
+{
+    struct meta_handover *handover = meta->handover;
+    const uint32_t *states = meta->nodes->states;
+    const uint32_t in_contact = states[DFS_NODE_ACTIVE] + states[DFS_NODE_DRAINING] + states[DFS_NODE_JOINING];
+    const uint32_t missing = states[DFS_NODE_SUSPECT] + states[DFS_NODE_EVICTED] - meta->nodes->forgotten;
+    const bool has_grown = in_contact > handover->in_contact;
+
+    handover->in_contact = in_contact;
+    if (in_contact > missing)
+        handover->keeps_few_until = 0;
+    return in_contact > 0 && (in_contact >= missing || has_grown || meta->fair < handover->keeps_few_until);
+}
+
 static void check_isolation(struct dfs_meta *meta)
 {
     struct meta_handover *handover = meta->handover;
     const struct meta_nodes *nodes = meta->nodes;
 
-    if (handover->reached_at == 0) /* data servers may be in their longest back-off */
-        handover->reached_at = meta->fair + DFS_REJOIN_INTERVALS_MAX * meta->config.heartbeat_interval_ns;
-    if (nodes->states[DFS_NODE_ACTIVE] + nodes->states[DFS_NODE_DRAINING] + nodes->states[DFS_NODE_JOINING] > 0)
-        handover->reached_at = meta->fair;
+    if (is_reached(meta))
+        handover->reached_at = meta->nodes->warm ? meta->fair : dfs_time_max(meta->fair, handover->reached_at);
     if (meta->fair <= handover->reached_at || meta->servers->count < 2)
         return;
     if (meta->fair - handover->reached_at < HURRY_NS && nodes->states[DFS_NODE_MAINTENANCE] < nodes->count)
@@ -126,9 +140,9 @@ static void check_disk(struct dfs_meta *meta)
     unsigned best_rank = 0;
     char reason[64];
 
-    if (handover->fit_at == 0 && meta->lead->was_called)
-        handover->stays_until = meta->fair + CALLED_NS;
-    if (handover->fit_at == 0 || !meta_disk_is_unfit(state))
+    if (meta_disk_is_fit(state))
+        handover->stays_until = 0;
+    if (!meta_disk_is_unfit(state))
         handover->fit_at = meta->fair;
     if (meta->fair - handover->fit_at < UNFIT_NS || meta->fair < handover->stays_until)
         return;
@@ -148,6 +162,14 @@ static void check_disk(struct dfs_meta *meta)
 
 static void check_leadership(struct dfs_meta *meta)
 {
+    struct meta_handover *handover = meta->handover;
+
+    if (handover->reached_at == 0) {
+        /* Data servers may be in their longest back-off. */
+        handover->reached_at = meta->fair + DFS_REJOIN_INTERVALS_MAX * meta->config.heartbeat_interval_ns;
+        handover->fit_at = meta->fair;
+        handover->keeps_few_until = handover->stays_until = meta->lead->was_called ? meta->fair + CALLED_NS : 0;
+    }
     check_isolation(meta);
     if (meta_is_serving(meta))
         check_disk(meta);

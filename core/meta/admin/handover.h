@@ -1,5 +1,5 @@
 /*
- * handover.h - the leader passes its term to a standby: on request, because no data server reaches it, or because it
+ * handover.h - the leader passes its term to a standby: on request, because few data servers reach it, or because it
  * cannot write to its disk (persist/own_disk.h).
  *
  * It stops as for a shutdown, but without a checkpoint, and then fails with SUPERSEDED, so that its host restarts it
@@ -12,11 +12,13 @@
 
 struct meta_handover {
     /* In fair time. */
-    dfs_time_ns reached_at; /* a data server was last in contact; 0: this server is not yet the leader */
+    dfs_time_ns reached_at; /* enough data servers were last in contact; 0: this server is not yet the leader */
     dfs_time_ns called_at;  /* `called` was seen to be in contact with one; void unless after reached_at */
     struct dfs_id called;
-    dfs_time_ns fit_at;      /* its disk was last not known to be unfit, or it became the leader */
-    dfs_time_ns stays_until; /* an unfit disk causes no handover before this */
+    dfs_time_ns fit_at;          /* its disk was last not known to be unfit, or it became the leader */
+    dfs_time_ns stays_until;     /* an unfit disk causes no handover before this */
+    dfs_time_ns keeps_few_until; /* before this, a single data server is enough */
+    uint32_t in_contact;         /* data servers, at the last step */
 };
 
 /* In each step, while the server is the leader or is stopping without a command. */

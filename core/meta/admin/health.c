@@ -11,6 +11,7 @@
 #include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/journal/journal.h"
+#include "core/meta/members/fitness.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/own_disk.h"
 #include "core/meta/persist/following.h"
@@ -66,7 +67,8 @@ static const char *words_of(const struct dfs_meta *meta, uint64_t lost, const bo
         return "a data server is not responding";
     if (fails[META_CHECK_NO_SERVERS] || fails[META_CHECK_FEW_SERVERS] || fails[META_CHECK_CLUSTER_FULL])
         return "files cannot be stored";
-    if (fails[META_CHECK_SERVER_UNREACHABLE] || fails[META_CHECK_SERVER_READ_ERRORS] || fails[META_CHECK_SERVER_DISK])
+    if (fails[META_CHECK_SERVER_UNREACHABLE] || fails[META_CHECK_SERVER_READ_ERRORS] || fails[META_CHECK_SERVER_DISK] ||
+        fails[META_CHECK_SERVER_HUNG])
         return "a data server is not working properly";
     return "well";
 }
@@ -166,6 +168,39 @@ static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
                    "have already restarted this server, check its log",
                    meta_node_label(meta, stopped, label), (unsigned long long)(left / DFS_SECONDS));
     return true;
+}
+
+/* Such as a server that was drained before its disk was replaced. */
+static bool note_drained(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    char label[META_LABEL_BYTES];
+
+    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, i);
+
+        if (node->state != DFS_NODE_DRAINING || node->report.blocks > 0)
+            continue;
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "%s is empty, but gets no blocks because it is drained; to use it, run dfs node undrain",
+                       meta_node_label(meta, node, label));
+        return true;
+    }
+    return false;
+}
+
+static bool note_overloaded(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+{
+    char label[META_LABEL_BYTES];
+
+    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+        if (!meta_node_is_overloaded(meta, meta_node_at(meta, i)))
+            continue;
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "%s is slow while it serves many reads; new blocks go to other servers if possible",
+                       meta_node_label(meta, meta_node_at(meta, i), label));
+        return true;
+    }
+    return false;
 }
 
 /* The replicas of stopped servers still count, so the other figures do not show this. */
@@ -277,9 +312,9 @@ static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WOR
 }
 
 static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]) = {
-    note_no_changes,  note_refusals,      note_history,     note_stopped, note_unreadable,
-    note_few_hosts,   note_misplaced,     note_plain,       note_joining, note_availability,
-    note_old_servers, note_many_replicas, note_etcd_release};
+    note_no_changes, note_refusals,     note_history,     note_stopped,       note_unreadable,
+    note_overloaded, note_drained,      note_few_hosts,   note_misplaced,     note_plain,
+    note_joining,    note_availability, note_old_servers, note_many_replicas, note_etcd_release};
 #define NOTES (sizeof notes / sizeof notes[0])
 
 /* Checks and room ------------------------------------------------------------------------------------------ */

@@ -5,6 +5,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/put.h"
 #include "core/meta/copies/transfers.h"
+#include "core/meta/members/evidence.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/tree/read.h"
@@ -103,6 +104,7 @@ struct meta_result meta_on_without(struct dfs_meta *meta, struct meta_request *r
     struct dfs_m_without_page page = {.paths = paths, .repair_bytes_per_s = meta->transfers->rate_per_s};
     char words[DFS_WORDS_BYTES_MAX];
     meta_block_no number = body->next == 0 ? 1 : body->next;
+    bool is_awaited = false;
 
     DFS_ASSERT(absent != NULL);
     if (!meta_nodes_have_reported(meta)) {
@@ -118,8 +120,16 @@ struct meta_result meta_on_without(struct dfs_meta *meta, struct meta_request *r
             return meta_status(DFS_NOT_FOUND, "no such data server");
         absent->at[node->index] = true;
     }
-    for (uint32_t i = 0; i < meta->nodes->count; i++)
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
         absent->is_healthy[i] = meta_node_is_healthy(meta, meta->nodes->by_index[i]);
+        is_awaited |= !absent->at[i] && meta_evidence_is_awaited(meta, meta->nodes->by_index[i]);
+    }
+    if (is_awaited) {
+        meta_reply_retry(meta, request->peer, request->id, DFS_UNAVAILABLE,
+                         "it is not known yet whether the other data servers can be reached",
+                         meta->config.heartbeat_interval_ns);
+        return META_ANSWERED;
+    }
     look_at_servers(meta, absent, &page, words);
     for (; number <= meta->map->blocks.used && page.blocks < meta->config.bounds.fsck_blocks; number++) {
         if (meta_blockmap_block(meta->map, number)->file != NULL)

@@ -78,7 +78,7 @@ bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_versi
         if (debt->end != 0 && upload->patches_count > 0 && upload->patches[upload->patches_count - 1].to >= debt->end)
             debt->is_due = false;
     }
-    if (meta_nodes_placeable(meta) < meta_version_traits(meta, version).copies_wanted)
+    if (meta_nodes_usable(meta) < meta_version_traits(meta, version).copies_wanted)
         return false; /* it would wait for a server to return */
     if (has_grown(meta, tree))
         *debt = (struct meta_debt){.is_due = true};

@@ -57,14 +57,28 @@ static enum dfs_status place_next(struct dfs_meta *meta, const struct meta_peer 
     return status != DFS_OK ? status : place_page(meta, upload, first, count);
 }
 
-static void exclude(const struct dfs_meta *meta, const struct dfs_w_failure *failure, struct meta_excluded *excluded)
+/* NULL: the server is the first of the block's chain, or not in it. */
+static struct meta_node *sender_to(const struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
+                                   uint16_t node)
+{
+    for (uint32_t i = 1; i < upload->placed[index].copies_count; i++) {
+        const struct meta_placed_copy *copies = meta_upload_copies(upload, index);
+
+        if (copies[i].node == node)
+            return meta_node_at(meta, copies[i - 1].node);
+    }
+    return NULL;
+}
+
+static void exclude(const struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
+                    const struct dfs_w_failure *failure, struct meta_excluded *excluded)
 {
     uint16_t node;
 
     if (excluded->count == META_EXCLUDED_MAX || !meta_nodes_find(meta, &failure->node, &node))
         return;
     if (failure->status == DFS_UNREACHABLE || failure->status == DFS_TIMEOUT)
-        meta_evidence_on_complaint(meta, meta_node_at(meta, node));
+        meta_evidence_on_complaint(meta, sender_to(meta, upload, index, node), meta_node_at(meta, node));
     if (failure->status == DFS_NO_SPACE) {
         excluded->nodes[excluded->count++] = excluded->nodes[excluded->full];
         excluded->nodes[excluded->full++] = node;
@@ -91,7 +105,7 @@ static enum dfs_status place_again(struct dfs_meta *meta, struct meta_upload *up
     if (body->generation != generation + 1)
         return DFS_BAD_REQUEST;
     for (uint32_t i = 0; i < body->excluded_count; i++)
-        exclude(meta, &body->excluded[i], &excluded);
+        exclude(meta, upload, body->first, &body->excluded[i], &excluded);
     if (!meta_upload_supersede(upload, body->first, meta->config.bounds.upload_vain))
         return DFS_TOO_LARGE;
     const enum dfs_status status = meta_upload_place(meta, upload, body->first, body->generation, &excluded);

@@ -40,14 +40,14 @@ struct meta_protection meta_protection_for(const struct dfs_meta *meta, const st
     if (version == NULL)
         return protection;
     const struct meta_traits traits = meta_version_traits(meta, version);
-    const uint32_t placeable = meta_nodes_placeable(meta);
+    const uint32_t usable = traits.copies_wanted > setting ? meta_nodes_usable(meta) : setting;
 
     protection.copies_wanted = (uint8_t)dfs_max(setting, traits.copies_wanted);
     protection.is_sealed |= traits.has_sealed;
     /* Operators lower the setting so that programs can write with fewer servers. A compaction can wait. */
-    if (meta_is_compaction(body) || placeable >= meta_copies_needed(ack, protection.copies_wanted))
+    if (meta_is_compaction(body) || usable >= meta_copies_needed(ack, protection.copies_wanted))
         protection.copies = protection.copies_wanted;
     else
-        protection.copies = (uint8_t)dfs_max(setting, placeable);
+        protection.copies = (uint8_t)dfs_max(setting, usable);
     return protection;
 }

@@ -27,6 +27,7 @@ struct reported {
 /* Copies that repair has ordered, those that are known already, and those reported after an inventory say nothing about the speed of their server. */
 static void note_lateness(struct dfs_meta *meta, struct meta_node *node, const struct reported *reported)
 {
+    const struct dfs_m_condition *disk = &node->evidence.disk;
     const bool was_slow = meta_lateness_is_slow(&node->lateness);
 
     if (node->state == DFS_NODE_ACTIVE &&
@@ -34,6 +35,7 @@ static void note_lateness(struct dfs_meta *meta, struct meta_node *node, const s
          (reported->copy == 0 && meta_repair_find_to(meta->repair, reported->block, node->index) == NULL)))
         meta_lateness_stored(meta->nodes->late_blocks, &node->lateness,
                              dfs_placement_hash(&reported->id.file, reported->id.index, reported->id.generation),
+                             disk->has_many_readers != 0 || disk->sync_ms * DFS_MILLISECONDS >= META_LATE_NO_MORE_NS,
                              meta->fair);
     if (meta_lateness_is_slow(&node->lateness) != was_slow)
         meta_node_judge(meta, node);

@@ -11,10 +11,33 @@
 #define PROBE_EVERY_NS (15 * DFS_SECONDS)
 #define PROBE_SOON_NS (3 * DFS_SECONDS)
 
+#define SURVEY_PEERS_MAX 32
+#define PROBES_PER_HEARTBEAT 8
+
+static void reset_link(struct meta_links *links, uint16_t to, bool keeps_failures)
+{
+    struct meta_link *link = meta_links_find(links, to);
+
+    if (link != NULL && keeps_failures && link->failures == META_LINK_FAILURES)
+        link->due = link->sent_at = 0;
+    else
+        (void)meta_links_remove(links, to);
+}
+
 void meta_evidence_reset(struct dfs_meta *meta, struct meta_node *node)
 {
-    node->evidence = (struct meta_evidence){
-        .probe_due = meta->fair + (node->evidence.failures > 0 ? 0 : PROBE_FIRST_NS), .prober = node->index};
+    struct meta_nodes *nodes = meta->nodes;
+    struct meta_evidence *evidence = &node->evidence;
+
+    nodes->links_changed = true;
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        reset_link(&nodes->by_index[i]->evidence.links, node->index, evidence->is_blamed);
+        reset_link(&evidence->links, (uint16_t)i, evidence->is_blamed);
+    }
+    *evidence = (struct meta_evidence){.links = evidence->links,
+                                       .is_blamed = evidence->is_blamed,
+                                       .probe_due = meta->fair + PROBE_FIRST_NS,
+                                       .partner = node->index};
     meta_node_judge(meta, node);
 }
 
@@ -25,8 +48,20 @@ static bool is_settled(const struct meta_node *node)
     return (node->state == DFS_NODE_ACTIVE || node->state == DFS_NODE_DRAINING) && node->control.peer != NULL;
 }
 
-/* Peers take turns. One on the same host would reach a loopback address, and an unreachable one may reach nobody. */
-static struct meta_node *next_prober(const struct dfs_meta *meta, const struct meta_node *node)
+static bool can_probe(const struct meta_node *from, const struct meta_node *to)
+{
+    return from != to && is_settled(from) && is_settled(to) && from->control.version >= DFS_PROTOCOL_7;
+}
+
+/* The next heartbeat of `from` starts it. */
+static void want_probe(struct meta_node *from, const struct meta_node *to)
+{
+    if (can_probe(from, to))
+        (void)meta_links_add(&from->evidence.links, to->index);
+}
+
+/* Peers take turns. One on the same host would reach a loopback address, and a blamed one may reach nobody. */
+static struct meta_node *next_partner(const struct dfs_meta *meta, const struct meta_node *node)
 {
     const struct meta_nodes *nodes = meta->nodes;
     const uint16_t host = dfs_keyring_domain(&nodes->ring, node->index).host;
@@ -34,11 +69,14 @@ static struct meta_node *next_prober(const struct dfs_meta *meta, const struct m
     unsigned best_score = 0;
 
     for (uint32_t i = 1; i <= nodes->count && best_score < 4; i++) {
-        struct meta_node *peer = nodes->by_index[(node->evidence.prober + i) % nodes->count];
-        const unsigned score = 1 + (dfs_keyring_domain(&nodes->ring, peer->index).host != host ? 1u : 0) +
-                               (meta_node_is_unreachable(peer) ? 0 : 2u);
+        struct meta_node *peer = nodes->by_index[(node->evidence.partner + i) % nodes->count];
 
-        if (peer != node && is_settled(peer) && peer->control.version >= DFS_PROTOCOL_7 && score > best_score) {
+        if (!can_probe(peer, node))
+            continue;
+        const unsigned score = 1 + (dfs_keyring_domain(&nodes->ring, peer->index).host != host ? 1u : 0) +
+                               (peer->evidence.is_blamed ? 0 : 2u);
+
+        if (score > best_score) {
             best = peer;
             best_score = score;
         }
@@ -46,72 +84,130 @@ static struct meta_node *next_prober(const struct dfs_meta *meta, const struct m
     return best;
 }
 
-static void probe(struct dfs_meta *meta, struct meta_node *node)
+static void probe_routinely(const struct dfs_meta *meta, struct meta_node *node)
 {
-    struct meta_evidence *evidence = &node->evidence;
-    struct meta_node *prober = next_prober(meta, node);
+    struct meta_node *partner = next_partner(meta, node);
 
-    /* If no result arrives, the prober has failed, and the next one tries. */
-    evidence->probe_due = meta->fair + dfs_time_max(PROBE_EVERY_NS, 2 * meta->config.connect_timeout_ns);
-    evidence->is_probing = prober != NULL;
-    if (prober == NULL) {
-        evidence->failures = 0;
+    node->evidence.probe_due = meta->fair + PROBE_EVERY_NS;
+    if (partner == NULL)
         return;
-    }
-    evidence->prober = prober->index;
-    evidence->probed_at = meta->fair;
-    meta_send(meta, prober->control.peer, 0, DFS_MSG_PROBE,
-              &(struct dfs_m_probe){.node = node->id, .addr = node->addr, .serial = evidence->probed_at});
+    node->evidence.partner = partner->index;
+    want_probe(partner, node);
+    want_probe(node, partner);
 }
 
-static void log_reach(struct dfs_meta *meta, const struct meta_node *node)
+/* One of its links has failed. The others tell which end is at fault, and how far the failure extends. */
+static void survey(const struct dfs_meta *meta, struct meta_node *node)
+{
+    const struct meta_nodes *nodes = meta->nodes;
+
+    if (meta->fair < node->evidence.survey_due)
+        return;
+    node->evidence.survey_due = meta->fair + PROBE_EVERY_NS;
+    for (uint32_t i = 0, peers = 0; i < nodes->count && peers < SURVEY_PEERS_MAX; i++) {
+        struct meta_node *peer = nodes->by_index[(node->evidence.partner + i) % nodes->count];
+
+        peers += peer != node && is_settled(peer);
+        want_probe(peer, node);
+        want_probe(node, peer);
+    }
+}
+
+static void send_probes(struct dfs_meta *meta, struct meta_node *from)
+{
+    struct meta_links *links = &from->evidence.links;
+
+    for (uint32_t i = 0, sent = 0; i < links->count && sent < PROBES_PER_HEARTBEAT; i++) {
+        struct meta_link *link = &links->at[i];
+        const struct meta_node *to = meta_node_at(meta, link->to);
+
+        if (meta->fair < link->due || !can_probe(from, to))
+            continue;
+        /* The result may be lost with the prober's connection. */
+        link->due = meta->fair + dfs_time_max(PROBE_EVERY_NS, 2 * meta->config.connect_timeout_ns);
+        link->sent_at = meta->fair;
+        meta_send(meta, from->control.peer, 0, DFS_MSG_PROBE,
+                  &(struct dfs_m_probe){.node = to->id, .addr = to->addr, .serial = link->sent_at});
+        sent++;
+    }
+}
+
+static void log_blame(struct dfs_meta *meta, const struct meta_node *node)
 {
     char words[DFS_WORDS_BYTES_MAX];
     char label[META_LABEL_BYTES];
     char addr[DFS_HOST_TEXT_BYTES];
-    const bool fails = meta_node_is_unreachable(node);
 
     (void)snprintf(words, sizeof words,
-                   fails ? "other data servers cannot reach %s at %s; check its address and the firewall"
-                         : "other data servers can reach %s at %s again",
+                   node->evidence.is_blamed
+                       ? "connections fail between %s at %s and other data servers; check its address and the firewall"
+                       : "%s at %s is no longer avoided for failed connections",
                    meta_node_label(meta, node, label), dfs_addr_text(&node->addr, addr));
-    dfs_trace_note(&meta->env, fails ? DFS_UNREACHABLE : DFS_OK, words);
+    dfs_trace_note(&meta->env, node->evidence.is_blamed ? DFS_UNREACHABLE : DFS_OK, words);
+}
+
+static void assign_blame(struct dfs_meta *meta)
+{
+    struct meta_nodes *nodes = meta->nodes;
+    bool blamed[DFS_NODES_MAX];
+
+    nodes->links_changed = false;
+    nodes->blame_due = meta->fair + meta->config.heartbeat_interval_ns;
+    meta_links_blame(nodes, blamed);
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        struct meta_node *node = nodes->by_index[i];
+
+        if (!node->member.present || node->evidence.is_blamed == blamed[i])
+            continue;
+        node->evidence.is_blamed = blamed[i];
+        log_blame(meta, node);
+        meta_node_judge(meta, node);
+    }
 }
 
 void meta_on_probed(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_probed *body)
 {
-    struct meta_node *node = meta_node_by_id(meta, &body->node);
+    struct meta_node *from = meta_node_of_peer(meta, peer, request);
+    struct meta_node *to = meta_node_by_id(meta, &body->node);
+    struct meta_link *link = from == NULL || to == NULL ? NULL : meta_links_find(&from->evidence.links, to->index);
 
-    (void)request;
-    if (node == NULL || !node->evidence.is_probing || node->evidence.prober != peer->node ||
-        node->evidence.probed_at != body->serial)
+    if (link == NULL || link->sent_at == 0 || link->sent_at != body->serial)
         return;
-    struct meta_evidence *evidence = &node->evidence;
-    const bool was_unreachable = meta_node_is_unreachable(node);
-
-    evidence->is_probing = false;
     if (body->status == DFS_OK) {
-        evidence->failures = 0;
-        evidence->probe_due = meta->fair + PROBE_EVERY_NS;
-    } else if (body->status == DFS_UNAVAILABLE || was_unreachable) { /* the former: the prober could not try */
-        evidence->probe_due = meta->fair + PROBE_SOON_NS;
-    } else {
-        evidence->failures++;
-        evidence->cause = (enum dfs_status)body->status;
-        evidence->probe_due = meta->fair;
+        to->evidence.was_reached = true;
+        meta->nodes->links_changed |= meta_links_remove(&from->evidence.links, to->index);
+        return;
     }
-    if (meta_node_is_unreachable(node) != was_unreachable)
-        log_reach(meta, node);
-    meta_node_judge(meta, node);
+    link->sent_at = 0;
+    link->due = meta->fair + PROBE_SOON_NS;
+    /* UNAVAILABLE: the prober could not try. */
+    if (body->status == DFS_UNAVAILABLE || link->failures == META_LINK_FAILURES || !is_settled(to))
+        return;
+    link->due = meta->fair;
+    link->cause = body->status;
+    meta->nodes->links_changed = true;
+    if (link->failures++ == 0) {
+        survey(meta, to);
+        survey(meta, from);
+    }
 }
 
-void meta_evidence_on_complaint(const struct dfs_meta *meta, struct meta_node *node)
+void meta_evidence_on_complaint(const struct dfs_meta *meta, struct meta_node *from, struct meta_node *to)
 {
-    struct meta_evidence *evidence = &node->evidence;
+    if (from == NULL || !can_probe(from, to))
+        from = next_partner(meta, to);
+    if (from != NULL)
+        want_probe(from, to);
+}
 
-    if (!evidence->is_probing)
-        evidence->probe_due =
-            dfs_time_min(evidence->probe_due, dfs_time_max(meta->fair, evidence->probed_at + PROBE_SOON_NS));
+bool meta_evidence_is_awaited(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    struct meta_node *partner =
+        node->evidence.was_reached || node->evidence.is_blamed ? NULL : next_partner(meta, node);
+
+    if (partner != NULL)
+        want_probe(partner, node);
+    return partner != NULL;
 }
 
 /* Disks -------------------------------------------------------------------------------------------------- */
@@ -123,6 +219,8 @@ void meta_on_condition(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
 
     if (node == NULL)
         return;
+    if (body->has_many_readers < node->evidence.disk.has_many_readers) /* they explain why it was late */
+        node->lateness = (struct meta_lateness){0};
     node->evidence.disk = *body;
     meta_node_judge(meta, node);
 }
@@ -140,7 +238,10 @@ void meta_evidence_on_heartbeat(struct dfs_meta *meta, struct meta_node *node, u
     evidence->load = load;
     meta_lateness_expire(&node->lateness, meta->fair);
     if (is_settled(node) && meta->fair >= evidence->probe_due)
-        probe(meta, node);
+        probe_routinely(meta, node);
+    send_probes(meta, node);
+    if (meta->nodes->links_changed && meta->fair >= meta->nodes->blame_due)
+        assign_blame(meta);
     if (is_settled(node) && evidence->disk.wants_scrub != 0 && meta->nodes->warm && !has_urgent_repair(meta))
         meta_send(meta, node->control.peer, 0, DFS_MSG_SCRUB, &(struct dfs_m_scrub){0});
     meta_node_judge(meta, node);

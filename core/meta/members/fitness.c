@@ -5,31 +5,35 @@
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/servers.h"
 
-/* A slow server needs META_SLOW_NS, and so many times as long as half of all servers. */
+/* A slow server needs META_SLOW_NS, and so many times as long as the standard. */
 #define SLOW_TIMES 8
 
 /* A cluster is busy if half of its servers have so many block operations in progress. */
 #define BUSY_LOAD 4
 #define EXCUSED_NS (30 * DFS_SECONDS)
 
-/* The median of a measure, rounded up to a power of two. 0 means unknown. DFS_NEVER: no server has one. */
-static dfs_duration_ns median(const struct dfs_meta *meta, dfs_duration_ns (*measure)(const struct meta_node *node))
+/* A disk that needs so long fails every write, whatever the others do. */
+#define HUNG_MS 8192
+
+/* What the fastest servers that take blocks need: enough for all replicas, or half of all if that is fewer. Rounded up to
+ * a power of two. A measure of 0 is unknown. DFS_NEVER: no server has one. */
+static dfs_duration_ns standard(const struct dfs_meta *meta, dfs_duration_ns (*measure)(const struct meta_node *node))
 {
     uint32_t counts[64] = {0}; /* by the highest bit of the time */
     uint32_t known = 0;
     uint32_t bit = 0;
 
-    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+    for (uint16_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
 
-        if (!node->member.present || measure(node) == 0)
+        if (!meta_node_takes_blocks(meta, i) || measure(node) == 0)
             continue;
         counts[63 - __builtin_clzll(measure(node))]++;
         known++;
     }
     if (known == 0)
         return DFS_NEVER;
-    for (uint32_t below = counts[0]; 2 * below < known; below += counts[bit])
+    for (uint32_t below = counts[0]; 2 * below < known && below < meta->config.replication; below += counts[bit])
         bit++;
     return UINT64_C(2) << bit;
 }
@@ -78,7 +82,7 @@ static bool is_busy(const struct dfs_meta *meta)
 static bool stands_out(const struct dfs_meta *meta, dfs_duration_ns own_ns,
                        dfs_duration_ns (*measure)(const struct meta_node *node))
 {
-    return own_ns >= META_SLOW_NS && own_ns / SLOW_TIMES >= median(meta, measure);
+    return own_ns >= META_SLOW_NS && own_ns / SLOW_TIMES >= standard(meta, measure);
 }
 
 static enum meta_slowness lag_of(const struct dfs_meta *meta, const struct meta_node *node)
@@ -94,19 +98,26 @@ static enum meta_slowness lag_of(const struct dfs_meta *meta, const struct meta_
     return META_SLOW_NOT;
 }
 
+/* Blocks in transit also delay a server's answers, and its report that it has many readers. */
+static bool load_may_explain(const struct dfs_meta *meta, const struct meta_node *node, enum meta_slowness lag)
+{
+    return is_busy(meta) || (lag == META_SLOW_ANSWERS && node->evidence.load >= BUSY_LOAD);
+}
+
 enum meta_slowness meta_node_slowness(const struct dfs_meta *meta, const struct meta_node *node)
 {
     const bool is_judged = meta_room_fitness(&meta->nodes->rooms, node->index) != META_FIT;
     const enum meta_slowness lag = lag_of(meta, node);
 
-    if (lag == META_SLOW_NOT || (is_judged ? meta->fair < node->evidence.excused_until : is_busy(meta)))
+    if (lag == META_SLOW_NOT || meta_node_is_overloaded(meta, node) ||
+        (is_judged ? meta->fair < node->evidence.excused_until : load_may_explain(meta, node, lag)))
         return META_SLOW_NOT;
     return lag;
 }
 
 bool meta_node_is_unreachable(const struct meta_node *node)
 {
-    return node->member.present && node->evidence.failures >= META_PROBES_FAILED;
+    return node->member.present && node->evidence.is_blamed;
 }
 
 bool meta_node_fails_reads(const struct meta_node *node)
@@ -114,19 +125,30 @@ bool meta_node_fails_reads(const struct meta_node *node)
     return node->member.present && node->evidence.disk.has_read_errors != 0;
 }
 
+bool meta_node_hangs(const struct meta_node *node)
+{
+    return node->member.present && node->evidence.disk.sync_ms >= HUNG_MS && node->evidence.disk.has_many_readers == 0;
+}
+
+bool meta_node_is_overloaded(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    return node->evidence.disk.has_many_readers != 0 && lag_of(meta, node) != META_SLOW_NOT;
+}
+
 bool meta_node_is_healthy(const struct dfs_meta *meta, const struct meta_node *node)
 {
-    return !meta_node_is_unreachable(node) && !meta_node_fails_reads(node) &&
+    return !meta_node_is_unreachable(node) && !meta_node_fails_reads(node) && !meta_node_hangs(node) &&
            meta_node_slowness(meta, node) == META_SLOW_NOT;
 }
 
 void meta_node_judge(struct dfs_meta *meta, struct meta_node *node)
 {
-    enum meta_verdict fitness = lag_of(meta, node) != META_SLOW_NOT ? META_SLOW : META_FIT;
+    const enum meta_slowness lag = lag_of(meta, node);
+    enum meta_verdict fitness = lag != META_SLOW_NOT ? META_SLOW : META_FIT;
 
     if (fitness == META_SLOW && meta_room_fitness(&meta->nodes->rooms, node->index) == META_FIT)
-        node->evidence.excused_until = is_busy(meta) ? meta->fair + EXCUSED_NS : 0;
-    if (meta_node_is_unreachable(node) || meta_node_fails_reads(node))
+        node->evidence.excused_until = load_may_explain(meta, node, lag) ? meta->fair + EXCUSED_NS : 0;
+    if (meta_node_is_unreachable(node) || meta_node_fails_reads(node) || meta_node_hangs(node))
         fitness = META_UNFIT;
     meta_repair_fitness(meta->repair, node->index, fitness, meta->fair);
 }

@@ -10,21 +10,23 @@
 
 #include "core/meta/nodes/table.h"
 
-/* So many probes in a row must fail, each from another peer if there are enough. */
-#define META_PROBES_FAILED 3
-
 /* What a server is slow at. */
 enum meta_slowness { META_SLOW_NOT, META_SLOW_DISK, META_SLOW_WRITES, META_SLOW_ANSWERS };
 
 /* A data server's response time; 0: unknown. */
 dfs_duration_ns meta_node_answer(const struct dfs_meta *meta, const struct meta_node *node);
 
-/* A server is slow only in comparison with the others. In a busy cluster any server may fall behind, so there it must
- * stay behind although placement avoids it. O(data servers) if it may be slow. */
+/* A server is slow only in comparison with the others. In a busy cluster any server may fall
+ * behind, so there it must stay behind although placement avoids it. O(data servers) if it may be slow. */
 enum meta_slowness meta_node_slowness(const struct dfs_meta *meta, const struct meta_node *node);
 
+/* It is blamed for broken links, in either direction. */
 bool meta_node_is_unreachable(const struct meta_node *node);
 bool meta_node_fails_reads(const struct meta_node *node);
+bool meta_node_hangs(const struct meta_node *node);
+
+/* It lags while it serves many reads. Placement avoids it, but it is not called slow. */
+bool meta_node_is_overloaded(const struct dfs_meta *meta, const struct meta_node *node);
 
 /* It is neither unfit nor slow. */
 bool meta_node_is_healthy(const struct dfs_meta *meta, const struct meta_node *node);

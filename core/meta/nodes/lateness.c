@@ -6,26 +6,47 @@
 /* So a single block, which may have been stuck in the network, makes no server slow. */
 #define SAMPLE_MAX_NS (3 * META_LATE_NS)
 
+static void add_sample(struct meta_lag *lag, dfs_duration_ns gap_ns, dfs_time_ns now)
+{
+    lag->measured_at = now;
+    lag->typical_ns += dfs_time_min(gap_ns, SAMPLE_MAX_NS) / NEWEST_PART - lag->typical_ns / NEWEST_PART;
+    if (gap_ns < META_LATE_NO_MORE_NS)
+        lag->trial_at = lag->pause_ns = 0;
+    if (lag->typical_ns >= META_LATE_NS)
+        lag->is_late = true;
+    else if (lag->typical_ns < META_LATE_NO_MORE_NS)
+        lag->is_late = false;
+}
+
+/* A gap counts against both servers until one of them is suspected more than the other. A tie is the receiver's. */
+static void add_gap(struct meta_lag *sender, struct meta_lag *receiver, bool is_strained, dfs_duration_ns gap_ns,
+                    dfs_time_ns now)
+{
+    const bool is_open = dfs_time_max(sender->typical_ns, receiver->typical_ns) < META_LATE_NO_MORE_NS;
+    const bool is_senders = !is_strained && !receiver->is_late && sender->typical_ns > receiver->typical_ns;
+    const bool is_shared = gap_ns < META_LATE_NO_MORE_NS || (is_open && !is_strained);
+
+    if (is_shared || is_senders)
+        add_sample(sender, gap_ns, now);
+    if (is_shared || !is_senders)
+        add_sample(receiver, gap_ns, now);
+}
+
 void meta_lateness_stored(struct meta_late_block blocks[META_LATE_BLOCKS], struct meta_lateness *lateness, uint64_t key,
-                          dfs_time_ns now)
+                          bool is_strained, dfs_time_ns now)
 {
     struct meta_late_block *block = &blocks[key % META_LATE_BLOCKS];
 
-    lateness->measured_at = now;
-    if (block->key != key || block->second_at == 0 || now - block->second_at < META_LATE_NO_MORE_NS)
-        lateness->trial_at = 0;
-    if (block->key != key) {
-        *block = (struct meta_late_block){.key = key};
-        return;
+    if (block->last == NULL || block->key != key || block->first == lateness) { /* the last: it was sent again */
+        *block = (struct meta_late_block){.key = key, .first = lateness};
+        lateness->stores.measured_at = now;
+        lateness->stores.trial_at = 0;
+    } else {
+        add_gap(&block->last->sends, &lateness->stores, is_strained, now - block->last_at, now);
+        block->second_at = block->second_at == 0 ? now : block->second_at;
     }
-    if (block->second_at == 0)
-        block->second_at = now;
-    lateness->typical_ns +=
-        dfs_time_min(now - block->second_at, SAMPLE_MAX_NS) / NEWEST_PART - lateness->typical_ns / NEWEST_PART;
-    if (lateness->typical_ns >= META_LATE_NS)
-        lateness->stores_late = true;
-    else if (lateness->typical_ns < META_LATE_NO_MORE_NS)
-        lateness->stores_late = false;
+    block->last = lateness;
+    block->last_at = now;
 }
 
 void meta_lateness_forget(struct meta_late_block blocks[META_LATE_BLOCKS], uint64_t key)
@@ -51,8 +72,23 @@ void meta_lateness_answered(struct meta_lateness *lateness, bool late)
         lateness->late_answers++;
 }
 
+void meta_lag_begin_trial(struct meta_lag *lag, dfs_time_ns now)
+{
+    lag->pause_ns = dfs_time_min(dfs_time_max(2 * lag->pause_ns, META_TRIAL_FIRST_NS), META_TRIAL_MAX_NS);
+    lag->trial_at = now + lag->pause_ns;
+}
+
+static bool has_expired(const struct meta_lag *lag, dfs_time_ns now)
+{
+    return now >= dfs_time_max(lag->measured_at + META_TRIAL_FIRST_NS, lag->trial_at) + META_LATE_KEEP_NS;
+}
+
 void meta_lateness_expire(struct meta_lateness *lateness, dfs_time_ns now)
 {
-    if (meta_lateness_is_slow(lateness) && now - lateness->measured_at >= META_LATE_KEEP_NS)
-        *lateness = (struct meta_lateness){0};
+    if (has_expired(&lateness->sends, now))
+        lateness->sends = (struct meta_lag){0};
+    if (has_expired(&lateness->stores, now)) {
+        lateness->stores = (struct meta_lag){0};
+        lateness->late_answers = 0;
+    }
 }

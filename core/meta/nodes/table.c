@@ -492,6 +492,11 @@ static void put_slow_last(const struct dfs_meta *meta, uint16_t *nodes, uint32_t
     }
 }
 
+static struct meta_lag *lag_on_trial(struct meta_node *node)
+{
+    return node->lateness.stores.is_late ? &node->lateness.stores : &node->lateness.sends;
+}
+
 /* A server that is avoided only for late blocks gets one now and then, since nothing else could clear it. */
 static struct meta_node *next_on_trial(const struct dfs_meta *meta)
 {
@@ -501,10 +506,25 @@ static struct meta_node *next_on_trial(const struct dfs_meta *meta)
         struct meta_node *node = nodes->by_index[i];
 
         if (meta_room_fitness(&nodes->rooms, i) == META_SLOW && meta_lateness_is_slow(&node->lateness) &&
-            node->evidence.disk.sync_ms * DFS_MILLISECONDS < META_SLOW_NS && meta->fair >= node->lateness.trial_at)
+            node->evidence.disk.sync_ms * DFS_MILLISECONDS < META_SLOW_NS && meta->fair >= lag_on_trial(node)->trial_at)
             return node;
     }
     return NULL;
+}
+
+/* A slow sender is first in the chain, since the last server sends nothing. */
+static void begin_trial(const struct dfs_meta *meta, struct meta_node *node, uint16_t *chain, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (chain[i] != node->index)
+            continue;
+        meta_lag_begin_trial(lag_on_trial(node), meta->fair);
+        if (!node->lateness.stores.is_late) {
+            memmove(chain + 1, chain, i * sizeof *chain);
+            chain[0] = node->index;
+        }
+        return;
+    }
 }
 
 uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *block, uint32_t length_bytes,
@@ -521,9 +541,11 @@ uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *bloc
 
     DFS_ASSERT(count <= DFS_REPLICAS_MAX);
     count = dfs_placement_choose(&meta->nodes->ring, hash, count, &placement, ret_nodes);
-    if (trial != NULL && is_among(trial->index, ret_nodes, count))
-        trial->lateness.trial_at = meta->fair + META_TRIAL_EVERY_NS;
     put_slow_last(meta, ret_nodes, count);
+    if (trial != NULL)
+        begin_trial(meta, trial, ret_nodes, count);
+    if (meta->nodes->rooms.impaired > 0)
+        meta_links_order(meta->nodes, ret_nodes, count);
     return count;
 }
 
@@ -546,8 +568,22 @@ uint32_t meta_nodes_unfit(const struct dfs_meta *meta)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < meta->nodes->count; i++)
-        count += meta->nodes->by_index[i]->member.present &&
+        count += meta->nodes->by_index[i]->member.present && !meta_nodes_is_drained(meta, (uint16_t)i) &&
                  meta_room_fitness(&meta->nodes->rooms, (uint16_t)i) == META_UNFIT;
+    return count;
+}
+
+bool meta_node_takes_blocks(const struct dfs_meta *meta, uint16_t index)
+{
+    return may_take(&(struct place_rule){.meta = meta, .length_bytes = meta->config.block_min_bytes}, index);
+}
+
+uint32_t meta_nodes_usable(const struct dfs_meta *meta)
+{
+    uint32_t count = 0;
+
+    for (uint16_t i = 0; i < meta->nodes->count; i++)
+        count += meta_node_takes_blocks(meta, i) && meta_room_fitness(&meta->nodes->rooms, i) != META_UNFIT;
     return count;
 }
 

@@ -12,6 +12,7 @@
 #include "core/meta/nodes/inventory.h"
 #include "core/meta/nodes/keyring.h"
 #include "core/meta/nodes/lateness.h"
+#include "core/meta/nodes/links.h"
 #include "core/meta/nodes/membership.h"
 #include "core/meta/nodes/node_keys.h"
 #include "core/meta/nodes/room.h"
@@ -32,12 +33,12 @@ struct meta_evidence {
     struct dfs_m_condition disk; /* as last reported */
     uint32_t load;               /* block operations in progress, by its last heartbeat */
     dfs_time_ns excused_until;   /* it fell behind in a busy cluster, and is not called slow before; 0: it did not */
-    dfs_time_ns probe_due;
-    dfs_time_ns probed_at; /* also the serial number of that probe */
-    bool is_probing;
-    uint16_t prober;       /* of the last probe */
-    uint8_t failures;      /* of probes in a row */
-    enum dfs_status cause; /* of the last failure */
+    struct meta_links links;     /* from this server */
+    dfs_time_ns probe_due;       /* of the next routine probe */
+    dfs_time_ns survey_due;      /* its links are not all tested again before */
+    uint16_t partner;            /* of the last routine probe */
+    bool was_reached;            /* by a probe of this incarnation */
+    bool is_blamed;              /* for broken links */
 };
 
 struct meta_node {
@@ -108,6 +109,8 @@ struct meta_nodes {
     uint32_t expected; /* servers not met since this start */
     struct meta_sought sought;
 
+    bool links_changed;    /* since the blame for broken links was assigned */
+    dfs_time_ns blame_due; /* fair: it is not assigned again before */
     struct meta_late_block late_blocks[META_LATE_BLOCKS];
     struct meta_node *by_index[DFS_NODES_MAX];
     uint16_t by_id[DFS_NODES_MAX]; /* indices in ascending order of id: what is listed, and searched */
@@ -195,8 +198,12 @@ uint32_t meta_nodes_place(struct dfs_meta *meta, const struct dfs_block_id *bloc
 /* How many members have room for it, or may have it again (suspected or fenced just now, or without a store that takes writes), none of the excluded. */
 uint32_t meta_nodes_with_room(const struct dfs_meta *meta, uint32_t length_bytes, const uint16_t *excluded,
                               uint32_t excluded_count);
-/* How many members are unfit (members/fitness.h). */
+/* How many members are unfit (members/fitness.h), except drained ones, whose replicas do not count anyway. */
 uint32_t meta_nodes_unfit(const struct dfs_meta *meta);
+/* It may take writes now, and has room for a block. */
+bool meta_node_takes_blocks(const struct dfs_meta *meta, uint16_t index);
+/* How many of those are not unfit. O(data servers). */
+uint32_t meta_nodes_usable(const struct dfs_meta *meta);
 /* How many servers may take writes now. */
 uint32_t meta_nodes_placeable(const struct dfs_meta *meta);
 

@@ -1,0 +1,156 @@
+#include "core/meta/nodes/links.h"
+
+#include "core/base/assert.h"
+#include "core/meta/nodes/table.h"
+
+#include <string.h>
+
+struct meta_link *meta_links_find(struct meta_links *links, uint16_t to)
+{
+    for (uint32_t i = 0; i < links->count; i++) {
+        if (links->at[i].to == to)
+            return &links->at[i];
+    }
+    return NULL;
+}
+
+struct meta_link *meta_links_add(struct meta_links *links, uint16_t to)
+{
+    struct meta_link *link = meta_links_find(links, to);
+
+    if (link != NULL || links->count == META_LINKS_MAX)
+        return link;
+    links->at[links->count] = (struct meta_link){.to = to};
+    return &links->at[links->count++];
+}
+
+bool meta_links_remove(struct meta_links *links, uint16_t to)
+{
+    struct meta_link *link = meta_links_find(links, to);
+
+    if (link == NULL)
+        return false;
+    const bool had_failed = link->failures > 0;
+
+    *link = links->at[--links->count];
+    return had_failed;
+}
+
+const struct meta_link *meta_link_broken(const struct meta_nodes *nodes, uint16_t from, uint16_t to)
+{
+    const struct meta_link *link = meta_links_find(&nodes->by_index[from]->evidence.links, to);
+
+    return link != NULL && link->failures == META_LINK_FAILURES ? link : NULL;
+}
+
+/* Blame ------------------------------------------------------------------------------------------------------------ */
+
+/* Of the links between a server and those that are not blamed yet. */
+struct tally {
+    uint32_t failures; /* also of links that are not broken yet, which tell early which end is at fault */
+    uint32_t broken_in;
+    uint32_t broken_out;
+};
+
+static void count_links(const struct meta_nodes *nodes, const bool *blamed, struct tally *ret_tallies)
+{
+    memset(ret_tallies, 0, nodes->count * sizeof *ret_tallies);
+    for (uint32_t from = 0; from < nodes->count; from++) {
+        const struct meta_links *links = &nodes->by_index[from]->evidence.links;
+
+        for (uint32_t i = 0; i < links->count && !blamed[from]; i++) {
+            const struct meta_link *link = &links->at[i];
+
+            if (blamed[link->to])
+                continue;
+            ret_tallies[from].failures += link->failures;
+            ret_tallies[link->to].failures += link->failures;
+            ret_tallies[from].broken_out += link->failures == META_LINK_FAILURES;
+            ret_tallies[link->to].broken_in += link->failures == META_LINK_FAILURES;
+        }
+    }
+}
+
+/* 0: none of its links is broken. Among equals the blame stays where it is, or goes to the target of the link. */
+static uint64_t guilt_of(const struct meta_node *node, const struct tally *tally)
+{
+    if (tally->broken_in == 0 && tally->broken_out == 0)
+        return 0;
+    return (uint64_t)tally->failures << 17 | (uint64_t)node->evidence.is_blamed << 16 | tally->broken_in;
+}
+
+static bool can_probe(const struct meta_node *node)
+{
+    return node->member.present && node->version >= DFS_PROTOCOL_7;
+}
+
+void meta_links_blame(const struct meta_nodes *nodes, bool *ret_blamed)
+{
+    struct tally tallies[DFS_NODES_MAX];
+    uint32_t probers = 0;
+
+    for (uint32_t i = 0; i < nodes->count; i++)
+        ret_blamed[i] = !nodes->by_index[i]->member.present;
+    count_links(nodes, ret_blamed, tallies);
+    for (uint32_t i = 0; i < nodes->count; i++)
+        probers += can_probe(nodes->by_index[i]);
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const uint32_t peers = probers - can_probe(nodes->by_index[i]);
+
+        ret_blamed[i] |= tallies[i].broken_in > 0 && tallies[i].broken_in >= peers;
+    }
+    for (;;) {
+        uint64_t most = 0;
+        uint32_t worst = 0;
+
+        count_links(nodes, ret_blamed, tallies);
+        for (uint32_t i = 0; i < nodes->count; i++) {
+            const uint64_t guilt = guilt_of(nodes->by_index[i], &tallies[i]);
+
+            if (guilt >= most) {
+                most = guilt;
+                worst = i;
+            }
+        }
+        if (most == 0)
+            return;
+        ret_blamed[worst] = true;
+    }
+}
+
+/* Chains ----------------------------------------------------------------------------------------------------------- */
+
+bool meta_links_exclude(const struct meta_nodes *nodes, uint16_t to)
+{
+    for (uint16_t from = 0; from < nodes->count && nodes->by_index[to]->evidence.is_blamed; from++) {
+        const struct meta_node *peer = nodes->by_index[from];
+
+        if (can_probe(peer) && !peer->evidence.is_blamed && meta_link_broken(nodes, from, to) == NULL)
+            return false;
+    }
+    return nodes->by_index[to]->evidence.is_blamed;
+}
+
+static bool is_connected(const struct meta_nodes *nodes, const uint16_t *chain, uint32_t count)
+{
+    for (uint32_t i = 1; i < count; i++) {
+        if (meta_link_broken(nodes, chain[i - 1], chain[i]) != NULL)
+            return false;
+    }
+    return true;
+}
+
+void meta_links_order(const struct meta_nodes *nodes, uint16_t *chain, uint32_t count)
+{
+    uint16_t other[DFS_REPLICAS_MAX];
+
+    DFS_ASSERT(count <= DFS_REPLICAS_MAX);
+    for (uint32_t turn = 0; turn < 2 * count; turn++) {
+        for (uint32_t i = 0; i < count; i++)
+            other[i] = chain[(turn < count ? turn + i : turn - i) % count];
+        if (is_connected(nodes, other, count)) {
+            memcpy(chain, other, count * sizeof *chain);
+            return;
+        }
+    }
+}
