@@ -48,18 +48,22 @@ def configure(site: Site, lifetime: str) -> None:
     file.write_text(json.dumps({**json.loads(file.read_text()), "certificate_lifetime": lifetime}))
 
 
+def wrong_clock(days: int) -> dict[str, str]:
+    """The environment of a program whose clock is ahead."""
+    return {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{days:+}d", "DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1",
+            "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # or every timed wait for a condition variable ends at once
+
+
 def restart(site: Site, day: int, *disks: str) -> None:
     """Stops all servers, and starts the first host and `disks` with clocks that are `day` days ahead."""
     for name in reversed(list(site.processes)):
         site.stop(name)
-    clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{day:+}d", "DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1",
-             "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # or every timed wait for a condition variable ends at once
     for name in ("auth", "meta", *disks):
         config = site.path("host-" + name if name in disks else "first", name + ".json")
         with open(site.path(name + ".log"), "wb") as log:
             site.processes[name] = subprocess.Popen(
                 [program("dfs-data" if name in disks else "dfs-" + name), "--config", config], stdout=log, stderr=log,
-                stdin=subprocess.DEVNULL, env={**os.environ, **(clock if day else {})}, start_new_session=True)
+                stdin=subprocess.DEVNULL, env=os.environ | (wrong_clock(day) if day else {}), start_new_session=True)
 
 
 def wait_for_start(site: Site, *names: str) -> None:

@@ -9,13 +9,17 @@ from __future__ import annotations
 
 import json
 import os
+import pathlib
 import random
+import shutil
 import signal
+import subprocess
 import sys
 import time
 from collections.abc import Callable
 
 import harness
+from certificates import FAKETIME, wrong_clock
 from harness import expect, wait_until
 from hosts import PACKAGES, active, set_up
 from hosts_control import add_control_hosts, replace, status, wait_until_redundant
@@ -97,6 +101,43 @@ class Driver:
         self.endure(host)
         sh("ip", "-n", host.space, "rule", "delete", *rule)
 
+    def drop_large_packets(self) -> None:
+        """Only small messages pass, such as heartbeats."""
+        host = self.any_host()
+        port = ("ip", "-n", self.site.switch, "link", "set", f"port{host.number}", "mtu")
+        sh(*port, 1000)
+        self.endure(host)
+        sh(*port, 1500)
+
+    def slow_disk(self) -> None:
+        host = self.any_host()
+        pid = sh("pgrep", "--ns", host.init, "--nslist", "pid", "-x", "dfs-data").strip()
+        delay = ("--trace=fsync,fdatasync", "--inject=fsync,fdatasync:delay_enter=1200ms")
+        with subprocess.Popen(["strace", "-qqf", "--output=/dev/null", *delay, "--attach", pid]) as tracer:
+            try:
+                self.endure(host)
+            finally:
+                tracer.terminate()
+
+    def set_wrong_clock(self) -> None:
+        """The daemons run with it for long enough to renew their certificates, and then restart."""
+        host = self.any_host()
+        units = ["dfs-data@disk1", *(("dfs-control", "dfs-auth", "dfs-meta") if host.name in self.control else ())]
+        days = self.random.choice((-30, 1, 300, 400))
+        print(f"{days:+} days", end=" ", flush=True)
+        shutil.copy(FAKETIME, host.root + "/usr/lib/libfaketime.so")
+        clock = wrong_clock(days) | {"LD_PRELOAD": "/usr/lib/libfaketime.so"}
+        override = pathlib.Path(host.root, "etc/systemd/system/dfs-.service.d/clock.conf")
+        override.parent.mkdir(exist_ok=True)
+        override.write_text("[Service]\n" + "".join(f"Environment={name}={value}\n" for name, value in clock.items()))
+        host.run(f"systemctl daemon-reload && systemctl restart --no-block {' '.join(units)}")
+        time.sleep(15)
+        for load in self.loads:
+            load.goes_on()
+        override.unlink()
+        host.power_off()
+        host.boot()
+
     def exhaust(self, host: Host, path: str, limit: Callable[[os.statvfs_result], str]) -> None:
         def shrink() -> bool:  # fails if the usage grew in the meantime
             options = limit(os.statvfs(host.root + path))
@@ -155,11 +196,13 @@ class Driver:
 
 EVENTS = (Driver.reboot, Driver.crash, Driver.freeze, Driver.cut_cable, Driver.close_data_port, Driver.exhaust_inodes,
           Driver.fill_leader_disk, Driver.replace_disk, Driver.add_and_remove_disk, Driver.replace_control_host,
-          Driver.upgrade)
+          Driver.upgrade, Driver.drop_large_packets, Driver.slow_disk, Driver.set_wrong_clock)
 
 
 def test_mixed_failures() -> None:
     seed, seconds = int(os.environ.get("DFS_SOAK_SEED", 1)), int(os.environ.get("DFS_SOAK_SECONDS", 900))
+    if not FAKETIME or not shutil.which("strace"):
+        raise harness.Skipped("needs libfaketime and strace")
     print(f"    DFS_SOAK_SEED={seed}")
     with Site(PACKAGES, with_etcd=True, volumes={DISK: ROOMY, STATE: ROOMY}) as site:
         set_up(site, HOSTS)
