@@ -137,7 +137,8 @@ static void emit_cluster(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_nodes_maintenance", "Data servers that were shut down cleanly and are expected to return.",
          meta_nodes_reported(meta, DFS_NODE_MAINTENANCE));
     emit(ctx, "dfs_meta_nodes_slow", "Data servers that are much slower than the others.", count_slow(meta));
-    emit(ctx, "dfs_meta_nodes_unfit", "Data servers that their peers cannot reach, or whose disks fail many reads.",
+    emit(ctx, "dfs_meta_nodes_unfit",
+         "Data servers with broken links to their peers, or whose disks hang or fail many reads.",
          meta_nodes_unfit(meta));
     emit(ctx, "dfs_meta_warm", "0 while the metadata server waits at startup for data servers to rejoin, then 1.",
          nodes->warm);

@@ -287,7 +287,7 @@ static void check_fitness(const struct saying *saying, const struct meta_node *n
     else if (slowness == META_SLOW_DISK)
         say(saying, META_CHECK_SERVER_SLOW, node,
             "the server's disk takes over %u ms to sync, much longer than the others", node->evidence.disk.sync_ms);
-    else if (slowness == META_SLOW_WRITES)
+    else if (slowness == META_SLOW_WRITES && (node->lateness.stores.lasts || node->lateness.sends.lasts))
         say(saying, META_CHECK_SERVER_SLOW, node,
             "this server stores or acknowledges new blocks much more slowly than the others");
     else if (slowness == META_SLOW_ANSWERS)

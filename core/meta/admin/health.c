@@ -170,7 +170,6 @@ static bool note_stopped(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
     return true;
 }
 
-/* Such as a server that was drained before its disk was replaced. */
 static bool note_drained(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
     char label[META_LABEL_BYTES];

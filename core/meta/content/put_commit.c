@@ -20,6 +20,7 @@
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/unfinished.h"
 #include "core/meta/nodes/placement.h"
+#include "core/meta/persist/following.h"
 #include "core/meta/persist/numbers.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/space.h"
@@ -32,6 +33,8 @@
 #include "core/meta/tree/scope.h"
 
 #include <string.h>
+
+#define UNSURE_RETRY_NS (200 * DFS_MILLISECONDS)
 
 /* The client that asked, and with which message. */
 struct asker {
@@ -636,14 +639,23 @@ static void commit_last(struct dfs_meta *meta, const struct asker *asker, struct
         commit_whole(meta, asker, upload, body, durable);
 }
 
+/* A journal that may be outdated does not prove that a commit is lost. */
+static bool answer_unsure(struct dfs_meta *meta, const struct asker *asker)
+{
+    const char *trouble = meta_following_trouble(meta);
+
+    if (trouble != NULL)
+        meta_reply_retry(meta, asker->peer, asker->request->id, DFS_UNAVAILABLE, trouble, UNSURE_RETRY_NS);
+    return trouble != NULL;
+}
+
 static void take(struct dfs_meta *meta, const struct asker *asker, const struct dfs_m_put_commit *body)
 {
     struct meta_upload *upload;
     enum dfs_status status;
 
-    /* A journal that may be outdated does not prove that the commit is lost. */
     if (meta_uploads_find(meta->uploads, &body->file) == NULL &&
-        (answer_decided(meta, asker, &body->file) || meta_change_must_wait(meta, asker->peer, asker->request->id)))
+        (answer_decided(meta, asker, &body->file) || answer_unsure(meta, asker)))
         return;
     upload = meta_upload_of(meta, asker->peer, asker->request->id, &body->file, body->epoch);
     if (upload == NULL)

@@ -15,8 +15,8 @@
 /* A disk that needs so long fails every write, whatever the others do. */
 #define HUNG_MS 8192
 
-/* What the fastest servers that take blocks need: enough for all replicas, or half of all if that is fewer. Rounded up to
- * a power of two. A measure of 0 is unknown. DFS_NEVER: no server has one. */
+/* What the fastest servers that take blocks need: enough for all replicas, or half of all if that is fewer. Rounded up
+ * to a power of two. A measure of 0 is unknown. DFS_NEVER: no server has one. */
 static dfs_duration_ns standard(const struct dfs_meta *meta, dfs_duration_ns (*measure)(const struct meta_node *node))
 {
     uint32_t counts[64] = {0}; /* by the highest bit of the time */
@@ -98,19 +98,13 @@ static enum meta_slowness lag_of(const struct dfs_meta *meta, const struct meta_
     return META_SLOW_NOT;
 }
 
-/* Blocks in transit also delay a server's answers, and its report that it has many readers. */
-static bool load_may_explain(const struct dfs_meta *meta, const struct meta_node *node, enum meta_slowness lag)
-{
-    return is_busy(meta) || (lag == META_SLOW_ANSWERS && node->evidence.load >= BUSY_LOAD);
-}
-
 enum meta_slowness meta_node_slowness(const struct dfs_meta *meta, const struct meta_node *node)
 {
     const bool is_judged = meta_room_fitness(&meta->nodes->rooms, node->index) != META_FIT;
     const enum meta_slowness lag = lag_of(meta, node);
 
     if (lag == META_SLOW_NOT || meta_node_is_overloaded(meta, node) ||
-        (is_judged ? meta->fair < node->evidence.excused_until : load_may_explain(meta, node, lag)))
+        (is_judged ? meta->fair < node->evidence.excused_until : is_busy(meta)))
         return META_SLOW_NOT;
     return lag;
 }
@@ -143,11 +137,10 @@ bool meta_node_is_healthy(const struct dfs_meta *meta, const struct meta_node *n
 
 void meta_node_judge(struct dfs_meta *meta, struct meta_node *node)
 {
-    const enum meta_slowness lag = lag_of(meta, node);
-    enum meta_verdict fitness = lag != META_SLOW_NOT ? META_SLOW : META_FIT;
+    enum meta_verdict fitness = lag_of(meta, node) != META_SLOW_NOT ? META_SLOW : META_FIT;
 
     if (fitness == META_SLOW && meta_room_fitness(&meta->nodes->rooms, node->index) == META_FIT)
-        node->evidence.excused_until = load_may_explain(meta, node, lag) ? meta->fair + EXCUSED_NS : 0;
+        node->evidence.excused_until = is_busy(meta) ? meta->fair + EXCUSED_NS : 0;
     if (meta_node_is_unreachable(node) || meta_node_fails_reads(node) || meta_node_hangs(node))
         fitness = META_UNFIT;
     meta_repair_fitness(meta->repair, node->index, fitness, meta->fair);

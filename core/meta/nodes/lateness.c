@@ -12,10 +12,14 @@ static void add_sample(struct meta_lag *lag, dfs_duration_ns gap_ns, dfs_time_ns
     lag->typical_ns += dfs_time_min(gap_ns, SAMPLE_MAX_NS) / NEWEST_PART - lag->typical_ns / NEWEST_PART;
     if (gap_ns < META_LATE_NO_MORE_NS)
         lag->trial_at = lag->pause_ns = 0;
+    else if (lag->late_from == 0)
+        lag->late_from = now;
+    else
+        lag->lasts = lag->lasts || now - lag->late_from >= META_LATE_LASTING_NS;
     if (lag->typical_ns >= META_LATE_NS)
         lag->is_late = true;
-    else if (lag->typical_ns < META_LATE_NO_MORE_NS)
-        lag->is_late = false;
+    else if (lag->typical_ns < META_LATE_NO_MORE_NS && gap_ns < META_LATE_NO_MORE_NS)
+        *lag = (struct meta_lag){.typical_ns = lag->typical_ns, .measured_at = now};
 }
 
 /* A gap counts against both servers until one of them is suspected more than the other. A tie is the receiver's. */

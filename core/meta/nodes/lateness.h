@@ -23,6 +23,8 @@
 #define META_LATE_NS (500 * DFS_MILLISECONDS)
 #define META_LATE_NO_MORE_NS (250 * DFS_MILLISECONDS)
 
+#define META_LATE_LASTING_NS (5 * DFS_SECONDS)
+
 /* A slow server gets a block after a pause that doubles, and the next one at once if that was in time. */
 #define META_TRIAL_FIRST_NS (10 * DFS_SECONDS)
 #define META_TRIAL_MAX_NS (40 * DFS_SECONDS)
@@ -41,7 +43,9 @@ struct meta_lag {
     dfs_time_ns measured_at;
     dfs_time_ns trial_at;     /* when the server may get another block although it is late */
     dfs_duration_ns pause_ns; /* before that trial */
+    dfs_time_ns late_from;    /* the first of the late copies since it was last in time; 0: there is none */
     bool is_late;
+    bool lasts; /* they span META_LATE_LASTING_NS, so they are no single burst */
 };
 
 /* Part of struct meta_node. */
