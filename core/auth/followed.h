@@ -9,7 +9,8 @@
  *
  * A change is answered when all that follow have it on their disks too, or have not said so for a while. So a login that was ended has ended on all of them, and
  * whoever takes the place of the first server knows every account that was made.
- * A managed primary (rank.h) then also waits until the metadata leader has recorded the edition.
+ * A managed primary (rank.h) then also waits until the metadata leader has recorded the edition, and no server can
+ * serve logins from an older one.
  *
  * BACKUP_END with the edition of a later first server means that this one has been replaced (rank.h).
  *

@@ -49,10 +49,8 @@ static void refuse(struct dfs_link *link, uint32_t request, enum dfs_status stat
 }
 
 /* false: the request was refused. */
-static bool may_serve(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request)
+static bool may_serve(const char *refusal, struct dfs_link *link, uint32_t request)
 {
-    const char *refusal = dfs_auth_registry_refusal(registry);
-
     if (refusal != NULL) {
         refuse(link, request, DFS_UNAVAILABLE, NOT_READY_RETRY_NS, refusal);
         return false;
@@ -144,7 +142,7 @@ const struct dfs_account *dfs_auth_login_account(struct dfs_auth_logins *logins,
     uint8_t address_key[DFS_AUTH_RATE_KEY_BYTES];
     dfs_duration_ns wait_ns = 0;
 
-    if (!may_serve(registry, link, request))
+    if (!may_serve(dfs_auth_registry_refusal(registry), link, request))
         return NULL;
     rate_key(from, m->user.at, m->user.count, user_key);
     rate_key(from, "", 0, address_key); /* in a table of its own */
@@ -226,7 +224,7 @@ static const struct dfs_account *token_account(struct dfs_auth_registry *registr
 {
     struct dfs_claims claims;
 
-    if (!may_serve(registry, link, request))
+    if (!may_serve(dfs_auth_registry_refusal(registry), link, request))
         return NULL;
     const enum dfs_status status =
         dfs_auth_registry_check_token(registry, token.at, token.count, late, link->peer.fingerprint, &claims);
@@ -311,7 +309,7 @@ void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link,
         .is_extended = m->reserved == DFS_WANTS_KEYS_2, .keys = keys, .release = registry->config->release};
     const dfs_duration_ns alone_ns = dfs_auth_registry_alone_ns(registry);
 
-    if (!may_serve(registry, link, request))
+    if (!may_serve(dfs_auth_registry_keys_refusal(registry), link, request))
         return;
     if (link->peer.kind != DFS_PEER_NODE) {
         refuse(

@@ -24,8 +24,9 @@
 /* A first server that was heard within this time runs still. */
 #define RUNS_STILL_NS (3 * DFS_SECONDS)
 
-/* An order confirms the primary for so long. */
-#define CONFIRMED_NS (5 * DFS_SECONDS)
+/* Between two tests of the disk. A failure stands for long enough that the metadata leader hands over. */
+#define PROBE_EVERY_NS (60 * DFS_SECONDS)
+#define PROBE_AGAIN_NS (15 * DFS_SECONDS)
 
 /* The metadata leader connects once a second. */
 #define QUIET_NS (3 * DFS_SECONDS)
@@ -245,7 +246,9 @@ static bool start_order(struct dfs_auth_registry *registry)
     if (order->is_primary && order->recorded != 0 && order->turn > next.turn &&
         dfs_auth_registry_whole_edition(registry) >= order->recorded)
         next = (struct dfs_auth_rank){.place = DFS_AUTH_FIRST, .turn = order->turn, .is_managed = true};
-    if (!steps_down && next.turn == registry->rank.turn && next.is_managed == registry->rank.is_managed)
+    const bool probes = next.is_managed && registry->clock->now >= registry->probe_at;
+
+    if (!steps_down && !probes && next.turn == registry->rank.turn && next.is_managed == registry->rank.is_managed)
         return false;
     save_rank(registry, next);
     return true;
@@ -369,7 +372,7 @@ static const char *not_confirmed(const struct dfs_auth_registry *registry, const
     if (registry->config->only_commands)
         return "nothing was changed: dfs-auth is not running, and another control host may have become the primary; "
                "start it, or see dfs control list";
-    if (!order->is_primary || registry->clock->mono - registry->order_at > CONFIRMED_NS)
+    if (!order->is_primary || registry->clock->mono >= registry->lease_until)
         return "nothing was changed: no metadata leader confirms that this auth server is still the primary; see "
                "dfs status";
     return order->recorded > dfs_auth_registry_edition(registry)
@@ -620,6 +623,7 @@ static void settle_rank(struct dfs_auth_registry *registry)
     if (rank->is_managed) { /* the configuration may lag behind the orders */
         registry->order_at = registry->clock->mono;
         registry->quiet_until = dfs_time_add(registry->clock->now, QUIET_NS);
+        registry->probe_at = dfs_time_add(registry->clock->now, PROBE_AGAIN_NS);
         return;
     }
     if (follows && (registry->rank_store.version == 0 || rank->place == DFS_AUTH_REPLACED)) {
@@ -721,6 +725,8 @@ static void saved(struct dfs_auth_registry *registry, enum dfs_auth_family famil
     else
         audit(registry, job);
     registry->counters->saves++;
+    registry->cannot_write = false;
+    registry->probe_at = dfs_time_add(registry->clock->now, PROBE_EVERY_NS);
     if (family == DFS_AUTH_RANK) {
         rank_saved(registry);
     } else if (family == DFS_AUTH_KEYS) {
@@ -753,8 +759,12 @@ static void save_failed(struct dfs_auth_registry *registry, enum dfs_status stat
 {
     static const char raced[] =
         "nothing was changed: another process modified the accounts or keys at the same time; retry the command";
+    static const char unwritable[] = "cannot write to this auth server's disk; dfs control list will shortly name "
+                                     "another primary, if one can take over; repeat the command there";
 
     registry->counters->saves_failed++;
+    registry->cannot_write = status != DFS_EXISTS;
+    registry->probe_at = dfs_time_add(registry->clock->now, PROBE_AGAIN_NS);
     dfs_accounts_close(&registry->accounts_next);
     dfs_signing_keys_close(&registry->keys_next);
     dfs_trace_note(registry->env, status, "cannot write accounts or keys; check the auth server's disk");
@@ -773,7 +783,7 @@ static void save_failed(struct dfs_auth_registry *registry, enum dfs_status stat
         job_end(registry, status, raced);
         job_add(registry, 0, DFS_AUTH_RELOAD, NULL);
     } else {
-        job_end(registry, status, NULL);
+        job_end(registry, status, registry->rank.is_managed ? unwritable : NULL);
     }
 }
 
@@ -901,10 +911,11 @@ dfs_duration_ns dfs_auth_registry_alone_ns(const struct dfs_auth_registry *regis
 bool dfs_auth_registry_is_cut_off(const struct dfs_auth_registry *registry)
 {
     return registry->rank.place == DFS_AUTH_FIRST && registry->rank.is_managed &&
-           registry->clock->mono - registry->order_at > dfs_time_max(registry->config->follow_limit_ns, CONFIRMED_NS);
+           registry->clock->mono - registry->order_at >
+               dfs_time_max(registry->config->follow_limit_ns, DFS_AUTH_LEASE_NS);
 }
 
-const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
+const char *dfs_auth_registry_keys_refusal(const struct dfs_auth_registry *registry)
 {
     static const char no_copy[] = "this secondary auth server has not yet copied all accounts from the primary";
     const dfs_duration_ns alone_ns = dfs_auth_registry_alone_ns(registry);
@@ -914,9 +925,10 @@ const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
                : registry->rank.place == DFS_AUTH_FOLLOWS ? no_copy
                                                           : "the auth server is loading its accounts; try again";
 
-    if (registry->rank.place == DFS_AUTH_FIRST && registry->clock->now < registry->quiet_until &&
-        !registry->config->only_commands)
-        return "the auth server is checking whether it is still the primary; try again";
+    if (registry->clock->now < registry->quiet_until && !registry->config->only_commands)
+        return "the auth server is checking whether its accounts are current; try again";
+    if (dfs_auth_registry_edition(registry) < registry->order.recorded)
+        return "this auth server lacks the latest account changes; see dfs status";
     if (dfs_auth_registry_is_cut_off(registry))
         return "this auth server has had no contact with the metadata leader for longer than follow_limit, and may no "
                "longer be the primary; check the control hosts";
@@ -928,6 +940,19 @@ const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
                  "start the primary, or remove its host with: dfs control remove NAME"
                : "this secondary auth server has had no contact with the primary for longer than follow_limit; "
                  "start the primary, or promote this server with: dfs-auth promote";
+}
+
+const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
+{
+    const char *refusal = dfs_auth_registry_keys_refusal(registry);
+    const bool is_managed = registry->rank.is_managed || registry->order.is_managed; /* its disk may be full */
+
+    if (refusal != NULL || !is_managed || registry->config->only_commands)
+        return refusal;
+    return registry->clock->mono < registry->lease_until
+               ? NULL
+               : "no metadata leader confirms that this auth server's accounts are current; run dfs status as root "
+                 "on a control host";
 }
 
 /* It overtakes the changes that wait for it. */
@@ -947,12 +972,14 @@ static void queue_order(struct dfs_auth_registry *registry)
     jobs_go_on(registry);
 }
 
-void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order)
+void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order,
+                            dfs_time_ns asked_at)
 {
     DFS_ASSERT(registry->rank_known);
     registry->order = *order;
     registry->order.name = (struct dfs_text){0};
     registry->order_at = registry->clock->mono;
+    registry->lease_until = dfs_time_add(asked_at, DFS_AUTH_LEASE_NS);
     registry->quiet_until = 0;
     if (!order->is_primary && (order->is_managed || registry->rank.is_managed)) {
         registry->primary = order->primary;

@@ -46,7 +46,8 @@ struct dfs_auth_registry {
 
     struct dfs_m_auth_order order; /* the metadata leader's last, without its name; all zeros: none yet */
     dfs_time_ns order_at;          /* when it came, or else when the rank was read; monotonic */
-    dfs_time_ns quiet_until;       /* a managed primary that has just started waits for an order until then */
+    dfs_time_ns lease_until;       /* a managed server serves logins until then; monotonic */
+    dfs_time_ns quiet_until;       /* a managed server that has just started waits for an order until then */
     bool is_obeying;               /* a job for it is queued */
     bool is_outranked;             /* that job steps down in any case */
     struct dfs_addr primary;       /* to follow instead of the configured one; port 0: none */
@@ -63,6 +64,8 @@ struct dfs_auth_registry {
     struct dfs_auth_rank rank_next;
     size_t texts;                  /* of dfs_auth_registry_write that are not on the disk yet */
     enum dfs_status texts_failure; /* of the newest one that failed; OK: none since the caller has reset it */
+    bool cannot_write;             /* the last write failed */
+    dfs_time_ns probe_at;          /* from then on, an order makes a managed server rewrite its rank to test the disk */
     bool stopping;
     uint64_t stop_command; /* answered when all jobs have ended; 0: none */
 
@@ -86,8 +89,10 @@ void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t i
 void dfs_auth_registry_done(struct dfs_auth_registry *registry, uint64_t command, enum dfs_status status,
                             const char *words);
 
-/* Takes the place that the metadata leader assigns. `is_obeying` is set until the rank is written, or that failed. */
-void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order);
+/* Takes the place that the metadata leader assigns, in reply to a report sent at `asked_at` (monotonic). `is_obeying`
+ * is set until the rank is written, or that failed. */
+void dfs_auth_registry_obey(struct dfs_auth_registry *registry, const struct dfs_m_auth_order *order,
+                            dfs_time_ns asked_at);
 
 /* Refuses changes that have waited too long for the metadata leader. Returns the next deadline, by clock->now. */
 dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry);
@@ -117,7 +122,10 @@ dfs_duration_ns dfs_auth_registry_alone_ns(const struct dfs_auth_registry *regis
  * A managed one becomes a secondary instead. */
 void dfs_auth_registry_replaced(struct dfs_auth_registry *registry);
 
-/* Why this server gives no tokens now; NULL: it does. */
+/* Why this server gives out no public keys now; NULL: it does. A metadata server needs them before it can lead. */
+const char *dfs_auth_registry_keys_refusal(const struct dfs_auth_registry *registry);
+
+/* Why this server gives no tokens now; NULL: it does. A managed server also needs a lease for that. */
 const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry);
 
 /* Accounts and keys are read, and auth is not stopping. Only then may the others be used. */

@@ -1,5 +1,8 @@
 #include "core/auth/report.h"
 
+/* The leader only replies, so a primary whose recorded change waits for the other servers asks this often. */
+#define WAITING_EVERY_NS (50 * DFS_MILLISECONDS)
+
 void dfs_auth_report_init(struct dfs_auth_report *report, struct dfs_auth_followed *followed)
 {
     report->followed = followed;
@@ -19,8 +22,8 @@ void dfs_auth_report_on_order(struct dfs_auth_report *report, const struct dfs_l
         registry->rank.place == DFS_AUTH_REPLACED)
         return;
     report->awaits_order = false;
-    report->due = dfs_time_add(registry->clock->now, DFS_AUTH_REPORT_EVERY_NS);
-    dfs_auth_registry_obey(registry, order);
+    report->ordered_at = registry->clock->now;
+    dfs_auth_registry_obey(registry, order, report->sent_at);
 }
 
 void dfs_auth_report_on_closed(struct dfs_auth_report *report, const struct dfs_link *wire)
@@ -32,7 +35,8 @@ void dfs_auth_report_on_closed(struct dfs_auth_report *report, const struct dfs_
 static bool differs(const struct dfs_m_auth_report *a, const struct dfs_m_auth_report *b)
 {
     return a->is_primary != b->is_primary || a->is_managed != b->is_managed || a->edition != b->edition ||
-           a->settled != b->settled;
+           a->settled != b->settled || a->cannot_write != b->cannot_write ||
+           (a->recorded != b->recorded && a->edition < a->recorded);
 }
 
 dfs_time_ns dfs_auth_report_step(struct dfs_auth_report *report)
@@ -46,11 +50,18 @@ dfs_time_ns dfs_auth_report_step(struct dfs_auth_report *report)
                                            .is_managed = registry->rank.is_managed,
                                            .turn = registry->rank.turn,
                                            .edition = dfs_auth_registry_whole_edition(registry),
-                                           .settled = report->followed->settled};
+                                           .settled = report->followed->settled,
+                                           .recorded = registry->order.recorded,
+                                           .cannot_write = registry->cannot_write && registry->rank.is_managed};
+    const bool is_waiting =
+        !dfs_list_empty(&report->followed->held) && registry->order.enforced < registry->order.recorded;
+    const dfs_time_ns due = dfs_time_add(report->ordered_at, is_waiting ? WAITING_EVERY_NS : DFS_AUTH_REPORT_EVERY_NS);
 
-    if (registry->clock->now < report->due && !differs(&next, &report->sent))
-        return report->due;
+    if (report->has_sent && registry->clock->now < due && !differs(&next, &report->sent))
+        return due;
+    report->has_sent = true;
     report->sent = next;
+    report->sent_at = registry->clock->mono;
     report->awaits_order = true;
     dfs_link_send(report->wire, 0, DFS_MSG_AUTH_REPORT, &next);
     return DFS_NEVER;

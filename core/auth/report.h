@@ -13,8 +13,10 @@ struct dfs_auth_report {
     struct dfs_auth_followed *followed;
     struct dfs_link *wire; /* NULL: no leader is connected */
     bool awaits_order;
+    bool has_sent; /* on this connection */
     struct dfs_m_auth_report sent;
-    dfs_time_ns due; /* of the next report, unless something changes */
+    dfs_time_ns sent_at;    /* monotonic */
+    dfs_time_ns ordered_at; /* by clock->now */
 };
 
 void dfs_auth_report_init(struct dfs_auth_report *report, struct dfs_auth_followed *followed);

@@ -746,15 +746,18 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* Reports and orders alternate; core/auth/README.md has the protocol, and core/auth/rank.h turns and editions.
  * edition: of the accounts and keys on its disk; 0: it has no complete copy. is_managed: as in its rank on disk.
- * settled: the edition that a primary asks to have recorded. */
+ * settled: the edition that a primary asks to have recorded. recorded: as in its last order. cannot_write: its last
+ * write failed. An order lets a managed server serve logins for DFS_AUTH_LEASE_NS from when it sent the report. */
 #define DFS_AUTH_REPORT_EVERY_NS (2 * DFS_SECONDS)
+#define DFS_AUTH_LEASE_NS (5 * DFS_SECONDS)
 #define DFS_FIELDS_M_AUTH_REPORT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, edition) \
-    DFS_U64(NUM, S, settled)
-/* is_primary: the receiver is at `primary`. turn, recorded: as auth_turn and auth_edition in the journal's HOSTS. */
+    DFS_U64(NUM, S, settled) DFS_U64(NUM, S, recorded) DFS_BOOL(NUM, S, cannot_write)
+/* is_primary: the receiver is at `primary`. turn, recorded: as auth_turn and auth_edition in the journal's HOSTS.
+ * enforced: at most `recorded`; no managed server serves logins from an older edition. */
 #define DFS_FIELDS_M_AUTH_ORDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, recorded) \
-    ADDR(S, primary) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
+    DFS_U64(NUM, S, enforced) ADDR(S, primary) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
 
 /* Lists removed and replaced versions whose paths begin with `prefix`, in no order. `next` is `after` of the next page;
  * 0: this is the last one. A page may be empty. */

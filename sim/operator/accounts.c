@@ -16,7 +16,7 @@
 #define VALUES 3
 #define RECENT 64 /* requests and proofs that are remembered; older ones are not judged */
 
-/* The primary waits two seconds for its secondary, and then acknowledges a change anyway. */
+/* A primary that is not managed waits two seconds for its secondary, and then acknowledges a change anyway. */
 #define REPLICATED_NS (1500 * DFS_MILLISECONDS)
 
 enum { ABSENT = 1, PRESENT = 2 };
@@ -53,6 +53,7 @@ struct request {
 
 struct sim_accounts {
     struct sim_console console;
+    const struct sim_succession *succession; /* may be NULL */
     struct account of[VALUES];
     struct proof proofs[RECENT];
     struct request requests[RECENT];
@@ -113,7 +114,7 @@ static bool is_replicated(const struct sim_accounts *accounts)
     const struct sim_run *run = accounts->console.run;
     const dfs_time_ns now = sim_world_now(run->world);
 
-    return !run->cluster->options.has_auth2 ||
+    return !run->cluster->options.has_auth2 || sim_succession_is_enforced(accounts->succession) ||
            (now - accounts->change.at < REPLICATED_NS && !sim_nemesis_touches(run->nemesis, 0, now) &&
             !sim_nemesis_touches(run->nemesis, sim_host_index(run->cluster->auth2.host), now));
 }
@@ -378,7 +379,7 @@ static void on_fault(struct sim_run *run, void *state, size_t index, const struc
     accounts->is_misdated |= kind == SIM_FAULT_CLOCK || kind == SIM_FAULT_ROTATE_KEYS;
 }
 
-struct sim_accounts *sim_accounts_new(struct sim_run *run)
+struct sim_accounts *sim_accounts_new(struct sim_run *run, const struct sim_succession *succession)
 {
     static const struct sim_message_hook messages[] = {
         {DFS_MSG_LOGIN, SIM_SENT, on_request},   {DFS_MSG_LOGIN_AGAIN, SIM_SENT, on_request},
@@ -392,6 +393,7 @@ struct sim_accounts *sim_accounts_new(struct sim_run *run)
                                            .fault = on_fault};
     struct sim_accounts *accounts = dfs_alloc_zero(sizeof *accounts);
 
+    accounts->succession = succession;
     for (uint32_t i = 0; i < VALUES; i++)
         accounts->of[i].exists = ABSENT;
     sim_run_listen(run, "accounts", &hooks, accounts);

@@ -25,7 +25,8 @@ bool sim_access_has_one_primary(const struct sim_run *run);
 void sim_shutdown_check(struct sim_console *console);
 
 /* accounts.c: changes and uses accounts while the workload runs. */
-struct sim_accounts *sim_accounts_new(struct sim_run *run); /* adds its listener */
+struct sim_succession;
+struct sim_accounts *sim_accounts_new(struct sim_run *run, const struct sim_succession *succession); /* adds its listener */
 void sim_accounts_finish(struct sim_accounts *accounts);
 void sim_accounts_free(struct sim_accounts *accounts);
 /* On an auth server, this fault may bring older files back. */
@@ -33,5 +34,7 @@ bool sim_accounts_may_lose(const struct sim_fault *fault);
 
 /* succession.c: checks handovers between the auth servers. Adds its listener; the caller frees it with dfs_free. */
 struct sim_succession *sim_succession_new(struct sim_run *run);
+/* Both servers are managed, so an acknowledged change holds for every login. false for NULL. */
+bool sim_succession_is_enforced(const struct sim_succession *succession);
 
 #endif

@@ -70,10 +70,10 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
         words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
-    if (words->accounts_ns > 0)
-        admin->accounts = sim_accounts_new(run);
     if (sim_scenario_hands_auth_over(run->scenario))
         admin->succession = sim_succession_new(run);
+    if (words->accounts_ns > 0)
+        admin->accounts = sim_accounts_new(run, admin->succession);
     if (words->lifecycle + words->lifecycle_acls > 0)
         admin->lifecycle = sim_lifecycle_new(run);
     return admin;

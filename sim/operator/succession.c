@@ -1,7 +1,8 @@
 /*
  * Checks automatic handover between the auth servers. Each of them is asked, again and again, to raise a counter in the
  * scope of an account of its own. A server that acknowledges this must have all counters that were acknowledged before.
- * That fails if a handover undoes a change, or if two primaries both acknowledge changes.
+ * That fails if a handover undoes a change, or if two primaries both acknowledge changes. A managed server that serves
+ * logins must have them too.
  */
 #include "core/base/mem.h"
 #include "sim/nemesis/nemesis.h"
@@ -14,6 +15,7 @@
 #define SERVERS 2
 #define EVERY_NS (350 * DFS_MILLISECONDS)
 #define STALL_NS (30 * DFS_SECONDS)
+#define FULL_STALL_NS (15 * DFS_SECONDS) /* the only fault is one server's full disk */
 #define SCOPE "r:/"
 
 static const char *const users[SERVERS] = {"counter1", "counter2"};
@@ -21,10 +23,14 @@ static const char *const users[SERVERS] = {"counter1", "counter2"};
 struct server {
     struct sim_host *host;
     bool is_busy;
-    bool must_list; /* it has acknowledged a change */
+    bool must_list;  /* it has replied to a change */
+    bool has_agreed; /* it acknowledged that change */
+    bool is_managed; /* as it last reported */
+    int faults, full_disks; /* in progress */
     uint64_t counter;
     uint64_t acknowledged;
-    uint64_t needs[SERVERS]; /* acknowledged when its change began */
+    uint64_t enforced;       /* acknowledged while both servers were managed */
+    uint64_t needs[SERVERS]; /* acknowledged when its change began; after a refusal: enforced */
     uint64_t edition;        /* as it last reported */
     char scope[32];
 };
@@ -57,8 +63,8 @@ static void check_list(struct sim_succession *succession, const struct server *s
                 counter = strtoull(answer->users[i].scope + strlen(SCOPE), NULL, 10);
         if (counter < server->needs[user])
             sim_run_violation(succession->run, "accounts", server->host,
-                              "this server acknowledges changes, but lacks change %llu of the account %s, which %s "
-                              "had acknowledged",
+                              "this server %s, but lacks change %llu of the account %s, which %s had acknowledged",
+                              server->has_agreed ? "acknowledges changes" : "serves logins",
                               (unsigned long long)server->needs[user], users[user],
                               sim_host_name(succession->servers[user].host));
     }
@@ -70,19 +76,31 @@ static void excuse(struct sim_succession *succession)
     succession->is_finished = succession->run->over;
 }
 
+bool sim_succession_is_enforced(const struct sim_succession *succession)
+{
+    return succession != NULL && succession->recorded != 0 && succession->servers[0].is_managed &&
+           succession->servers[1].is_managed;
+}
+
 static void on_answer(void *arg, const struct sim_host *host, const struct dfs_auth_answer *answer)
 {
     struct sim_succession *succession = arg;
     struct server *server = server_of(succession, host);
 
     server->is_busy = false;
-    if (answer->status != DFS_OK)
+    if (!server->must_list) {
+        server->has_agreed = answer->status == DFS_OK;
+        if (server->has_agreed)
+            server->acknowledged = server->counter;
+        if (server->has_agreed && sim_succession_is_enforced(succession))
+            server->enforced = server->counter;
+    } else if (answer->status != DFS_OK) {
         return;
-    if (server->must_list) {
+    } else if (server->has_agreed) {
         check_list(succession, server, answer);
         excuse(succession);
-    } else {
-        server->acknowledged = server->counter;
+    } else if (server->is_managed && dfs_auth_serves(sim_host_machine(server->host))) {
+        check_list(succession, server, answer);
     }
     server->must_list = !server->must_list;
 }
@@ -97,8 +115,15 @@ static void ask(struct sim_succession *succession, size_t index)
         for (size_t i = 0; i < SERVERS; i++)
             server->needs[i] = succession->servers[i].acknowledged;
     }
+    for (size_t i = 0; i < SERVERS && server->must_list && !server->has_agreed; i++)
+        server->needs[i] = succession->servers[i].enforced;
     server->is_busy = sim_host_command(server->host, SIM_AUTH_COUNTER_COMMAND,
                                        server->must_list ? DFS_AUTH_USER_LIST : DFS_AUTH_USER_SET, &user, sizeof user);
+}
+
+static bool is_only_full(const struct server *server)
+{
+    return server->full_disks > 0 && server->faults == server->full_disks;
 }
 
 static bool has_candidate(const struct sim_succession *succession)
@@ -110,12 +135,14 @@ static bool has_candidate(const struct sim_succession *succession)
     for (size_t i = 0; i < SERVERS; i++) {
         const struct server *server = &succession->servers[i];
 
-        /* A primary that cannot write stays in office. */
-        if (sim_host_is_up(server->host) && sim_nemesis_touches(nemesis, sim_host_index(server->host), 0))
+        /* A primary that works now and then stays in office. */
+        if (sim_host_is_up(server->host) && sim_nemesis_touches(nemesis, sim_host_index(server->host), 0) &&
+            !is_only_full(server))
             return false;
     }
     for (size_t i = 0; i < SERVERS; i++)
-        if (sim_host_is_up(succession->servers[i].host) && succession->servers[i].edition >= succession->recorded)
+        if (sim_host_is_up(succession->servers[i].host) && succession->servers[i].full_disks == 0 &&
+            succession->servers[i].edition >= succession->recorded)
             return true;
     return false;
 }
@@ -126,9 +153,13 @@ static void act(void *arg, struct sim_world *world)
 
     if (!has_candidate(succession))
         excuse(succession);
-    if (sim_world_now(world) - succession->excused_at > STALL_NS) {
+    const dfs_duration_ns limit_ns =
+        is_only_full(&succession->servers[0]) || is_only_full(&succession->servers[1]) ? FULL_STALL_NS : STALL_NS;
+
+    if (sim_world_now(world) - succession->excused_at > limit_ns) {
         sim_run_violation(succession->run, "accounts", NULL,
-                          "no account could be changed for 30 s, although a running auth server has all changes");
+                          "no account could be changed for %llu s, although a running auth server has all changes",
+                          (unsigned long long)(limit_ns / DFS_SECONDS));
         excuse(succession);
     }
     if (succession->is_finished)
@@ -148,8 +179,10 @@ static void on_message(struct sim_run *run, void *state, const struct sim_seen *
     (void)run, (void)when;
     if (body != NULL && seen->number == DFS_MSG_AUTH_ORDER)
         succession->recorded = body->auth_order.recorded;
-    else if (body != NULL && server != NULL)
-        server->edition = body->auth_report.edition;
+    if (body == NULL || server == NULL)
+        return;
+    server->edition = body->auth_report.edition;
+    server->is_managed = body->auth_report.is_managed;
 }
 
 static void on_begun(struct sim_run *run, void *state)
@@ -176,9 +209,15 @@ static void on_fault(struct sim_run *run, void *state, size_t index, const struc
                      struct sim_host *host, bool begins)
 {
     struct sim_succession *succession = state;
+    struct server *server = host != NULL ? server_of(succession, host) : NULL;
 
-    (void)run, (void)index, (void)begins;
-    succession->is_rolled_back |= host != NULL && server_of(succession, host) != NULL && sim_accounts_may_lose(fault);
+    (void)run, (void)index;
+    if (server == NULL)
+        return;
+    succession->is_rolled_back |= sim_accounts_may_lose(fault);
+    server->faults += begins ? 1 : -(server->faults > 0);
+    if (fault->kind == SIM_FAULT_DISK_FULL)
+        server->full_disks += begins ? 1 : -(server->full_disks > 0);
 }
 
 static bool at_rest(struct sim_run *run, void *state, char *why, size_t room)

@@ -13,6 +13,7 @@
 #define ONE_ADDRESS_PERCENT 40
 #define SLOW_INVENTORY_PERCENT 25
 #define AUTH_HANDOVER_PERCENT 25
+#define AUTH_DISK_PERCENT 25 /* of those */
 
 /* A stream of random values of its own. */
 struct dice {
@@ -198,6 +199,13 @@ static void hand_auth_over(struct dice *dice)
     scenario->cluster.auth = 2;
     scenario->cluster.auth_handover = true;
     sim_host_refs_add(&sim_swarm_fault(&dice->swarm, SIM_FAULT_CONTROL_HOSTS, MS(500), 0)->hosts, SIM_HOST_ALL_META, 0);
+    if (hits(dice, AUTH_DISK_PERCENT)) {
+        struct sim_fault *fault =
+            sim_swarm_fault(&dice->swarm, SIM_FAULT_DISK_FULL, at_ns - S(1), MS(roll(dice, 12000, 20000)));
+
+        sim_host_refs_add(&fault->hosts, SIM_HOST_AUTH, hits(dice, 30));
+        return;
+    }
     fail_auth(dice, 0, at_ns, MS(roll(dice, 9000, 16000)));
     /* The secondary misses the last changes, or fails while it takes over. */
     if (hits(dice, 50))

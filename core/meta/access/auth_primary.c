@@ -17,6 +17,8 @@
 /* A restart of the primary takes less. */
 #define HAND_OVER_NS (10 * DFS_SECONDS)
 #define SILENT_NS (2 * DFS_AUTH_REPORT_EVERY_NS + DFS_SECONDS)
+/* The auth server's clock may be slower. */
+#define LEASE_NS (DFS_AUTH_LEASE_NS + DFS_AUTH_LEASE_NS / 10)
 #define RETRY_NS DFS_SECONDS
 #define RETRY_OLD_NS (10 * DFS_SECONDS)
 
@@ -112,7 +114,7 @@ static int successor(const struct dfs_meta *meta, const struct meta_auth_primary
         const uint64_t merit = dfs_addr_equal(&host->auth, &primary->addr) ? 1 : 1 + server->report.edition;
 
         if ((host->flags & (DFS_HOST_WITNESS | DFS_HOST_JOINING | DFS_HOST_LEAVING)) == 0 &&
-            has_all_changes(meta, server) && merit > newest) {
+            has_all_changes(meta, server) && !server->report.cannot_write && merit > newest) {
             newest = merit;
             best = (int)i;
         }
@@ -129,8 +131,9 @@ static void hand_over(struct dfs_meta *meta, struct meta_auth_primary *primary)
     if (chosen < 0 || !may_append(meta))
         return;
     meta_hosts_apply(&next, &meta->hosts->record);
-    (void)snprintf(words, sizeof words, "the primary auth server on %s is down; promoting the one on %s",
-                   primary_of(&next.record)->name.at, next.names[chosen]);
+    (void)snprintf(words, sizeof words, "the primary auth server on %s %s; promoting the one on %s",
+                   primary_of(&next.record)->name.at,
+                   server_at(primary, &primary->addr)->report.cannot_write ? "cannot write" : "is down", next.names[chosen]);
     dfs_trace_note(&meta->env, DFS_UNREACHABLE, words);
     for (uint32_t i = 0; i < next.record.hosts_count; i++)
         next.at[i].flags &= ~DFS_HOST_PRIMARY;
@@ -161,6 +164,19 @@ const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const stru
     return NULL;
 }
 
+const char *meta_auth_primary_defect(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
+                                     const struct dfs_addr *addr)
+{
+    const struct dfs_m_auth_report *report = &server_at(primary, addr)->report;
+
+    if (report->cannot_write)
+        return "it cannot write to its disk";
+    /* It has seen the recorded edition, so this is no change that is still on its way. */
+    return meta->hosts->record.auth_edition != 0 && report->edition < report->recorded
+               ? "it lacks the latest account changes, and refuses logins"
+               : NULL;
+}
+
 bool meta_auth_primary_is_overdue(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
 {
     return primary->count > 0 && meta->hosts->record.auth_edition != 0 &&
@@ -179,8 +195,9 @@ const char *meta_auth_primary_outlook(const struct dfs_meta *meta, const struct 
         return "no handover while metadata changes are blocked";
     if (meta->hosts->record.auth_edition == 0)
         return "no handover: it has not run since all control hosts were upgraded or formed";
-    return successor(meta, primary) >= 0 ? "a secondary is about to take over"
-                                         : "no handover: no running secondary has the latest account changes";
+    return successor(meta, primary) >= 0
+               ? "a secondary is about to take over"
+               : "no handover: no running secondary has the latest account changes and a working disk";
 }
 
 /* Reports ---------------------------------------------------------------------------------------------------------- */
@@ -205,7 +222,8 @@ static void on_primary_report(struct dfs_meta *meta, struct meta_auth_primary *p
     if (record->auth_edition == 0 || !report->is_primary || report->turn != record->auth_turn ||
         report->edition < record->auth_edition)
         return;
-    primary->working_at = meta->fair;
+    if (!report->cannot_write)
+        primary->working_at = meta->fair;
     if (report->settled > record->auth_edition)
         record_edition(meta, report->turn, report->settled);
 }
@@ -219,8 +237,22 @@ static void stop_recording_if_unsafe(struct dfs_meta *meta, const struct meta_au
         record_edition(meta, record->auth_turn, 0);
 }
 
+/* A server with a lease serves logins from no edition older than its own, or than the recorded one that it knows. */
+static uint64_t enforced_edition(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    uint64_t edition = meta->hosts->record.auth_edition;
+
+    for (uint32_t i = 0; i < primary->count; i++) {
+        const struct meta_auth_server *server = &primary->servers[i];
+
+        if (meta->fair < server->leased_until)
+            edition = dfs_min(edition, dfs_max(server->report.edition, server->report.recorded));
+    }
+    return edition;
+}
+
 static void send_order(struct dfs_meta *meta, const struct meta_auth_primary *primary, struct meta_peer *peer,
-                       const struct meta_auth_server *server)
+                       struct meta_auth_server *server)
 {
     const struct meta_r_hosts *record = &meta->hosts->record;
     const struct dfs_w_host *host = primary_of(record);
@@ -228,9 +260,11 @@ static void send_order(struct dfs_meta *meta, const struct meta_auth_primary *pr
                                            .is_managed = record->auth_edition != 0 || may_begin(meta, primary),
                                            .turn = record->auth_turn,
                                            .recorded = record->auth_edition,
+                                           .enforced = enforced_edition(meta, primary),
                                            .primary = host->auth,
                                            .name = host->name};
 
+    server->leased_until = dfs_time_add(meta->fair, LEASE_NS);
     meta_reply(meta, peer, 0, DFS_MSG_AUTH_ORDER, &order);
 }
 
@@ -249,8 +283,11 @@ static void follow_hosts(struct dfs_meta *meta, struct meta_auth_primary *primar
     for (uint32_t i = 0; i < count; i++) {
         if (server_at(primary, &hosts[i]->auth)->addr.port != 0)
             continue;
-        primary->servers[primary->count] = *server_at(&before, &hosts[i]->auth);
-        primary->servers[primary->count++].addr = hosts[i]->auth;
+        const struct meta_auth_server *known = server_at(&before, &hosts[i]->auth);
+        const struct meta_auth_server added = {.addr = hosts[i]->auth,
+                                               .leased_until = dfs_time_add(meta->fair, LEASE_NS)};
+
+        primary->servers[primary->count++] = known->addr.port != 0 ? *known : added;
     }
     for (uint32_t i = 0; i < before.count; i++) {
         struct meta_peer *peer = meta_peer_find(meta, before.servers[i].peer);

@@ -14,6 +14,7 @@ struct meta_auth_server {
     struct dfs_addr addr;
     meta_peer_name peer;
     dfs_time_ns connect_at;
+    dfs_time_ns leased_until;        /* it may serve logins until then, by an order of this leader or an earlier one */
     bool is_old;                     /* it has replied with its keys */
     struct dfs_m_auth_report report; /* on the open connection; all zeros: none */
 };
@@ -36,6 +37,9 @@ void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primar
 const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
                                          struct meta_r_hosts *next);
 
+/* Why the running auth server at `addr` cannot do its job, as a clause; NULL: no reason is known. */
+const char *meta_auth_primary_defect(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
+                                     const struct dfs_addr *addr);
 /* The primary should have been replaced by now. */
 bool meta_auth_primary_is_overdue(const struct dfs_meta *meta, const struct meta_auth_primary *primary);
 /* Whether a secondary will replace a primary that is down, as a clause. NULL: there are no control hosts. */

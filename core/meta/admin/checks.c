@@ -74,7 +74,7 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_ETCD_NEARLY_FULL] = MANAGED_ETCD,
     [META_CHECK_ETCD_NOT_COMPACTED] = MANAGED_ETCD,
     [META_CHECK_ETCD_CERTIFICATE] = "dfs-control renews this certificate; check journalctl -u dfs-control on that host",
-    [META_CHECK_FIRST_AUTH_AWAY] = OR_REMOVE("start dfs-auth there"),
+    [META_CHECK_FIRST_AUTH_AWAY] = OR_REMOVE("start dfs-auth there; if it is running, check its log"),
     [META_CHECK_SECOND_AUTH_AWAY] = OR_REMOVE("start dfs-auth there; if it is running, check its log"),
     [META_CHECK_NO_BACKUP] = BACK_UP,
     [META_CHECK_OLD_BACKUP] = BACK_UP,
@@ -579,10 +579,15 @@ static void check_other_auth(const struct saying *saying, uint32_t index, bool i
 {
     const struct meta_hello *hello = saying->meta->hello;
     const struct meta_auth_other *other = &hello->probe.others[index];
+    const char *defect =
+        meta_auth_primary_defect(saying->meta, &hello->primary, &saying->meta->config.auth_others.at[index].addr);
     char whose[DFS_HOST_TEXT_BYTES + 16];
 
     (void)snprintf(whose, sizeof whose, "auth server %s: ", hello->others_trouble[index].host);
-    if (is_probed && other->failure[0] != '\0')
+    if (defect != NULL)
+        say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; this secondary cannot take over if the primary fails",
+            whose, defect);
+    else if (is_probed && other->failure[0] != '\0')
         say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; this secondary cannot serve logins if the primary fails",
             whose, other->failure);
     check_certificate(saying, NULL, whose, other->certificate_s);
@@ -609,14 +614,16 @@ static void check_auth(const struct saying *saying)
     const char *host = saying->meta->hello->trouble.host;
     const char *why = meta_hello_auth_away(saying->meta);
     const char *first = meta_hello_first_auth_away(saying->meta);
+    const char *defect =
+        meta_auth_primary_defect(saying->meta, &saying->meta->hello->primary, &saying->meta->config.auth);
     char whose[DFS_HOST_TEXT_BYTES + 16] = "auth server: ";
 
     if (saying->meta->config.auth_others.count > 0 || meta_has_control_hosts(saying->meta))
         (void)snprintf(whose, sizeof whose, "auth server %s: ", host);
     if (why != NULL)
         say(saying, META_CHECK_AUTH_AWAY, NULL, "logins are unavailable: auth server %s: %s", host, why);
-    else if (first != NULL)
-        check_primary_auth(saying, first);
+    else if (first != NULL || defect != NULL)
+        check_primary_auth(saying, defect != NULL ? defect : first);
     else if (meta_auth_primary_is_overdue(saying->meta, &saying->meta->hello->primary))
         check_primary_auth(saying, "it cannot accept changes");
     check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
