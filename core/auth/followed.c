@@ -226,7 +226,8 @@ static dfs_time_ns answer_held(struct dfs_auth_followed *followed)
 
     while ((at = dfs_list_first(&followed->held)) != NULL) {
         struct dfs_auth_held *held = dfs_container_of(at, struct dfs_auth_held, link);
-        const dfs_time_ns until = dfs_time_add(held->due, DFS_AUTH_LEADER_WAIT_NS + (order->recorded >= held->edition ? DFS_AUTH_LEASE_NS : 0));
+        const dfs_time_ns until = dfs_time_add(
+            held->due, DFS_AUTH_LEADER_WAIT_NS + (order->recorded >= held->edition ? DFS_AUTH_LEASE_NS : 0));
         const bool is_deposed = registry->rank.place == DFS_AUTH_FOLLOWS;
         const bool is_recorded = order->is_primary && order->enforced >= held->edition;
 

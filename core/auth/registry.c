@@ -951,8 +951,8 @@ const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
         return refusal;
     return registry->clock->mono < registry->lease_until
                ? NULL
-               : "no metadata leader confirms that this auth server's accounts are current; run dfs status as root "
-                 "on a control host";
+               : "no metadata leader confirms that this auth server's accounts are current; on a control host, run: "
+                 "dfs status --config-dir /etc/dfs";
 }
 
 /* It overtakes the changes that wait for it. */
@@ -997,9 +997,12 @@ dfs_time_ns dfs_auth_registry_step(struct dfs_auth_registry *registry)
     jobs_go_on(registry);
     const struct job *job = job_current(registry);
     const dfs_time_ns now = registry->clock->now;
+    const dfs_time_ns mono = registry->clock->mono;
+    /* dfs_auth_serves judges by the time of the last step. */
+    const dfs_time_ns lease_due = registry->lease_until > mono ? now + (registry->lease_until - mono) : DFS_NEVER;
 
     return dfs_time_min(job != NULL && job->due > now ? job->due : DFS_NEVER,
-                        registry->quiet_until > now ? registry->quiet_until : DFS_NEVER);
+                        registry->quiet_until > now ? registry->quiet_until : lease_due);
 }
 
 void dfs_auth_registry_replaced(struct dfs_auth_registry *registry)

@@ -26,7 +26,8 @@ void sim_shutdown_check(struct sim_console *console);
 
 /* accounts.c: changes and uses accounts while the workload runs. */
 struct sim_succession;
-struct sim_accounts *sim_accounts_new(struct sim_run *run, const struct sim_succession *succession); /* adds its listener */
+struct sim_accounts *sim_accounts_new(struct sim_run *run,
+                                      const struct sim_succession *succession); /* adds its listener */
 void sim_accounts_finish(struct sim_accounts *accounts);
 void sim_accounts_free(struct sim_accounts *accounts);
 /* On an auth server, this fault may bring older files back. */

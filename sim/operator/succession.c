@@ -23,9 +23,9 @@ static const char *const users[SERVERS] = {"counter1", "counter2"};
 struct server {
     struct sim_host *host;
     bool is_busy;
-    bool must_list;  /* it has replied to a change */
-    bool has_agreed; /* it acknowledged that change */
-    bool is_managed; /* as it last reported */
+    bool must_list;         /* it has replied to a change */
+    bool has_agreed;        /* it acknowledged that change */
+    bool is_managed;        /* as it last reported */
     int faults, full_disks; /* in progress */
     uint64_t counter;
     uint64_t acknowledged;

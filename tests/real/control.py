@@ -553,6 +553,33 @@ def test_handover_passes_over_an_outdated_secondary() -> None:
             primary.start_auth()
 
 
+def test_old_accounts_are_not_backed_up_or_recovered() -> None:
+    with Site() as site:
+        h1 = site.start()
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until_managed(site)
+        expect(h1.account("add", "ann", password="a password for ann")[0] == 0, "h1 adds the account")
+        h1.kill("auth")
+        h3.kill("auth")
+        wait_until(lambda: h2.account("remove", "ann")[0] == 0, 60, "h2 takes over")
+        if shutil.which("age-keygen"):
+            run("age-keygen", "-o", site.top / "key")
+            backup = ("cluster", "backup", site.top / "archive", "--recipient",
+                      run("age-keygen", "-y", site.top / "key")[1].decode().strip())
+            h1.bad("lacks the latest account changes", *backup)
+            expect(not (site.top / "archive").exists(), "the former primary writes no archive")
+            h2.good(*backup)
+        for host in site.all:
+            host.kill()
+        for host in (h1, h3):
+            code, _, err = run(program("dfs"), "control", "recover", "--yes", "--config-dir", host.etc)
+            expect(code == 3 and b"lacks acknowledged account changes" in err, f"{host.name}: exit {code}: {err!r}")
+        code, _, err = run(program("dfs"), "control", "recover", "--yes", "--force", "--config-dir", h3.etc)
+        expect(code == 0 and b"account changes were lost" in err, f"--force: exit {code}: {err!r}")
+        h2.good("control", "recover", "--yes")
+
+
 def test_handover_of_the_primary_auth_server() -> None:
     with Site() as site:
         h1 = site.start()

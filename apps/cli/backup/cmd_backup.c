@@ -3,6 +3,7 @@
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/backup/take.h"
 #include "apps/common/auth/stored_rank.h"
+#include "apps/common/backup/recorded_edition.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/os/file.h"
@@ -36,6 +37,8 @@ struct backup {
     struct bundle bundle;
     struct replay replay; /* stays empty; it only recognizes the secrets */
     uint32_t missing_secret;
+    uint64_t edition; /* the accounts in the bundle are at least this new */
+    struct dfs_recorded_edition recorded;
     struct dfs_why why;
 };
 
@@ -73,9 +76,7 @@ static enum dfs_status check_host(struct backup *backup)
 
 static bool has_edition(const struct backup *backup, uint64_t edition)
 {
-    const struct dfs_auth_rank rank = dfs_stored_rank(&backup->local.auth);
-
-    return dfs_auth_edition(rank.turn, rank.changes) >= edition;
+    return dfs_stored_edition(&backup->local.auth) >= edition;
 }
 
 /* Secondaries copy only from the primary, so one that was down stays behind while the primary is down. */
@@ -161,6 +162,8 @@ static enum dfs_status write_bundle(void *ctx, int fd, uint64_t taken_s, struct 
 
     close_bundle(backup); /* of an earlier attempt */
     backup->missing_secret = 0;
+    backup->recorded = (struct dfs_recorded_edition){0};
+    backup->edition = dfs_stored_edition(&backup->local.auth);
     backup->replay.cluster = backup->local.meta.cluster;
     enum dfs_status status = bundle_from_host(&backup->bundle, &backup->local, ret_why);
 
@@ -175,9 +178,8 @@ static enum dfs_status write_bundle(void *ctx, int fd, uint64_t taken_s, struct 
 }
 
 /* The leader may have a secret that this host lacks. A full replay would need as much memory as the server. */
-static void check_secrets(void *ctx, const uint8_t *records, size_t count)
+static void check_secrets(struct backup *backup, const uint8_t *records, size_t count)
 {
-    struct backup *backup = ctx;
     struct dfs_rd r = dfs_rd_make(records, count);
     enum meta_record_number number;
     union meta_any_record record;
@@ -197,10 +199,23 @@ static void check_secrets(void *ctx, const uint8_t *records, size_t count)
     dfs_arena_close(&arena);
 }
 
-static enum dfs_status approve_secrets(void *ctx, struct dfs_why *ret_why)
+static void on_records(void *ctx, const uint8_t *records, size_t count)
+{
+    struct backup *backup = ctx;
+
+    check_secrets(backup, records, count);
+    dfs_recorded_edition_take(&backup->recorded, records, count);
+}
+
+static enum dfs_status approve(void *ctx, struct dfs_why *ret_why)
 {
     const struct backup *backup = ctx;
 
+    if (backup->edition < backup->recorded.edition) {
+        dfs_why_set(ret_why, "this host lacks the latest account changes; start its dfs-auth and see dfs status, or "
+                             "run the backup on the primary auth server's host");
+        return DFS_UNAVAILABLE;
+    }
     if (backup->missing_secret == 0)
         return DFS_OK;
     dfs_why_set(ret_why, "files are encrypted with data secret %u, which is not in %s; use another control host",
@@ -215,8 +230,8 @@ static enum dfs_status write_archive(struct backup *backup)
                                          .key = &backup->key,
                                          .ctx = backup,
                                          .write_preface = write_bundle,
-                                         .on_records = check_secrets,
-                                         .approve = approve_secrets};
+                                         .on_records = on_records,
+                                         .approve = approve};
     struct dfs_fault *fault = &backup->taken.fault;
     struct cli_session session;
     enum dfs_status status = cli_host_session_open(&backup->local, META_BACKUP_TIMEOUTS, &session, fault);

@@ -1,5 +1,7 @@
 #include "apps/cli/setup/control_recover.h"
 
+#include "apps/common/auth/stored_rank.h"
+#include "apps/common/backup/recorded_edition.h"
 #include "apps/common/backup/restore.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/orders.h"
@@ -19,6 +21,7 @@ struct recovery {
     struct control_hosts hosts;
     int own;
     bool accepts_loss;
+    bool loses_accounts;
     json_t *lost;
     struct dfs_why why;
 };
@@ -108,6 +111,7 @@ static enum dfs_status copy_store(struct recovery *recovery, const char *copy)
         status = restore_with_etcd(recovery, copy, &restored);
     if (status != DFS_OK)
         return status;
+    recovery->loses_accounts = dfs_stored_edition(&recovery->local->auth) < dfs_recorded_edition_in(copy);
     if (restored.is_inconsistent)
         dfs_why_set(&recovery->why, "the metadata in %s is incomplete; use another control host, or a backup", store);
     else if (restored.has_gap && !recovery->accepts_loss)
@@ -115,6 +119,10 @@ static enum dfs_status copy_store(struct recovery *recovery, const char *copy)
                     "the journal in %s is damaged, or far behind etcd; use another control host, "
                     "or add --force to discard the newest changes",
                     store);
+    else if (recovery->loses_accounts && !recovery->accepts_loss)
+        dfs_why_set(&recovery->why,
+                    "this host lacks acknowledged account changes, so removed accounts and old passwords would work "
+                    "again; use another control host, or add --force and then repeat those changes");
     else
         return control_set_aside(store, &recovery->why);
     dfs_restore_discard(copy);
@@ -199,6 +207,9 @@ int control_recover(const struct cli_options *cli, const struct control_local *l
         status = leave_etcd(&recovery);
     if (status != DFS_OK)
         return cli_fail("control recover", status, recovery.why.text);
+    if (recovery.loses_accounts)
+        (void)fprintf(stderr, "dfs: warning: the latest account changes were lost; repeat all recent removals, logouts "
+                              "and password changes\n");
     if (cli->json)
         cli_print_json(json_pack("{s:s}", "recovered", local->name));
     else

@@ -8,4 +8,7 @@
 /* A promoted server is the primary although its configuration has "follow". */
 struct dfs_auth_rank dfs_stored_rank(const struct dfs_daemon_config *config);
 
+/* The edition of its accounts and keys; 0: it is a secondary without a complete copy. */
+uint64_t dfs_stored_edition(const struct dfs_daemon_config *config);
+
 #endif

@@ -133,7 +133,8 @@ static void hand_over(struct dfs_meta *meta, struct meta_auth_primary *primary)
     meta_hosts_apply(&next, &meta->hosts->record);
     (void)snprintf(words, sizeof words, "the primary auth server on %s %s; promoting the one on %s",
                    primary_of(&next.record)->name.at,
-                   server_at(primary, &primary->addr)->report.cannot_write ? "cannot write" : "is down", next.names[chosen]);
+                   server_at(primary, &primary->addr)->report.cannot_write ? "cannot write" : "is down",
+                   next.names[chosen]);
     dfs_trace_note(&meta->env, DFS_UNREACHABLE, words);
     for (uint32_t i = 0; i < next.record.hosts_count; i++)
         next.at[i].flags &= ~DFS_HOST_PRIMARY;
