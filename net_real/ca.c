@@ -12,12 +12,16 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 /* RFC 5280, 4.1.2.2: a serial number is positive and has at most 20 bytes. 16 random bytes never repeat. */
 #define SERIAL_BITS 127
 #define SECONDS_A_DAY 86400L
+/* Further URIs of a data server, followed by seconds since 1970. Older releases ignore what is not "urn:dfs:". */
+#define SINCE_URI "urn:dfs-since:"
+#define REPLACES_URI "urn:dfs-replaces:"
 #define COMMON_NAME_BYTES 65 /* X.520: 64, and the NUL */
 
 void dfs_cert_close(struct dfs_cert *cert)
@@ -390,7 +394,20 @@ enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, e
                             const struct dfs_id *cluster, const struct dfs_id *node, uint64_t life_s,
                             char **ret_certificate)
 {
-    return sign(ca, public_key, node_subject(role, cluster, node), life_s, ret_certificate);
+    return dfs_ca_sign_tenure(ca, public_key, role, cluster, node, (struct dfs_tenure){0}, life_s, ret_certificate);
+}
+
+enum dfs_status dfs_ca_sign_tenure(const struct dfs_cert *ca, const char *public_key, enum dfs_role role,
+                                   const struct dfs_id *cluster, const struct dfs_id *node, struct dfs_tenure tenure,
+                                   uint64_t life_s, char **ret_certificate)
+{
+    struct subject subject = node_subject(role, cluster, node);
+    const size_t used = strlen(subject.alt_names);
+
+    if (tenure.since_s != 0)
+        (void)snprintf(subject.alt_names + used, sizeof subject.alt_names - used, ",URI:%s%llu",
+                       tenure.replaces ? REPLACES_URI : SINCE_URI, (unsigned long long)tenure.since_s);
+    return sign(ca, public_key, subject, life_s, ret_certificate);
 }
 
 enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,
@@ -503,22 +520,53 @@ enum dfs_status dfs_cert_dates(const char *pem, uint64_t *ret_begin_s, uint64_t 
     return good ? DFS_OK : DFS_BAD_CONFIG;
 }
 
+/* 0: not known. */
+static uint64_t issued_at(const X509 *x509)
+{
+    PKEY_USAGE_PERIOD *period = X509_get_ext_d2i(x509, NID_private_key_usage_period, NULL, NULL);
+    uint64_t issued_s = 0;
+
+    if (period == NULL || period->notBefore == NULL || !seconds_of(period->notBefore, &issued_s))
+        (void)seconds_of(X509_get0_notBefore(x509), &issued_s);
+    PKEY_USAGE_PERIOD_free(period);
+    return issued_s;
+}
+
 enum dfs_status dfs_cert_life(const char *pem, struct dfs_cert_life *ret_life)
 {
     X509 *x509 = read_certificate(pem);
-    PKEY_USAGE_PERIOD *period = x509 == NULL ? NULL : X509_get_ext_d2i(x509, NID_private_key_usage_period, NULL, NULL);
     const enum dfs_status status = dfs_cert_dates(pem, &ret_life->begin_s, &ret_life->end_s);
-    uint64_t issued_s = 0;
 
     if (status == DFS_OK) {
-        if (period == NULL || period->notBefore == NULL || !seconds_of(period->notBefore, &issued_s))
-            issued_s = ret_life->begin_s;
+        const uint64_t issued_s = issued_at(x509);
+
         ret_life->lifetime_s = ret_life->end_s > issued_s ? ret_life->end_s - issued_s : 0;
     }
-    PKEY_USAGE_PERIOD_free(period);
     X509_free(x509);
     keep_reason();
     return status;
+}
+
+struct dfs_tenure dfs_cert_tenure(const X509 *x509)
+{
+    GENERAL_NAMES *names = X509_get_ext_d2i(x509, NID_subject_alt_name, NULL, NULL);
+    struct dfs_tenure tenure = {.since_s = issued_at(x509)};
+
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        char uri[64] = "";
+
+        if (name->type == GEN_URI)
+            (void)snprintf(uri, sizeof uri, "%.*s", ASN1_STRING_length(name->d.uniformResourceIdentifier),
+                           (const char *)ASN1_STRING_get0_data(name->d.uniformResourceIdentifier));
+        if (strncmp(uri, SINCE_URI, strlen(SINCE_URI)) == 0)
+            tenure = (struct dfs_tenure){.since_s = strtoull(uri + strlen(SINCE_URI), NULL, 10)};
+        else if (strncmp(uri, REPLACES_URI, strlen(REPLACES_URI)) == 0)
+            tenure = (struct dfs_tenure){.since_s = strtoull(uri + strlen(REPLACES_URI), NULL, 10), .replaces = true};
+    }
+    GENERAL_NAMES_free(names);
+    keep_reason();
+    return tenure;
 }
 
 bool dfs_cert_is_valid_at(const struct dfs_cert_life *life, uint64_t now_s)

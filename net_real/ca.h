@@ -58,8 +58,17 @@ enum dfs_status dfs_ca_sign(const struct dfs_cert *ca, const char *public_key, e
                             const struct dfs_id *cluster, const struct dfs_id *node, uint64_t life_s,
                             char **ret_certificate) DFS_MUST_CHECK;
 
+/* The same, and the certificate states `tenure`, unless that is all zeros. */
+enum dfs_status dfs_ca_sign_tenure(const struct dfs_cert *ca, const char *public_key, enum dfs_role role,
+                                   const struct dfs_id *cluster, const struct dfs_id *node, struct dfs_tenure tenure,
+                                   uint64_t life_s, char **ret_certificate) DFS_MUST_CHECK;
+
+/* The tenure that an OpenSSL certificate states. If it states none, the tenure began when it was issued. */
+struct x509_st;
+struct dfs_tenure dfs_cert_tenure(const struct x509_st *x509);
+
 /*
- * The same for a server that its peers know by IP address, such as an etcd member. All of its certificates have `id` as
+ * As dfs_ca_sign, for a server that its peers know by IP address, such as an etcd member. All of its certificates have `id` as
  * their serial number, so that they can be revoked without a record of each.
  */
 enum dfs_status dfs_ca_sign_host(const struct dfs_cert *ca, const char *public_key, const char *name,

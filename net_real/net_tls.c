@@ -5,6 +5,7 @@
 #include "net_real/limits.h"
 #include "net_real/net_clear.h"
 #include "net_real/pem.h"
+#include "net_real/ca.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -857,6 +858,8 @@ static struct dfs_peer peer_of(const struct dfs_tls_stream *stream, X509 *cert, 
          is_good_but_for_dates(stream, cert))) {
         peer.role = ret_identity->role;
         peer.node = ret_identity->node;
+        if (peer.role == DFS_ROLE_DATA)
+            peer.tenure = dfs_cert_tenure(cert);
     }
     return peer;
 }

@@ -15,6 +15,7 @@
 
 #include "core/auth/bounds.h"
 #include "core/base/gate.h"
+#include "core/env/env.h"
 #include "core/env/others.h"
 
 /* The cluster's certificate authority, which the host program gives to auth. */
@@ -23,7 +24,8 @@ struct dfs_auth_authority {
     /* Makes a certificate for `public_key` (PEM) with this role and node id. ret_certificate gets PEM with the chain. NULL: this server has no CA key.
      * BAD_REQUEST: it is no key that a node may have. BAD_CONFIG: the CA key cannot be used. */
     enum dfs_status (*issue)(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
-                             char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s);
+                             struct dfs_tenure tenure, char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1],
+                             uint64_t *ret_expires_s);
 };
 
 /* What the metadata leader knows of a data server. */

@@ -15,7 +15,7 @@ static void refuse(struct dfs_link *link, uint32_t request, enum dfs_status stat
 
 /* Has a certificate made and sends it. */
 static void issue(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request,
-                  struct dfs_text public_key, enum dfs_role role, const struct dfs_id *node)
+                  struct dfs_text public_key, enum dfs_role role, const struct dfs_id *node, struct dfs_tenure tenure)
 {
     const struct dfs_auth_authority *authority = &registry->config->authority;
     struct dfs_m_enrolled answer = {.cluster = registry->config->cluster, .node = *node};
@@ -25,7 +25,7 @@ static void issue(const struct dfs_auth_registry *registry, struct dfs_link *lin
 
     memcpy(terminated, public_key.at, public_key.count);
     terminated[public_key.count] = '\0';
-    status = authority->issue(authority->ctx, terminated, role, node, certificate, &answer.expires_s);
+    status = authority->issue(authority->ctx, terminated, role, node, tenure, certificate, &answer.expires_s);
     if (status == DFS_OK) {
         answer.certificate = dfs_text_of(certificate);
         registry->counters->certificates++;
@@ -37,6 +37,16 @@ static void issue(const struct dfs_auth_registry *registry, struct dfs_link *lin
                                          : "the auth server cannot use the CA key; check its log");
     }
     dfs_free(certificate);
+}
+
+/* The next certificate keeps the tenure, so that a replaced host gains nothing by renewing. */
+static void renew(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request,
+                  struct dfs_text public_key)
+{
+    const struct dfs_peer *peer = &link->peer;
+
+    issue(registry, link, request, public_key, peer->role, &peer->node,
+          (struct dfs_tenure){.since_s = peer->role == DFS_ROLE_DATA ? peer->tenure.since_s : 0});
 }
 
 bool dfs_auth_token_replaces(struct dfs_text user, struct dfs_id *ret_node)
@@ -89,7 +99,7 @@ static void renew_lapsed(const struct dfs_auth_registry *registry, struct dfs_li
     if (standing.is_running && standing.expires_s > peer->expires_s)
         refuse(link, request, DFS_DENIED, "this data server is already running with a newer certificate");
     else
-        issue(registry, link, request, public_key, DFS_ROLE_DATA, &peer->node);
+        renew(registry, link, request, public_key);
 }
 
 static void replace(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request,
@@ -102,7 +112,8 @@ static void replace(const struct dfs_auth_registry *registry, struct dfs_link *l
     if (standing.is_running)
         refuse(link, request, DFS_REFUSED, "the data server that this token replaces is running; stop it, and retry");
     else
-        issue(registry, link, request, public_key, DFS_ROLE_DATA, node);
+        issue(registry, link, request, public_key, DFS_ROLE_DATA, node,
+              (struct dfs_tenure){.since_s = dfs_auth_registry_now_s(registry), .replaces = true});
 }
 
 void dfs_auth_on_enroll(struct dfs_auth_logins *logins, struct dfs_link *link, const struct dfs_addr *from,
@@ -119,7 +130,7 @@ void dfs_auth_on_enroll(struct dfs_auth_logins *logins, struct dfs_link *link, c
         return;
     }
     if (m->user.count == 0 && link->peer.kind == DFS_PEER_NODE) { /* its present certificate is its proof */
-        issue(registry, link, request, m->public_key, link->peer.role, &link->peer.node);
+        renew(registry, link, request, m->public_key);
         return;
     }
     if (m->user.count == 0 && link->peer.doubt != NULL) {
@@ -134,5 +145,5 @@ void dfs_auth_on_enroll(struct dfs_auth_logins *logins, struct dfs_link *link, c
     }
     registry->env->rng->random(registry->env->ctx, DFS_RNG_ID, node.bytes, sizeof node.bytes);
     dfs_id_make_random(&node);
-    issue(registry, link, request, m->public_key, DFS_ROLE_DATA, &node);
+    issue(registry, link, request, m->public_key, DFS_ROLE_DATA, &node, (struct dfs_tenure){0});
 }

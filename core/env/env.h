@@ -63,6 +63,12 @@ static inline bool dfs_addr_equal(const struct dfs_addr *a, const struct dfs_add
  */
 enum dfs_peer_kind { DFS_PEER_NONE, DFS_PEER_CLIENT, DFS_PEER_NODE };
 
+/* Tells apart the hosts that have had a data server's identity. Renewals of a certificate keep `since_s`. */
+struct dfs_tenure {
+    uint64_t since_s; /* when the host was given the identity, in seconds since 1970; 0: not known */
+    bool replaces;    /* the certificate was issued to take the identity from earlier hosts */
+};
+
 struct dfs_peer {
     enum dfs_peer_kind kind;
     enum dfs_role role; /* of a NODE; at an auth server, also of a CLIENT that would be a NODE but for its dates */
@@ -71,6 +77,7 @@ struct dfs_peer {
     const char *refused; /* CLIENT, NONE: there is no room for it, and why; static. dfs_link tells it */
     const char *doubt;   /* CLIENT: why its certificate is not that of a node, in static memory; NULL: it names none */
     uint64_t expires_s;  /* when its certificate ends, in seconds since 1970; 0: not known */
+    struct dfs_tenure tenure;
 };
 
 /* Net -------------------------------------------------------------------------------------------------------------- */

@@ -162,7 +162,7 @@
             NODES_2_PAGE, ANY, DFS_QUIET | DFS_FROM_STANDBY, "nodes") \
     REPLY(121, NODES_2_PAGE, nodes_2_page, V5, "A paginated list of data servers and their names.") \
     REQUEST(122, WITHOUT, without, V5, "An operator asks what stopping some data servers would affect.", \
-            WITHOUT_PAGE, ADMIN, DFS_QUIET, "without") \
+            WITHOUT_PAGE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "without") \
     REPLY(123, WITHOUT_PAGE, without_page, V5, "The number of blocks affected if the given data servers stop.") \
     REQUEST(124, FORGET, forget, V5, "An operator removes a server from the cluster.", \
             CHANGED, INTENT, DFS_ONCE, "forget") \
@@ -702,11 +702,12 @@
  * unreadable: no other server has a good copy that it can send; `paths` has some of their files. thin: fewer copies than wanted are on
  * other servers that keep them, in thin_bytes the bytes to copy for that. wanted: the most copies that one of them needs.
  * keepers: other servers that keep copies. room_bytes: what those have room for. refusal: why files could not be stored
- * without these servers; empty: they could. */
+ * without these servers; empty: they could. nowhere_else: no other server, running or not, has a good copy. */
 #define DFS_FIELDS_M_WITHOUT_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, unreadable) DFS_U64(NUM, S, thin) \
     DFS_U64(NUM, S, thin_bytes) DFS_U32(NUM, S, wanted) DFS_U32(NUM, S, keepers) DFS_U64(NUM, S, room_bytes) \
-    DFS_U64(NUM, S, repair_bytes_per_s) TEXT(S, refusal, DFS_WORDS_BYTES_MAX) LIST(S, paths, fsck_path, 16)
+    DFS_U64(NUM, S, repair_bytes_per_s) TEXT(S, refusal, DFS_WORDS_BYTES_MAX) LIST(S, paths, fsck_path, 16) \
+    DFS_U64(NUM, S, nowhere_else)
 /* Begins or ends moving blocks to emptier data servers, or asks how far it is. */
 enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, DFS_REBALANCE_LAST = DFS_REBALANCE_END };
 #define DFS_FIELDS_M_REBALANCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -86,6 +86,16 @@ static void rekey(struct sim_script *script, struct sim_host *host, const struct
     sim_host_peer_set(host, &peer);
 }
 
+/* tenure AGE REPLACES: its certificate says that it got its identity AGE seconds ago, and whether by a replacement. */
+static void set_tenure(struct sim_script *script, struct sim_host *host, const struct script_words *words)
+{
+    struct dfs_peer peer = *sim_host_peer(host);
+
+    peer.tenure.since_s = sim_host_wall(host) / DFS_SECONDS - script_number(script, words->at[0]);
+    peer.tenure.replaces = script_number(script, words->at[1]) != 0;
+    sim_host_peer_set(host, &peer);
+}
+
 /* foreign 1|0: whether its certificate is from another cluster. */
 static void set_foreign(struct sim_script *script, struct sim_host *host, const struct script_words *words)
 {
@@ -392,6 +402,7 @@ const struct script_action script_host_actions[] = {
     {"clock", 1, SCRIPT_NODE, set_clock},
     {"certificate", 1, SCRIPT_NODE, set_certificate},
     {"rekey", 0, SCRIPT_NODE, rekey},
+    {"tenure", 2, SCRIPT_NODE, set_tenure},
     {"foreign", 1, SCRIPT_NODE, set_foreign},
     {"clone", 1, SCRIPT_NODE, clone_server},
     {"relocate", 0, SCRIPT_NODE, relocate},

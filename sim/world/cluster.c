@@ -437,9 +437,10 @@ static struct dfs_others others_of(const struct sim_cluster *cluster)
 
 /* The simulated network has no X.509, so a certificate is just the text of what it certifies. */
 static enum dfs_status certify(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
-                               char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s)
+                               struct dfs_tenure tenure, char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1],
+                               uint64_t *ret_expires_s)
 {
-    (void)ctx, (void)node;
+    (void)ctx, (void)node, (void)tenure;
     (void)snprintf(ret_certificate, DFS_CERTIFICATE_BYTES_MAX + 1, "%s %s", dfs_role_name(role), public_key);
     *ret_expires_s = UINT32_MAX;
     return public_key[0] != '\0' ? DFS_OK : DFS_BAD_REQUEST;

@@ -166,6 +166,29 @@ def test_disks_are_adopted_and_replaced() -> None:
                                for node in json.loads(site.dfs("nodes", "--json"))), 120, "the new disk is refilled")
 
 
+def test_a_replaced_host_stays_out() -> None:
+    with Site() as site:
+        start_cluster(site, "old")
+        site.dfs("config", "set", "replication", "1")
+        site.dfs("put", __file__, "file")
+        site.stop("old")
+        wait_until(lambda: site.active() == 0, 30, "the server has left")
+        site.dfs("node", "drain", "old")
+        time.sleep(1)  # tenures are dated in seconds
+        token = site.dfs("cluster", "token", "--config-dir", site.path("first"), "--replace", "old",
+                         says="last replicas of 1 blocks").decode().strip()
+        site.join("new", "--replace", "--name", "new", token=token, says="the old disk may hold the last replicas")
+        site.start_data("new")
+        wait_until(lambda: site.active() == 1, 30, "the replacement is active, and is not drained")
+        for name in ("old", "new"):
+            site.dfs("ca", "renew", site.path("host-" + name, name + ".json"))
+        site.stop("new")
+        site.start_data("old")
+        wait_until(lambda: "was replaced" in pathlib.Path(site.path("old.log")).read_text(), 30, "the old host is told")
+        site.start_data("new")
+        wait_until(lambda: site.active() == 1 and list(nodes(site)) == ["new"], 30, "the renewed replacement joins")
+
+
 def test_a_host_name_that_maps_to_loopback_is_not_advertised() -> None:
     if run("unshare", "--map-root-user", "--mount", "--net", "ip", "link", "add", "type", "veth")[0] != 0:
         raise harness.Skipped("needs namespaces")

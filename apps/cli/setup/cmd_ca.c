@@ -255,7 +255,8 @@ static enum dfs_status next_certificate(const struct dfs_daemon_config *config, 
 
         dfs_why_set(ret_why, "cannot sign the certificate; check that \"ca_key\" is the private key of the CA");
         enrolled.certificate = dfs_alloc_zero(DFS_CERTIFICATE_BYTES_MAX + 1);
-        status = authority.issue(authority.ctx, public_key, role, &config->node, enrolled.certificate, &expires_s);
+        status = authority.issue(authority.ctx, public_key, role, &config->node, (struct dfs_tenure){0},
+                                 enrolled.certificate, &expires_s);
     } else {
         at.servers = role == DFS_ROLE_AUTH ? config->follow : config->auth;
         status = dfs_enroll(&at, "", "", public_key, &enrolled, ret_why);

@@ -213,7 +213,7 @@ static int make_stores(const struct plan *plan, struct made *made)
     making_password(made->password);
     rc = making_run("dfs-auth", admin, made->password);
     if (rc == 0)
-        rc = join_token_make(auth, option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->fingerprint, NULL,
+        rc = join_token_make(auth, option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->fingerprint, NULL, false,
                              made->token);
     if (rc == 0)
         rc = making_run("dfs-meta", store, NULL);
@@ -392,8 +392,43 @@ static int init(struct plan *plan)
 
 /* dfs cluster token ------------------------------------------------------------------------------------------------ */
 
+static void take_without(void *ctx, const struct dfs_client_result *result)
+{
+    struct dfs_m_without_page *sum = ctx;
+    const struct dfs_m_without_page *page = result->message;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_WITHOUT_PAGE)
+        return;
+    sum->next = page->next;
+    sum->nowhere_else += page->nowhere_else;
+}
+
+/* Warns if some blocks have no replica on another server. A leader that cannot tell must not prevent a replacement. */
+static bool warn_of_last_replicas(struct cli_session *session, const char *id, const char *name)
+{
+    struct dfs_w_member member;
+    struct dfs_m_without_page sum = {0};
+    int rc = dfs_id_parse(id, &member.node) ? 0 : 1;
+
+    session->quiet = true;
+    for (bool has_more = rc == 0; has_more; has_more = rc == 0 && sum.next != 0 && session->interrupts == 0) {
+        const struct dfs_m_without ask = {.nodes = &member, .nodes_count = 1, .next = sum.next};
+
+        sum.next = 0;
+        rc = cli_session_do(session, "cluster token", DFS_CLIENT_WITHOUT, &ask, take_without, &sum);
+    }
+    if (sum.nowhere_else > 0)
+        (void)fprintf(stderr,
+                      "dfs: warning: %s may hold the last replicas of %llu blocks, which a new disk would lack; if its "
+                      "disk still works, drain the server first\n",
+                      name, (unsigned long long)sum.nowhere_else);
+    else if (rc != 0)
+        (void)fprintf(stderr, "dfs: warning: cannot check whether %s holds the last replica of a block\n", name);
+    return sum.nowhere_else > 0;
+}
+
 /* Finds the data server of --replace. Returns the exit code. */
-static int find_replaced(const struct plan *plan, char ret_id[DFS_ID_TEXT_BYTES])
+static int find_replaced(const struct plan *plan, char ret_id[DFS_ID_TEXT_BYTES], bool *ret_has_last_replicas)
 {
     struct cli_session session;
     json_t *servers = NULL;
@@ -404,6 +439,7 @@ static int find_replaced(const struct plan *plan, char ret_id[DFS_ID_TEXT_BYTES]
         rc = cli_server_find(&session, servers, "cluster token", plan->given[CLUSTER_REPLACE], &server);
     if (rc == 0)
         (void)snprintf(ret_id, DFS_ID_TEXT_BYTES, "%s", cli_text_of(server, "node"));
+    *ret_has_last_replicas = rc == 0 && warn_of_last_replicas(&session, ret_id, plan->given[CLUSTER_REPLACE]);
     json_decref(servers);
     cli_session_close(&session);
     return rc;
@@ -418,13 +454,14 @@ static int token(struct plan *plan)
     const enum dfs_status status = fingerprint_of_file(ca, made.fingerprint, &why);
     const char *life = option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE);
     const bool replaces = plan->given[CLUSTER_REPLACE] != NULL;
+    bool has_last_replicas = false;
     char id[DFS_ID_TEXT_BYTES];
     int rc = status == DFS_OK ? 0 : cli_fail("cluster token", status, why.text);
 
     if (rc == 0 && replaces)
-        rc = find_replaced(plan, id);
+        rc = find_replaced(plan, id, &has_last_replicas);
     if (rc == 0)
-        rc = join_token_make(auth, life, made.fingerprint, replaces ? id : NULL, made.token);
+        rc = join_token_make(auth, life, made.fingerprint, replaces ? id : NULL, has_last_replicas, made.token);
     if (rc == 0 && plan->cli->json)
         cli_print_json(json_pack("{s:s, s:s}", "token", made.token, "fingerprint", made.fingerprint));
     else if (rc == 0)

@@ -378,6 +378,13 @@ static int check_owners(const struct join *join, const char *config, bool has_st
     return -1;
 }
 
+static bool replaces_last_replicas(const struct join *join)
+{
+    const char *end = strrchr(join->token.name, '-');
+
+    return join->given[JOIN_REPLACE] != NULL && end != NULL && strcmp(end, JOIN_TOKEN_LAST_REPLICAS) == 0;
+}
+
 static int add(struct join *join, json_t *old, bool has_store)
 {
     const char *const directories[] = {join->config_dir, join->disk, NULL};
@@ -396,6 +403,9 @@ static int add(struct join *join, json_t *old, bool has_store)
         return cli_fail("node join", status, why.text);
     const int rc = make_store(join, old == NULL);
 
+    if (rc == 0 && !has_store && replaces_last_replicas(join))
+        (void)fprintf(stderr, "dfs: warning: the old disk may hold the last replicas of some blocks; keep it until "
+                              "dfs fsck finds no lost files, or adopt it by repeating this command with it\n");
     if (rc == 0)
         say(join, join->given[JOIN_REPLACE] == NULL ? "has been added to the cluster"
                   : has_store                       ? "has been adopted with its blocks"

@@ -69,7 +69,7 @@ bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT
 /* Tokens ----------------------------------------------------------------------------------------------------------- */
 
 int join_token_make(const char *auth_config, const char *life, const char *fingerprint, const char *replaced,
-                    char ret_token[JOIN_TOKEN_BYTES])
+                    bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES])
 {
     char secret[MAKING_PASSWORD_BYTES];
     char random[MAKING_PASSWORD_BYTES];
@@ -81,7 +81,8 @@ int join_token_make(const char *auth_config, const char *life, const char *finge
     making_password(secret);
     making_password(random);
     if (replaced != NULL)
-        (void)snprintf(name, sizeof name, DFS_REPLACE_PREFIX "%.36s-%.8s", replaced, random);
+        (void)snprintf(name, sizeof name, DFS_REPLACE_PREFIX "%.36s-%.8s%s", replaced, random,
+                       has_last_replicas ? JOIN_TOKEN_LAST_REPLICAS : "");
     else
         (void)snprintf(name, sizeof name, "join-%.8s", random);
     rc = making_run("dfs-auth", arguments, secret);

@@ -13,7 +13,10 @@
 
 #define FINGERPRINT_TEXT_BYTES (2 * DFS_FINGERPRINT_BYTES + 1)
 
-#define JOIN_TOKEN_NAME_BYTES 56
+/* Ends the name of a token whose data server may have held the last replica of a block when it was created. */
+#define JOIN_TOKEN_LAST_REPLICAS "-last"
+
+#define JOIN_TOKEN_NAME_BYTES 64
 #define JOIN_TOKEN_BYTES (JOIN_TOKEN_NAME_BYTES + MAKING_PASSWORD_BYTES + FINGERPRINT_TEXT_BYTES)
 
 struct join_token {
@@ -32,7 +35,7 @@ bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT
 /* Makes an account for a new token with dfs-auth, which prints why not. `replaced` is the ID of the data server
  * that the token replaces, or NULL. Returns the exit code. */
 int join_token_make(const char *auth_config, const char *life, const char *fingerprint, const char *replaced,
-                    char ret_token[JOIN_TOKEN_BYTES]);
+                    bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES]);
 
 /* BAD_USAGE: it is none, or only a part of one. */
 enum dfs_status join_token_parse(const char *text, struct join_token *ret_token,

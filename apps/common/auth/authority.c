@@ -43,7 +43,8 @@ uint64_t dfs_authority_lifetime_s(const struct dfs_daemon_config *config)
 }
 
 static enum dfs_status issue(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
-                             char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s)
+                             struct dfs_tenure tenure, char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1],
+                             uint64_t *ret_expires_s)
 {
     const struct dfs_daemon_config *config = ctx;
     struct dfs_cert ca = {NULL, NULL};
@@ -53,8 +54,8 @@ static enum dfs_status issue(void *ctx, const char *public_key, enum dfs_role ro
     enum dfs_status status = dfs_authority_read(config, &ca, &why);
 
     if (status == DFS_OK) {
-        status =
-            dfs_ca_sign(&ca, public_key, role, &config->cluster, node, dfs_authority_lifetime_s(config), &certificate);
+        status = dfs_ca_sign_tenure(&ca, public_key, role, &config->cluster, node, tenure,
+                                    dfs_authority_lifetime_s(config), &certificate);
         if (status == DFS_BAD_CONFIG)
             dfs_why_set(&why, "%.300s: the private key does not match the CA certificate (%s)", config->ca_key,
                         dfs_ca_reason());

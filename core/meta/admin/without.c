@@ -44,6 +44,7 @@ static void look_at(struct dfs_meta *meta, meta_block_no number, const struct ab
     uint32_t others =
         0; /* good ones that can be read without these servers; one that is drained may be switched off, too */
     uint32_t staying = 0;
+    bool is_elsewhere = false;
 
     for (meta_copy_no at = meta_blockmap_first(meta->map, number); at != 0; at = meta_blockmap_next(meta->map, at)) {
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, at);
@@ -55,10 +56,12 @@ static void look_at(struct dfs_meta *meta, meta_block_no number, const struct ab
         }
         others += serves && (copy->flags & unsure) == 0 && !meta_nodes_is_drained(meta, copy->node) &&
                   absent->is_healthy[copy->node];
+        is_elsewhere |= (copy->flags & META_COPY_BAD) == 0;
         staying += (copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0 &&
                    (meta_room_rights(&meta->nodes->rooms, copy->node) & META_RIGHT_STAYS) != 0;
     }
     page->blocks++;
+    page->nowhere_else += !is_elsewhere;
     if (is_there && others == 0) {
         page->unreadable++;
         add_path(meta, block, page);

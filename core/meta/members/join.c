@@ -50,6 +50,14 @@ static bool boot_is_gone(const struct meta_node *node, const struct dfs_id *boot
     return false;
 }
 
+/* When the server was last replaced; 0: never. A time in the future came from a wrong clock, and must lock nobody out. */
+static uint64_t replaced_at(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    return node != NULL && node->replaced_s <= (meta->wall + meta->config.token_leeway_ns) / DFS_SECONDS
+               ? node->replaced_s
+               : 0;
+}
+
 /* Checks the identity in the peer's certificate, the cluster, the protocol version and the journal. */
 static bool is_welcome(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_join *join)
 {
@@ -135,23 +143,30 @@ static void send_joined(struct dfs_meta *meta, const struct meta_after *after)
     dfs_wipe(&joined.heartbeat_key, sizeof joined.heartbeat_key);
 }
 
-static void record_server(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_m_join *join)
+static void record_server(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_m_join *join,
+                          uint64_t replaced_s)
 {
     const struct meta_r_server record = {
         .number = node->index,
+        .replaced_s = replaced_s,
         .name = join->name.count > 0 ? join->name : dfs_text_of(node->name), /* an older program tells none */
         .http = join->http,
         .http_host = join->http.port != 0 ? join->host : dfs_text_of(""),
     };
 
-    if (node->forgotten || node->gone_ms != 0 || !dfs_text_equal(record.name, dfs_text_of(node->name)) ||
-        !dfs_addr_equal(&record.http, &node->http) || !dfs_text_equal(record.http_host, dfs_text_of(node->http_host)))
+    if (node->forgotten || node->gone_ms != 0 || node->replaced_s != record.replaced_s ||
+        !dfs_text_equal(record.name, dfs_text_of(node->name)) || !dfs_addr_equal(&record.http, &node->http) ||
+        !dfs_text_equal(record.http_host, dfs_text_of(node->http_host)))
         meta_append(meta, META_RECORD_SERVER, &record);
 }
 
 static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_peer *peer, uint32_t request,
                   const struct dfs_m_join *join)
 {
+    const struct dfs_tenure *tenure = &peer->link.peer.tenure;
+    const uint64_t replaced_s = tenure->replaces ? tenure->since_s : replaced_at(meta, node);
+    /* A drain was meant for the disk that failed. */
+    const bool has_new_disk = node != NULL && replaced_s > node->replaced_s && join->journal_seen == 0;
     const struct meta_r_node record = {
         .number = node == NULL ? (uint16_t)meta->nodes->count : node->index,
         .node = join->node,
@@ -161,7 +176,7 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
         .addr = join->addr,
         .zone = join->zone,
         .capacity_bytes = join->capacity_bytes,
-        .draining = node != NULL && node->member.draining,
+        .draining = node != NULL && node->member.draining && !has_new_disk,
     };
     const struct meta_after after = {.words = {meta_peer_name_of(peer), record.number, record.incarnation, request}};
 
@@ -169,7 +184,7 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     meta_append(meta, META_RECORD_NODE, &record);
     node = meta_node_at(meta, record.number);
     DFS_ASSERT(dfs_id_equal(&node->id, &join->node));
-    record_server(meta, node, join);
+    record_server(meta, node, join, replaced_s);
     (void)snprintf(node->host, sizeof node->host, "%.*s", (int)join->host.count,
                    join->host.count > 0 ? join->host.at : "");
     node->filesystem = join->filesystem;
@@ -199,6 +214,12 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         refuse(meta, peer, request, DFS_DENIED,
                "this data server's certificate was revoked; add the host as a new server, with another directory: "
                "dfs node join");
+        return;
+    }
+    if (peer->link.peer.tenure.since_s < replaced_at(meta, node)) {
+        refuse(meta, peer, request, DFS_DENIED,
+               "this data server was replaced with dfs node join --replace; disable its service on this host, or "
+               "repeat that command here to go back to this disk");
         return;
     }
     if (node == NULL && meta->nodes->count == DFS_NODES_MAX) {

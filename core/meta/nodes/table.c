@@ -279,6 +279,7 @@ void meta_nodes_apply_server(struct dfs_meta *meta, const struct meta_r_server *
     meta->nodes->forgotten += (record->forgotten != 0) - (uint32_t)node->forgotten;
     node->forgotten = record->forgotten != 0;
     node->revoked = record->revoked != 0;
+    node->replaced_s = record->replaced_s;
 }
 
 void meta_server_record(const struct meta_node *node, struct meta_r_server *ret_record)
@@ -289,6 +290,7 @@ void meta_server_record(const struct meta_node *node, struct meta_r_server *ret_
                                          .revoked = node->revoked,
                                          .gone = dfs_text_of(node->gone),
                                          .gone_ms = node->gone_ms,
+                                         .replaced_s = node->replaced_s,
                                          .http = node->http,
                                          .http_host = dfs_text_of(node->http_host)};
 }

@@ -52,6 +52,7 @@ struct meta_node {
     struct meta_member member;
     enum dfs_node_state state;
     bool revoked;                       /* an operator revoked its certificate: it may not join */
+    uint64_t replaced_s;                /* certificates with an earlier tenure may not join */
     bool forgotten;                     /* an operator removed it from the list: EVICTED */
     char gone[META_GONE_BYTES_MAX + 1]; /* why it was evicted, for people */
     uint64_t gone_ms;                   /* when, by the wall clock; 0: it was not */

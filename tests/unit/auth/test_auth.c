@@ -414,10 +414,12 @@ static void revocation_separates_old_and_new_tokens_if_the_clock_stands_or_steps
 
 /* A CA of the test: the "certificate" says for whom it is. */
 static enum dfs_status issue(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
-                             char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s)
+                             struct dfs_tenure tenure, char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1],
+                             uint64_t *ret_expires_s)
 {
     (void)ctx;
     (void)node;
+    (void)tenure;
     snprintf(ret_certificate, DFS_CERTIFICATE_BYTES_MAX, "%s for %s", dfs_role_name(role), public_key);
     *ret_expires_s = 12345;
     return strcmp(public_key, "rubbish") == 0 ? DFS_BAD_REQUEST : DFS_OK;

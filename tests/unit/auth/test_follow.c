@@ -179,9 +179,10 @@ static const struct sim_machine_ops asker_ops = {asker_new, asker_step, asker_fr
 
 /* A certificate is the key with the role before it. */
 static enum dfs_status issue(void *ctx, const char *public_key, enum dfs_role role, const struct dfs_id *node,
-                             char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1], uint64_t *ret_expires_s)
+                             struct dfs_tenure tenure, char ret_certificate[DFS_CERTIFICATE_BYTES_MAX + 1],
+                             uint64_t *ret_expires_s)
 {
-    (void)ctx, (void)node;
+    (void)ctx, (void)node, (void)tenure;
     (void)snprintf(ret_certificate, DFS_CERTIFICATE_BYTES_MAX, "%s for %s", dfs_role_name(role), public_key);
     *ret_expires_s = 1;
     return DFS_OK;
