@@ -375,6 +375,8 @@ static const char *not_confirmed(const struct dfs_auth_registry *registry, const
     if (!order->is_primary || registry->clock->mono >= registry->lease_until)
         return "nothing was changed: no metadata leader confirms that this auth server is still the primary; see "
                "dfs status";
+    if (order->has_wrong_clock)
+        return "nothing was changed: this host's clock is wrong; see dfs status";
     return order->recorded > dfs_auth_registry_edition(registry)
                ? "nothing was changed: this auth server has lost acknowledged changes; see dfs status"
                : NULL;
@@ -949,6 +951,8 @@ const char *dfs_auth_registry_refusal(const struct dfs_auth_registry *registry)
 
     if (refusal != NULL || !is_managed || registry->config->only_commands)
         return refusal;
+    if (registry->order.has_wrong_clock)
+        return "this auth server's clock differs from those of the other control hosts; see dfs status";
     return registry->clock->mono < registry->lease_until
                ? NULL
                : "no metadata leader confirms that this auth server's accounts are current; on a control host, run: "

@@ -52,6 +52,7 @@ dfs_time_ns dfs_auth_report_step(struct dfs_auth_report *report)
                                            .edition = dfs_auth_registry_whole_edition(registry),
                                            .settled = report->followed->settled,
                                            .recorded = registry->order.recorded,
+                                           .wall_s = dfs_auth_registry_now_s(registry),
                                            .cannot_write = registry->cannot_write && registry->rank.is_managed};
     const bool is_waiting =
         !dfs_list_empty(&report->followed->held) && registry->order.enforced < registry->order.recorded;

@@ -753,12 +753,13 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 #define DFS_AUTH_LEASE_NS (5 * DFS_SECONDS)
 #define DFS_FIELDS_M_AUTH_REPORT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, edition) \
-    DFS_U64(NUM, S, settled) DFS_U64(NUM, S, recorded) DFS_BOOL(NUM, S, cannot_write)
+    DFS_U64(NUM, S, settled) DFS_U64(NUM, S, recorded) DFS_BOOL(NUM, S, cannot_write) DFS_U64(NUM, S, wall_s)
 /* is_primary: the receiver is at `primary`. turn, recorded: as auth_turn and auth_edition in the journal's HOSTS.
- * enforced: at most `recorded`; no managed server serves logins from an older edition. */
+ * enforced: at most `recorded`; no managed server serves logins from an older edition.
+ * has_wrong_clock: the receiver's tokens and revocations would be misdated, so it must make none. */
 #define DFS_FIELDS_M_AUTH_ORDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, is_primary) DFS_BOOL(NUM, S, is_managed) DFS_U64(NUM, S, turn) DFS_U64(NUM, S, recorded) \
-    DFS_U64(NUM, S, enforced) ADDR(S, primary) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
+    DFS_U64(NUM, S, enforced) DFS_BOOL(NUM, S, has_wrong_clock) ADDR(S, primary) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX)
 
 /* Lists removed and replaced versions whose paths begin with `prefix`, in no order. `next` is `after` of the next page;
  * 0: this is the last one. A page may be empty. */

@@ -13,6 +13,7 @@
 #include "core/wire/version.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 /* A restart of the primary takes less. */
 #define HAND_OVER_NS (10 * DFS_SECONDS)
@@ -87,6 +88,64 @@ static void record_edition(struct dfs_meta *meta, uint64_t turn, uint64_t editio
     append(meta, &next);
 }
 
+/* Clocks ----------------------------------------------------------------------------------------------------------- */
+
+static bool is_close(const struct dfs_meta *meta, int64_t skew_s)
+{
+    return (uint64_t)llabs(skew_s) <= dfs_max(meta->config.token_leeway_ns, SILENT_NS) / DFS_SECONDS;
+}
+
+static void note_clock(const struct dfs_meta *meta, struct meta_auth_server *server)
+{
+    const int64_t skew_s = (int64_t)dfs_min(server->report.wall_s, INT64_MAX / 4) - (int64_t)(meta->wall / DFS_SECONDS);
+
+    server->skews_s[1] = server->skews_s[0];
+    server->skews_s[0] = is_close(meta, skew_s) ? 0 : skew_s;
+}
+
+/* One report may only have been delayed. */
+static int64_t skew_of(const struct meta_auth_server *server)
+{
+    return server->report.wall_s != 0 && server->skews_s[1] != 0 ? server->skews_s[0] : 0;
+}
+
+static bool agrees(const struct meta_auth_server *server)
+{
+    return server->report.wall_s != 0 && server->skews_s[0] == 0;
+}
+
+/* It differs from the leader, and another host agrees with the leader. Of only two clocks, either may be right. */
+static bool has_wrong_clock(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
+                            const struct meta_auth_server *server)
+{
+    const struct meta_r_hosts *record = &meta->hosts->record;
+
+    for (uint32_t i = 0; i < record->hosts_count && skew_of(server) != 0; i++)
+        if (!dfs_id_equal(&record->hosts[i].meta_node, &meta->config.node) &&
+            agrees(server_at(primary, &record->hosts[i].auth)))
+            return true;
+    return false;
+}
+
+int64_t meta_auth_primary_skew_s(const struct meta_auth_primary *primary, const struct dfs_addr *addr)
+{
+    return skew_of(server_at(primary, addr));
+}
+
+bool meta_auth_primary_own_clock_is_wrong(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+{
+    for (uint32_t i = 0; i < primary->count; i++) {
+        const int64_t skew_s = skew_of(&primary->servers[i]);
+        uint32_t votes = 0;
+
+        for (uint32_t k = 0; k < primary->count && skew_s != 0; k++)
+            votes += skew_of(&primary->servers[k]) != 0 && is_close(meta, skew_of(&primary->servers[k]) - skew_s);
+        if (votes >= 2 && votes > primary->count / 2)
+            return true;
+    }
+    return false;
+}
+
 /* Handover --------------------------------------------------------------------------------------------------------- */
 
 /* The clock keeps turns unique even if the journal was restored. */
@@ -114,7 +173,8 @@ static int successor(const struct dfs_meta *meta, const struct meta_auth_primary
         const uint64_t merit = dfs_addr_equal(&host->auth, &primary->addr) ? 1 : 1 + server->report.edition;
 
         if ((host->flags & (DFS_HOST_WITNESS | DFS_HOST_JOINING | DFS_HOST_LEAVING)) == 0 &&
-            has_all_changes(meta, server) && !server->report.cannot_write && merit > newest) {
+            has_all_changes(meta, server) && !server->report.cannot_write && !has_wrong_clock(meta, primary, server) &&
+            merit > newest) {
             newest = merit;
             best = (int)i;
         }
@@ -133,7 +193,9 @@ static void hand_over(struct dfs_meta *meta, struct meta_auth_primary *primary)
     meta_hosts_apply(&next, &meta->hosts->record);
     (void)snprintf(words, sizeof words, "the primary auth server on %s %s; promoting the one on %s",
                    primary_of(&next.record)->name.at,
-                   server_at(primary, &primary->addr)->report.cannot_write ? "cannot write" : "is down",
+                   server_at(primary, &primary->addr)->report.cannot_write ? "cannot write"
+                   : skew_of(server_at(primary, &primary->addr)) != 0      ? "has a wrong clock"
+                                                                           : "is down",
                    next.names[chosen]);
     dfs_trace_note(&meta->env, DFS_UNREACHABLE, words);
     for (uint32_t i = 0; i < next.record.hosts_count; i++)
@@ -223,7 +285,7 @@ static void on_primary_report(struct dfs_meta *meta, struct meta_auth_primary *p
     if (record->auth_edition == 0 || !report->is_primary || report->turn != record->auth_turn ||
         report->edition < record->auth_edition)
         return;
-    if (!report->cannot_write)
+    if (!report->cannot_write && !has_wrong_clock(meta, primary, server_at(primary, &primary->addr)))
         primary->working_at = meta->fair;
     if (report->settled > record->auth_edition)
         record_edition(meta, report->turn, report->settled);
@@ -262,6 +324,7 @@ static void send_order(struct dfs_meta *meta, const struct meta_auth_primary *pr
                                            .turn = record->auth_turn,
                                            .recorded = record->auth_edition,
                                            .enforced = enforced_edition(meta, primary),
+                                           .has_wrong_clock = has_wrong_clock(meta, primary, server),
                                            .primary = host->auth,
                                            .name = host->name};
 
@@ -321,6 +384,7 @@ void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primar
     }
     server->is_old = false;
     server->report = *(const struct dfs_m_auth_report *)in->body;
+    note_clock(meta, server);
     stop_recording_if_unsafe(meta, primary);
     if (dfs_addr_equal(&server->addr, &primary->addr))
         on_primary_report(meta, primary, &server->report);

@@ -17,6 +17,7 @@ struct meta_auth_server {
     dfs_time_ns leased_until;        /* it may serve logins until then, by an order of this leader or an earlier one */
     bool is_old;                     /* it has replied with its keys */
     struct dfs_m_auth_report report; /* on the open connection; all zeros: none */
+    int64_t skews_s[2]; /* of its clock against this server's, in the last two reports; 0: within the limit */
 };
 
 /* All zeros is the initial state. */
@@ -40,6 +41,10 @@ const char *meta_auth_primary_carry_over(const struct dfs_meta *meta, const stru
 /* Why the running auth server at `addr` cannot do its job, as a clause; NULL: no reason is known. */
 const char *meta_auth_primary_defect(const struct dfs_meta *meta, const struct meta_auth_primary *primary,
                                      const struct dfs_addr *addr);
+/* By how much the clock of the auth server at `addr` is ahead of this server's; 0: they agree, or that is not known. */
+int64_t meta_auth_primary_skew_s(const struct meta_auth_primary *primary, const struct dfs_addr *addr);
+/* Most control hosts agree on another time than this server's. */
+bool meta_auth_primary_own_clock_is_wrong(const struct dfs_meta *meta, const struct meta_auth_primary *primary);
 /* The primary should have been replaced by now. */
 bool meta_auth_primary_is_overdue(const struct dfs_meta *meta, const struct meta_auth_primary *primary);
 /* Whether a secondary will replace a primary that is down, as a clause. NULL: there are no control hosts. */

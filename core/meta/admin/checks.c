@@ -575,6 +575,15 @@ static void check_shared(const struct saying *saying)
             (unsigned long long)(used / 1000000), (unsigned long long)(meta_servers_room(meta) / 1000000));
 }
 
+static void check_clock(const struct saying *saying, const char *whose, const struct dfs_addr *auth)
+{
+    const long long skew_s = meta_auth_primary_skew_s(&saying->meta->hello->primary, auth);
+
+    if (skew_s != 0)
+        say(saying, META_CHECK_CLOCKS_DIFFER, NULL, "%sits clock is %lld s %s that of the metadata leader", whose,
+            skew_s > 0 ? skew_s : -skew_s, skew_s > 0 ? "ahead of" : "behind");
+}
+
 static void check_other_auth(const struct saying *saying, uint32_t index, bool is_probed)
 {
     const struct meta_hello *hello = saying->meta->hello;
@@ -591,6 +600,7 @@ static void check_other_auth(const struct saying *saying, uint32_t index, bool i
         say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; this secondary cannot serve logins if the primary fails",
             whose, other->failure);
     check_certificate(saying, NULL, whose, other->certificate_s);
+    check_clock(saying, whose, &saying->meta->config.auth_others.at[index].addr);
 }
 
 /* `reason`: why the primary does not work. */
@@ -627,6 +637,7 @@ static void check_auth(const struct saying *saying)
     else if (meta_auth_primary_is_overdue(saying->meta, &saying->meta->hello->primary))
         check_primary_auth(saying, "it cannot accept changes");
     check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
+    check_clock(saying, whose, &saying->meta->config.auth);
     for (uint32_t i = 0; i < saying->meta->config.auth_others.count; i++)
         check_other_auth(saying, i, why == NULL && first == NULL);
 }

@@ -76,6 +76,7 @@
     X(SECOND_AUTH_AWAY, \
       "start dfs-auth there; if it is running, check its log; if that host is permanently lost, remove its " \
       "address from \"auth\" in the metadata server's configuration") \
+    X(CLOCKS_DIFFER, "correct the clock that is wrong, and run NTP on all control hosts; logins depend on them") \
     X(OLD_CLIENT, "upgrade the mounts and libdfs programs of that account") \
     X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \
     X(NO_BACKUP, "back up the metadata nightly with dfs meta backup FILE") \

@@ -1,6 +1,7 @@
 #include "core/meta/admin/handover.h"
 
 #include "core/meta/access/audit.h"
+#include "core/meta/access/hello.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/nodes/table.h"
@@ -160,6 +161,16 @@ static void check_disk(struct dfs_meta *meta)
     begin(meta, best, reason);
 }
 
+/* The leader's clock decides whether tokens are valid. */
+static void check_clock(struct dfs_meta *meta)
+{
+    if (!meta_auth_primary_own_clock_is_wrong(meta, &meta->hello->primary))
+        return;
+    for (uint32_t i = 0; i < meta->servers->count && meta_is_serving(meta); i++)
+        if (rank_of(meta, &meta->servers->at[i]) > 0)
+            begin(meta, &meta->servers->at[i], "this server's clock differs from those of the other control hosts");
+}
+
 static void check_leadership(struct dfs_meta *meta)
 {
     struct meta_handover *handover = meta->handover;
@@ -173,6 +184,7 @@ static void check_leadership(struct dfs_meta *meta)
     check_isolation(meta);
     if (meta_is_serving(meta))
         check_disk(meta);
+    check_clock(meta);
 }
 
 void meta_handover_step(struct dfs_meta *meta)
