@@ -184,7 +184,8 @@ def test_a_replaced_host_stays_out() -> None:
             site.dfs("ca", "renew", site.path("host-" + name, name + ".json"))
         site.stop("new")
         site.start_data("old")
-        wait_until(lambda: "was replaced" in pathlib.Path(site.path("old.log")).read_text(), 30, "the old host is told")
+        wait_until(lambda: b"was replaced" in site.log("old"), 30, "the old host is told")
+        site.stop("old")  # both have the same port
         site.start_data("new")
         wait_until(lambda: site.active() == 1 and list(nodes(site)) == ["new"], 30, "the renewed replacement joins")
 
