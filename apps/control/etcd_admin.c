@@ -9,11 +9,15 @@
 #include <admin.pb-c.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define OBSERVE_NS (2 * DFS_SECONDS)
 /* A longer defragmentation continues. Its member does not respond meanwhile, which delays the next one. */
 #define CHANGE_NS (10 * DFS_SECONDS)
 #define POLL_MS 100
+
+#define CATCH_UP_TRIES 10
+#define CATCH_UP_PAUSE_US 200000
 
 struct url {
     char text[DFS_ADDRESS_TEXT_BYTES + 8];
@@ -188,6 +192,22 @@ void etcd_admin_observe(const struct control_local *local, const struct control_
         note_member(hosts, list->members[i], ret_members);
     ret_members->is_known = true;
     admin__member_list__free_unpacked(list, NULL);
+}
+
+bool etcd_admin_keeps_up(const struct control_local *local, const struct control_host *host,
+                         const struct control_members *members)
+{
+    const int leader = leader_of(members);
+
+    for (int tries = 0; leader >= 0 && tries < CATCH_UP_TRIES; tries++) {
+        struct control_member member = {0};
+
+        observe_status(local, host, &member, NULL);
+        if (!member.is_healthy || member.applied >= members->at[leader].applied)
+            return member.is_healthy;
+        (void)usleep(CATCH_UP_PAUSE_US);
+    }
+    return leader < 0;
 }
 
 bool etcd_admin_is_full(const struct control_local *local, const struct control_host *host)

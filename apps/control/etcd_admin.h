@@ -12,6 +12,10 @@ enum dfs_status etcd_admin_load(struct dfs_why *ret_why) DFS_MUST_CHECK;
 void etcd_admin_observe(const struct control_local *local, const struct control_hosts *hosts,
                         struct control_members *ret_members, struct dfs_why *ret_why);
 
+/* Whether the host's member soon applies what the leader had in `members`. One whose disk hangs still responds. */
+bool etcd_admin_keeps_up(const struct control_local *local, const struct control_host *host,
+                         const struct control_members *members);
+
 /* Whether the host's member responds, and reports the NOSPACE alarm. */
 bool etcd_admin_is_full(const struct control_local *local, const struct control_host *host);
 

@@ -123,12 +123,14 @@ static json_t *auth_state_of(const struct request *request, const struct control
 }
 
 /* What the list does not tell about a host; NULL: nothing is wrong. */
-static const char *trouble_of(const struct request *request, const struct control_host *host,
-                              const struct control_member *member)
+static const char *trouble_of(const struct request *request, const struct control_members *members, int index)
 {
+    const struct control_host *host = &request->hosts.at[index];
+    const struct control_member *member = &members->at[index];
+
     if (control_is(host, CONTROL_HOST_VOTER) && !member->is_healthy)
         return member->size_bytes > 0 ? "no majority" : "down";
-    if (host->member != 0 && !member->is_healthy)
+    if (host->member != 0 && (!member->is_healthy || !etcd_admin_keeps_up(request->local, host, members)))
         return "not ready";
     if (!control_serves(host))
         return NULL;
@@ -152,8 +154,7 @@ static enum dfs_status on_list(struct request *request)
     }
     etcd_admin_observe(request->local, hosts, &members, NULL);
     for (int i = 0; i < hosts->count; i++)
-        (void)json_object_set_new(troubles, hosts->at[i].name,
-                                  json_string(trouble_of(request, &hosts->at[i], &members.at[i])));
+        (void)json_object_set_new(troubles, hosts->at[i].name, json_string(trouble_of(request, &members, i)));
     (void)json_object_set_new(request->reply, "list", control_hosts_to_json(hosts));
     (void)json_object_set_new(request->reply, "troubles", troubles);
     return DFS_OK;

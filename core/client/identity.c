@@ -12,6 +12,7 @@
 
 /* Between two refreshes that auth did not answer. Each of them has tried several times. A refused request does not wait for this. */
 #define REFRESH_PAUSE_NS (30 * DFS_SECONDS)
+#define REFUSED_PAUSE_MAX_NS (900 * DFS_SECONDS)
 
 struct login {
     struct client_command base;
@@ -94,7 +95,7 @@ bool dfs_client_identity_is_pending(const struct client_identity *identity)
 
 bool dfs_client_identity_can_login(const struct client_identity *identity)
 {
-    return identity->relogin.user[0] != '\0';
+    return identity->relogin.user[0] != '\0' && !identity->relogin.is_paused;
 }
 
 /* Asking auth --------------------------------------------------------------------------------------------------------------- */
@@ -201,11 +202,13 @@ static void refused(struct client_identity *identity, enum dfs_status status, co
 {
     adopt(identity, "", 0, 0, false);
     identity->refusal = status;
+    (void)dfs_finder_host(&identity->auth.finder, identity->refusal_host);
     (void)snprintf(identity->refusal_words, sizeof identity->refusal_words, "%.*s", (int)words_count, words);
 }
 
 static void relogin_failed(struct client_identity *identity, const struct dfs_auth_client_answer *answer)
 {
+    struct client_relogin *relogin = &identity->relogin;
     const bool is_final = !answer->unanswered && answer->status != DFS_RATE_LIMITED;
 
     identity->is_undecided = !is_final;
@@ -214,10 +217,15 @@ static void relogin_failed(struct client_identity *identity, const struct dfs_au
                             : "cannot renew the login: the auth server is unreachable or busy; retrying");
     if (is_final || identity->token_count == 0)
         refused(identity, answer->status, answer->words, answer->words_count);
-    if (is_final)
-        dfs_wipe(&identity->relogin, sizeof identity->relogin);
-    else
+    if (!is_final) {
         identity->refresh_at = dfs_time_add(identity->clock->now, REFRESH_PAUSE_NS);
+    } else if (relogin->is_credential) {
+        relogin->is_paused = true;
+        relogin->pause_ns = dfs_time_min(dfs_time_max(2 * relogin->pause_ns, REFRESH_PAUSE_NS), REFUSED_PAUSE_MAX_NS);
+        identity->refresh_at = dfs_time_add(identity->clock->now, relogin->pause_ns);
+    } else {
+        dfs_wipe(relogin, sizeof *relogin);
+    }
     identity->changed(identity, CLIENT_LOGIN_GIVEN_UP);
 }
 
@@ -241,6 +249,7 @@ static void refresh_ended(struct client_identity *identity, const struct dfs_aut
     if (answer->status == DFS_OK) {
         const struct dfs_m_token *m = answer->token;
 
+        identity->relogin.pause_ns = 0;
         adopt(identity, m->token.at, m->token.count, m->expires_s, true);
         identity->changed(identity, CLIENT_TOKEN_RENEWED);
         return;
@@ -331,6 +340,7 @@ static void on_timer(struct client_timer *timer)
             return;
         }
     } else if (identity->clock->now >= identity->refresh_at) {
+        identity->relogin.is_paused = false;
         refresh_start(identity);
     }
     set_timer(identity);

@@ -18,11 +18,14 @@ enum client_identity_change {
     CLIENT_LOGIN_GIVEN_UP  /* what waited for the login goes on with the token that is there, or without one */
 };
 
-/* What the client logs in with by itself. Auth's refusal ends it: asking again would only lock the account. */
+/* What the client logs in with by itself. A refused password is dropped, since asking again would only lock the
+ * account. A refused credential is tried again after growing pauses, since the auth server's clock may have been wrong. */
 struct client_relogin {
     char user[DFS_USER_BYTES_MAX + 1]; /* "": nothing */
     char secret[DFS_PASSWORD_BYTES_MAX + 1];
     bool is_credential;
+    bool is_paused;               /* until the next refresh by time */
+    dfs_duration_ns pause_ns;     /* after the last refusal */
     struct dfs_m_login_again ask; /* lent to `auth` */
 };
 
@@ -51,6 +54,7 @@ struct client_identity {
     dfs_time_ns refresh_at;  /* DFS_NEVER: no refresh */
     enum dfs_status refusal; /* auth did not renew the last token, and said this. OK: it has not refused */
     char refusal_words[DFS_WORDS_BYTES_MAX];
+    char refusal_host[DFS_HOST_TEXT_BYTES];
 };
 
 /* The caller owns all arguments, and keeps them until the identity is closed. */

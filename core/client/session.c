@@ -566,10 +566,9 @@ static const struct dfs_incoming *with_reason(const struct client_session *sessi
 
     if (!dfs_client_is_status(in, &answer) || !dfs_client_is_about_token(answer.status))
         return in;
-    dfs_host_text(session->config->auth_name, &session->config->auth, host);
     if (identity->refusal != DFS_OK) {
         answer.status = identity->refusal;
-        dfs_client_say(ret_refusal->words, "auth server at %s %s: %s%s", host,
+        dfs_client_say(ret_refusal->words, "auth server at %s %s: %s%s", identity->refusal_host,
                        dfs_client_is_about_token(answer.status) ? "did not renew the token" : "did not issue a token",
                        identity->refusal_words,
                        answer.status == DFS_UNREACHABLE || answer.status == DFS_TIMEOUT
@@ -580,7 +579,7 @@ static const struct dfs_incoming *with_reason(const struct client_session *sessi
         dfs_client_say(ret_refusal->words,
                        "the token has expired and cannot be renewed: the auth server at %s is unreachable; check that "
                        "it is running",
-                       host);
+                       dfs_finder_host(&identity->auth.finder, host));
     } else {
         return in;
     }

@@ -7,6 +7,7 @@ cause is gone. DFS_SOAK_SEED selects the events, and DFS_SOAK_SECONDS limits the
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import pathlib
@@ -16,7 +17,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import harness
 from certificates import FAKETIME, wrong_clock
@@ -29,7 +30,18 @@ from hosts_rig import Host, Site, page_lines, sh
 HOSTS = ("meta1", "meta2", "meta3", "meta4", "meta5")  # each has a data disk, and three are control hosts
 DISK, STATE = "/srv/disk1", "/var/lib/dfs"
 ROOMY = "size=4g,nr_inodes=1m"
-DATA_PORT = 7402
+META_PORT, DATA_PORT = 7401, 7402
+
+
+@contextlib.contextmanager
+def delayed_syncs(host: Host, program: str, delay: str) -> Iterator[None]:
+    pid = sh("pgrep", "--ns", host.init, "--nslist", "pid", "-x", program).strip()
+    calls = ("--trace=fsync,fdatasync", f"--inject=fsync,fdatasync:delay_enter={delay}")
+    with subprocess.Popen(["strace", "-qqf", "--output=/dev/null", *calls, "--attach", pid]) as tracer:
+        try:
+            yield
+        finally:
+            tracer.terminate()
 
 
 class Driver:
@@ -79,6 +91,10 @@ class Driver:
         host = self.any_host()
         host.kill()
         self.endure(host)
+        if host.name in self.control:
+            other = next(name for name in self.control if name != host.name)
+            self.wait_for(lambda: "failing on 1 more" in self.client.run(f"dfs node safe-to-stop {other} 2>&1 || true"),
+                          "a warning against stopping a second control host")
         host.boot()
 
     def freeze(self) -> None:
@@ -96,10 +112,30 @@ class Driver:
     def close_data_port(self) -> None:
         """Heartbeats still arrive."""
         host = self.any_host()
-        rule = ("ipproto", "tcp", "sport", DATA_PORT, "blackhole")
+        side = self.random.choice(("sport", "dport"))  # of incoming, or of outgoing connections
+        print(side, end=" ", flush=True)
+        rule = ("ipproto", "tcp", side, DATA_PORT, "blackhole")
         sh("ip", "-n", host.space, "rule", "add", *rule)
         self.endure(host)
         sh("ip", "-n", host.space, "rule", "delete", *rule)
+
+    def close_leader_port(self) -> None:
+        """Only its own host's data server still reaches the leader."""
+        host = self.any_host(self.control)
+        self.client.run(f"dfs meta leader {host.name}")
+        rule = ("sport", META_PORT, "blackhole")
+        sh("ip", "-n", host.space, "rule", "add", *rule)
+        time.sleep(5)
+        for load in self.loads:
+            load.goes_on()
+        sh("ip", "-n", host.space, "rule", "delete", *rule)
+
+    def hang_etcd_disk(self) -> None:
+        host = self.any_host(self.control)
+        other = self.site[next(name for name in self.control if name != host.name)]
+        with delayed_syncs(host, "etcd", "40s"):
+            self.wait_for(lambda: "not ready" in other.run("dfs control list || true"), "the list shows the hang")
+            self.endure(host)
 
     def drop_large_packets(self) -> None:
         """Only small messages pass, such as heartbeats."""
@@ -111,13 +147,8 @@ class Driver:
 
     def slow_disk(self) -> None:
         host = self.any_host()
-        pid = sh("pgrep", "--ns", host.init, "--nslist", "pid", "-x", "dfs-data").strip()
-        delay = ("--trace=fsync,fdatasync", "--inject=fsync,fdatasync:delay_enter=1200ms")
-        with subprocess.Popen(["strace", "-qqf", "--output=/dev/null", *delay, "--attach", pid]) as tracer:
-            try:
-                self.endure(host)
-            finally:
-                tracer.terminate()
+        with delayed_syncs(host, "dfs-data", "1200ms"):
+            self.endure(host)
 
     def set_wrong_clock(self) -> None:
         """The daemons run with it for long enough to renew their certificates, and then restart."""
@@ -196,7 +227,8 @@ class Driver:
 
 EVENTS = (Driver.reboot, Driver.crash, Driver.freeze, Driver.cut_cable, Driver.close_data_port, Driver.exhaust_inodes,
           Driver.fill_leader_disk, Driver.replace_disk, Driver.add_and_remove_disk, Driver.replace_control_host,
-          Driver.upgrade, Driver.drop_large_packets, Driver.slow_disk, Driver.set_wrong_clock)
+          Driver.upgrade, Driver.drop_large_packets, Driver.slow_disk, Driver.set_wrong_clock, Driver.close_leader_port,
+          Driver.hang_etcd_disk)
 
 
 def test_mixed_failures() -> None:

@@ -353,6 +353,24 @@ static bool has_name(json_t *list, const char *name)
     return false;
 }
 
+static bool is_argument(const struct cli_options *cli, const char *name)
+{
+    for (int i = 0; i < cli->options.arguments_count; i++)
+        if (strcmp(cli->options.arguments[i], name) == 0)
+            return true;
+    return false;
+}
+
+static bool has_failed_member(json_t *control, const char *host)
+{
+    json_t *members = json_object_get(control, "etcd");
+
+    for (size_t i = 0; i < json_array_size(members); i++)
+        if (strcmp(cli_text_of(json_array_get(members, i), "name"), host) == 0)
+            return json_is_string(json_object_get(json_array_get(members, i), "failure"));
+    return false;
+}
+
 /* The verdict is about data servers. Stopping their whole hosts may also stop the control hosts of the same names. */
 static int warn_of_control_hosts(struct cli_session *session, const struct cli_options *cli)
 {
@@ -360,14 +378,22 @@ static int warn_of_control_hosts(struct cli_session *session, const struct cli_o
     const int rc = cli_session_do(session, "SAFE-TO-STOP", DFS_CLIENT_HEALTH, NULL, take_control, &control);
     json_t *hosts = json_object_get(control, "control_hosts");
     size_t named = 0;
+    size_t failed = 0;
+    char others[64] = "";
 
-    for (int i = 0; i < cli->options.arguments_count; i++)
-        named += has_name(hosts, cli->options.arguments[i]);
-    if (named > 0 && 2 * named >= json_array_size(hosts))
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const char *name = cli_text_of(json_array_get(hosts, i), "name");
+
+        named += is_argument(cli, name);
+        failed += !is_argument(cli, name) && has_failed_member(control, name);
+    }
+    if (failed > 0)
+        (void)snprintf(others, sizeof others, ", and etcd is failing on %zu more", failed);
+    if (named > 0 && 2 * (named + failed) >= json_array_size(hosts))
         (void)fprintf(stderr,
-                      "warning: these names include %zu of %zu control hosts; stop only their data servers, because "
+                      "warning: these names include %zu of %zu control hosts%s; stop only their data servers, because "
                       "the cluster stops without a majority of its control hosts\n",
-                      named, json_array_size(hosts));
+                      named, json_array_size(hosts), others);
     json_decref(control);
     return rc;
 }

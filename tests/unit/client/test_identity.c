@@ -580,8 +580,8 @@ static void an_older_auth_keeps_no_login(void **state)
     assert_words(r, 2, "too old to issue refresh credentials");
 }
 
-/* More attempts would only lock the account. */
-static void a_refused_login_is_not_tried_again(void **state)
+/* An attempt for each command would lock the account. */
+static void a_refused_credential_is_tried_ever_more_rarely(void **state)
 {
     struct client_rig *r = *state;
 
@@ -592,9 +592,11 @@ static void a_refused_login_is_not_tried_again(void **state)
         client_rig_put(r, id, "a/one", 1000);
         assert_status(r, id, DFS_LOGIN_FAILED);
         assert_words(r, id, "10.0.0.1:7001 did not issue a token: auth says no");
-        client_rig_pass(r, 60 * DFS_SECONDS);
+        client_rig_pass(r, 5 * DFS_SECONDS);
     }
     assert_int_equal(r->asked[DFS_MSG_LOGIN_AGAIN], 1);
+    client_rig_pass(r, 400 * DFS_SECONDS);
+    assert_int_equal(r->asked[DFS_MSG_LOGIN_AGAIN], 4); /* after 30, 90 and 210 s */
 }
 
 static void a_client_logs_in_when_auth_is_back(void **state)
@@ -644,7 +646,7 @@ int main(void)
         STORY(a_client_logs_in_again_in_the_middle_of_a_command),
         STORY(a_client_without_a_token_logs_in_first),
         STORY(a_new_credential_takes_the_place_of_the_old_one),
-        STORY(a_refused_login_is_not_tried_again),
+        STORY(a_refused_credential_is_tried_ever_more_rarely),
         STORY(a_client_logs_in_when_auth_is_back),
     };
 
