@@ -64,8 +64,8 @@ static void start_judge(struct data_start *start)
                        "this is the right disk, start once with --fresh-store, which keeps the blocks");
     } else { /* most often a disk that is not mounted: nothing is written under its mount point */
         start_unusable(start, DFS_BAD_CONFIG,
-                       "the data directory is not initialized; mount the disk if it is unmounted. For a new or "
-                       "replaced disk only: start once with --fresh-store");
+                       "the data directory is not initialized; mount the disk if it is unmounted. For a replaced "
+                       "disk, run dfs node join --replace; for a new server, start once with --fresh-store");
     }
 }
 

@@ -26,6 +26,8 @@
 /* The disk must be unfit for this long. By then a checkpoint has cured a single error, and the standbys have reported
  * whether theirs are in the same state. */
 #define UNFIT_NS (8 * DFS_SECONDS)
+/* So many heartbeat intervals without the heartbeats of most data servers are no burst of losses. */
+#define DEAF_INTERVALS 10
 /* A server that leads because data servers could not reach the last leader may be no better off. It does not hand the
  * term back for this long, unless its own trouble is new. */
 #define CALLED_NS (600 * DFS_SECONDS)
@@ -95,7 +97,7 @@ static bool is_reached(struct dfs_meta *meta)
     const bool has_grown = in_contact > handover->in_contact;
 
     handover->in_contact = in_contact;
-    if (in_contact > missing)
+    if (in_contact > missing + 2 * states[DFS_NODE_JOINING])
         handover->keeps_few_until = 0;
     return in_contact > 0 && (in_contact >= missing || has_grown || meta->fair < handover->keeps_few_until);
 }
@@ -133,20 +135,12 @@ static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *s
     return server->told.disk.state == DFS_DISK_STATE_UNREPORTED;
 }
 
-static void check_disk(struct dfs_meta *meta)
+/* NULL: none can take over. */
+static const struct meta_server *best_standby(const struct dfs_meta *meta)
 {
-    struct meta_handover *handover = meta->handover;
-    const uint8_t state = meta_own_disk_report(meta).state;
     const struct meta_server *best = NULL;
     unsigned best_rank = 0;
-    char reason[64];
 
-    if (meta_disk_is_fit(state))
-        handover->stays_until = 0;
-    if (!meta_disk_is_unfit(state))
-        handover->fit_at = meta->fair;
-    if (meta->fair - handover->fit_at < UNFIT_NS || meta->fair < handover->stays_until)
-        return;
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const unsigned rank = rank_of(meta, &meta->servers->at[i]);
 
@@ -155,6 +149,49 @@ static void check_disk(struct dfs_meta *meta)
             best_rank = rank;
         }
     }
+    return best;
+}
+
+static bool lacks_most_heartbeats(const struct meta_nodes *nodes)
+{
+    uint32_t blocked = 0;
+
+    for (uint32_t i = 0; i < nodes->count; i++)
+        blocked += nodes->by_index[i]->udp_blocked && !nodes->by_index[i]->forgotten;
+    return blocked > nodes->states[DFS_NODE_ACTIVE] + nodes->states[DFS_NODE_DRAINING];
+}
+
+/* Data servers whose connections work call no standby, so only a trial shows whether one would do better. */
+static void check_heartbeats(struct dfs_meta *meta)
+{
+    struct meta_handover *handover = meta->handover;
+
+    if (meta->fair < handover->count_at || meta->fair < handover->keeps_few_until)
+        return;
+    handover->count_at = meta->fair + meta->config.heartbeat_interval_ns;
+    handover->deafness = lacks_most_heartbeats(meta->nodes) ? handover->deafness + 1 : 0;
+    const struct meta_server *best = handover->deafness >= DEAF_INTERVALS ? best_standby(meta) : NULL;
+
+    if (best == NULL)
+        return;
+    meta->lead->is_isolated = true;
+    begin(meta, best, "the heartbeats of most data servers do not arrive here");
+}
+
+static void check_disk(struct dfs_meta *meta)
+{
+    struct meta_handover *handover = meta->handover;
+    const uint8_t state = meta_own_disk_report(meta).state;
+    char reason[64];
+
+    if (meta_disk_is_fit(state))
+        handover->stays_until = 0;
+    if (!meta_disk_is_unfit(state))
+        handover->fit_at = meta->fair;
+    if (meta->fair - handover->fit_at < UNFIT_NS || meta->fair < handover->stays_until)
+        return;
+    const struct meta_server *best = best_standby(meta);
+
     if (best == NULL)
         return;
     (void)snprintf(reason, sizeof reason, "this server's disk %s", meta_disk_trouble(state));
@@ -164,11 +201,11 @@ static void check_disk(struct dfs_meta *meta)
 /* The leader's clock decides whether tokens are valid. */
 static void check_clock(struct dfs_meta *meta)
 {
-    if (!meta_auth_primary_own_clock_is_wrong(meta, &meta->hello->primary))
-        return;
-    for (uint32_t i = 0; i < meta->servers->count && meta_is_serving(meta); i++)
-        if (rank_of(meta, &meta->servers->at[i]) > 0)
-            begin(meta, &meta->servers->at[i], "this server's clock differs from those of the other control hosts");
+    const struct meta_server *best =
+        meta_auth_primary_own_clock_is_wrong(meta, &meta->hello->primary) ? best_standby(meta) : NULL;
+
+    if (best != NULL)
+        begin(meta, best, "this server's clock differs from those of the other control hosts");
 }
 
 static void check_leadership(struct dfs_meta *meta)
@@ -183,8 +220,11 @@ static void check_leadership(struct dfs_meta *meta)
     }
     check_isolation(meta);
     if (meta_is_serving(meta))
+        check_heartbeats(meta);
+    if (meta_is_serving(meta))
         check_disk(meta);
-    check_clock(meta);
+    if (meta_is_serving(meta))
+        check_clock(meta);
 }
 
 void meta_handover_step(struct dfs_meta *meta)

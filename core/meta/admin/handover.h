@@ -1,6 +1,6 @@
 /*
- * handover.h - the leader passes its term to a standby: on request, because few data servers reach it, or because it
- * cannot write to its disk (persist/own_disk.h).
+ * handover.h - the leader passes its term to a standby: on request, because few data servers reach it, because its
+ * clock is wrong, or because it cannot write to its disk (persist/own_disk.h).
  *
  * It stops as for a shutdown, but without a checkpoint, and then fails with SUPERSEDED, so that its host restarts it
  * as a standby. If the successor does not claim the term within lead_timeout, any server may.
@@ -18,6 +18,8 @@ struct meta_handover {
     dfs_time_ns fit_at;          /* its disk was last not known to be unfit, or it became the leader */
     dfs_time_ns stays_until;     /* an unfit disk causes no handover before this */
     dfs_time_ns keeps_few_until; /* before this, a single data server is enough */
+    dfs_time_ns count_at;        /* the data servers whose heartbeats are blocked are counted next */
+    uint32_t deafness;           /* counts in a row in which they are the majority */
     uint32_t in_contact;         /* data servers, at the last step */
 };
 
