@@ -201,9 +201,12 @@ static void hand_auth_over(struct dice *dice)
     sim_host_refs_add(&sim_swarm_fault(&dice->swarm, SIM_FAULT_CONTROL_HOSTS, MS(500), 0)->hosts, SIM_HOST_ALL_META, 0);
     if (hits(dice, AUTH_DISK_PERCENT)) {
         struct sim_fault *fault =
-            sim_swarm_fault(&dice->swarm, SIM_FAULT_DISK_FULL, at_ns - S(1), MS(roll(dice, 12000, 20000)));
+            sim_swarm_fault(&dice->swarm, SIM_FAULT_DISK_FULL, at_ns, MS(roll(dice, 16000, 28000)));
 
         sim_host_refs_add(&fault->hosts, SIM_HOST_AUTH, hits(dice, 30));
+        /* A primary that stays in office shows only after the handover is overdue. */
+        if (scenario->duration_ns < S(35))
+            scenario->duration_ns = S(35);
         return;
     }
     fail_auth(dice, 0, at_ns, MS(roll(dice, 9000, 16000)));
