@@ -46,7 +46,7 @@ static void renew(const struct dfs_auth_registry *registry, struct dfs_link *lin
     const struct dfs_peer *peer = &link->peer;
 
     issue(registry, link, request, public_key, peer->role, &peer->node,
-          (struct dfs_tenure){.since_s = peer->role == DFS_ROLE_DATA ? peer->tenure.since_s : 0});
+          peer->role == DFS_ROLE_DATA ? peer->tenure : (struct dfs_tenure){0});
 }
 
 bool dfs_auth_token_replaces(struct dfs_text user, struct dfs_id *ret_node)

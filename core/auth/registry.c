@@ -929,7 +929,8 @@ const char *dfs_auth_registry_keys_refusal(const struct dfs_auth_registry *regis
 
     if (registry->clock->now < registry->quiet_until && !registry->config->only_commands)
         return "the auth server is checking whether its accounts are current; try again";
-    if (dfs_auth_registry_edition(registry) < registry->order.recorded)
+    /* Without a lease there may be no leader, and none can start without the keys. */
+    if (dfs_auth_registry_edition(registry) < registry->order.recorded && registry->clock->mono < registry->lease_until)
         return "this auth server lacks the latest account changes; see dfs status";
     if (dfs_auth_registry_is_cut_off(registry))
         return "this auth server has had no contact with the metadata leader for longer than follow_limit, and may no "

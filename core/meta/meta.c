@@ -579,7 +579,8 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_replication_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
         meta_following_step(meta);
-        next = dfs_time_min(next, meta_auth_primary_step(meta, &meta->hello->primary));
+        next = dfs_time_min(
+            next, meta_auth_primary_step(meta, &meta->hello->primary, dfs_verifier_has_keys(meta->hello->verifier)));
     }
     return next;
 }

@@ -415,15 +415,16 @@ static dfs_time_ns keep_connected(struct dfs_meta *meta, struct meta_auth_server
     return dfs_time_add(meta->fair, SILENT_NS);
 }
 
-dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_primary *primary)
+dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_primary *primary, bool has_keys)
 {
     dfs_time_ns next = DFS_NEVER;
 
     follow_hosts(meta, primary);
     if (primary->count == 0 || dfs_version_capped(DFS_PROTOCOL_7, meta->config.protocol_cap) < DFS_PROTOCOL_7)
         return DFS_NEVER;
-    /* A journal that may be outdated must not direct the auth servers, nor judge them. */
-    const bool is_trusted = meta_following_trouble(meta) == NULL;
+    /* A journal that may be outdated must not direct the auth servers, nor judge them. And a server that is told
+     * that it is behind withholds the keys. */
+    const bool is_trusted = meta_following_trouble(meta) == NULL && has_keys;
 
     if (!is_trusted)
         primary->working_at = meta->fair;

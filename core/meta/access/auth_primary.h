@@ -30,7 +30,7 @@ struct meta_auth_primary {
 };
 
 /* Both only while the server leads. The step returns the next deadline (mono). */
-dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_primary *primary);
+dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_primary *primary, bool has_keys);
 void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primary *primary, struct meta_peer *peer,
                                   const struct dfs_incoming *in);
 

@@ -30,13 +30,22 @@
 #define DEAF_INTERVALS 10
 /* A server that leads because data servers could not reach the last leader may be no better off. It does not hand the
  * term back for this long, unless its own trouble is new. */
-#define CALLED_NS (600 * DFS_SECONDS)
+#define CALLED_NS (120 * DFS_SECONDS)
 
 static bool can_lead(const struct dfs_meta *meta, const struct meta_server *server)
 {
     return meta->now - server->heard_at < REPORT_FRESH_NS && server->told.ahead == 0 &&
            !meta->servers->is_engine_full && !meta_hosts_revokes(meta->hosts, &server->id) &&
            !dfs_id_equal(&server->id, &meta->config.node);
+}
+
+/* It would pass the term on at once. */
+static bool has_wrong_clock(const struct dfs_meta *meta, const struct meta_server *server)
+{
+    const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &server->id);
+
+    return host != NULL && meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) != 0 &&
+           !meta_auth_primary_own_clock_is_wrong(meta, &meta->hello->primary);
 }
 
 static void begin(struct dfs_meta *meta, const struct meta_server *successor, const char *reason)
@@ -79,7 +88,7 @@ static void look_for_calls(struct dfs_meta *meta)
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const struct meta_server *server = &meta->servers->at[i];
 
-        if (server->told.is_called != 0 && can_lead(meta, server) &&
+        if (server->told.is_called != 0 && can_lead(meta, server) && !has_wrong_clock(meta, server) &&
             meta->fair - handover->reached_at >= SILENCE_NS + (meta->now - server->heard_at)) {
             handover->called_at = meta->fair;
             handover->called = server->id;
@@ -128,11 +137,22 @@ static void check_isolation(struct dfs_meta *meta)
 /* 0: it must not take over from an unfit leader. An older server is the last resort; it never hands the term back. */
 static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *server)
 {
-    if (!can_lead(meta, server))
+    if (!can_lead(meta, server) || has_wrong_clock(meta, server))
         return 0;
+    if (meta_disk_is_fit(server->told.disk.state) && meta->lead->was_called &&
+        dfs_id_equal(&server->id, &meta->lead->predecessor))
+        return 1; /* it may still be isolated */
     if (meta_disk_is_fit(server->told.disk.state))
         return server->told.disk.state == DFS_DISK_STATE_OK ? 3 : 2;
     return server->told.disk.state == DFS_DISK_STATE_UNREPORTED;
+}
+
+/* In the circle of all ids, starting at this server's. So repeated handovers try every server. */
+static bool comes_before(const struct dfs_meta *meta, const struct dfs_id *a, const struct dfs_id *b)
+{
+    const bool is_a_later = dfs_id_compare(a, &meta->config.node) > 0;
+
+    return is_a_later != (dfs_id_compare(b, &meta->config.node) > 0) ? is_a_later : dfs_id_compare(a, b) < 0;
 }
 
 /* NULL: none can take over. */
@@ -144,7 +164,8 @@ static const struct meta_server *best_standby(const struct dfs_meta *meta)
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const unsigned rank = rank_of(meta, &meta->servers->at[i]);
 
-        if (rank > best_rank) {
+        if (rank > best_rank ||
+            (rank == best_rank && rank > 0 && comes_before(meta, &meta->servers->at[i].id, &best->id))) {
             best = &meta->servers->at[i];
             best_rank = rank;
         }

@@ -207,7 +207,8 @@ static bool note_unreadable(const struct dfs_meta *meta, char ret_words[DFS_WORD
 {
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
                    "some files may be unreadable, because all replicas of a block can be on stopped data servers");
-    return meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) >= meta->config.replication;
+    return meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) >=
+           dfs_max(1, meta_repair_least(meta->repair, meta->config.replication).servers);
 }
 
 static bool note_few_hosts(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])

@@ -163,6 +163,7 @@ void meta_lead_claim(struct meta_lead *lead, uint64_t epoch, uint64_t first)
                                      .root = lead->who.root};
 
     lead->was_called = lead->term.was_isolated != 0 && dfs_id_equal(&lead->term.successor, &lead->who.node);
+    lead->predecessor = lead->term.node;
     if (lead->phase == META_LEAD_FOLLOWING)
         enter(lead, META_LEAD_CLAIMING, "timeout");
     submit_claim(lead, &term, first);

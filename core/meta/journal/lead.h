@@ -62,11 +62,12 @@ struct meta_lead {
     bool claiming;                 /* the log has not answered it */
     dfs_time_ns claim_again_at;    /* after a claim that the log had no space for */
 
-    struct dfs_id successor; /* gets the term when it is released; zeros: any server */
-    bool is_isolated;        /* the reason for that: data servers cannot reach this server */
-    bool was_called;         /* the previous leader named this server for that reason */
-    bool yields;             /* other standbys are better suited, so this one claims later */
-    bool has_led;            /* this process has had the term */
+    struct dfs_id successor;   /* gets the term when it is released; zeros: any server */
+    bool is_isolated;          /* the reason for that: data servers cannot reach this server */
+    bool was_called;           /* the previous leader named this server for that reason */
+    struct dfs_id predecessor; /* that leader */
+    bool yields;               /* other standbys are better suited, so this one claims later */
+    bool has_led;              /* this process has had the term */
     uint64_t beats;
     dfs_time_ns beat_due;
     bool beating;   /* a beat or a check of the term is on its way */

@@ -53,11 +53,10 @@ static bool can_probe(const struct meta_node *from, const struct meta_node *to)
     return from != to && is_settled(from) && is_settled(to) && from->control.version >= DFS_PROTOCOL_7;
 }
 
-/* The next heartbeat of `from` starts it. */
-static void want_probe(struct meta_node *from, const struct meta_node *to)
+/* A heartbeat of `from` starts it. false: it cannot be done. */
+static bool want_probe(struct meta_node *from, const struct meta_node *to)
 {
-    if (can_probe(from, to))
-        (void)meta_links_add(&from->evidence.links, to->index);
+    return can_probe(from, to) && meta_links_add(&from->evidence.links, to->index) != NULL;
 }
 
 /* Peers take turns. One on the same host would reach a loopback address, and a blamed one may reach nobody. */
@@ -92,8 +91,8 @@ static void probe_routinely(const struct dfs_meta *meta, struct meta_node *node)
     if (partner == NULL)
         return;
     node->evidence.partner = partner->index;
-    want_probe(partner, node);
-    want_probe(node, partner);
+    (void)want_probe(partner, node);
+    (void)want_probe(node, partner);
 }
 
 /* One of its links has failed. The others tell which end is at fault, and how far the failure extends. */
@@ -108,27 +107,39 @@ static void survey(const struct dfs_meta *meta, struct meta_node *node)
         struct meta_node *peer = nodes->by_index[(node->evidence.partner + i) % nodes->count];
 
         peers += peer != node && is_settled(peer);
-        want_probe(peer, node);
-        want_probe(node, peer);
+        (void)want_probe(peer, node);
+        (void)want_probe(node, peer);
     }
+}
+
+/* The one that has waited longest, so that retries of broken links starve no other. NULL: none is due. */
+static struct meta_link *next_due(const struct dfs_meta *meta, struct meta_node *from)
+{
+    struct meta_links *links = &from->evidence.links;
+    struct meta_link *next = NULL;
+
+    for (uint32_t i = 0; i < links->count; i++) {
+        struct meta_link *link = &links->at[i];
+
+        if (link->due <= meta->fair && (next == NULL || link->due < next->due) &&
+            can_probe(from, meta_node_at(meta, link->to)))
+            next = link;
+    }
+    return next;
 }
 
 static void send_probes(struct dfs_meta *meta, struct meta_node *from)
 {
-    struct meta_links *links = &from->evidence.links;
+    struct meta_link *link;
 
-    for (uint32_t i = 0, sent = 0; i < links->count && sent < PROBES_PER_HEARTBEAT; i++) {
-        struct meta_link *link = &links->at[i];
+    for (uint32_t sent = 0; sent < PROBES_PER_HEARTBEAT && (link = next_due(meta, from)) != NULL; sent++) {
         const struct meta_node *to = meta_node_at(meta, link->to);
 
-        if (meta->fair < link->due || !can_probe(from, to))
-            continue;
         /* The result may be lost with the prober's connection. */
         link->due = meta->fair + dfs_time_max(PROBE_EVERY_NS, 2 * meta->config.connect_timeout_ns);
         link->sent_at = meta->fair;
         meta_send(meta, from->control.peer, 0, DFS_MSG_PROBE,
                   &(struct dfs_m_probe){.node = to->id, .addr = to->addr, .serial = link->sent_at});
-        sent++;
     }
 }
 
@@ -180,12 +191,12 @@ void meta_on_probed(struct dfs_meta *meta, struct meta_peer *peer, uint32_t requ
     }
     link->sent_at = 0;
     link->due = meta->fair + PROBE_SOON_NS;
+    meta->nodes->links_changed = true; /* the blame also depends on which servers take blocks */
     /* UNAVAILABLE: the prober could not try. */
     if (body->status == DFS_UNAVAILABLE || link->failures == META_LINK_FAILURES || !is_settled(to))
         return;
     link->due = meta->fair;
     link->cause = body->status;
-    meta->nodes->links_changed = true;
     if (link->failures++ == 0) {
         survey(meta, to);
         survey(meta, from);
@@ -197,7 +208,7 @@ void meta_evidence_on_complaint(const struct dfs_meta *meta, struct meta_node *f
     if (from == NULL || !can_probe(from, to))
         from = next_partner(meta, to);
     if (from != NULL)
-        want_probe(from, to);
+        (void)want_probe(from, to);
 }
 
 bool meta_evidence_is_awaited(const struct dfs_meta *meta, const struct meta_node *node)
@@ -205,9 +216,7 @@ bool meta_evidence_is_awaited(const struct dfs_meta *meta, const struct meta_nod
     struct meta_node *partner =
         node->evidence.was_reached || node->evidence.is_blamed ? NULL : next_partner(meta, node);
 
-    if (partner != NULL)
-        want_probe(partner, node);
-    return partner != NULL;
+    return partner != NULL && want_probe(partner, node);
 }
 
 /* Disks -------------------------------------------------------------------------------------------------- */

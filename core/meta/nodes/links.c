@@ -1,9 +1,12 @@
 #include "core/meta/nodes/links.h"
 
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/meta/nodes/table.h"
 
 #include <string.h>
+
+#define HOST_WEIGHT UINT64_C(720720) /* every count up to 16 divides it */
 
 struct meta_link *meta_links_find(struct meta_links *links, uint16_t to)
 {
@@ -47,10 +50,22 @@ const struct meta_link *meta_link_broken(const struct meta_nodes *nodes, uint16_
 
 /* Of the links between a server and those that are not blamed yet. */
 struct tally {
-    uint32_t failures; /* also of links that are not broken yet, which tell early which end is at fault */
+    uint64_t failures; /* weighted; also of links that are not broken yet, which tell early which end is at fault */
     uint32_t broken_in;
     uint32_t broken_out;
 };
+
+/* The servers of a host share its weight, so that a host with many disks outvotes nobody. A server that takes
+ * no blocks hardly counts. */
+static uint64_t weight_of(const struct meta_nodes *nodes, uint32_t index)
+{
+    const uint16_t host = dfs_keyring_domain(&nodes->ring, (uint16_t)index).host;
+
+    if ((meta_room_rights(&nodes->rooms, (uint16_t)index) & META_RIGHT_TARGET) == 0 ||
+        !meta_room_fits(&nodes->rooms, (uint16_t)index, 1))
+        return 1;
+    return HOST_WEIGHT / dfs_max(nodes->ring.host_members[host], 1);
+}
 
 static void count_links(const struct meta_nodes *nodes, const bool *blamed, struct tally *ret_tallies)
 {
@@ -63,8 +78,8 @@ static void count_links(const struct meta_nodes *nodes, const bool *blamed, stru
 
             if (blamed[link->to])
                 continue;
-            ret_tallies[from].failures += link->failures;
-            ret_tallies[link->to].failures += link->failures;
+            ret_tallies[from].failures += link->failures * weight_of(nodes, link->to);
+            ret_tallies[link->to].failures += link->failures * weight_of(nodes, from);
             ret_tallies[from].broken_out += link->failures == META_LINK_FAILURES;
             ret_tallies[link->to].broken_in += link->failures == META_LINK_FAILURES;
         }
@@ -76,7 +91,7 @@ static uint64_t guilt_of(const struct meta_node *node, const struct tally *tally
 {
     if (tally->broken_in == 0 && tally->broken_out == 0)
         return 0;
-    return (uint64_t)tally->failures << 17 | (uint64_t)node->evidence.is_blamed << 16 | tally->broken_in;
+    return tally->failures << 17 | (uint64_t)node->evidence.is_blamed << 16 | tally->broken_in;
 }
 
 static bool can_probe(const struct meta_node *node)
@@ -84,38 +99,55 @@ static bool can_probe(const struct meta_node *node)
     return node->member.present && node->version >= DFS_PROTOCOL_7;
 }
 
-void meta_links_blame(const struct meta_nodes *nodes, bool *ret_blamed)
+/* false: no link between the others is broken. */
+static bool blame_worst(const struct meta_nodes *nodes, bool *blamed)
 {
     struct tally tallies[DFS_NODES_MAX];
-    uint32_t probers = 0;
+    uint64_t most = 0;
+    uint32_t worst = 0;
+
+    count_links(nodes, blamed, tallies);
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const uint64_t guilt = guilt_of(nodes->by_index[i], &tallies[i]);
+
+        if (guilt >= most) {
+            most = guilt;
+            worst = i;
+        }
+    }
+    blamed[worst] |= most != 0;
+    return most != 0;
+}
+
+static bool is_unreached(const struct meta_nodes *nodes, uint16_t to)
+{
+    uint32_t broken = 0;
+
+    for (uint16_t from = 0; from < nodes->count; from++) {
+        if (from == to || !can_probe(nodes->by_index[from]))
+            continue;
+        if (meta_link_broken(nodes, from, to) == NULL)
+            return false;
+        broken++;
+    }
+    return broken > 0;
+}
+
+void meta_links_blame(const struct meta_nodes *nodes, bool *ret_blamed)
+{
+    uint32_t left = 0;
+    uint16_t last = 0;
 
     for (uint32_t i = 0; i < nodes->count; i++)
         ret_blamed[i] = !nodes->by_index[i]->member.present;
-    count_links(nodes, ret_blamed, tallies);
-    for (uint32_t i = 0; i < nodes->count; i++)
-        probers += can_probe(nodes->by_index[i]);
-    for (uint32_t i = 0; i < nodes->count; i++) {
-        const uint32_t peers = probers - can_probe(nodes->by_index[i]);
-
-        ret_blamed[i] |= tallies[i].broken_in > 0 && tallies[i].broken_in >= peers;
+    while (blame_worst(nodes, ret_blamed))
+        continue;
+    for (uint16_t i = 0; i < nodes->count; i++) {
+        left += !ret_blamed[i];
+        last = ret_blamed[i] ? last : i;
     }
-    for (;;) {
-        uint64_t most = 0;
-        uint32_t worst = 0;
-
-        count_links(nodes, ret_blamed, tallies);
-        for (uint32_t i = 0; i < nodes->count; i++) {
-            const uint64_t guilt = guilt_of(nodes->by_index[i], &tallies[i]);
-
-            if (guilt >= most) {
-                most = guilt;
-                worst = i;
-            }
-        }
-        if (most == 0)
-            return;
-        ret_blamed[worst] = true;
-    }
+    if (left == 1 && is_unreached(nodes, last))
+        ret_blamed[last] = true;
 }
 
 /* Chains ----------------------------------------------------------------------------------------------------------- */

@@ -44,9 +44,10 @@ bool meta_links_remove(struct meta_links *links, uint16_t to);
 const struct meta_link *meta_link_broken(const struct meta_nodes *nodes, uint16_t from, uint16_t to);
 
 /*
- * Chooses few servers so that no link between the others is broken: those that no peer reaches, and then always the one
- * with the most failures. Of two groups that are cut off from each other, this is the smaller one. `ret_blamed` has an
- * entry for each server, and includes those that are down. O(blamed servers * links).
+ * Chooses few servers so that no link between the others is broken, always the one with the most failures next. Of two
+ * groups that are cut off from each other, this is the one with fewer hosts that take blocks. If only one server is
+ * left and nobody reaches it, it is chosen too. `ret_blamed` has an entry for each server, and includes those that are
+ * down. O(blamed servers * links).
  */
 void meta_links_blame(const struct meta_nodes *nodes, bool *ret_blamed);
 
