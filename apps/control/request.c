@@ -161,7 +161,7 @@ static enum dfs_status on_list(struct request *request)
 }
 
 /* The responding secondary with the newest accounts, preferably this host; -1: none. */
-static int next_primary(const struct request *request)
+static int next_primary(const struct request *request, uint64_t *ret_edition)
 {
     const struct control_hosts *hosts = &request->hosts;
     const int own = control_find_node(hosts, &request->local->node);
@@ -178,6 +178,7 @@ static int next_primary(const struct request *request)
         }
         json_decref(state);
     }
+    *ret_edition = newest;
     return best;
 }
 
@@ -196,12 +197,14 @@ static enum dfs_status begin_removal(struct request *request, int at)
         return REQUEST_REFUSE(request, DFS_REFUSED, "cannot remove %s: %s", host->name, obstacle);
     host->flags |= CONTROL_HOST_LEAVING;
     if (control_is(host, DFS_HOST_PRIMARY)) {
-        const int next = next_primary(request);
+        uint64_t edition;
+        const int next = next_primary(request, &edition);
 
         if (next < 0)
             return REQUEST_REFUSE(
                 request, DFS_REFUSED,
                 "cannot remove %s: no other running host has a copy of the accounts; start dfs-auth here", host->name);
+        (void)json_object_set_new(request->reply, "loses_accounts", json_boolean(edition < hosts->auth_edition));
         host->flags &= ~DFS_HOST_PRIMARY;
         hosts->at[next].flags |= DFS_HOST_PRIMARY;
     }

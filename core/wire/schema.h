@@ -1090,12 +1090,13 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_BOOL(NUM, S, shares_metrics)
 
 /* revision: counts the changes. flags: stored for the control agents. is_shared: the journal is in etcd.
- * ready: a bit for each host whose metadata server responds and has the metadata. */
+ * ready: a bit for each host whose metadata server responds and has the metadata. auth_edition: as in the journal. */
 #define DFS_FIELDS_M_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_HOSTS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX) \
-    LIST(S, revoked, member, DFS_REVOKED_MAX) ID(S, leader) DFS_BOOL(NUM, S, is_shared) DFS_U32(NUM, S, ready)
+    LIST(S, revoked, member, DFS_REVOKED_MAX) ID(S, leader) DFS_BOOL(NUM, S, is_shared) DFS_U32(NUM, S, ready) \
+    DFS_U64(NUM, S, auth_edition)
 
 /* Replaces the list if it still has this revision; otherwise PRECONDITION_FAILED. Identities that leave it are revoked. */
 #define DFS_FIELDS_M_SET_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -23,7 +23,7 @@
  *   - In one of 25, data servers stay partly broken for over a minute (swarm_partial.c).
  *   - One in 25 restores three metadata backups in a row (swarm_backups.c).
  *   - A quarter end with the operator's lifecycle (sim/operator/lifecycle.h), if no server is left with a fault.
- *     Most of these go on with ACLs, other extended attributes and unnamed files.
+ *     Most of these runs also use ACLs, other extended attributes and unnamed files.
  *   - One seed in ten goes beyond the budget: as many servers as there are copies, or more, are lost for good within an
  *     interval. Reading a file that only they had must give DATA_LOST, and fsck must name it. All others must be
  *     readable.

@@ -580,6 +580,29 @@ def test_old_accounts_are_not_backed_up_or_recovered() -> None:
         h2.good("control", "recover", "--yes")
 
 
+def test_removal_warns_of_lost_account_changes() -> None:
+    with Site() as site:
+        h1 = site.start()
+        h2, h3 = site.host("h2").join(h1), site.host("h3").join(h1)
+        h1.wait_for_voters(3)
+        wait_until_managed(site)
+        for host in (h2, h3):
+            host.kill("auth")
+        wait_until(lambda: h1.account("add", "ann", password="a password for ann")[0] == 0, 60, "h1 adds the account")
+        h1.kill()
+        for host in (h2, h3):
+            host.start("auth")
+        said = bytearray()
+
+        def removes() -> bool:
+            code, _, err = run(program("dfs"), "control", "remove", "h1", "--config-dir", h2.etc)
+            said.extend(err)
+            return code == 0
+
+        wait_until(removes, 60, "h1 is removed")
+        expect(b"no running host has the latest account changes" in said, f"no warning: {said!r}")
+
+
 def test_handover_of_the_primary_auth_server() -> None:
     with Site() as site:
         h1 = site.start()

@@ -473,6 +473,9 @@ static int run_remove(struct command *command)
         status = ask_agent(command, json_pack("{s:s, s:s}", "verb", "remove", "name", name), &reply);
     const bool is_cancelled = json_is_true(json_object_get(reply, "cancelled"));
 
+    if (status == DFS_OK && json_is_true(json_object_get(reply, "loses_accounts")))
+        (void)fprintf(stderr, "dfs: warning: no running host has the latest account changes; repeat all recent "
+                              "removals, logouts and password changes\n");
     if (is_cancelled && command->cli.json)
         cli_print_json(json_pack("{s:s}", "cancelled", name));
     else if (is_cancelled)

@@ -93,6 +93,7 @@ void control_hosts_from_wire(const struct dfs_m_hosts_done *message, struct cont
                                         .count = (int)message->hosts_count,
                                         .leader = message->leader,
                                         .is_shared = message->is_shared != 0,
+                                        .auth_edition = message->auth_edition,
                                         .revoked_count = message->revoked_count};
     for (int i = 0; i < ret_hosts->count; i++) {
         const struct dfs_w_host *from = &message->hosts[i];

@@ -41,6 +41,7 @@ struct control_hosts {
     struct control_host at[DFS_METADATA_MAX];
     struct dfs_id leader;
     bool is_shared;
+    uint64_t auth_edition; /* the accounts of this edition have every acknowledged change; 0: not known */
     uint32_t revoked_count;
     struct dfs_id revoked[DFS_REVOKED_MAX];
 };

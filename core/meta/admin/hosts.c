@@ -39,7 +39,8 @@ struct meta_result meta_on_hosts(struct dfs_meta *meta, struct meta_request *req
                                           .revoked_count = record->revoked_count,
                                           .leader = meta->config.node,
                                           .is_shared = !meta_lead_is_alone(meta->lead),
-                                          .ready = ready_hosts(meta, record)};
+                                          .ready = ready_hosts(meta, record),
+                                          .auth_edition = record->auth_edition};
 
     (void)body;
     return meta_answer(meta, request, &done);
