@@ -55,6 +55,12 @@ def wait_until_redundant(site: Site, via: str) -> None:
         raise
 
 
+def move_leader(site: Site, name: str) -> None:
+    """A standby that has just returned is refused until its next report."""
+    command = f"dfs meta leader {name} >/dev/null 2>&1; echo $?"
+    wait_until(lambda: site["client1"].run(command) == "0\n", 10, f"{name} becomes the leader")
+
+
 def add_control_hosts(site: Site) -> None:
     expect(follow_manual(site, "Add control hosts") <= 5, "two commands for each new host, and one more")
     wait_until_redundant(site, "meta1")

@@ -18,7 +18,7 @@ from collections.abc import Callable
 import harness
 from harness import expect, wait_until
 from hosts import DATA_HOSTS, PACKAGES, active, set_up
-from hosts_control import add_control_hosts, replace, wait_until_redundant
+from hosts_control import add_control_hosts, move_leader, replace, wait_until_redundant
 from hosts_rig import Host, Site
 
 # The fault, its repair, and the longest stall allowed in seconds.
@@ -109,7 +109,7 @@ def test_no_original_host_is_left() -> None:
         for number in (1, 2, 3):
             old, via, new = (f"meta{number + step}" for step in (0, 1, 3))
             for name, (fail, repair, limit_s) in FAULTS.items():
-                client.run(f"dfs meta leader {old}")
+                move_leader(site, old)
                 loads[0].goes_on()
                 fail(site[old])
                 for load in loads:
@@ -118,7 +118,7 @@ def test_no_original_host_is_left() -> None:
                 wait_until_redundant(site, via)
                 if longest_stall(loads, f"{name} {old}") > limit_s:
                     too_long.append(f"{name} {old}")
-            client.run(f"dfs meta leader {old}")
+            move_leader(site, old)
             if number == 2:
                 site[old].plug(False)
             replace(site, old, via, new)

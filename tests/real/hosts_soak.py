@@ -23,7 +23,7 @@ import harness
 from certificates import FAKETIME, wrong_clock
 from harness import expect, wait_until
 from hosts import PACKAGES, active, set_up
-from hosts_control import add_control_hosts, replace, status, wait_until_redundant
+from hosts_control import add_control_hosts, move_leader, replace, status, wait_until_redundant
 from hosts_failover import check_loads, start_loads
 from hosts_rig import Host, Site, page_lines, sh
 
@@ -122,7 +122,7 @@ class Driver:
     def close_leader_port(self) -> None:
         """Only its own host's data server still reaches the leader."""
         host = self.any_host(self.control)
-        self.client.run(f"dfs meta leader {host.name}")
+        move_leader(self.site, host.name)
         rule = ("sport", META_PORT, "blackhole")
         sh("ip", "-n", host.space, "rule", "add", *rule)
         time.sleep(5)
@@ -183,7 +183,7 @@ class Driver:
 
     def fill_leader_disk(self) -> None:
         host = self.any_host(self.control)
-        self.client.run(f"dfs meta leader {host.name}")
+        move_leader(self.site, host.name)
         self.exhaust(host, STATE, lambda usage: f"size={(usage.f_blocks - usage.f_bfree) * usage.f_frsize}")
 
     def replace_disk(self) -> None:

@@ -236,13 +236,14 @@ static struct broken broken_links(const struct dfs_meta *meta, const struct meta
 {
     struct broken broken = {.cause = ""};
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_link *link =
-            meta_link_broken(meta->nodes, is_inbound ? i : node->index, is_inbound ? node->index : i);
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *peer = meta->nodes->by_index[i];
+        const struct meta_link *link = meta_link_broken(meta->nodes, is_inbound ? peer->index : node->index,
+                                                        is_inbound ? node->index : peer->index);
 
-        if (link == NULL || !meta_node_at(meta, i)->member.present || broken.count++ > 0)
+        if (link == NULL || !peer->member.present || broken.count++ > 0)
             continue;
-        broken.first = meta_node_at(meta, i);
+        broken.first = peer;
         broken.cause = link->cause == DFS_TIMEOUT ? "no response" : "the connection fails";
     }
     return broken;

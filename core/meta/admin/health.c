@@ -174,8 +174,8 @@ static bool note_drained(const struct dfs_meta *meta, char ret_words[DFS_WORDS_B
 {
     char label[META_LABEL_BYTES];
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta_node_at(meta, i);
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
 
         if (node->state != DFS_NODE_DRAINING || node->report.blocks > 0)
             continue;
@@ -191,12 +191,12 @@ static bool note_overloaded(const struct dfs_meta *meta, char ret_words[DFS_WORD
 {
     char label[META_LABEL_BYTES];
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
-        if (!meta_node_is_overloaded(meta, meta_node_at(meta, i)))
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        if (!meta_node_is_overloaded(meta, meta->nodes->by_index[i]))
             continue;
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
                        "%s is slow while it serves many reads; new blocks go to other servers if possible",
-                       meta_node_label(meta, meta_node_at(meta, i), label));
+                       meta_node_label(meta, meta->nodes->by_index[i], label));
         return true;
     }
     return false;

@@ -23,10 +23,10 @@ static dfs_duration_ns standard(const struct dfs_meta *meta, dfs_duration_ns (*m
     uint32_t known = 0;
     uint32_t bit = 0;
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
 
-        if (!meta_node_takes_blocks(meta, i) || measure(node) == 0)
+        if (!meta_node_takes_blocks(meta, (uint16_t)i) || measure(node) == 0)
             continue;
         counts[63 - __builtin_clzll(measure(node))]++;
         known++;

@@ -123,10 +123,10 @@ static bool is_unreached(const struct meta_nodes *nodes, uint16_t to)
 {
     uint32_t broken = 0;
 
-    for (uint16_t from = 0; from < nodes->count; from++) {
+    for (uint32_t from = 0; from < nodes->count; from++) {
         if (from == to || !can_probe(nodes->by_index[from]))
             continue;
-        if (meta_link_broken(nodes, from, to) == NULL)
+        if (meta_link_broken(nodes, (uint16_t)from, to) == NULL)
             return false;
         broken++;
     }
@@ -142,9 +142,9 @@ void meta_links_blame(const struct meta_nodes *nodes, bool *ret_blamed)
         ret_blamed[i] = !nodes->by_index[i]->member.present;
     while (blame_worst(nodes, ret_blamed))
         continue;
-    for (uint16_t i = 0; i < nodes->count; i++) {
+    for (uint32_t i = 0; i < nodes->count; i++) {
         left += !ret_blamed[i];
-        last = ret_blamed[i] ? last : i;
+        last = ret_blamed[i] ? last : (uint16_t)i;
     }
     if (left == 1 && is_unreached(nodes, last))
         ret_blamed[last] = true;

@@ -584,8 +584,9 @@ uint32_t meta_nodes_usable(const struct dfs_meta *meta)
 {
     uint32_t count = 0;
 
-    for (uint16_t i = 0; i < meta->nodes->count; i++)
-        count += meta_node_takes_blocks(meta, i) && meta_room_fitness(&meta->nodes->rooms, i) != META_UNFIT;
+    for (uint32_t i = 0; i < meta->nodes->count; i++)
+        count += meta_node_takes_blocks(meta, (uint16_t)i) &&
+                 meta_room_fitness(&meta->nodes->rooms, (uint16_t)i) != META_UNFIT;
     return count;
 }
 
