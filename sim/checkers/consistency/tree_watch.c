@@ -1,4 +1,4 @@
-#include "sim/checkers/tree_watch.h"
+#include "sim/checkers/consistency/tree_watch.h"
 
 #include "core/base/mem.h"
 #include "core/meta/server/parked.h"

@@ -2,8 +2,8 @@
  * tree_watch.h - what the checker `tree` must read from the leader's private state, because no message shows it: which
  * requests are parked or refused, when a session leaves a reservation, and which inode a restore has revived.
  */
-#ifndef DFS_SIM_CHECKERS_TREE_WATCH_H
-#define DFS_SIM_CHECKERS_TREE_WATCH_H
+#ifndef DFS_SIM_CHECKERS_CONSISTENCY_TREE_WATCH_H
+#define DFS_SIM_CHECKERS_CONSISTENCY_TREE_WATCH_H
 
 #include "core/meta/meta.h"
 #include "sim/model/tree.h"

@@ -11,7 +11,7 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/checkers/checkers.h"
-#include "sim/checkers/token_clock.h"
+#include "sim/checkers/security/token_clock.h"
 
 /* A connection that has shown a good token. A map keeps them all, because old connections may still be open. */
 struct shown {

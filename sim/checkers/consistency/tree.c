@@ -13,7 +13,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
-#include "sim/checkers/tree_watch.h"
+#include "sim/checkers/consistency/tree_watch.h"
 #include "sim/model/trees.h"
 #include "sim/nemesis/nemesis.h"
 

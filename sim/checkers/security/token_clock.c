@@ -1,4 +1,4 @@
-#include "sim/checkers/token_clock.h"
+#include "sim/checkers/security/token_clock.h"
 
 #include "core/base/mem.h"
 #include "sim/checkers/checkers.h"

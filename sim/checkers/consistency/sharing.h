@@ -1,6 +1,6 @@
 /* sharing.h - recounts what file versions share in a metadata server's private state, for the checker `accounting`. */
-#ifndef DFS_SIM_CHECKERS_SHARING_H
-#define DFS_SIM_CHECKERS_SHARING_H
+#ifndef DFS_SIM_CHECKERS_CONSISTENCY_SHARING_H
+#define DFS_SIM_CHECKERS_CONSISTENCY_SHARING_H
 
 #include "core/meta/meta.h"
 

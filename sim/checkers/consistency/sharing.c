@@ -1,4 +1,4 @@
-#include "sim/checkers/sharing.h"
+#include "sim/checkers/consistency/sharing.h"
 
 #include "core/meta/persist/sharing.h"
 #include "core/meta/state/trees.h"

@@ -17,7 +17,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
-#include "sim/checkers/sharing.h"
+#include "sim/checkers/consistency/sharing.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/settings.h"
