@@ -11,12 +11,18 @@
 struct shrink_options {
     struct sim_shrink shrink;
     bool seed_given;
+    uint32_t metadata;
+    bool sealed;
+    bool write_behind;
 };
 
 #define AT(member) offsetof(struct shrink_options, shrink.member)
 
 static const struct sim_option options[] = {
     SIM_OPTION_OWN_SEED(AT(seed), SIM_OPTION_SEEN_AT(struct shrink_options, seed_given)),
+    SIM_OPTION_METADATA(offsetof(struct shrink_options, metadata)),
+    SIM_OPTION_SEALED(offsetof(struct shrink_options, sealed)),
+    SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
@@ -48,6 +54,9 @@ static int command_shrink(const struct sim_command *command, const char *program
         return sim_usage_error("shrink requires -o FILE for the minimized scenario");
     if (sim_source_load(&source, argv[first], &why) != DFS_OK)
         return sim_world_error("%s", why.text);
+    source.metadata = wanted.metadata;
+    source.sealed = wanted.sealed;
+    source.write_behind = wanted.write_behind;
     if (!wanted.seed_given)
         (void)sim_own_seed(&source, &shrink->seed);
     const enum dfs_status status = sim_shrink_run(shrink, &why);
@@ -66,7 +75,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
-    .line = "shrink SCENARIO --seed N -o SMALLER [-j N] [--time 50s]",
+    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--sealed] [--write-behind] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

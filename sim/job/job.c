@@ -84,6 +84,7 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
         for (uint64_t i = 1; source->write_behind && sim_scenario_mounts(ret_scenario) == 0; i++) {
             sim_scenario_close(ret_scenario);
             sim_swarm_draw(seed + (i << 40), ret_scenario);
+            sim_swarm_name(seed, ret_scenario);
         }
         if (source->metadata > 0)
             sim_swarm_metadata(seed, source->metadata, ret_scenario);

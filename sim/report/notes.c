@@ -42,6 +42,13 @@ static bool restores_beside_etcd(const struct sim_run *run)
     return false;
 }
 
+static bool mounts_lack_features(const struct sim_run *run)
+{
+    const struct sim_scenario *scenario = run->scenario;
+
+    return sim_scenario_mounts(scenario) > 0 && !scenario->cluster.features && scenario->admin.features_ns == 0;
+}
+
 json_t *sim_notes_json(const struct sim_run *run)
 {
     static const struct {
@@ -55,6 +62,7 @@ json_t *sim_notes_json(const struct sim_run *run)
          "protocol 1 was raised to 5, which several metadata servers and client-side encryption require"},
         {restores_beside_etcd,
          "\"restored\" does not roll back etcd; to simulate a restore, use a single metadata server"},
+        {mounts_lack_features, "features are off, as after an upgrade; for a new cluster, set \"features\": true"},
     };
     json_t *list = json_array();
 

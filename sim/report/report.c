@@ -344,7 +344,8 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
                                                                             : "and fully repaired",
                       (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"));
     if (json_is_integer(settled) && integer(stats, "files_held") > SIM_HELD_READ)
-        (void)fprintf(out, " (a sample of the %lld preloaded files)", (long long)integer(stats, "files_held"));
+        (void)fprintf(out, " (among them about %d of the %lld preloaded files)", SIM_HELD_READ,
+                      (long long)integer(stats, "files_held"));
     if (json_is_integer(settled))
         (void)fprintf(out, "\n");
     print_lost(out, result);

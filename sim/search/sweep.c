@@ -207,6 +207,7 @@ static void annotate(const struct state *state, const struct sim_cause *cause)
 static void tell_failure(const struct state *state, const struct sim_job *job, json_t *result, bool is_new)
 {
     char repeat[SIM_REPEAT_BYTES];
+    char modes[SIM_SOURCE_WORDS_BYTES];
 
     clear_progress(state);
     if (state->sweep->json) {
@@ -216,10 +217,11 @@ static void tell_failure(const struct state *state, const struct sim_job *job, j
     } else if (is_new) {
         repeat_command(state, job->source->file, job->seed, repeat, sizeof repeat);
         sim_report_failure(stdout, result, repeat);
+        sim_source_words(job->source, modes);
         (void)printf(
             "  investigate  add --html run.html, --why or --record run.json, or run %s shrink %s --seed %" PRIu64
-            " -o small.json\n",
-            sim_shell_word(state->sweep->program).text, sim_shell_word(job->source->file).text, job->seed);
+            "%s -o small.json\n",
+            sim_shell_word(state->sweep->program).text, sim_shell_word(job->source->file).text, job->seed, modes);
     }
     (void)fflush(stdout);
 }

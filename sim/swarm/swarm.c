@@ -315,6 +315,13 @@ static void unlike_hosts(struct swarm *swarm)
 
 /* The scenario ------------------------------------------------------------------------------------------------------------ */
 
+void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
+{
+    (void)snprintf(scenario->name, sizeof scenario->name, "swarm-%llu", (unsigned long long)seed);
+    (void)snprintf(scenario->description, sizeof scenario->description,
+                   "Randomly generated scenario (swarm) for seed %llu.", (unsigned long long)seed);
+}
+
 void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
 {
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x7377617266))};
@@ -322,9 +329,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     swarm.beyond = chance(&swarm, DRAW_BEYOND, 0, BEYOND_PERCENT);
 
     sim_scenario_init(scenario);
-    (void)snprintf(scenario->name, sizeof scenario->name, "swarm-%llu", (unsigned long long)seed);
-    (void)snprintf(scenario->description, sizeof scenario->description,
-                   "Randomly generated scenario (swarm) for seed %llu.", (unsigned long long)seed);
+    sim_swarm_name(seed, scenario);
     scenario->duration_ns = S(20);
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);

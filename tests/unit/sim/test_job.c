@@ -247,6 +247,51 @@ static void a_failure_names_its_line(void **state)
     assert_non_null(strstr(text, "shrink lines.json --seed 1 -o small.json"));
 }
 
+static void read_file(const char *name, char *ret_text, size_t room)
+{
+    char path[sizeof folder + 32];
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    FILE *file = fopen(path, "r");
+
+    assert_non_null(file);
+    ret_text[fread(ret_text, 1, room - 1, file)] = '\0';
+    (void)fclose(file);
+}
+
+static void a_failure_that_needs_a_mode_shrinks_as_the_sweep_advises(void **state)
+{
+    char text[8192];
+
+    (void)state;
+    (void)file_with("modes.json",
+                    "{\"dfs_scenario\":1,\"duration\":\"12s\",\"workload\":[{\"at\":\"1s\",\"put\":\"x\"}],"
+                    "\"faults\":[{\"at\":\"2s\",\"crash\":\"meta\",\"for\":\"8s\"}],"
+                    "\"expect\":[{\"event\":\"failover\",\"at_most\":0}]}");
+    assert_int_equal(command("sweep modes.json --seeds 1..1 --metadata 2 --sealed"), 1);
+    read_file("out", text, sizeof text);
+    assert_non_null(strstr(text, "shrink modes.json --seed 1 --metadata 2 --sealed -o small.json"));
+    assert_int_equal(command("shrink modes.json --seed 1 --metadata 2 --sealed -o small.json -j 1"), 0);
+    assert_int_equal(command("run small.json --seed 1"), 1);
+}
+
+static void a_result_with_mounts_says_that_features_are_off(void **state)
+{
+    char text[8192];
+
+    (void)state;
+    for (int has_features = 0; has_features < 2; has_features++) {
+        (void)snprintf(text, sizeof text,
+                       "{\"dfs_scenario\":1,\"duration\":\"2s\",\"cluster\":{\"mounts\":1,\"features\":%s},"
+                       "\"workload\":[{\"at\":\"1s\",\"client\":\"c1\",\"edit\":\"x\"}]}",
+                       has_features ? "true" : "false");
+        (void)file_with("mounts.json", text);
+        assert_int_equal(command("run mounts.json"), 0);
+        read_file("out", text, sizeof text);
+        assert_int_equal(strstr(text, "features are off") == NULL, has_features);
+    }
+}
+
 static size_t occurrences(const char *text, const char *words)
 {
     size_t count = 0;
@@ -347,6 +392,8 @@ int main(void)
         cmocka_unit_test(a_sweep_sums_up),
         cmocka_unit_test(results_have_times_and_causes),
         cmocka_unit_test(a_failure_names_its_line),
+        cmocka_unit_test(a_failure_that_needs_a_mode_shrinks_as_the_sweep_advises),
+        cmocka_unit_test(a_result_with_mounts_says_that_features_are_off),
         cmocka_unit_test(failures_are_grouped_by_cause),
         cmocka_unit_test(all_files_are_read_first),
         cmocka_unit_test(two_scenarios_are_compared),
