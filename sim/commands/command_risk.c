@@ -16,9 +16,13 @@
 /* Rates far above 100% are for checking the method against brute force. */
 #define PERCENT_MAX 1e12
 
+/* Per bit. Far above any data sheet, so a larger number was meant in another unit. */
+#define SECTOR_ERRORS_MAX 1e-6
+
 struct risk_options {
     struct sim_risk_options risk;
     uint64_t replace_ns;
+    uint64_t replace_control_ns;
     const char *html;
     bool json;
 };
@@ -52,6 +56,20 @@ static bool read_zones(void *base, const char *text, struct dfs_why *ret_why)
     return read_rate(&((struct risk_options *)base)->risk.failures[SIM_UNIT_ZONE], text, ret_why);
 }
 
+static bool read_sectors(void *base, const char *text, struct dfs_why *ret_why)
+{
+    char *end;
+    const double rate = strtod(text, &end);
+
+    if (end != text && *end == '\0' && rate >= 0 && rate <= SECTOR_ERRORS_MAX) {
+        ((struct risk_options *)base)->risk.sector_errors = rate;
+        return true;
+    }
+    dfs_why_set(ret_why, "invalid error rate \"%s\": expected errors per bit read, from 0 to 1e-6, such as 1e-15",
+                dfs_quote_text(text).text);
+    return false;
+}
+
 #define AT(member) offsetof(struct risk_options, member)
 #define RATE(word, reader, what) \
     { \
@@ -68,6 +86,17 @@ static const struct sim_option options[] = {
      .offset = AT(replace_ns),
      .help = "how long it takes to replace a failed disk;\n"
              "matters only if a repair needs the new disk"},
+    {.name = "replace-control",
+     .argument = "24h",
+     .type = SIM_OPTION_DURATION,
+     .offset = AT(replace_control_ns),
+     .help = "how long it takes to replace a failed control host;\n"
+             "matters only with several metadata servers"},
+    {.name = "sector-errors",
+     .argument = "RATE",
+     .type = SIM_OPTION_CUSTOM,
+     .read = read_sectors,
+     .help = "unreadable sectors per bit read (default: 1e-15, as in typical data sheets)"},
     {.name = "runs",
      .argument = "N",
      .type = SIM_OPTION_NUMBER_32,
@@ -150,9 +179,13 @@ static int report_write(const struct risk_options *wanted, const struct sim_risk
 
 static int command_risk(const struct sim_command *command, const char *program, int argc, char **argv)
 {
-    struct risk_options wanted = {
-        .risk = {.failures[SIM_UNIT_DISK] = 0.02, .trees = 12, .jobs = sim_command_workers(JOBS_MAX), .seed = 1},
-        .replace_ns = UINT64_C(24) * 3600 * DFS_SECONDS};
+    struct risk_options wanted = {.risk = {.failures[SIM_UNIT_DISK] = 0.02,
+                                           .sector_errors = 1e-15,
+                                           .trees = 12,
+                                           .jobs = sim_command_workers(JOBS_MAX),
+                                           .seed = 1},
+                                  .replace_ns = UINT64_C(24) * 3600 * DFS_SECONDS,
+                                  .replace_control_ns = UINT64_C(24) * 3600 * DFS_SECONDS};
     struct sim_risk_report report = {.options = &wanted.risk};
     struct sim_scenario scenarios[2];
     int first = 0;
@@ -166,6 +199,7 @@ static int command_risk(const struct sim_command *command, const char *program, 
     if (argc - first < 1 || argc - first > 2)
         return sim_usage_error("risk requires one scenario, or two to compare");
     wanted.risk.replace_s = (double)wanted.replace_ns / 1e9;
+    wanted.risk.replace_control_s = (double)wanted.replace_control_ns / 1e9;
     for (; read < argc - first && code == 0; read++)
         code = cluster_read(argv[first + read], wanted.risk.seed, &scenarios[read]);
     for (int i = 0; i < read; i++) {
@@ -183,5 +217,6 @@ const struct sim_command sim_command_risk = {
     .before = "dfs-sim risk SCENARIO          estimate the chance that a cluster loses data in a year\n"
               "dfs-sim risk SCENARIO OTHER    compare two clusters\n",
     .after = "SCENARIO describes the cluster. Its key \"holds\" sets the amount of stored data, which can be of any\n"
-             "size. The scenario's workload, faults and expectations are ignored.\n",
+             "size. The scenario's workload, faults and expectations are ignored. The chance is the total of three\n"
+             "causes: overlapping failures, unreadable sectors during a repair, and the loss of the metadata.\n",
 };

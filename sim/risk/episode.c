@@ -105,7 +105,8 @@ double sim_episode_fail(struct sim_episode *episode, dfs_time_ns at, double real
     double weight;
 
     run_to(episode, at);
-    if (sim_exposures_look(episode->exposures).safe[kind] == 0)
+    episode->before = sim_exposures_look(episode->exposures);
+    if (episode->before.safe[kind] == 0)
         return 0;
     const uint32_t unit = sim_exposures_select(episode->exposures, kind, share, &weight);
 

@@ -28,6 +28,7 @@ struct sim_episode {
     struct sim_exposures *exposures;
     struct sim_exposure healthy;
     struct sim_exposure exposure; /* now */
+    struct sim_exposure before;   /* just before the last failure */
     struct sim_sample sample;
     double replace_s;
     double real_s;

@@ -1,6 +1,7 @@
 #include "sim/risk/estimate.h"
 
 #include "sim/job/process.h"
+#include "sim/risk/metadata.h"
 #include "sim/risk/tree.h"
 
 #include <math.h>
@@ -63,7 +64,7 @@ static bool trees_grow(struct sim_risk_tree *trees, size_t count, struct sim_epi
         const pid_t pid = sim_process_fork();
 
         if (pid == 0) {
-            sim_risk_tree_grow(&trees[next], episode, options->failures);
+            sim_risk_tree_grow(&trees[next], episode, options);
             _exit(trees[next].is_broken || trees[next].is_stuck);
         }
         is_well = pid > 0;
@@ -74,8 +75,8 @@ static bool trees_grow(struct sim_risk_tree *trees, size_t count, struct sim_epi
 }
 
 /* Adds the trees of one kind, whose first failure happens `rate` times a year. Returns the variance of their sum. */
-static double trees_add(struct sim_risk_estimate *estimate, const struct sim_risk_tree *trees, uint32_t count,
-                        double rate)
+static double trees_add(struct sim_risk_estimate *estimate, enum sim_risk_part part, const struct sim_risk_tree *trees,
+                        uint32_t count, double rate)
 {
     double sum = 0;
     double squares = 0;
@@ -83,18 +84,17 @@ static double trees_add(struct sim_risk_estimate *estimate, const struct sim_ris
     for (uint32_t i = 0; i < count; i++) {
         double losses = 0;
 
-        for (uint32_t k = 0; k < trees[i].causes_count; k++) {
-            struct sim_risk_cause cause = trees[i].causes[k];
+        for (uint32_t k = 0; k < trees[i].causes[part].count; k++) {
+            struct sim_risk_cause cause = trees[i].causes[part].list[k];
 
             losses += cause.losses * rate;
             cause.losses *= rate / count;
-            sim_risk_cause_add(estimate->causes, &estimate->causes_count, &cause);
+            sim_risk_cause_add(&estimate->causes[part], &cause);
         }
         sum += losses;
         squares += losses * losses;
-        estimate->repair_s[trees[i].kind] += trees[i].repair_s / count;
     }
-    estimate->losses += sum / count;
+    estimate->parts[part].mean += sum / count;
     return fmax(0, squares - sum * sum / count) / (count - 1) / count;
 }
 
@@ -108,30 +108,57 @@ static int cause_order(const void *a, const void *b)
     return memcmp(left->failures, right->failures, sizeof left->failures);
 }
 
-static void sum_up(struct sim_risk_estimate *estimate, const struct sim_risk_tree *trees, size_t count,
-                   const struct sim_exposure *healthy, const struct sim_risk_options *options)
+/* The intervals are added too, because the parts come from the same trees and so err together. */
+static struct sim_risk_losses losses_sum(struct sim_risk_losses a, struct sim_risk_losses b)
 {
+    return (struct sim_risk_losses){.mean = a.mean + b.mean, .least = a.least + b.least, .most = a.most + b.most};
+}
+
+static void part_sum_up(struct sim_risk_estimate *estimate, enum sim_risk_part part, const struct sim_risk_tree *trees,
+                        size_t count, const struct sim_exposure *healthy, const struct sim_risk_options *options)
+{
+    struct sim_risk_losses *losses = &estimate->parts[part];
+    struct sim_risk_causes *causes = &estimate->causes[part];
     double variance = 0;
 
     for (size_t i = 0; i < count; i += options->trees) {
         const enum sim_unit_kind kind = trees[i].kind;
 
-        variance += trees_add(estimate, &trees[i], options->trees, options->failures[kind] * healthy->safe[kind]);
+        variance += trees_add(estimate, part, &trees[i], options->trees, options->failures[kind] * healthy->safe[kind]);
     }
     const double margin = student(options->trees - 1) * sqrt(variance) +
-                          estimate->losses * (estimate->sample.stretch > 1 ? SAMPLE_ERROR : MODEL_ERROR);
+                          losses->mean * (estimate->sample.stretch > 1 ? SAMPLE_ERROR : MODEL_ERROR);
 
-    for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++) { /* a single failure that loses data */
+    /* A single failure that loses data. */
+    for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS && part == SIM_RISK_FAILURES; kind++) {
         struct sim_risk_cause cause = {.losses = options->failures[kind] * healthy->fatal[kind]};
 
         cause.failures[kind] = 1;
-        sim_risk_cause_add(estimate->causes, &estimate->causes_count, &cause);
-        estimate->losses += cause.losses;
-        estimate->units[kind] = healthy->fatal[kind] + healthy->safe[kind];
+        sim_risk_cause_add(causes, &cause);
+        losses->mean += cause.losses;
     }
-    estimate->losses_least = fmax(0, estimate->losses - margin);
-    estimate->losses_most = estimate->losses + margin;
-    qsort(estimate->causes, estimate->causes_count, sizeof *estimate->causes, cause_order);
+    losses->least = fmax(0, losses->mean - margin);
+    losses->most = losses->mean + margin;
+    qsort(causes->list, causes->count, sizeof *causes->list, cause_order);
+}
+
+static void sum_up(struct sim_risk_estimate *estimate, const struct sim_risk_tree *trees, size_t count,
+                   const struct sim_exposure *healthy, const struct sim_risk_options *options)
+{
+    for (size_t i = 0; i < count; i++)
+        estimate->repair_s[trees[i].kind] += trees[i].repair_s / options->trees;
+    for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++)
+        estimate->units[kind] = healthy->fatal[kind] + healthy->safe[kind];
+    for (enum sim_risk_part part = 0; part < SIM_RISK_BLOCK_PARTS; part++) {
+        part_sum_up(estimate, part, trees, count, healthy, options);
+        estimate->blocks = losses_sum(estimate->blocks, estimate->parts[part]);
+    }
+    const double metadata =
+        sim_risk_metadata_losses(estimate->metadata_servers, estimate->units[SIM_UNIT_ZONE], options);
+
+    estimate->parts[SIM_RISK_METADATA] =
+        (struct sim_risk_losses){.mean = metadata, .least = metadata, .most = metadata};
+    estimate->total = losses_sum(estimate->blocks, estimate->parts[SIM_RISK_METADATA]);
 }
 
 static enum dfs_status failure_of(const struct sim_risk_tree *trees, size_t count, struct dfs_why *ret_why)
@@ -172,7 +199,8 @@ enum dfs_status sim_risk_estimate(struct sim_scenario *scenario, const struct si
     struct sim_episode episode;
     enum dfs_status status = DFS_BAD_CONFIG;
 
-    *ret_estimate = (struct sim_risk_estimate){.replication = (uint32_t)scenario->cluster.replication};
+    *ret_estimate = (struct sim_risk_estimate){.replication = (uint32_t)scenario->cluster.replication,
+                                               .metadata_servers = (uint32_t)scenario->cluster.metadata};
     if (!sim_sample_make(scenario, options->sample_blocks, &ret_estimate->sample, ret_why))
         return DFS_BAD_CONFIG;
     if (sim_episode_open(&episode, scenario, &ret_estimate->sample, options->replace_s, options->seed, ret_why))

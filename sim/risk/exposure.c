@@ -2,7 +2,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "sim/replicas/copies.h"
 
 enum unit_state { UNIT_DOWN, UNIT_SAFE, UNIT_FATAL };
 
@@ -128,7 +127,10 @@ struct sim_exposure sim_exposures_look(struct sim_exposures *exposures)
     for (size_t i = 0; i < exposures->blocks_count; i++) {
         const uint32_t replicas = block_look(exposures, exposures->blocks[i]);
 
-        exposure.is_whole = exposure.is_whole && (replicas == 0 || replicas >= wanted);
+        if (replicas > 0 && replicas < wanted) {
+            exposure.is_whole = false;
+            exposure.degraded[replicas]++;
+        }
     }
     for (uint32_t i = 0; i < exposures->servers_count; i++) {
         for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++) {

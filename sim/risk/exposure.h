@@ -5,6 +5,7 @@
 #ifndef DFS_SIM_RISK_EXPOSURE_H
 #define DFS_SIM_RISK_EXPOSURE_H
 
+#include "sim/replicas/copies.h"
 #include "sim/world/state.h"
 
 /* What fails as a whole. A disk is one data server. */
@@ -20,6 +21,9 @@ struct sim_exposure {
     uint32_t fatal[SIM_UNIT_KINDS]; /* whose failure would lose a block */
     uint32_t safe[SIM_UNIT_KINDS];
     bool is_whole; /* every block that still exists has all its replicas */
+
+    /* The blocks that lack a replica, by the number of replicas that they still have (from 1). */
+    uint32_t degraded[SIM_COPIES_PLACES_MAX + 1];
 };
 
 struct sim_exposures;

@@ -2,6 +2,7 @@
 #include "sim/risk/report.h"
 
 #include "sim/report/html.h"
+#include "sim/risk/metadata.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -37,13 +38,30 @@ static double factor_at(int point)
 }
 
 /* The losses of a cause are proportional to the rate of each failure that it takes. */
-static double losses_at(const struct sim_risk_estimate *estimate, double factor)
+static double part_at(const struct sim_risk_report *report, size_t index, enum sim_risk_part part, double factor)
+{
+    const struct sim_risk_estimate *estimate = &report->estimates[index];
+    struct sim_risk_options options = *report->options;
+    double losses = 0;
+
+    options.failures[SIM_UNIT_DISK] *= factor;
+    if (part == SIM_RISK_METADATA)
+        return sim_risk_metadata_losses(estimate->metadata_servers, estimate->units[SIM_UNIT_ZONE], &options);
+    for (uint32_t i = 0; i < estimate->causes[part].count; i++) {
+        const struct sim_risk_cause *cause = &estimate->causes[part].list[i];
+
+        losses += cause->losses * pow(factor, cause->failures[SIM_UNIT_DISK]);
+    }
+    return losses;
+}
+
+static double chance_at(const struct sim_risk_report *report, size_t index, int point)
 {
     double losses = 0;
 
-    for (uint32_t i = 0; i < estimate->causes_count; i++)
-        losses += estimate->causes[i].losses * pow(factor, estimate->causes[i].failures[SIM_UNIT_DISK]);
-    return losses;
+    for (enum sim_risk_part part = 0; part < SIM_RISK_PARTS; part++)
+        losses += part_at(report, index, part, factor_at(point));
+    return sim_risk_chance(losses);
 }
 
 static struct axis axis_of(const struct sim_risk_report *report)
@@ -52,10 +70,10 @@ static struct axis axis_of(const struct sim_risk_report *report)
     double most = 0;
 
     for (size_t i = 0; i < report->count; i++) {
-        if (report->estimates[i].losses <= 0)
+        if (report->estimates[i].total.mean <= 0)
             continue;
-        least = fmin(least, sim_risk_chance(losses_at(&report->estimates[i], factor_at(0))));
-        most = fmax(most, sim_risk_chance(losses_at(&report->estimates[i], factor_at(POINTS - 1))));
+        least = fmin(least, chance_at(report, i, 0));
+        most = fmax(most, chance_at(report, i, POINTS - 1));
     }
     if (most <= 0)
         return (struct axis){.low = -1, .high = 0};
@@ -92,16 +110,16 @@ static void put_grid(FILE *out, struct axis axis, double disk_failures)
                   TOP + HEIGHT + 38);
 }
 
-static void put_curve(FILE *out, struct axis axis, const struct sim_risk_estimate *estimate, size_t index)
+static void put_curve(FILE *out, struct axis axis, const struct sim_risk_report *report, size_t index)
 {
+    const struct sim_risk_estimate *estimate = &report->estimates[index];
+
     (void)fprintf(out, "<g class='cluster%zu'><polyline points='", index);
     for (int point = 0; point < POINTS; point++)
-        (void)fprintf(out, "%.1f,%.1f ", x_of(factor_at(point)),
-                      y_of(axis, sim_risk_chance(losses_at(estimate, factor_at(point)))));
+        (void)fprintf(out, "%.1f,%.1f ", x_of(factor_at(point)), y_of(axis, chance_at(report, index, point)));
     (void)fprintf(out, "'/><path d='M%.1f %.1fV%.1f'/><circle cx='%.1f' cy='%.1f' r='4'/><text x='%d' y='%d'>", x_of(1),
-                  y_of(axis, sim_risk_chance(estimate->losses_least)),
-                  y_of(axis, sim_risk_chance(estimate->losses_most)), x_of(1),
-                  y_of(axis, sim_risk_chance(estimate->losses)), LEFT + 12, TOP + 20 + 18 * (int)index);
+                  y_of(axis, sim_risk_chance(estimate->total.least)), y_of(axis, sim_risk_chance(estimate->total.most)),
+                  x_of(1), y_of(axis, sim_risk_chance(estimate->total.mean)), LEFT + 12, TOP + 20 + 18 * (int)index);
     put_text(out, estimate->name.text);
     (void)fputs("</text></g>\n", out);
 }
@@ -111,13 +129,13 @@ static void put_plot(FILE *out, const struct sim_risk_report *report)
     const struct axis axis = axis_of(report);
 
     (void)fprintf(out,
-                  "<h2>Chance of losing data in a year</h2>\n<p class='soft'>The points are the estimates. "
+                  "<h2>Chance of losing data in a year</h2>\n<p class='soft'>The points are the totals of all causes. "
                   "The curves extrapolate them to other failure rates of disks.</p>\n"
                   "<svg role='img' aria-label='Chance of data loss by disk failure rate' viewBox='0 0 %d %d'>\n",
                   LEFT + WIDTH + 30, TOP + HEIGHT + 48);
     put_grid(out, axis, report->options->failures[SIM_UNIT_DISK]);
     for (size_t i = 0; i < report->count; i++)
-        put_curve(out, axis, &report->estimates[i], i);
+        put_curve(out, axis, report, i);
     (void)fputs("</svg>\n", out);
 }
 

@@ -21,6 +21,7 @@
 struct timeline {
     bool is_stuck;
     dfs_duration_ns detection;
+    struct sim_exposure left; /* by the failure */
     size_t count;
     struct sim_episode_step steps[STEPS_MAX];
 };
@@ -38,7 +39,7 @@ struct branch {
 struct node {
     struct sim_risk_tree *tree;
     struct sim_episode *episode;
-    const double *failures;
+    const struct sim_risk_options *options;
     struct sim_risk_cause cause; /* the failures so far; `losses` is the probability of this node */
     unsigned depth;
     bool is_leaf;
@@ -53,19 +54,18 @@ double sim_risk_draw(uint64_t *random)
     return ldexp((double)(*random >> 11), -53);
 }
 
-void sim_risk_cause_add(struct sim_risk_cause causes[SIM_RISK_CAUSES_MAX], uint32_t *count,
-                        const struct sim_risk_cause *cause)
+void sim_risk_cause_add(struct sim_risk_causes *causes, const struct sim_risk_cause *cause)
 {
     uint32_t at = 0;
 
     if (cause->losses <= 0)
         return;
-    while (at < *count && memcmp(causes[at].failures, cause->failures, sizeof cause->failures) != 0)
+    while (at < causes->count && memcmp(causes->list[at].failures, cause->failures, sizeof cause->failures) != 0)
         at++;
-    if (at < *count || at == SIM_RISK_CAUSES_MAX)
-        causes[at < *count ? at : at - 1].losses += cause->losses;
+    if (at < causes->count || at == SIM_RISK_CAUSES_MAX)
+        causes->list[at < causes->count ? at : at - 1].losses += cause->losses;
     else
-        causes[(*count)++] = *cause;
+        causes->list[causes->count++] = *cause;
 }
 
 static bool call(struct node *node, int (*run)(void *arg))
@@ -82,7 +82,7 @@ static bool call(struct node *node, int (*run)(void *arg))
 static bool is_exposed(const struct node *node)
 {
     for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++) {
-        if (node->episode->exposure.fatal[kind] > 0 && node->failures[kind] > 0)
+        if (node->episode->exposure.fatal[kind] > 0 && node->options->failures[kind] > 0)
             return true;
     }
     return false;
@@ -94,9 +94,16 @@ static int probe(void *arg)
     const struct node *node = arg;
     struct timeline *timeline = node->timeline;
 
-    while (!sim_episode_is_over(node->episode) && (!node->is_leaf || is_exposed(node)) && !timeline->is_stuck)
+    timeline->left = node->episode->exposure;
+    while (!sim_episode_is_over(node->episode) && (!node->is_leaf || is_exposed(node)) && !timeline->is_stuck) {
+        const bool was_undetected = sim_episode_is_undetected(node->episode);
+
         timeline->is_stuck =
             timeline->count == STEPS_MAX || !sim_episode_step(node->episode, &timeline->steps[timeline->count++]);
+        /* In a sample, the eviction stands for the moment of the failure: see place_in. */
+        if (was_undetected && node->episode->sample.stretch > 1)
+            timeline->left = node->episode->exposure;
+    }
     timeline->detection = node->episode->detection;
     return 0;
 }
@@ -107,7 +114,7 @@ static double failures_in(const struct node *node, const struct sim_episode_step
     double rate = 0;
 
     for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++)
-        rate += node->failures[kind] * (step->fatal[kind] + step->safe[kind]);
+        rate += node->options->failures[kind] * (step->fatal[kind] + step->safe[kind]);
     return rate * step->real_s / SIM_RISK_YEAR_S;
 }
 
@@ -117,7 +124,7 @@ static double chance_in(const struct node *node, const struct sim_episode_step *
                         enum sim_unit_kind kind, double units)
 {
     const double expected = failures_in(node, step);
-    const double own = node->failures[kind] * units * step->real_s / SIM_RISK_YEAR_S;
+    const double own = node->options->failures[kind] * units * step->real_s / SIM_RISK_YEAR_S;
 
     return expected > 0 ? survival * -expm1(-expected) * own / expected : 0;
 }
@@ -134,6 +141,21 @@ static double chance_of(const struct node *node, enum sim_unit_kind kind, bool i
         survival *= exp(-failures_in(node, step));
     }
     return sum;
+}
+
+/* The probability that a block which this failure has degraded has an unreadable sector in every remaining replica.
+ * What earlier failures had degraded was counted at their nodes. */
+static double chance_unreadable(const struct node *node)
+{
+    const struct sim_sample *sample = &node->episode->sample;
+    const double block_bits = 8 * (double)sample->data_bytes / (double)sample->real_blocks;
+    const double replica_chance = sim_risk_chance(block_bits * node->options->sector_errors);
+    double blocks = 0;
+
+    for (uint32_t replicas = 1; replicas <= SIM_COPIES_PLACES_MAX; replicas++)
+        blocks += ((double)node->timeline->left.degraded[replicas] - node->episode->before.degraded[replicas]) *
+                  pow(replica_chance, replicas);
+    return sim_risk_chance(fmax(0, blocks) * sample->stretch);
 }
 
 /* Branches --------------------------------------------------------------------------------------------------------- */
@@ -199,7 +221,7 @@ static size_t branches_draw(struct node *node, struct branch ret_branches[SIM_UN
     size_t count = 0;
 
     for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++)
-        kinds += node->failures[kind] > 0;
+        kinds += node->options->failures[kind] > 0;
     for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS && kinds > 0; kind++) {
         const double chance = chance_of(node, kind, false);
         const unsigned each = (all + kinds - 1) / kinds;
@@ -225,7 +247,7 @@ static int take_branch(void *arg)
     const struct branch *branch = parent->branch;
     struct node node = {.tree = parent->tree,
                         .episode = parent->episode,
-                        .failures = parent->failures,
+                        .options = parent->options,
                         .cause = parent->cause,
                         .depth = parent->depth + 1};
 
@@ -275,8 +297,12 @@ static void visit(struct node *node)
 
         cause.failures[kind]++;
         cause.losses *= chance_of(node, kind, true);
-        sim_risk_cause_add(tree->causes, &tree->causes_count, &cause);
+        sim_risk_cause_add(&tree->causes[SIM_RISK_FAILURES], &cause);
     }
+    struct sim_risk_cause unreadable = node->cause;
+
+    unreadable.losses *= chance_unreadable(node);
+    sim_risk_cause_add(&tree->causes[SIM_RISK_SECTORS], &unreadable);
     for (size_t i = 0; i < node->timeline->count && node->depth == 1; i++)
         tree->repair_s += node->timeline->steps[i].is_whole ? 0 : node->timeline->steps[i].real_s;
     if (!node->is_leaf && !tree->is_stuck && !tree->is_broken)
@@ -284,9 +310,9 @@ static void visit(struct node *node)
     (void)munmap(shared, sizeof *node->timeline);
 }
 
-void sim_risk_tree_grow(struct sim_risk_tree *tree, struct sim_episode *episode, const double failures[SIM_UNIT_KINDS])
+void sim_risk_tree_grow(struct sim_risk_tree *tree, struct sim_episode *episode, const struct sim_risk_options *options)
 {
-    struct node node = {.tree = tree, .episode = episode, .failures = failures, .depth = 1};
+    struct node node = {.tree = tree, .episode = episode, .options = options, .depth = 1};
     const dfs_duration_ns interval = (dfs_duration_ns)episode->run->cluster->options.settings.heartbeat_interval_ns;
     /* The time to detect a failure depends on when the last heartbeat was sent. */
     const dfs_time_ns at =

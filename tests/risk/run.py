@@ -90,10 +90,56 @@ def closed_forms() -> None:
     expect(estimate["causes"] == [{"disks": 0, "hosts": 0, "zones": 1, "losses": 0.001}], f"the causes: {estimate}")
 
 
+def unreadable_sectors() -> None:
+    # Each disk holds 10 TB, and the repair must read the only other replica of all of it: 0.012 losses in a year.
+    eight = scenario("eight.json", {"data": 8, "replication": 2, "holds": {"data": "40TB"}})
+    estimate = risk(eight, "--runs", "4")
+    expect_covers(estimate["sectors"], 8 * RATE * -math.expm1(-8 * 10e12 * 1e-15), "sectors, two replicas")
+    expect(estimate["losses"] < 1e-4, f"the top level counts only failures: {estimate}")
+    parts = estimate["losses"] + estimate["sectors"]["losses"] + estimate["metadata"]["losses"]
+    expect(math.isclose(estimate["total"]["losses"], parts, rel_tol=1e-4), f"the total: {estimate}")
+
+    # A second disk fails before the first is replaced, and the third must be read whole. Or one disk fails, and both
+    # other replicas of one of the 1,000 blocks are unreadable.
+    small = scenario("small.json", {"data": 3, "holds": {"files": 1000, "file": "1MB", "block": "1MB"}})
+    for errors in (1e-15, 1e-11):
+        two_disks = 3 * RATE * 2 * RATE * DAY_S / YEAR_S * -math.expm1(-8e9 * errors)
+        one_disk = 3 * RATE * 1000 * (8e6 * errors)**2
+        estimate = risk(small, "--sector-errors", str(errors))
+        expect_covers(estimate["sectors"], two_disks + one_disk, f"sectors, three replicas, {errors}")
+    perfect = risk(small, "--sector-errors", "0")
+    expect(perfect["sectors"]["losses"] == 0 and perfect["losses"] == estimate["losses"], f"no errors: {perfect}")
+
+
+def lost_metadata() -> None:
+    day = DAY_S / YEAR_S
+    zone_rate = ("--zone-failures", "1%")
+    for servers, zones, losses, *words in (
+            (1, 1, RATE), (1, 1, RATE + 0.01, "--host-failures", "1%"),
+            (2, 1, 2 * RATE**2 * day), (3, 1, 3 * RATE**3 * day**2),
+            (2, 1, 2 * RATE**2 * 7 * day, "--replace-control", "7d"),
+            (1, 1, RATE, *zone_rate),  # the only zone counts as a loss of blocks, and not twice
+            (1, 2, RATE + 0.01, *zone_rate), (2, 2, 2 * (RATE + 0.01)**2 * day, *zone_rate)):
+        name = scenario("meta.json", {"data": 2, "replication": 1, "metadata": servers, "zones": zones,
+                                      "holds": {"data": "1GB"}})
+        found = risk(name, *words)["metadata"]["losses"]
+        expect(math.isclose(found, losses, rel_tol=1e-3), f"{servers} servers, {zones} zones, {words}: {found}")
+
+    # One metadata disk fails in 1 - exp(-0.02) of all years, however safe the blocks are.
+    text = run("risk", "small.json", "--runs", "2", "--html", "small.html").stdout
+    with open("small.html", encoding="utf-8") as file:
+        page = file.read()
+    for phrase in ("in a year is 1.98% ", "1.98%    the metadata is lost", "unreadable sector in", "With a backup",
+                   "1e-15 unreadable sectors per bit read (assumed", "(assumed; see --replace-control)"):
+        expect(phrase in text and phrase in page, f"{phrase!r} in the text and the page: {text}")
+    expect(">1e-2</text>" in page and ">1e-6</text>" not in page, "the plot shows the total")
+
+
 def outputs() -> None:
     safe = scenario("<b>&.json", {"data": 3, "holds": {"data": "1GB"}})
     done = run("risk", safe, "two.json", "--runs", "4", "--html", "risk.html")
-    expect(done.returncode == 0 and "two.json loses data" in done.stdout, f"the comparison: {done}")
+    expect(done.returncode == 0 and "In total: two.json loses data 1.1" in done.stdout, f"the comparison: {done}")
+    expect("Apart from the metadata: two.json loses data" in done.stdout, f"the comparison of blocks: {done}")
     expect(run("risk", safe, "two.json", "--runs", "4", "-j", "1").stdout == done.stdout, "the result depends on -j")
     with open("risk.html", encoding="utf-8") as file:
         page = file.read()
@@ -109,6 +155,8 @@ def refusals() -> None:
                                 (2, '"holds"', empty), (2, "--sample", huge), (7, "absent.json", "absent.json"),
                                 (2, "--disk-failures", "one.json", "--disk-failures", "0.02"),
                                 (2, "--host-failures", "one.json", "--host-failures", "nan%"),
+                                (2, "--sector-errors", "one.json", "--sector-errors", "1e15"),
+                                (2, "--sector-errors", "one.json", "--sector-errors", "nan"),
                                 (7, "absent/page", "one.json", "--html", "absent/page")):
         done = run("risk", *words)
         expect(done.returncode == code and cause in done.stderr, f"risk {words}: {done}")
@@ -163,7 +211,8 @@ def main() -> None:
     long = sys.argv[2:] == ["--long"]
     with tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
-        for check in (against_brute_force, against_the_whole_cluster) if long else (closed_forms, outputs, refusals):
+        short = (closed_forms, unreadable_sectors, lost_metadata, outputs, refusals)
+        for check in (against_brute_force, against_the_whole_cluster) if long else short:
             check()
 
 
