@@ -92,6 +92,16 @@ struct sim_restores {
     dfs_time_ns last_taken_at;
 };
 
+/* The operator's recoveries of a lost journal. */
+struct sim_recovery {
+    uint32_t pending;      /* that have not ended; they run one after another */
+    uint32_t refused;      /* bits of the metadata servers that have refused in this round */
+    uint32_t outdated;     /* those of them that named a server with newer changes */
+    bool has_missed;       /* a server was down for a while in this round */
+    bool forces;           /* this round uses --force */
+    struct sim_node *node; /* on which the operator works; NULL: none */
+};
+
 struct sim_nemesis {
     struct sim_run *run;
     struct sim_planned *planned;
@@ -123,6 +133,7 @@ struct sim_nemesis {
     struct sim_backups *backups;   /* NULL: no fault restores one */
     struct sim_control *control;   /* NULL: no fault has needed it */
     struct dfs_settings *settings; /* by host number; NULL: no fault has changed any */
+    struct sim_recovery recovery;
 };
 
 /* Notes that metadata has changed a file. In nemesis_operators.c. */
