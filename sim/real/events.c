@@ -149,12 +149,13 @@ void sim_real_events_read(struct sim_real_events *events)
         term_end(events);
 }
 
-uint64_t sim_real_events_count(const struct sim_real_events *events, enum sim_event kind)
+uint64_t sim_real_events_count(const struct sim_real_events *events, enum sim_event kind, dfs_time_ns from,
+                               dfs_time_ns to)
 {
     uint64_t count = 0;
 
     for (size_t i = 0; i < events->count; i++)
-        count += events->list[i].kind == kind;
+        count += events->list[i].kind == kind && events->list[i].at >= from && events->list[i].at <= to;
     return count;
 }
 

@@ -32,7 +32,8 @@ void sim_real_events_close(struct sim_real_events *events);
 /* Reads the events that are new since the last call. */
 void sim_real_events_read(struct sim_real_events *events);
 
-uint64_t sim_real_events_count(const struct sim_real_events *events, enum sim_event kind);
+uint64_t sim_real_events_count(const struct sim_real_events *events, enum sim_event kind, dfs_time_ns from,
+                               dfs_time_ns to);
 
 /* Tells whether the logs have such an event of the data server between these times. */
 bool sim_real_events_within(const struct sim_real_events *events, enum sim_event kind, uint32_t data, dfs_time_ns from,

@@ -1,5 +1,6 @@
 #include "sim/real/form.h"
 
+#include "core/env/env.h"
 #include "sim/real/mounts.h"
 #include "sim/scenario/roles.h"
 
@@ -139,6 +140,43 @@ static enum dfs_status check_mounts(const struct sim_scenario *scenario, struct 
     return DFS_OK;
 }
 
+/* Whether the event logs of the daemons show this event. */
+static bool is_logged(enum sim_event event)
+{
+    for (unsigned kind = 0; kind < DFS_TRACE_COUNT; kind++) {
+        if (strcmp(dfs_trace_name((enum dfs_trace_kind)kind), sim_event_name(event)) == 0)
+            return true;
+    }
+    return event == SIM_EVENT_FAILOVER;
+}
+
+/* Describes an expectation that a real run cannot judge as the simulator does. NULL: it can. */
+static const char *unsupported(const struct sim_scenario *scenario, const struct sim_expect *expect)
+{
+    switch ((int)expect->kind) {
+    case SIM_EXPECT_BALANCED:
+        return "\"balanced\"";
+    case SIM_EXPECT_LOST:
+        return expect->path[0] != '\0' ? "\"lost\" with a path; specify the number of lost files instead" : NULL;
+    case SIM_EXPECT_REPLICATED:
+        return expect->all ? NULL : "\"replicated\" with a path; use \"all\"";
+    case SIM_EXPECT_READABLE:
+        if (!expect->all || expect->client.count > 0)
+            return "\"readable\" with a path or a client; use a \"get\" step and expect its result";
+        return expect->at_ns < scenario->duration_ns
+                   ? "\"readable\" before the end of the run; set \"at\" to the \"duration\", or use a \"get\" step"
+                   : NULL;
+    case SIM_EXPECT_EVENT:
+        if (expect->event == SIM_EVENT_PUT_ACKNOWLEDGED)
+            return expect->from_ns > 0 || expect->to_seen
+                       ? "\"event\" for uploads with \"from\" or \"to\"; use \"operations\" instead"
+                       : NULL;
+        return is_logged(expect->event) ? NULL : "\"event\" for this event, because the daemons do not log it";
+    default:
+        return NULL;
+    }
+}
+
 enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_why *ret_why)
 {
     for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
@@ -211,16 +249,11 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         return DFS_BAD_CONFIG;
     }
     for (size_t i = 0; i < scenario->expects_count; i++) {
-        if (scenario->expects[i].kind == SIM_EXPECT_BALANCED) {
-            dfs_why_set(ret_why, "line %u: --real does not support the expectation \"balanced\"",
-                        scenario->expects[i].line);
-            return DFS_BAD_CONFIG;
-        }
-        if (scenario->expects[i].kind == SIM_EXPECT_LOST && scenario->expects[i].path[0] != '\0') {
-            dfs_why_set(ret_why,
-                        "line %u: --real does not support the expectation \"lost\" with a path; "
-                        "specify the number of lost files instead",
-                        scenario->expects[i].line);
+        const char *what = unsupported(scenario, &scenario->expects[i]);
+
+        if (what != NULL) {
+            dfs_why_set(ret_why, "line %u: --real does not support the expectation %s", scenario->expects[i].line,
+                        what);
             return DFS_BAD_CONFIG;
         }
     }

@@ -28,12 +28,52 @@ static bool each_host(const struct sim_real_course *course, const struct sim_exp
     return true;
 }
 
-/* The blocks are checked only from the end of the scenario on, so an earlier `by` cannot be judged more exactly. */
-static bool replicated(const struct sim_real_course *course, const struct sim_expect *expect)
+/* When the last fault ends. A fault without an end counts as over when it begins. */
+static dfs_time_ns faults_end(const struct sim_scenario *scenario)
 {
-    const dfs_time_ns by = dfs_time_max((dfs_time_ns)expect->by_ns, (dfs_time_ns)course->scenario->duration_ns);
+    dfs_time_ns last = 0;
 
-    return course->replicated_at != DFS_NEVER && course->replicated_at <= by + 3 * SIM_REAL_SLACK_NS;
+    for (size_t i = 0; i < scenario->faults_count; i++)
+        last = dfs_time_max(last, (dfs_time_ns)scenario->faults[i].at_ns + (dfs_time_ns)scenario->faults[i].for_ns);
+    return last;
+}
+
+dfs_time_ns sim_real_judge_from(const struct sim_scenario *scenario)
+{
+    /* Until the leader has noticed a failure, it reports the replicas of the failed server as healthy. */
+    const dfs_time_ns noticed = faults_end(scenario) +
+                                2 * (dfs_duration_ns)scenario->cluster.settings.heartbeat_interval_ns +
+                                SIM_REAL_SLACK_NS;
+    dfs_time_ns from = (dfs_time_ns)scenario->duration_ns;
+
+    for (size_t i = 0; i < scenario->expects_count; i++) {
+        if (scenario->expects[i].kind == SIM_EXPECT_REPLICATED && scenario->faults_count > 0)
+            from = dfs_time_max(from, noticed);
+        else if (scenario->expects[i].kind == SIM_EXPECT_READABLE)
+            from = dfs_time_max(from, (dfs_time_ns)scenario->expects[i].at_ns);
+    }
+    return dfs_time_min(from, (dfs_time_ns)scenario->duration_ns + (dfs_time_ns)scenario->settle_ns);
+}
+
+/* Blocks that are fully replicated at the end have been so since the last repair, however long the check took. */
+static bool replicated(const struct sim_real_course *course, const struct sim_expect *expect,
+                       struct dfs_why *ret_measured)
+{
+    const dfs_time_ns by = (dfs_time_ns)expect->by_ns;
+    const dfs_time_ns faults_over = faults_end(course->scenario);
+
+    if (course->scenario->faults_count > 0 && faults_over >= by) {
+        dfs_why_set(ret_measured, "the last fault starts or ends at %.3f s; choose a later \"by\"",
+                    (double)faults_over / 1e9);
+        return false;
+    }
+    if (course->replicated_at == DFS_NEVER) {
+        dfs_why_set(ret_measured, "full replication was not confirmed before the end of the run");
+        return false;
+    }
+    if (course->events->copies > 0)
+        dfs_why_set(ret_measured, "the last repair ended at %.3f s", (double)course->events->copies_last / 1e9);
+    return course->events->copies_last <= dfs_time_add(by, SIM_REAL_SLACK_NS);
 }
 
 static bool operation_ended(const struct sim_real_course *course, const struct sim_expect *expect)
@@ -52,6 +92,21 @@ static bool counts_within(const struct sim_expect *expect, uint64_t count, const
 {
     dfs_why_set(ret_measured, "%llu %s", (unsigned long long)count, what);
     return count >= (uint64_t)expect->at_least && count <= (uint64_t)expect->at_most;
+}
+
+/* An event within the slack after either end of the window may have been late, so it counts only if it is needed. */
+static uint64_t events_in_window(const struct sim_real_course *course, const struct sim_expect *expect)
+{
+    const dfs_time_ns from = (dfs_time_ns)expect->from_ns;
+    const dfs_time_ns to = expect->to_seen ? (dfs_time_ns)expect->to_ns : DFS_NEVER;
+    const uint64_t certain =
+        sim_real_events_count(course->events, expect->event, from > 0 ? from + SIM_REAL_SLACK_NS : 0, to);
+    const uint64_t possible =
+        sim_real_events_count(course->events, expect->event, from, dfs_time_add(to, SIM_REAL_SLACK_NS));
+
+    return certain >= (uint64_t)expect->at_least   ? certain
+           : possible < (uint64_t)expect->at_least ? possible
+                                                   : (uint64_t)expect->at_least;
 }
 
 /* What happened to an operation, at its time. */
@@ -100,7 +155,7 @@ static bool served(const struct sim_real_course *course, const struct sim_expect
     return sim_expect_served(expect, &service, ret_measured->text, sizeof ret_measured->text);
 }
 
-static bool expected(const struct sim_real_course *course, const struct sim_expect *expect, bool failed,
+static bool expected(const struct sim_real_course *course, const struct sim_expect *expect,
                      struct dfs_why *ret_measured)
 {
     switch (expect->kind) {
@@ -111,18 +166,18 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     case SIM_EXPECT_NEVER_EVICTED:
         return each_host(course, expect, SIM_EVENT_EVICTED, false);
     case SIM_EXPECT_REPLICATED:
-        return replicated(course, expect);
+        return replicated(course, expect, ret_measured);
     case SIM_EXPECT_READABLE:
-        return !failed && course->clients->unread == 0; /* the audit reads every file */
+        /* the audit reads every file, and sim_real_form refuses an earlier time */
+        return json_array_size(course->clients->violations) == 0 && course->clients->unread == 0;
     case SIM_EXPECT_OPERATION:
         return operation_ended(course, expect);
     case SIM_EXPECT_REPAIRS:
         return counts_within(expect, course->events->copies, "replicas were created by repair or moved", ret_measured);
     case SIM_EXPECT_EVENT:
         return counts_within(expect,
-                             expect->event == SIM_EVENT_PUT_ACKNOWLEDGED
-                                 ? course->clients->ledger.put_acknowledged
-                                 : sim_real_events_count(course->events, expect->event),
+                             expect->event == SIM_EVENT_PUT_ACKNOWLEDGED ? course->clients->ledger.put_acknowledged
+                                                                         : events_in_window(course, expect),
                              sim_event_name(expect->event), ret_measured);
     case SIM_EXPECT_LOST:
         return counts_within(expect, course->clients->unread, "files were lost", ret_measured);
@@ -143,7 +198,7 @@ static json_t *expectations(const struct sim_real_course *course, bool *ret_fail
     for (size_t i = 0; i < course->scenario->expects_count; i++) {
         const struct sim_expect *expect = &course->scenario->expects[i];
         struct dfs_why measured = {.text = ""};
-        const bool ok = expected(course, expect, *ret_failed, &measured);
+        const bool ok = expected(course, expect, &measured);
         struct dfs_why words = measured;
 
         if (!ok) {

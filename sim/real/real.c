@@ -212,7 +212,7 @@ static json_t *play(struct real *real, uint64_t seed)
     sim_real_faults_init(&real->faults, &real->daemons, &real->events);
     sim_real_clients_init(&real->clients, &real->site, real->scenario, seed);
     sim_real_site_zero(&real->site);
-    while (sim_real_now(&real->site) < (dfs_time_ns)real->scenario->duration_ns)
+    while (sim_real_now(&real->site) < sim_real_judge_from(real->scenario))
         step(real);
     course.replicated_at = settle(real, &course.stuck);
     audit(real);

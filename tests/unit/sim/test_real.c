@@ -266,9 +266,64 @@ static void the_result_has_the_measured_values(void **state)
     stage_close(&stage);
 }
 
+static void expectations_with_another_meaning_are_refused(void **state)
+{
+#define EXPECT(text) "{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"put\": \"a\"}],\n\"expect\": [" text "]}"
+    (void)state;
+    no_form(EXPECT("{\"readable\": \"all\", \"at\": \"5s\"}"), "line 2: --real does not support the expectation");
+    no_form(EXPECT("{\"readable\": \"a\", \"at\": \"60s\"}"), "\"readable\" with a path");
+    no_form(EXPECT("{\"replicated\": \"a\", \"by\": \"5s\"}"), "\"replicated\" with a path");
+    no_form(EXPECT("{\"event\": \"crashed\", \"at_most\": 0}"), "do not log it");
+#undef EXPECT
+}
+
+/* Judges one expectation of a run in which d1 crashed at 3 s, the only repair ended at 30 s, and the final check was
+ * slow. */
+static bool is_met(const char *expectation)
+{
+    struct stage stage;
+    struct sim_real_event repair = {SIM_EVENT_REPAIR_DONE, 1, 30 * DFS_SECONDS};
+    struct sim_real_events events = {
+        .list = &repair, .count = 1, .evictions = json_array(), .copies = 1, .copies_last = repair.at};
+    const struct sim_real_faults faults = {.took_effect = (bool[]){true}};
+    const struct sim_real_course course = {.scenario = &stage.scenario,
+                                           .faults = &faults,
+                                           .events = &events,
+                                           .clients = &stage.clients,
+                                           .replicated_at = 100 * DFS_SECONDS};
+    char text[256];
+    int ok = 0;
+
+    (void)snprintf(text, sizeof text,
+                   "{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"put\": \"a\"}],"
+                   "\"faults\": [{\"at\": \"3s\", \"crash\": \"d1\"}], \"expect\": [%s]}",
+                   expectation);
+    stage_open(&stage, text, ":", ":");
+    json_t *result = sim_real_judge(&course);
+
+    assert_int_equal(json_unpack(result, "{s:[{s:b}]}", "expectations", "ok", &ok), 0);
+    json_decref(result);
+    json_decref(events.evictions);
+    stage_close(&stage);
+    return ok != 0;
+}
+
+static void deadlines_and_windows_are_judged_by_the_times_of_events(void **state)
+{
+    (void)state;
+    assert_false(is_met("{\"replicated\": \"all\", \"by\": \"20s\"}"));
+    assert_true(is_met("{\"replicated\": \"all\", \"by\": \"40s\"}"));
+    assert_false(is_met("{\"event\": \"repair_done\", \"to\": \"20s\", \"at_least\": 1}"));
+    assert_true(is_met("{\"event\": \"repair_done\", \"to\": \"29s\", \"at_least\": 1}"));
+    assert_true(is_met("{\"event\": \"repair_done\", \"from\": \"40s\", \"at_least\": 0, \"at_most\": 0}"));
+    assert_false(is_met("{\"event\": \"repair_done\", \"from\": \"20s\", \"at_least\": 0, \"at_most\": 0}"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(expectations_with_another_meaning_are_refused),
+        cmocka_unit_test(deadlines_and_windows_are_judged_by_the_times_of_events),
         cmocka_unit_test(the_result_has_the_measured_values),
         cmocka_unit_test(faults_that_only_the_simulator_can_do_are_refused_with_their_line),
         cmocka_unit_test(several_metadata_servers_are_supported_unless_cut_from_the_journal),
