@@ -9,18 +9,24 @@ static void after_step(struct sim_run *run, void *state, struct sim_host *host, 
                        dfs_time_ns deadline)
 {
     struct sim_copies *copies = *(struct sim_copies **)state;
+    const struct dfs_meta *leader = sim_cluster_meta(run->cluster);
 
     (void)event, (void)deadline;
     if ((!dfs_list_empty(&copies->edits) || copies->has_stale_roots) && host == sim_cluster_meta_host(run->cluster) &&
         dfs_meta_is_ready(sim_host_machine(host)))
         sim_edits_step(copies, sim_host_machine(host));
+    if (leader != NULL && leader == sim_host_machine(host) && dfs_meta_is_ready(leader)) {
+        sim_servers_step(copies);
+        sim_commits_step(copies);
+    }
 }
 
 static void on_trace(struct sim_run *run, void *state, struct sim_host *host, const struct dfs_trace *trace)
 {
     struct sim_copies *copies = *(struct sim_copies **)state;
 
-    copies->changed_at = sim_run_time(run);
+    if (trace->kind != DFS_TRACE_REPAIR_STARTED)
+        copies->changed_at = sim_run_time(run);
     sim_versions_on_trace(copies, trace);
     sim_links_on_trace(copies, sim_host_machine(host), trace);
     sim_servers_on_trace(copies, host, trace);
@@ -38,6 +44,8 @@ static void on_metadata(struct sim_run *run, void *state, struct sim_host *host,
     if (change != SIM_HOST_CRASHED && change != SIM_HOST_STOPPED)
         return;
     sim_forged_metadata_stopped(run);
+    copies->ready_at = DFS_NEVER;
+    copies->are_joins_judged = false;
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
         copies->active_since[i] = DFS_NEVER;
     if (run->cluster->log == NULL) /* a shared journal has no page cache */
@@ -59,7 +67,8 @@ static const struct sim_message_hook message_hooks[] = {
 static const struct sim_hooks hooks = {
     .traces = 1u << DFS_TRACE_COMMITTED | 1u << DFS_TRACE_REMOVED | 1u << DFS_TRACE_MOVED | 1u << DFS_TRACE_PUBLISHED |
               1u << DFS_TRACE_JOINED | 1u << DFS_TRACE_EVICTED | 1u << DFS_TRACE_DELETED | 1u << DFS_TRACE_BLOCK_BAD |
-              1u << DFS_TRACE_LINKED | 1u << DFS_TRACE_UNLINKED | 1u << DFS_TRACE_EXCHANGED,
+              1u << DFS_TRACE_LINKED | 1u << DFS_TRACE_UNLINKED | 1u << DFS_TRACE_EXCHANGED |
+              1u << DFS_TRACE_REPAIR_STARTED,
     .trace = on_trace,
     .messages = message_hooks,
     .messages_count = sizeof message_hooks / sizeof message_hooks[0],
@@ -83,6 +92,7 @@ struct sim_copies *sim_copies_new(struct sim_run *run)
     struct sim_copies *copies = dfs_alloc_zero(sizeof *copies);
 
     copies->run = run;
+    copies->ready_at = DFS_NEVER;
     copies->files = &run->ledger.files;
     copies->part = sim_files_part(copies->files, sizeof(struct sim_copies_about));
     dfs_list_init(&copies->versions);

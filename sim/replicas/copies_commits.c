@@ -147,3 +147,34 @@ uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id 
 
     return origin != NULL && origin->file.copies_wanted > least ? origin->file.copies_wanted : least;
 }
+
+void sim_commits_note_wanted(const struct sim_copies *copies, struct sim_block *block)
+{
+    const struct sim_run *run = copies->run;
+
+    sim_risk_wanted(copies->risks, block, sim_copies_wanted(run, &block->id), sim_world_now(run->world));
+}
+
+void sim_commits_step(struct sim_copies *copies)
+{
+    const struct sim_run *run = copies->run;
+    const uint32_t last = run->cluster->replicated.last;
+    const dfs_time_ns now = sim_world_now(run->world);
+    const bool is_current = copies->wanted_at >= run->zero + run->cluster->replicated.began_at;
+
+    /* A command that is under way, or has failed, may have changed any file. That is checked once a second. */
+    if (run->cluster->replicated.least == 0 ||
+        (last == copies->wanted_last && is_current && (last != 0 || now < copies->wanted_at + DFS_SECONDS)))
+        return;
+    copies->wanted_at = now;
+    copies->wanted_last = last;
+    dfs_list_each(at, &copies->live)
+    {
+        const struct sim_version *version = dfs_container_of(at, struct sim_version, of_live);
+
+        for (uint32_t i = 0; i < version->blocks_count; i++) {
+            if (version->blocks[i] != NULL)
+                sim_commits_note_wanted(copies, version->blocks[i]);
+        }
+    }
+}

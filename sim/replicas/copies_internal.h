@@ -23,6 +23,7 @@ struct sim_member {
     dfs_time_ns drained_since; /* since an operator drains it; DFS_NEVER: it is not drained */
     uint64_t drain_conn;       /* of the DRAIN that has no reply yet */
     uint32_t drain_request;
+    bool is_stranded; /* it has not joined a new leader, which therefore never evicts it */
     struct dfs_id drain_operation;
     struct dfs_id drained_by;    /* the last drain that was confirmed; a late duplicate of it has no effect */
     dfs_time_ns crashed_at;      /* its newest crash; 0: none */
@@ -60,6 +61,10 @@ struct sim_copies {
     bool has_compacted;
     bool has_stale_roots; /* after a compaction, or a restart that may have undone one */
     struct sim_risks *risks;
+    dfs_time_ns ready_at;       /* when the leader became ready, in the world's time; DFS_NEVER: it is not ready */
+    bool are_joins_judged;      /* the servers that have not joined this leader are marked as stranded */
+    dfs_time_ns wanted_at;      /* when the replication of all blocks was last read from the leader; 0: never */
+    uint32_t wanted_last;       /* cluster->replicated.last at that time */
     dfs_time_ns changed_at;     /* sim_copies_changed_at */
     dfs_time_ns *active_since;  /* of each data server */
     dfs_time_ns metadata_since; /* its newest start */
@@ -87,6 +92,10 @@ void sim_records_close(struct sim_copies *copies);
 void sim_commits_on_plan(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 
+/* Tell risk.h the replication of one block; of all blocks, if an operator has changed it and the leader is ready. */
+void sim_commits_note_wanted(const struct sim_copies *copies, struct sim_block *block);
+void sim_commits_step(struct sim_copies *copies);
+
 /* In copies_versions.c. */
 void sim_versions_init(struct sim_copies *copies);
 void sim_versions_close(struct sim_copies *copies);
@@ -109,6 +118,7 @@ void sim_links_move_all(struct sim_copies *copies, const struct dfs_trace *trace
 void sim_links_inherit(struct sim_copies *copies, struct sim_version *version, const struct sim_version *previous);
 
 /* In copies_servers.c. */
+void sim_servers_step(struct sim_copies *copies); /* the leader is ready and has made a step */
 void sim_servers_on_trace(struct sim_copies *copies, struct sim_host *host, const struct dfs_trace *trace);
 void sim_servers_on_joined(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_servers_on_block_bad(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);

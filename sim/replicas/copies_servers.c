@@ -2,6 +2,7 @@
  * Tracks which data servers are members, and which replicas each of them has published.
  */
 #include "core/data/data.h"
+#include "net_sim/partition.h"
 #include "sim/replicas/copies_internal.h"
 
 #include "core/base/assert.h"
@@ -73,6 +74,8 @@ static void holder_gone(struct sim_copies *copies, const struct dfs_block_id *id
 
     if (block == NULL)
         return;
+    if (block->risk.live && sim_cluster_meta(copies->run->cluster) != NULL)
+        sim_commits_note_wanted(copies, block); /* the replica may be surplus since a moment ago */
     sim_risk_copy_gone(copies->risks, block, data, sim_world_now(copies->run->world));
     if (block->holding == 0)
         block->gone_at = sim_world_now(copies->run->world);
@@ -83,11 +86,51 @@ static void risk_update(struct sim_copies *copies, uint32_t data)
 {
     const struct sim_disk *disk = sim_host_disk(copies->hosts[data]);
     const struct dfs_data *server = sim_host_machine(copies->hosts[data]);
-    const bool is_usable = copies->members[data].away_since == DFS_NEVER && server != NULL &&
-                           dfs_data_has_store(server) && sim_disk_vanished_at(disk) == DFS_NEVER &&
+    const bool is_usable = copies->members[data].away_since == DFS_NEVER && !copies->members[data].is_stranded &&
+                           server != NULL && dfs_data_has_store(server) && sim_disk_vanished_at(disk) == DFS_NEVER &&
                            !sim_disk_is_unreadable(disk);
 
     sim_risk_server(copies->risks, data, is_usable, sim_world_now(copies->run->world));
+}
+
+static bool is_cut_off(const struct sim_copies *copies, uint32_t data)
+{
+    struct sim_host *server = copies->hosts[data];
+    struct sim_host *leader = sim_cluster_meta_host(copies->run->cluster);
+
+    return sim_host_is_paused(server) || sim_partition_blocks(server, leader) || sim_partition_blocks(leader, server);
+}
+
+/* Servers that have not joined the leader count as lost since it became ready: all of them, or only those that are
+ * plainly cut off. */
+static void mark_stranded(struct sim_copies *copies, bool all)
+{
+    if (copies->are_joins_judged || copies->ready_at == DFS_NEVER)
+        return;
+    copies->are_joins_judged = true;
+    for (uint32_t i = 0; i < copies->run->cluster->options.data; i++) {
+        if (copies->active_since[i] != DFS_NEVER || copies->members[i].is_stranded)
+            continue;
+        if (!all && !is_cut_off(copies, i)) {
+            copies->are_joins_judged = false;
+            continue;
+        }
+        copies->members[i].is_stranded = true;
+        sim_risk_server(copies->risks, i, false, copies->ready_at);
+    }
+}
+
+void sim_servers_step(struct sim_copies *copies)
+{
+    const struct sim_cluster *cluster = copies->run->cluster;
+    const dfs_time_ns now = sim_world_now(copies->run->world);
+    /* A healthy server may back off, and try every other metadata server, before it finds the leader. */
+    const dfs_duration_ns search_ns =
+        DFS_REJOIN_INTERVALS_MAX * (dfs_duration_ns)cluster->options.settings.heartbeat_interval_ns +
+        sim_cluster_metas(cluster) * (dfs_duration_ns)cluster->options.settings.connect_timeout_ns;
+
+    copies->ready_at = dfs_time_min(copies->ready_at, now);
+    mark_stranded(copies, now >= copies->ready_at + search_ns);
 }
 
 void sim_servers_on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
@@ -109,6 +152,7 @@ static void on_member(struct sim_run *run, struct sim_copies *copies, const stru
         return;
     copies->active_since[node - run->cluster->data] =
         trace->kind == DFS_TRACE_JOINED ? sim_world_now(run->world) : DFS_NEVER;
+    copies->members[node - run->cluster->data].is_stranded = false;
     sim_member_change(&copies->members[node - run->cluster->data], trace->kind == DFS_TRACE_JOINED,
                       sim_world_now(run->world));
     risk_update(copies, (uint32_t)(node - run->cluster->data));
@@ -133,6 +177,9 @@ void sim_servers_on_trace(struct sim_copies *copies, struct sim_host *host, cons
     case DFS_TRACE_JOINED:
     case DFS_TRACE_EVICTED:
         on_member(run, copies, trace);
+        return;
+    case DFS_TRACE_REPAIR_STARTED: /* the leader has stopped waiting for servers */
+        mark_stranded(copies, true);
         return;
     case DFS_TRACE_PUBLISHED:
         holder_add(copies, &trace->block, data_index(run, host));

@@ -94,6 +94,8 @@ void sim_version_count(const struct sim_copies *copies, const struct sim_version
         if (block == NULL)
             continue;
         block->live = live ? block->live + 1 : block->live - 1;
+        if (live && block->live == 1)
+            sim_commits_note_wanted(copies, block);
         if (block->live == (live ? 1 : 0)) /* the first one that wants it, or none any more */
             sim_risk_live(copies->risks, block, live, sim_world_now(copies->run->world));
     }

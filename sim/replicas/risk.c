@@ -39,29 +39,29 @@ void sim_risks_free(struct sim_risks *risks)
 
 static void span(bool now_so, bool *was_so, dfs_time_ns *since, dfs_time_ns now, uint64_t *sum, uint64_t *longest)
 {
-    if (now_so == *was_so)
+    if (*was_so && now_so)
         return;
-    *was_so = now_so;
-    if (now_so) {
-        *since = now;
-        return;
+    if (*was_so) {
+        *sum += now - *since;
+        if (now - *since > *longest)
+            *longest = now - *since;
     }
-    *sum += now - *since;
-    if (now - *since > *longest)
-        *longest = now - *since;
+    *was_so = now_so;
+    *since = dfs_time_max(*since, now); /* a loss that is reported late counts from the block's last change at most */
 }
 
 static void count(struct sim_risks *risks, struct sim_block *block, dfs_time_ns now)
 {
     struct sim_risk *risk = &block->risk;
     struct sim_risk_figures *figures = &risks->figures;
+    const uint32_t wanted = risk->wanted != 0 ? risk->wanted : risks->wanted;
 
     if (!risk->is_over && risk->copies > risks->wanted)
         risk->over_since = now;
     risk->is_over = risk->copies > risks->wanted;
-    span(risk->live && risk->copies < risks->wanted, &risk->is_under, &risk->under_since, now, &figures->under_ns,
+    span(risk->live && risk->copies < wanted, &risk->is_under, &risk->under_since, now, &figures->under_ns,
          &figures->under_longest_ns);
-    span(risk->live && risk->copies <= 1 && risks->wanted > 1, &risk->is_one, &risk->one_since, now, &figures->one_ns,
+    span(risk->live && risk->copies <= 1 && wanted > 1, &risk->is_one, &risk->one_since, now, &figures->one_ns,
          &figures->one_longest_ns);
 }
 
@@ -121,6 +121,14 @@ void sim_risk_copy_gone(struct sim_risks *risks, struct sim_block *block, uint32
 void sim_risk_live(struct sim_risks *risks, struct sim_block *block, bool live, dfs_time_ns now)
 {
     block->risk.live = live;
+    count(risks, block, now);
+}
+
+void sim_risk_wanted(struct sim_risks *risks, struct sim_block *block, uint32_t wanted, dfs_time_ns now)
+{
+    if (block->risk.wanted == wanted)
+        return;
+    block->risk.wanted = (uint8_t)wanted;
     count(risks, block, now);
 }
 

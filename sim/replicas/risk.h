@@ -21,9 +21,10 @@ struct sim_risk {
     uint32_t copies;       /* on servers that run */
     bool live;             /* it belongs to a live version */
     bool is_under, is_one; /* too few copies, or only one; since when, see below */
+    uint8_t wanted;        /* its own replication; 0: that of sim_risks_new */
     dfs_time_ns under_since;
     dfs_time_ns one_since;
-    bool is_over;           /* more copies than wanted */
+    bool is_over;           /* more copies than the replication of sim_risks_new */
     dfs_time_ns over_since; /* since when, or when that last began */
 };
 
@@ -44,7 +45,10 @@ void sim_risk_copy_gone(struct sim_risks *risks, struct sim_block *block, uint32
 /* The block's file became visible, or was removed. */
 void sim_risk_live(struct sim_risks *risks, struct sim_block *block, bool live, dfs_time_ns now);
 
-/* The server runs and is a member, or is not any more. */
+/* The block needs this many copies from now on. */
+void sim_risk_wanted(struct sim_risks *risks, struct sim_block *block, uint32_t wanted, dfs_time_ns now);
+
+/* The server runs and is a member, or is not any more. A loss may be reported late, with a `now` in the past. */
 void sim_risk_server(struct sim_risks *risks, uint32_t server, bool up, dfs_time_ns now);
 
 /* Calls `each` for every block that the server has. `each` may call sim_risk_copy_gone for it. */

@@ -16,13 +16,14 @@ struct followed {
     uint64_t places;
     uint32_t good;
     uint32_t anywhere;
+    uint32_t wanted;
     uint64_t look; /* number of the newest sample that found it */
     bool gone;
 };
 
 struct sim_html_blocks {
     struct sim_run *run;
-    uint32_t wanted; /* copies that a block should have */
+    uint32_t wanted; /* the replication at the start; a block may have its own */
     json_t *samples;
     struct dfs_map by_id;
     struct followed *followed[BLOCKS_MAX];
@@ -30,6 +31,8 @@ struct sim_html_blocks {
     uint64_t more; /* blocks of the present sample that are not followed */
     uint64_t look; /* number of the present sample, from 1 */
     uint64_t lost;
+    uint64_t under; /* blocks with fewer good copies than their own replication, and with more */
+    uint64_t over;
     uint64_t *by_copies; /* counts of the present sample; wanted + 2 entries */
 };
 
@@ -74,8 +77,8 @@ static void change(struct sim_html_blocks *blocks, struct followed *followed, in
                    uint32_t anywhere)
 {
     if (json_array_size(followed->row) < CHANGES_MAX)
-        (void)json_array_append_new(followed->row,
-                                    json_pack("[f,i,o,i]", now_ms(blocks), copies, hosts, (int)anywhere));
+        (void)json_array_append_new(followed->row, json_pack("[f,i,o,i,i]", now_ms(blocks), copies, hosts,
+                                                             (int)anywhere, (int)followed->wanted));
     else
         json_decref(hosts);
 }
@@ -85,16 +88,20 @@ static void on_block(void *arg, const struct sim_version *version, const struct 
 {
     struct sim_html_blocks *blocks = arg;
     struct followed *followed = follow(blocks, version, block);
+    const uint32_t wanted = block->risk.wanted != 0 ? block->risk.wanted : blocks->wanted;
 
+    blocks->under += copies->good < wanted;
+    blocks->over += copies->good > wanted;
     blocks->lost += copies->anywhere == 0;
     blocks->by_copies[copies->good <= blocks->wanted ? copies->good : blocks->wanted + 1]++;
     if (followed == NULL)
         return;
     followed->look = blocks->look;
     if (!followed->gone && followed->places == copies->places && followed->good == copies->good &&
-        followed->anywhere == copies->anywhere)
+        followed->anywhere == copies->anywhere && followed->wanted == wanted)
         return;
     followed->gone = false;
+    followed->wanted = wanted;
     followed->places = copies->places;
     followed->good = copies->good;
     followed->anywhere = copies->anywhere;
@@ -105,6 +112,8 @@ void sim_html_blocks_look(struct sim_html_blocks *blocks)
 {
     blocks->look++;
     blocks->lost = 0;
+    blocks->under = 0;
+    blocks->over = 0;
     blocks->more = 0;
     memset(blocks->by_copies, 0, (blocks->wanted + 2) * sizeof *blocks->by_copies);
     const uint32_t active = sim_copies_each(blocks->run, on_block, blocks);
@@ -117,7 +126,8 @@ void sim_html_blocks_look(struct sim_html_blocks *blocks)
         followed->gone = true;
         change(blocks, followed, -1, json_array(), 0);
     }
-    json_t *row = json_pack("[f,i,I]", now_ms(blocks), (int)active, (json_int_t)blocks->lost);
+    json_t *row = json_pack("[f,i,I,I,I]", now_ms(blocks), (int)active, (json_int_t)blocks->lost,
+                            (json_int_t)blocks->under, (json_int_t)blocks->over);
 
     for (uint32_t i = 0; i < blocks->wanted + 2; i++)
         (void)json_array_append_new(row, json_integer((json_int_t)blocks->by_copies[i]));

@@ -120,7 +120,7 @@
       return { title: `journal ${verb} by ${hostName(host)}`, at: ms * 1000, rows: [['completed at', said(Math.round(ms * 1000))], ['status', status]] };
     },
     sample: i => {
-      const [ms, active, lost, ...by] = data.samples[i];
+      const [ms, active, lost, , , ...by] = data.samples[i];
       return { title: 'replicas of all blocks', at: ms * 1000, rows: [['sampled at', said(ms * 1000)], ['active servers', active],
         ...by.map((n, k) => [`${k > data.replication ? 'more than ' + data.replication : k} intact ${k === 1 ? 'replica' : 'replicas'} on active servers`, count(n, 'block')]), ['no replica on a running server', count(lost, 'block')]] };
     },
@@ -180,11 +180,11 @@
 
   const blocks = data.blocks.map(([path, index, , ...changes], i) => {
     let fewest = Infinity, lack = 0;
-    changes.forEach(([ms, n], k) => {
+    changes.forEach(([ms, n, , , wanted], k) => {
       if (n < 0) return;
       const until = k + 1 < changes.length ? changes[k + 1][0] : data.end_ms;
       fewest = Math.min(fewest, n);
-      if (n < data.replication) lack += until - ms;
+      if (n < wanted) lack += until - ms;
     });
     const last = changes.at(-1);
     return { i, path, index, fewest: fewest === Infinity ? '' : fewest, lack, end: !last || last[1] < 0 ? 'removed' : last[2].map(hostName).join(', ') || 'no active server' };
