@@ -39,7 +39,8 @@ static uint64_t longest_at_risk(const char *text, dfs_time_ns *ret_repaired_at)
 }
 
 #define HELD(faults) \
-    "{\"dfs_scenario\": 1, \"cluster\": {\"data\": 6, \"metadata\": 2, \"holds\": {\"files\": 30, \"file\": \"10KB\"}}," \
+    "{\"dfs_scenario\": 1, \"cluster\": {\"data\": 6, \"metadata\": 2," \
+    "\"holds\": {\"files\": 30, \"file\": \"10KB\"}}," \
     "\"faults\": [" faults "]}"
 #define FAILOVER "{\"at\": \"5s\", \"crash\": \"leader\"}"
 
