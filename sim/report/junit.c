@@ -1,50 +1,11 @@
 #include "sim/report/junit.h"
 
 #include "core/base/assert.h"
+#include "sim/report/xml.h"
 
 #include <inttypes.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* File names may have any bytes, but XML allows only UTF-8 without control characters and without U+FFFE and U+FFFF. */
-static bool is_text(const char *text)
-{
-    json_t *probe = json_string(text); /* NULL: not UTF-8 */
-    const bool is_utf8 = probe != NULL && strstr(text, "\xef\xbf\xbe") == NULL && strstr(text, "\xef\xbf\xbf") == NULL;
-
-    json_decref(probe);
-    return is_utf8;
-}
-
-static void write_text(FILE *file, const char *text)
-{
-    const bool ascii_only = !is_text(text);
-
-    for (; *text != '\0'; text++) {
-        if (ascii_only && (unsigned char)*text >= 0x80) {
-            (void)fputc('?', file);
-            continue;
-        }
-        switch (*text) {
-        case '&':
-            (void)fputs("&amp;", file);
-            break;
-        case '<':
-            (void)fputs("&lt;", file);
-            break;
-        case '>':
-            (void)fputs("&gt;", file);
-            break;
-        case '"':
-            (void)fputs("&quot;", file);
-            break;
-        default:
-            /* XML allows no other control characters, not even as references. */
-            (void)fputc((unsigned char)*text < 0x20 && *text != '\n' && *text != '\t' ? '?' : *text, file);
-        }
-    }
-}
 
 bool sim_junit_open(struct sim_junit *junit, const char *path)
 {
@@ -61,7 +22,7 @@ static void facts_write(FILE *file, const char *indent, const char *facts)
     if (facts[0] == '\0')
         return;
     (void)fprintf(file, "%s<system-out>", indent);
-    write_text(file, facts);
+    sim_xml_text(file, facts);
     (void)fputs("</system-out>\n", file);
 }
 
@@ -69,7 +30,7 @@ static void case_begin(struct sim_junit *junit, const char *scenario, uint64_t s
 {
     junit->tests_count++;
     (void)fputs("  <testcase classname=\"", junit->cases);
-    write_text(junit->cases, scenario);
+    sim_xml_text(junit->cases, scenario);
     (void)fprintf(junit->cases, "\" name=\"seed %" PRIu64 "\" time=\"%.3f\"", seed, seconds);
 }
 
@@ -93,15 +54,15 @@ void sim_junit_fail_begin(struct sim_junit *junit, const char *scenario, uint64_
     junit->failures_count += !aborted;
     junit->errors_count += aborted;
     (void)fprintf(junit->cases, ">\n    <%s type=\"", aborted ? "error" : "failure");
-    write_text(junit->cases, type);
+    sim_xml_text(junit->cases, type);
     (void)fputs("\" message=\"", junit->cases);
-    write_text(junit->cases, message);
+    sim_xml_text(junit->cases, message);
     (void)fputs("\">", junit->cases);
 }
 
 void sim_junit_text(struct sim_junit *junit, const char *text)
 {
-    write_text(junit->cases, text);
+    sim_xml_text(junit->cases, text);
 }
 
 void sim_junit_fail_end(struct sim_junit *junit, bool aborted, const char *facts)
@@ -115,9 +76,9 @@ void sim_junit_mistake(struct sim_junit *junit, const char *file, const char *me
     junit->tests_count++;
     junit->errors_count++;
     (void)fputs("  <testcase classname=\"", junit->cases);
-    write_text(junit->cases, file);
+    sim_xml_text(junit->cases, file);
     (void)fputs("\" name=\"read\" time=\"0\">\n    <error type=\"mistake\" message=\"", junit->cases);
-    write_text(junit->cases, message);
+    sim_xml_text(junit->cases, message);
     (void)fputs("\"/>\n  </testcase>\n", junit->cases);
 }
 
