@@ -1,13 +1,15 @@
 #include "sim/report/coverage_page.h"
 
 #include "core/base/assert.h"
+#include "sim/report/path_words.h"
 #include "sim/report/paths.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
-/* Longer than any line that `sweep --coverage` writes. */
-#define LINE_BYTES 1024
+/* Longer than the four names of any transition. */
+#define KEY_BYTES 1024
 
 void sim_coverage_page_init(struct sim_coverage_page *page)
 {
@@ -32,19 +34,26 @@ static bool add_line(struct sim_coverage_page *page, const char *line, size_t fi
     json_t *said = json_loads(line, 0, NULL);
     const char *machine, *from, *why, *to;
     json_int_t count;
-    char key[LINE_BYTES];
-    const bool is_path = said != NULL && json_unpack(said, "{s:s, s:s, s:s, s:s, s:I}", "machine", &machine, "from",
-                                                     &from, "why", &why, "to", &to, "count", &count) == 0;
+    char key[KEY_BYTES];
+    const bool is_path = said != NULL &&
+                         json_unpack(said, "{s:s, s:s, s:s, s:s, s:I}", "machine", &machine, "from", &from, "why", &why,
+                                     "to", &to, "count", &count) == 0 &&
+                         count > 0;
 
     if (is_path) {
         path_key(key, sizeof key, machine, from, why, to);
         json_t *path = json_object_get(page->by_path, key);
 
         if (path == NULL) {
-            path = json_pack("[s, s, s, s, i, []]", machine, from, why, to, 0);
+            path = json_pack("[s, s, s, s, i, [], n]", machine, from, why, to, 0);
             (void)json_object_set_new(page->by_path, key, path);
         }
-        (void)json_array_set_new(path, 4, json_integer(json_integer_value(json_array_get(path, 4)) + count));
+        const json_int_t before = json_integer_value(json_array_get(path, 4));
+        json_t *repeat = json_object_get(said, "repeat");
+
+        (void)json_array_set_new(path, 4, json_integer(count > INT64_MAX - before ? INT64_MAX : before + count));
+        if (json_is_string(repeat) && json_is_null(json_array_get(path, 6)))
+            (void)json_array_set(path, 6, repeat);
         (void)json_array_append_new(json_array_get(path, 5), json_integer((json_int_t)file));
     }
     json_decref(said);
@@ -54,7 +63,8 @@ static bool add_line(struct sim_coverage_page *page, const char *line, size_t fi
 bool sim_coverage_page_add(struct sim_coverage_page *page, const char *file, struct dfs_why *ret_why)
 {
     FILE *stream = fopen(file, "re");
-    char line[LINE_BYTES];
+    char *line = NULL;
+    size_t room = 0;
     unsigned number = 0;
     bool good = true;
 
@@ -62,7 +72,7 @@ bool sim_coverage_page_add(struct sim_coverage_page *page, const char *file, str
         dfs_why_set(ret_why, "cannot read %s: %s", file, strerror(errno));
         return false;
     }
-    while (good && fgets(line, sizeof line, stream) != NULL) {
+    while (good && getline(&line, &room, stream) >= 0) {
         number++;
         good = add_line(page, line, json_array_size(page->files));
     }
@@ -71,6 +81,7 @@ bool sim_coverage_page_add(struct sim_coverage_page *page, const char *file, str
     else if (ferror(stream) != 0 || number == 0)
         dfs_why_set(ret_why, ferror(stream) != 0 ? "cannot read %s" : "%s is empty: no run completed", file);
     good = good && ferror(stream) == 0 && number > 0;
+    free(line);
     (void)fclose(stream);
     /* The name is shown in the page. */
     (void)json_array_append_new(page->files, json_string(dfs_quote_text(file).text));
@@ -84,21 +95,54 @@ void sim_coverage_page_count(const struct sim_coverage_page *page, const char *n
     *ret_all = 0;
     for (size_t i = 0; i < json_array_size(page->machines); i++) {
         const json_t *machine = json_array_get(page->machines, i);
-        const json_t *paths = json_object_get(machine, "paths");
 
         if (noticed_by != NULL && strcmp(json_string_value(json_object_get(machine, "noticed_by")), noticed_by) != 0)
             continue;
-        for (size_t j = 0; j < json_array_size(paths); j++) {
-            const json_t *path = json_array_get(paths, j);
-            char key[LINE_BYTES];
+        const struct sim_coverage_figure figure = sim_coverage_page_figure(page, machine);
 
-            path_key(key, sizeof key, json_string_value(json_object_get(machine, "machine")),
-                     json_string_value(json_array_get(path, 0)), json_string_value(json_array_get(path, 1)),
-                     json_string_value(json_array_get(path, 2)));
-            *ret_taken += json_object_get(page->by_path, key) != NULL;
-            (*ret_all)++;
+        *ret_taken += figure.taken;
+        *ret_all += figure.reachable + figure.unreachable;
+    }
+}
+
+struct sim_transition sim_coverage_page_transition(const struct sim_coverage_page *page, const json_t *machine,
+                                                   size_t index)
+{
+    const json_t *path = json_array_get(json_object_get(machine, "paths"), index);
+    struct sim_transition transition = {.from = json_string_value(json_array_get(path, 0)),
+                                        .event = json_string_value(json_array_get(path, 1)),
+                                        .to = json_string_value(json_array_get(path, 2))};
+    char key[KEY_BYTES];
+
+    DFS_ASSERT(path != NULL);
+    path_key(key, sizeof key, json_string_value(json_object_get(machine, "machine")), transition.from, transition.event,
+             transition.to);
+    const json_t *taken = json_object_get(page->by_path, key);
+
+    transition.hits = json_integer_value(json_array_get(taken, 4));
+    transition.repeat = json_string_value(json_array_get(taken, 6));
+    transition.is_reachable = taken != NULL || sim_event_is_reachable(transition.event);
+    return transition;
+}
+
+struct sim_coverage_figure sim_coverage_page_figure(const struct sim_coverage_page *page, const json_t *machine)
+{
+    struct sim_coverage_figure figure = {0};
+
+    for (size_t i = 0; i < json_array_size(page->machines); i++) {
+        const json_t *each = json_array_get(page->machines, i);
+
+        if (machine != NULL && each != machine)
+            continue;
+        for (size_t j = 0; j < json_array_size(json_object_get(each, "paths")); j++) {
+            const struct sim_transition transition = sim_coverage_page_transition(page, each, j);
+
+            figure.taken += transition.hits > 0;
+            figure.reachable += transition.is_reachable;
+            figure.unreachable += !transition.is_reachable;
         }
     }
+    return figure;
 }
 
 void sim_coverage_page_write(const struct sim_coverage_page *page, FILE *file)

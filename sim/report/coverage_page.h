@@ -6,14 +6,16 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 
 /* The page, with @DATA@ where its data goes (coverage.html). */
 extern const char sim_coverage_html[];
 
 struct sim_coverage_page {
-    json_t *files;    /* their names */
-    json_t *by_path;  /* "machine from why to": [machine, from, why, to, count, [index of a file, ...]] */
+    json_t *files; /* their names */
+    json_t
+        *by_path; /* "machine from why to": [machine, from, why, to, count, [index of a file, ...], command or null] */
     json_t *machines; /* sim_paths_json */
 };
 
@@ -26,6 +28,29 @@ bool sim_coverage_page_add(struct sim_coverage_page *page, const char *file, str
 /* Paths that were taken, and all of them, of machines that this group of people notices; NULL: of all machines. */
 void sim_coverage_page_count(const struct sim_coverage_page *page, const char *noticed_by, size_t *ret_taken,
                              size_t *ret_all);
+
+/* A declared transition. The page owns the strings. */
+struct sim_transition {
+    const char *from;
+    const char *event;
+    const char *to;
+    int64_t hits;
+    const char *repeat; /* the command of a run that takes it; NULL: the files name none */
+    bool is_reachable;  /* a scenario can trigger it, or it was taken */
+};
+
+/* `machine` is an element of page->machines, and `index` a position in its "paths". */
+struct sim_transition sim_coverage_page_transition(const struct sim_coverage_page *page, const json_t *machine,
+                                                   size_t index);
+
+struct sim_coverage_figure {
+    size_t taken;
+    size_t reachable;
+    size_t unreachable;
+};
+
+/* Counts the transitions of one machine; NULL: of all machines. */
+struct sim_coverage_figure sim_coverage_page_figure(const struct sim_coverage_page *page, const json_t *machine);
 
 /* Writes HTML that needs no other file. */
 void sim_coverage_page_write(const struct sim_coverage_page *page, FILE *file);

@@ -1,5 +1,6 @@
 #include "sim/report/path_words.h"
 
+#include "core/base/assert.h"
 #include "core/wire/cause.h"
 
 #include <string.h>
@@ -11,12 +12,14 @@ struct words {
 
 struct machine_words {
     const char *machine;
+    const char *source;
     const char *noticed_by;
     struct words states[12]; /* the end has no name */
 };
 
 static const struct machine_words machines[] = {
     {"put",
+     "core/client/put.c",
      "clients",
      {{"OPENING", "The client asks the metadata server where to store the file."},
       {"WRITING", "The client is sending blocks to the data servers."},
@@ -24,6 +27,7 @@ static const struct machine_words machines[] = {
       {"DONE", "The file is stored and acknowledged to the application."},
       {"FAILED", "The PUT failed or was aborted."}}},
     {"get",
+     "core/client/get.c",
      "clients",
      {{"OPENING", "The client asks the metadata server where the blocks are."},
       {"READING", "The client is receiving blocks from the data servers."},
@@ -32,6 +36,7 @@ static const struct machine_words machines[] = {
       {"DONE", "The file was delivered to the application."},
       {"FAILED", "An error was returned to the application."}}},
     {"put_block",
+     "core/client/put_block.c",
      "clients",
      {{"FILLING", "The block is read from the local file."},
       {"PLACING", "The client asks the metadata server for other data servers on which to store the block."},
@@ -42,6 +47,7 @@ static const struct machine_words machines[] = {
       {"DONE", "The data servers have confirmed that they stored the block."},
       {"FAILED", "The client has abandoned this block."}}},
     {"get_block",
+     "core/client/get_block.c",
      "clients",
      {{"READING", "One or two data servers are sending the block."},
       {"PLANNING", "No known replica was readable, so the client queries the metadata server again."},
@@ -49,17 +55,20 @@ static const struct machine_words machines[] = {
       {"DONE", "The block has been delivered to the application."},
       {"FAILED", "No replica could be read."}}},
     {"login",
+     "core/auth/auth_client.c",
      "clients",
      {{"IDLE", "The client does not need to log in at the moment."},
       {"ASKING", "The client has sent its user name and password, or its old token."},
       {"WAITING", "The auth server did not respond; the client is waiting to retry."}}},
     {"session",
+     "core/client/session.c",
      "clients",
      {{"IDLE", "The client has no request for the metadata server and is not connected to it."},
       {"CONNECTING", "The client connects to the metadata server and presents its token."},
       {"OPEN", "The client has a session with the metadata server."},
       {"WAITING", "The metadata server is unreachable; the client is waiting to retry."}}},
     {"dirty",
+     "core/files/dirty/dirty.c",
      "clients",
      {{"IDLE", "No upload of the open file is in progress."},
       {"PREPARING", "The mount cannot upload the changes yet. It is waiting for a session with the metadata "
@@ -67,16 +76,19 @@ static const struct machine_words machines[] = {
       {"STREAMING", "Data is being uploaded while the application continues to write."},
       {"UPLOADING", "The changes are being uploaded and committed."}}},
     {"stage",
+     "core/files/state/stage.c",
      "clients",
      {{"MEMORY", "The written data is buffered in memory."},
       {"MAKING", "The data exceeds the memory buffer, so a file is being created on the local disk."},
       {"DISK", "Written data that does not fit in memory is buffered in a local file until it is uploaded."}}},
     {"data_link",
+     "core/client/node.c",
      "clients",
      {{"CLOSED", "The client is not connected to this data server."},
       {"CONNECTING", "The client connects to this data server."},
       {"OPEN", "The client is connected to this data server and can write and read blocks."}}},
     {"member",
+     "core/meta/nodes/membership.c",
      "operators",
      {{"JOINING", "The data server is reporting its blocks to the metadata server."},
       {"ACTIVE", "The data server is an active member of the cluster."},
@@ -85,6 +97,7 @@ static const struct machine_words machines[] = {
       {"DRAINING", "An operator is draining the data server."},
       {"MAINTENANCE", "The data server shut down cleanly and is expected to return."}}},
     {"node",
+     "core/data/member/control.c",
      "operators",
      {{"LOADING", "The data server is scanning its disk for blocks."},
       {"WAITING", "The data server is not connected to the metadata server and is waiting to retry."},
@@ -95,11 +108,13 @@ static const struct machine_words machines[] = {
       {"STOPPED", "The data server has exited with an error."},
       {"LEFT", "The data server has shut down cleanly."}}},
     {"lease",
+     "core/data/member/lease.c",
      "operators",
      {{"NONE", "No heartbeat has been acknowledged yet."},
       {"HELD", "Heartbeats are being acknowledged, so clients may write."},
       {"FENCED", "Heartbeats have not been acknowledged for too long, so the data server rejects client writes."}}},
     {"meta",
+     "core/meta/server/phase.c",
      "operators",
      {{"IDLE", "The metadata server has not been started."},
       {"BOOTING", "The metadata server reads its checkpoint and journal."},
@@ -110,6 +125,7 @@ static const struct machine_words machines[] = {
       {"STOPPED", "The metadata server has exited cleanly."},
       {"FAILED", "The metadata server has exited with an error, usually a disk error."}}},
     {"lead",
+     "core/meta/journal/lead.c",
      "operators",
      {{"ALONE", "No leader is elected, because the cluster has a single metadata server."},
       {"FOLLOWING", "Another metadata server is the leader."},
@@ -117,11 +133,13 @@ static const struct machine_words machines[] = {
       {"LEADING", "This metadata server is the leader."},
       {"DEPOSED", "Another metadata server has become the leader, and this one no longer serves requests."}}},
     {"auth",
+     "core/auth/auth.c",
      "operators",
      {{"LOADING", "The auth server reads its users and keys."},
       {"SERVING", "Users can log in."},
       {"STOPPING", "The auth server is flushing pending changes before it exits."}}},
     {"auth_store",
+     "core/auth/store.c",
      "inside",
      {{"IDLE", "The auth server has no file operation in progress."},
       {"LISTING", "The auth server looks for the newest version of its accounts or keys file."},
@@ -132,12 +150,14 @@ static const struct machine_words machines[] = {
       {"PUBLISHING", "The auth server renames the new accounts or keys file into place."},
       {"SYNCING_DIR", "The auth server syncs the directory."}}},
     {"meta_peer",
+     "core/meta/server/conn.c",
      "inside",
      {{"STRANGER", "A client has connected but not yet authenticated."},
       {"CHECKING", "The client's token cannot be verified until the auth server's newer public keys arrive."},
       {"KNOWN", "The peer is authenticated."},
       {"CLOSED", "The connection is closed."}}},
     {"checkpoint",
+     "core/meta/persist/checkpoint.c",
      "inside",
      {{"IDLE", "The metadata server is not writing a checkpoint (metadata snapshot)."},
       {"ROTATING", "The metadata server starts a new journal file before it writes the checkpoint."},
@@ -150,6 +170,7 @@ static const struct machine_words machines[] = {
       {"CLEANING", "The metadata server removes older checkpoints and journal files."},
       {"GIVING_UP", "The checkpoint failed; its file is removed."}}},
     {"write",
+     "core/data/blocks/write.c",
      "inside",
      {{"RECEIVING", "A data server is receiving the block."},
       {"SYNCING", "The data server syncs the block file."},
@@ -160,6 +181,7 @@ static const struct machine_words machines[] = {
        "This data server has stored the block and is waiting for the servers to which it forwarded the block."},
       {"ENDED", "The write has finished."}}},
     {"pass",
+     "core/data/net/forward.c",
      "inside",
      {{"IDLE", "The block is not being forwarded yet."},
       {"SENDING", "The data server is forwarding the block to the next data server."},
@@ -167,22 +189,25 @@ static const struct machine_words machines[] = {
       {"ENDED", "The next data server has responded, or this server has stopped waiting for it."}}},
 };
 
+/* Begins the description of an event that does not count against the coverage. */
+#define NO_SCENARIO "No scenario triggers this transition: "
+
 #define ASKED_BY_OPERATORS \
-    "No scenario triggers this transition: simulated clients do not send this " \
-    "administrative request."
+    NO_SCENARIO "simulated clients do not send this " \
+                "administrative request."
 
 /* Events with a way of their own. The others are explained by their kind. */
 static const struct words events[] = {
     {"timeout", "Make the peer unresponsive with the fault \"stall\", \"partition\" or \"pause\", or lose its response "
                 "with \"drop\"."},
-    {"stranger", "No scenario triggers this transition: simulated clients always authenticate."},
+    {"stranger", NO_SCENARIO "simulated clients always authenticate."},
     {"slow", "No known scenario triggers this transition: a client would have to stop in the middle of a message."},
     {"idle", "Pause clients for several minutes."},
     {"open", "This transition occurs at the start of every run. To trigger it again later, use the fault \"reset\" "
              "or \"restart\"."},
     {"closed", "Break the connection while the component is in this state, with the fault \"reset\" or \"crash\"."},
-    {"frame_bad", "No scenario triggers this transition: simulated hosts send complete messages."},
-    {"unexpected", "No scenario triggers this transition: simulated hosts follow the protocol."},
+    {"frame_bad", NO_SCENARIO "simulated hosts send complete messages."},
+    {"unexpected", NO_SCENARIO "simulated hosts follow the protocol."},
     {"replaced", "Use the fault \"half_open\" or \"impersonate\", so that a data server connects while its "
                  "old connection is still open."},
     {"exists", "Make a client send the same block twice: break its connection with the fault \"reset\" after all data "
@@ -195,7 +220,7 @@ static const struct words events[] = {
     {"log", "Use two metadata servers (\"metadata\": 2 in \"cluster\"), and apply the fault \"crash\" or \"pause\" to "
             "the leader."},
     {"standby", "Use two metadata servers (\"metadata\": 2 in \"cluster\")."},
-    {"source", "No scenario triggers this transition: simulated clients never wait for local files."},
+    {"source", NO_SCENARIO "simulated clients never wait for local files."},
     {"sink", "Add a \"get\" to the workload."},
     {"start", "This happens when a host starts. To repeat it during a run, use the fault \"restart\"."},
     {"load", "This happens when the auth server starts. To repeat it during a run, apply the fault \"restart\" to that "
@@ -215,7 +240,7 @@ static const struct words events[] = {
                    "\"disk_vanish\"."},
     {"token_expired", "Set a short `token_lifetime`, and take the auth server down."},
     {"key_ended", "Use the fault \"rotate_keys\": \"now\" to revoke the keys that sign tokens."},
-    {"bad", "No scenario triggers this transition: simulated hosts follow the protocol."},
+    {"bad", NO_SCENARIO "simulated hosts follow the protocol."},
     {"reset", "Apply the fault \"reset\" to the two hosts while a block is sent."},
     {"heartbeat_again", "Use the fault \"duplicate\" with \"message\": \"HEARTBEAT\"."},
     {"heartbeat_late", "Use the fault \"delay\" with \"message\": \"HEARTBEAT\", for longer than the setting "
@@ -223,7 +248,7 @@ static const struct words events[] = {
     {"heartbeat_stale",
      "Apply the fault \"restart\" to a data server, then resend its old heartbeats with the fault \"replay\"."},
     {"heartbeat_forged", "Use the fault \"forge\" with \"message\": \"HEARTBEAT\"."},
-    {"turn", "No scenario triggers this transition: simulated clients accept blocks in any order."},
+    {"turn", NO_SCENARIO "simulated clients accept blocks in any order."},
     {"backup", ASKED_BY_OPERATORS},
     {"backup_data", ASKED_BY_OPERATORS},
     {"backup_end", ASKED_BY_OPERATORS},
@@ -251,9 +276,8 @@ static const struct words events[] = {
     {"versions_page", ASKED_BY_OPERATORS},
     {"NOT_FOUND", "Request a path that was removed."},
     {"EXISTS", "Add a \"put\" with \"if_absent\": true on a path that exists."},
-    {"PRECONDITION_FAILED",
-     "No scenario triggers this transition: simulated clients never make a request conditional on a file's version."},
-    {"DENIED", "No scenario triggers this transition: simulated users have access to every path."},
+    {"PRECONDITION_FAILED", NO_SCENARIO "simulated clients never make a request conditional on a file's version."},
+    {"DENIED", NO_SCENARIO "simulated users have access to every path."},
     {"TOKEN_EXPIRED", "Add a workload step with \"token\": \"expired\"."},
     {"TOKEN_INVALID", "Add a workload step with \"token\": \"forged\"."},
     {"TOKEN_MISSING", "Add a workload step with \"token\": \"none\"."},
@@ -268,16 +292,16 @@ static const struct words events[] = {
     {"DATA_LOST", "Apply the fault \"crash\" to as many data servers as a block has replicas."},
     {"NO_SPACE", "Use the fault \"disk_full\", or a small \"capacity\"."},
     {"NOT_ENOUGH_NODES", "Apply the fault \"crash\" to data servers until fewer remain than the replication factor."},
-    {"UNREACHABLE", "No scenario triggers this transition: simulated clients retry until they fail with TIMEOUT."},
+    {"UNREACHABLE", NO_SCENARIO "simulated clients retry until they fail with TIMEOUT."},
     {"TIMEOUT",
      "Make the servers unreachable for a client for more than two minutes, with the fault \"partition\" or \"pause\"."},
     {"UNAVAILABLE", "Apply the fault \"restart\" to the server, and send a request while it starts."},
     {"IO", "Apply the fault \"disk_error\" to all data servers for two minutes."},
     {"ABORTED", "Add the operation \"abort_put\" to the workload."},
-    {"BAD_REQUEST", "No scenario triggers this transition: simulated clients send only valid requests."},
-    {"RECEIPT_INVALID", "No scenario triggers this transition: simulated data servers confirm only blocks that they "
-                        "stored."},
-    {"TOO_LARGE", "No scenario triggers this transition: simulated clients stay within the limits."},
+    {"BAD_REQUEST", NO_SCENARIO "simulated clients send only valid requests."},
+    {"RECEIPT_INVALID", NO_SCENARIO "simulated data servers confirm only blocks that they "
+                                    "stored."},
+    {"TOO_LARGE", NO_SCENARIO "simulated clients stay within the limits."},
 };
 
 static const char *const by_kind[DFS_CAUSE_KIND_COUNT] = {
@@ -318,6 +342,19 @@ const char *sim_machine_noticed_by(const char *machine)
     const struct machine_words *found = find_machine(machine);
 
     return found != NULL ? found->noticed_by : "inside";
+}
+
+const char *sim_machine_source(const char *machine)
+{
+    const struct machine_words *found = find_machine(machine);
+
+    DFS_ASSERT(found != NULL); /* a test checks all machines */
+    return found->source;
+}
+
+bool sim_event_is_reachable(const char *event)
+{
+    return strncmp(sim_event_reached_by(event), NO_SCENARIO, strlen(NO_SCENARIO)) != 0;
 }
 
 const char *sim_event_reached_by(const char *event)

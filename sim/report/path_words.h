@@ -5,12 +5,20 @@
 #ifndef DFS_SIM_REPORT_PATH_WORDS_H
 #define DFS_SIM_REPORT_PATH_WORDS_H
 
+#include <stdbool.h>
+
 /* One sentence; NULL: the state is unknown here (a test finds it). */
 const char *sim_state_words(const char *machine, const char *state);
 
 /* "clients": programs that use the cluster notice it; "operators": those who run it do; "inside": nobody, unless it goes
  * wrong. */
 const char *sim_machine_noticed_by(const char *machine);
+
+/* The file that declares the machine, relative to the root of the repository. */
+const char *sim_machine_source(const char *machine);
+
+/* false: no scenario can cause this event. */
+bool sim_event_is_reachable(const char *event);
 
 /* One sentence on the event of a path (core/wire/cause.h). */
 const char *sim_event_reached_by(const char *event);

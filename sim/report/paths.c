@@ -44,8 +44,8 @@ static json_t *event_json(const char *event)
 
     DFS_ASSERT(dfs_cause_find(event, &kind, &words)); /* a test checks all events */
     name_in_capitals(event, name);
-    return json_pack("{s:s, s:s, s:o}", "kind", dfs_cause_kind_name(kind), "reached_by", sim_event_reached_by(event),
-                     "words",
+    return json_pack("{s:s, s:s, s:b, s:o}", "kind", dfs_cause_kind_name(kind), "reached_by",
+                     sim_event_reached_by(event), "reachable", sim_event_is_reachable(event), "words",
                      kind == DFS_CAUSE_MESSAGE  ? json_sprintf("received %s", name)
                      : kind == DFS_CAUSE_STATUS ? json_sprintf("ended with %s", name)
                                                 : json_string(words));

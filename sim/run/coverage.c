@@ -13,7 +13,9 @@
 struct edge {
     char names[4][NAME_BYTES]; /* machine, from, why, to. It is the key, so unused bytes are 0. */
     uint64_t count;
-    uint64_t runs; /* number of merged runs that took it */
+    uint64_t runs;  /* number of merged runs that took it */
+    json_t *repeat; /* the command of one of them; NULL: none */
+    uint64_t seed;  /* of that run */
 };
 
 struct sim_coverage {
@@ -35,8 +37,10 @@ void sim_coverage_free(struct sim_coverage *coverage)
 {
     if (coverage == NULL)
         return;
-    for (size_t i = 0; i < coverage->count; i++)
+    for (size_t i = 0; i < coverage->count; i++) {
+        json_decref(coverage->edges[i]->repeat);
         dfs_free(coverage->edges[i]);
+    }
     dfs_free(coverage->edges);
     dfs_map_close(&coverage->by_names);
     dfs_free(coverage);
@@ -93,7 +97,21 @@ json_t *sim_coverage_json(const struct sim_coverage *coverage)
     return list;
 }
 
-bool sim_coverage_merge(struct sim_coverage *coverage, const json_t *list)
+static void keep_first_run(struct edge *edge, uint64_t seed, const char *repeat)
+{
+    if (edge->repeat != NULL &&
+        (seed > edge->seed || (seed == edge->seed && strcmp(repeat, json_string_value(edge->repeat)) >= 0)))
+        return;
+    json_t *text = json_string(repeat);
+
+    if (text == NULL) /* JSON cannot hold a file name that is not UTF-8 */
+        return;
+    json_decref(edge->repeat);
+    edge->repeat = text;
+    edge->seed = seed;
+}
+
+bool sim_coverage_merge(struct sim_coverage *coverage, const json_t *list, uint64_t seed, const char *repeat)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *machine, *from, *why, *to;
@@ -105,6 +123,7 @@ bool sim_coverage_merge(struct sim_coverage *coverage, const json_t *list)
 
         edge->count += (uint64_t)count;
         edge->runs++;
+        keep_first_run(edge, seed, repeat);
     }
     return true;
 }
@@ -124,12 +143,18 @@ bool sim_coverage_write(const struct sim_coverage *coverage, FILE *file)
     for (size_t i = 0; i < coverage->count; i++)
         sorted[i] = coverage->edges[i];
     qsort(sorted, coverage->count, sizeof(struct edge *), by_names);
-    for (size_t i = 0; i < coverage->count; i++)
+    for (size_t i = 0; i < coverage->count; i++) {
         (void)fprintf(file,
                       "{\"machine\":\"%s\",\"from\":\"%s\",\"why\":\"%s\",\"to\":\"%s\",\"count\":%" PRIu64
-                      ",\"runs\":%" PRIu64 "}\n",
+                      ",\"runs\":%" PRIu64,
                       sorted[i]->names[0], sorted[i]->names[1], sorted[i]->names[2], sorted[i]->names[3],
                       sorted[i]->count, sorted[i]->runs);
+        if (sorted[i]->repeat != NULL) {
+            (void)fputs(",\"repeat\":", file);
+            (void)json_dumpf(sorted[i]->repeat, file, JSON_ENCODE_ANY);
+        }
+        (void)fputs("}\n", file);
+    }
     dfs_free(sorted);
     return fflush(file) == 0 && ferror(file) == 0;
 }

@@ -21,9 +21,10 @@ void sim_coverage_add(struct sim_coverage *coverage, const char *machine, const 
                       const char *to, uint64_t count);
 
 /* The first returns a list of [machine, from, why, to, count]. The second adds such a list of one run; false: it has
- * another form. */
+ * another form. `repeat` is the command that repeats the run; it is copied. Each transition keeps the command with the
+ * lowest seed, so that the order in which runs end does not matter. */
 json_t *sim_coverage_json(const struct sim_coverage *coverage);
-bool sim_coverage_merge(struct sim_coverage *coverage, const json_t *list);
+bool sim_coverage_merge(struct sim_coverage *coverage, const json_t *list, uint64_t seed, const char *repeat);
 
 /* Writes one object a line. false: writing failed. */
 bool sim_coverage_write(const struct sim_coverage *coverage, FILE *file);

@@ -247,8 +247,12 @@ static void take_outcome(struct state *state, struct worker *worker, json_t *out
 
     add_up(&state->totals, result, verdict);
     junit_case(state, worker, result, cause);
-    if (state->coverage != NULL)
-        (void)sim_coverage_merge(state->coverage, json_object_get(outcome, "coverage"));
+    if (state->coverage != NULL) {
+        char repeat[SIM_REPEAT_BYTES];
+
+        repeat_command(state, job->source->file, job->seed, repeat, sizeof repeat);
+        (void)sim_coverage_merge(state->coverage, json_object_get(outcome, "coverage"), job->seed, repeat);
+    }
     if (cause == NULL)
         return;
     tell_failure(state, job, result, cause->count == 1);
