@@ -121,7 +121,7 @@ struct sim_transition sim_coverage_page_transition(const struct sim_coverage_pag
 
     transition.hits = json_integer_value(json_array_get(taken, 4));
     transition.repeat = json_string_value(json_array_get(taken, 6));
-    transition.is_reachable = taken != NULL || sim_event_is_reachable(transition.event);
+    transition.is_reachable = taken != NULL || sim_transition_is_reachable(transition.from, transition.event);
     return transition;
 }
 

@@ -190,11 +190,10 @@ static const struct machine_words machines[] = {
 };
 
 /* Begins the description of an event that does not count against the coverage. */
-#define NO_SCENARIO "No scenario triggers this transition: "
+#define NO_SCENARIO "No scenario triggers this transition, except a developer's script: "
 
 #define ASKED_BY_OPERATORS \
-    NO_SCENARIO "simulated clients do not send this " \
-                "administrative request."
+    "Add an \"operator\" with \"status\", \"commands\" and \"shutdown\", who sends administrative requests."
 
 /* Events with a way of their own. The others are explained by their kind. */
 static const struct words events[] = {
@@ -206,7 +205,7 @@ static const struct words events[] = {
     {"open", "This transition occurs at the start of every run. To trigger it again later, use the fault \"reset\" "
              "or \"restart\"."},
     {"closed", "Break the connection while the component is in this state, with the fault \"reset\" or \"crash\"."},
-    {"frame_bad", NO_SCENARIO "simulated hosts send complete messages."},
+    {"frame_bad", "Apply the fault \"corrupt\" to what the host receives."},
     {"unexpected", NO_SCENARIO "simulated hosts follow the protocol."},
     {"replaced", "Use the fault \"half_open\" or \"impersonate\", so that a data server connects while its "
                  "old connection is still open."},
@@ -220,7 +219,7 @@ static const struct words events[] = {
     {"log", "Use two metadata servers (\"metadata\": 2 in \"cluster\"), and apply the fault \"crash\" or \"pause\" to "
             "the leader."},
     {"standby", "Use two metadata servers (\"metadata\": 2 in \"cluster\")."},
-    {"source", NO_SCENARIO "simulated clients never wait for local files."},
+    {"source", "Add a \"put\" of several blocks to the workload, or run the swarm."},
     {"sink", "Add a \"get\" to the workload."},
     {"start", "This happens when a host starts. To repeat it during a run, use the fault \"restart\"."},
     {"load", "This happens when the auth server starts. To repeat it during a run, apply the fault \"restart\" to that "
@@ -240,7 +239,7 @@ static const struct words events[] = {
                    "\"disk_vanish\"."},
     {"token_expired", "Set a short `token_lifetime`, and take the auth server down."},
     {"key_ended", "Use the fault \"rotate_keys\": \"now\" to revoke the keys that sign tokens."},
-    {"bad", NO_SCENARIO "simulated hosts follow the protocol."},
+    {"bad", "Apply the fault \"corrupt\" to what the client receives."},
     {"reset", "Apply the fault \"reset\" to the two hosts while a block is sent."},
     {"heartbeat_again", "Use the fault \"duplicate\" with \"message\": \"HEARTBEAT\"."},
     {"heartbeat_late", "Use the fault \"delay\" with \"message\": \"HEARTBEAT\", for longer than the setting "
@@ -248,7 +247,7 @@ static const struct words events[] = {
     {"heartbeat_stale",
      "Apply the fault \"restart\" to a data server, then resend its old heartbeats with the fault \"replay\"."},
     {"heartbeat_forged", "Use the fault \"forge\" with \"message\": \"HEARTBEAT\"."},
-    {"turn", NO_SCENARIO "simulated clients accept blocks in any order."},
+    {"turn", "Read a file of several blocks while one data server is slow, so that a later block arrives first."},
     {"backup", ASKED_BY_OPERATORS},
     {"backup_data", ASKED_BY_OPERATORS},
     {"backup_end", ASKED_BY_OPERATORS},
@@ -276,8 +275,8 @@ static const struct words events[] = {
     {"versions_page", ASKED_BY_OPERATORS},
     {"NOT_FOUND", "Request a path that was removed."},
     {"EXISTS", "Add a \"put\" with \"if_absent\": true on a path that exists."},
-    {"PRECONDITION_FAILED", NO_SCENARIO "simulated clients never make a request conditional on a file's version."},
-    {"DENIED", NO_SCENARIO "simulated users have access to every path."},
+    {"PRECONDITION_FAILED", "Let two mounts change the same file, or add an \"operator\" with \"commands\"."},
+    {"DENIED", "Add an \"operator\" with \"accounts\", who tests permissions."},
     {"TOKEN_EXPIRED", "Add a workload step with \"token\": \"expired\"."},
     {"TOKEN_INVALID", "Add a workload step with \"token\": \"forged\"."},
     {"TOKEN_MISSING", "Add a workload step with \"token\": \"none\"."},
@@ -298,7 +297,7 @@ static const struct words events[] = {
     {"UNAVAILABLE", "Apply the fault \"restart\" to the server, and send a request while it starts."},
     {"IO", "Apply the fault \"disk_error\" to all data servers for two minutes."},
     {"ABORTED", "Add the operation \"abort_put\" to the workload."},
-    {"BAD_REQUEST", NO_SCENARIO "simulated clients send only valid requests."},
+    {"BAD_REQUEST", "Add an \"operator\" with \"commands\", or run the swarm."},
     {"RECEIPT_INVALID", NO_SCENARIO "simulated data servers confirm only blocks that they "
                                     "stored."},
     {"TOO_LARGE", NO_SCENARIO "simulated clients stay within the limits."},
@@ -352,9 +351,14 @@ const char *sim_machine_source(const char *machine)
     return found->source;
 }
 
-bool sim_event_is_reachable(const char *event)
+bool sim_transition_is_reachable(const char *from, const char *event)
 {
-    return strncmp(sim_event_reached_by(event), NO_SCENARIO, strlen(NO_SCENARIO)) != 0;
+    const char *words = sim_event_reached_by(event);
+
+    /* The simulated operator authenticates before it sends a request. */
+    if (strcmp(from, "STRANGER") == 0 && strcmp(words, ASKED_BY_OPERATORS) == 0)
+        return false;
+    return strncmp(words, NO_SCENARIO, strlen(NO_SCENARIO)) != 0;
 }
 
 const char *sim_event_reached_by(const char *event)

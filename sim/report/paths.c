@@ -44,8 +44,8 @@ static json_t *event_json(const char *event)
 
     DFS_ASSERT(dfs_cause_find(event, &kind, &words)); /* a test checks all events */
     name_in_capitals(event, name);
-    return json_pack("{s:s, s:s, s:b, s:o}", "kind", dfs_cause_kind_name(kind), "reached_by",
-                     sim_event_reached_by(event), "reachable", sim_event_is_reachable(event), "words",
+    return json_pack("{s:s, s:s, s:[], s:o}", "kind", dfs_cause_kind_name(kind), "reached_by",
+                     sim_event_reached_by(event), "unreachable_in", "words",
                      kind == DFS_CAUSE_MESSAGE  ? json_sprintf("received %s", name)
                      : kind == DFS_CAUSE_STATUS ? json_sprintf("ended with %s", name)
                                                 : json_string(words));
@@ -60,6 +60,13 @@ static void add_path(void *arg, const struct dfs_gate *gate, unsigned from, cons
                                 json_pack("[sss]", gate->names[from], event, gate->names[to]));
     if (json_object_get(events, event) == NULL)
         (void)json_object_set_new(events, event, event_json(event));
+    if (!sim_transition_is_reachable(gate->names[from], event)) {
+        json_t *states = json_object_get(json_object_get(events, event), "unreachable_in");
+        const char *last = json_string_value(json_array_get(states, json_array_size(states) - 1));
+
+        if (last == NULL || strcmp(last, gate->names[from]) != 0)
+            (void)json_array_append_new(states, json_string(gate->names[from]));
+    }
 }
 
 static json_t *machine_json(const char *role, const struct dfs_gate *gate)

@@ -12,8 +12,8 @@
 #include <jansson.h>
 
 /* Returns a new list of machines: {"machine", "role", "who", "noticed_by", "states": [...],
- * "meanings": {state: sentence}, "paths": [[from, event, to], ...], "events": {event: {"kind", "reached_by", "reachable",
- * "words"}}}, in the order of their declaration. `words` describe the event so that they fit after
+ * "meanings": {state: sentence}, "paths": [[from, event, to], ...], "events": {event: {"kind", "reached_by",
+ * "unreachable_in": [state, ...], "words"}}}, in the order of their declaration. `words` describe the event so that they fit after
  * "has never ..."; path_words.h has the rest. */
 json_t *sim_paths_json(void);
 

@@ -54,8 +54,10 @@ class Coverage(unittest.TestCase):
     def test_unreachable_transitions_do_not_count(self):
         machines = json.loads(run("paths", "--json"))
         paths = [(machine["machine"], *path) for machine in machines for path in machine["paths"]
-                 if not machine["events"][path[1]]["reached_by"].startswith("No scenario triggers")]
-        unreachable = ("auth", "SERVING", "frame_bad", "SERVING")
+                 if path[0] not in machine["events"][path[1]]["unreachable_in"]]
+        unreachable = ("auth", "SERVING", "unexpected", "SERVING")
+        self.assertNotIn(("meta_peer", "STRANGER", "trash", "STRANGER"), paths)
+        self.assertIn(("meta_peer", "KNOWN", "trash", "KNOWN"), paths)
         self.assertNotIn(unreachable, paths)
         write("all.paths", paths)
         self.assertEqual(figure(run("coverage", "all.paths", "--fail-under", "100")),
