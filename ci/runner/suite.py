@@ -49,7 +49,7 @@ SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 # These expect something that holds only with one metadata server, or only with three.
 FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers|"
                   "control-hosts-replaced|data-servers-away-together|secret-on-some-servers|"
-                  "metadata-disks-fill-in-turn")
+                  "metadata-disks-fill-in-turn|udp-closed-on-two-leaders")
 
 # Tests that take a minute or more each under sanitizers. ci/soak runs them that way.
 UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition",
