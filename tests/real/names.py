@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import grp
 import os
 import pty
@@ -95,7 +96,10 @@ def beside_folders(cluster: Cluster) -> None:
         subprocess.run([harness.program("dfs"), *command], stdout=subprocess.DEVNULL, stderr=theirs, check=True, timeout=harness.COMMAND_S,
                        env={**os.environ, "DFS_PROFILE": cluster.path("profile.json")})
     os.close(theirs)
-    said = os.read(ours, 10000).decode()
+    said = ""
+    with contextlib.suppress(OSError):  # one read may return only a part, and EIO marks the end
+        while piece := os.read(ours, 10000):
+            said += piece.decode()
     os.close(ours)
     expect(said.count("dfs mv albums albums/") == 2 and said.count('warning: "albums" is now a file, although') == 2,
            f"on a terminal: {said}")
