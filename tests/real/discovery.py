@@ -91,7 +91,7 @@ def test_handover_and_a_clone() -> None:
             cluster.good("put", local, "file")
             return sealing(cluster, "file")[1]
 
-        wait_until(lambda: len(cluster.status()["metadata"]) == 2, 10, "both have reported")
+        wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 10, "both have reported")
         lead(cluster, "meta")
         expect("meta2 (" in cluster.bad(3, "NOT_FOUND", "meta", "leader", "meta3"), "the servers are listed")
         cluster.good("config", "set", "data_transport", "sealed")

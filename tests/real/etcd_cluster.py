@@ -124,7 +124,7 @@ def test_full():
 
     with cluster_on_etcd({"quota-backend-bytes": 4 * MB}, ["lead_timeout=10s"]) as cluster:
         cluster.good("put", "-", "file", stdin=b"content")
-        wait_until(lambda: len(cluster.status()["metadata"]) == 2, 10, "both servers have begun, and compacted")
+        wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 10, "both servers have begun, and compacted")
         while int(do(cluster, "maintenance/status", {})["dbSize"]) < 3.1 * MB:
             fill()
             time.sleep(0.15)  # etcd knows its size only after a commit

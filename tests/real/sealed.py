@@ -268,7 +268,7 @@ def test_two_metadata_servers_take_a_new_secret() -> None:
         for name in (second, first):
             cluster.stop(name)
             cluster.up_without_waiting(name)
-            wait_until(lambda: len(cluster.status()["metadata"]) == 2, 20, "there are two metadata servers again")
+            wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 20, "there are two metadata servers again")
             store_and_read()
         cluster.kill(two_metadata.leader(cluster))
         store_and_read()

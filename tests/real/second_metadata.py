@@ -66,14 +66,14 @@ def test_second_server_takes_over() -> None:
             cluster.good("put", cluster.random_file(f"f{number}", 100000), f"f{number}")
         add_second(cluster, etcd)
         before = files_of(cluster)
-        wait_until(lambda: len(cluster.status()["metadata"]) == 2, 10, "dfs status names both servers")
+        wait_until(lambda: len(cluster.status().get("metadata", [])) == 2, 10, "dfs status names both servers")
         cluster.kill("meta")
         cluster.good("put", cluster.file("f1"), "after")
         cluster.good("rm", "after")
         expect(files_of(cluster) == before, "the files are whole at the second server")
         gone = next(server["node"] for server in cluster.status()["metadata"] if not server["leads"])
         wait_until(lambda: cluster.dfs("node", "forget", gone)[0] == 0, 20, "the first server can be forgotten once it says nothing")
-        wait_until(lambda: len(cluster.status()["metadata"]) == 1, 10, "nobody waits for the first server any more")
+        wait_until(lambda: len(cluster.status().get("metadata", [])) == 1, 10, "nobody waits for the first server any more")
 
 
 if __name__ == "__main__":

@@ -194,7 +194,7 @@ def test_standby() -> None:
         text = cluster.dfs("status", "--timeout", "2m")[1].decode()
         expect(f"named-{standby} {cluster.setting(standby, 'listen')} leader" in text and "etcd3" in text, text)
         cluster.good("node", "forget", f"named-{leader}")
-        wait_until(lambda: len(cluster.status()["metadata"]) == 1, 10, "the old leader is forgotten")
+        wait_until(lambda: len(cluster.status().get("metadata", [])) == 1, 10, "the old leader is forgotten")
         cluster.kill("etcd3")
         wait_for_text(page, "health", "but not etcd3;")
 
