@@ -104,8 +104,10 @@ def test_submount_stays() -> None:
                 for number in range(5):  # the mount loses its lease on the top directory
                     cluster.good("mkdir", f"other{number}")
                     os.stat(mount.file(f"other{number}"))
+                time.sleep(1.1)  # until the kernel's entry for "app" has expired
                 os.utime(mount.path)
                 with outage(cluster):
+                    wait_until(lambda: not os.path.exists(mount.file("app")), 5, "the cached entry expires")
                     expect_error(errno.EIO, lambda: os.stat(mount.file("app")), "stat in an outage")
                 expect(is_mounted(scratch), "the tmpfs is no longer mounted")
                 wait_until(lambda: os.path.isdir(scratch), 5, "the mount recovers")
