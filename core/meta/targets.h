@@ -23,7 +23,7 @@ struct dfs_target {
 
 typedef void (*dfs_target_visit)(void *ctx, const struct dfs_target *target);
 
-/* `reached_at` stands in for this server's address if it has never been told one. Returns false, without a visit, while
+/* `reached_at` is used as this server's address if it has never been told one. Returns false, without a visit, while
  * the list would be incomplete. Call it between steps. */
 bool dfs_meta_targets(const struct dfs_meta *meta, const struct dfs_addr *reached_at, dfs_target_visit visit,
                       void *ctx);

@@ -36,7 +36,7 @@ static const struct sim_fault *kept_down_by(struct sim_nemesis *nemesis, const s
     return NULL;
 }
 
-/* Counts the metadata servers that are down for good, or those that will return. */
+/* Counts the metadata servers that are permanently down, or those that will return. */
 static uint32_t count_down(struct sim_nemesis *nemesis, bool for_good)
 {
     uint32_t count = 0;

@@ -28,8 +28,8 @@
 #define UNFIT_NS (8 * DFS_SECONDS)
 /* So many heartbeat intervals without the heartbeats of most data servers are no burst of losses. */
 #define DEAF_INTERVALS 10
-/* A server that leads because data servers could not reach the last leader may be no better off. It does not hand the
- * term back for this long, unless its own trouble is new. */
+/* The successor of an isolated leader may have the same problem. It keeps the term for this long, unless a new problem
+ * arises, so that the term does not move back and forth. */
 #define CALLED_NS (120 * DFS_SECONDS)
 
 static bool can_lead(const struct dfs_meta *meta, const struct meta_server *server)
