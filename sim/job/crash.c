@@ -66,7 +66,9 @@ void sim_crash_watch(struct sim_crash *crash, void (*last_action)(void))
     static char handler_stack[HANDLER_STACK_BYTES];
     const stack_t stack = {.ss_sp = handler_stack, .ss_size = sizeof handler_stack};
     const struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_ONSTACK};
+    void *frame;
 
+    (void)backtrace(&frame, 1); /* the first call loads a library, which aborts if the signal has interrupted malloc */
     watch.crash = crash;
     watch.last_action = last_action;
     dfs_panic_hook = on_panic;
