@@ -76,6 +76,7 @@ static void add(struct sim_trees *trees, struct sim_tree *take_tree)
     }
     if (trees->count == 0 || trees->count == SIM_TREES_MAX) {
         sim_tree_close(take_tree);
+        trees->has_overflowed |= trees->count > 0;
         sim_trees_give_up(trees);
         return;
     }
@@ -104,6 +105,7 @@ static void decide(struct sim_trees *trees, const struct dfs_id *operation)
             continue;
         done->maybe = false;
         if (trees->count == SIM_TREES_MAX) {
+            trees->has_overflowed = true;
             sim_trees_give_up(trees);
             return;
         }
@@ -201,6 +203,22 @@ void sim_trees_happened(struct sim_trees *trees, const struct sim_tree_request *
         (void)sim_tree_change(&trees->all[i], &trees->names, request, DFS_OK, &place);
     if (trees->count > 1)
         merge(trees);
+}
+
+bool sim_trees_confirm(struct sim_trees *trees, const struct sim_tree_request *request)
+{
+    const uint32_t count = trees->count;
+
+    trees->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sim_tree_done *done = done_find(&trees->all[i], &request->operation);
+
+        if (done != NULL && (done->statuses & BIT(DFS_OK)) != 0)
+            trees->all[trees->count++] = trees->all[i];
+        else
+            sim_tree_close(&trees->all[i]);
+    }
+    return trees->count > 0 || count == 0;
 }
 
 void sim_trees_unanswered(struct sim_trees *trees, const struct sim_tree_request *request)

@@ -25,7 +25,8 @@ struct sim_trees_past {
 struct sim_trees {
     struct sim_tree_names names;
     struct sim_tree all[SIM_TREES_MAX];
-    uint32_t count; /* 0: nothing is judged any more */
+    uint32_t count;      /* 0: nothing is judged any more */
+    bool has_overflowed; /* that is because there were more than SIM_TREES_MAX */
     bool keeps_past;
     struct sim_trees_past *past;
     size_t past_count;
@@ -47,6 +48,9 @@ bool sim_trees_answered(struct sim_trees *trees, const struct sim_tree_request *
 
 /* This change has certainly happened, although it has no answer. */
 void sim_trees_happened(struct sim_trees *trees, const struct sim_tree_request *request);
+
+/* A change that had no answer has turned out to have succeeded. false: in no possible tree has it. */
+bool sim_trees_confirm(struct sim_trees *trees, const struct sim_tree_request *request);
 
 /* This change has no answer. It has happened, or not. */
 void sim_trees_unanswered(struct sim_trees *trees, const struct sim_tree_request *request);

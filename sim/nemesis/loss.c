@@ -2,6 +2,7 @@
 
 #include "sim/nemesis/nemesis_internal.h"
 #include "sim/world/settings.h"
+#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -127,7 +128,7 @@ bool sim_loss_has_expired_since_restore(const struct sim_run *run, const struct 
 bool sim_loss_of_block_is_unexcused(struct sim_run *run, const struct sim_block *block)
 {
     return loss_of_block(run, block, 0) == SIM_LOSS_GONE && !sim_copies_was_taken(run, block) &&
-           !has_outlived_backup(run, block);
+           !SIM_EXEMPT(run, ACKED_BACKUP_OUTLIVED, has_outlived_backup(run, block));
 }
 
 bool sim_loss_of_version_is_by_faults(struct sim_run *run, const struct sim_version *version)

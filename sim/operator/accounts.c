@@ -2,13 +2,15 @@
  * Changes and uses accounts while faults are injected, and judges every reply of the auth servers to these users.
  *
  * For each property of an account, the model has the set of values that a server may hold. Starting a change adds the
- * new value; an acknowledgement removes the others. After a crash or an error, both remain possible.
+ * new value; an acknowledgement removes the others. After a crash or an error, both remain possible. The secondary has
+ * its own sets, because it may lack a change that the primary has acknowledged.
  */
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "net_sim/prf.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
+#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -19,18 +21,26 @@
 /* A primary that is not managed waits two seconds for its secondary, and then acknowledges a change anyway. */
 #define REPLICATED_NS (1500 * DFS_MILLISECONDS)
 
+/* After a fault has ended, the secondary follows the primary again within this time. */
+#define RECONNECT_NS (30 * DFS_SECONDS)
+
 enum { ABSENT = 1, PRESENT = 2 };
 
 static const char *const users[VALUES] = {"ann", "dan", "nobody"};
 static const char *const passwords[VALUES] = {"secret", "secret2", "p\"\\ \xc3\xa4"};
 static const char *const scopes[VALUES] = {"r:/", "rw:/home", "w:/\"in\\box\""};
 
-struct account {
+/* What a server may hold. */
+struct possible {
     unsigned exists, passwords, scopes; /* bit sets */
-    uint32_t revocations;               /* begun so far */
-    uint32_t revoked;                   /* the last acknowledged one */
-    uint32_t password;                  /* that the user believes to have */
-    bool is_forgotten;                  /* the time of a removal is only in memory, and a fault may have lost it */
+    uint32_t revoked;                   /* the last revocation that it must have */
+};
+
+struct account {
+    struct possible at_primary, anywhere;
+    uint32_t revocations; /* begun so far */
+    uint32_t password;    /* that the user believes to have */
+    bool is_forgotten;    /* the time of a removal is only in memory, and a fault may have lost it */
     char token[DFS_TOKEN_BYTES_MAX + 1];
     char credential[DFS_CREDENTIAL_BYTES_MAX + 1];
 };
@@ -58,12 +68,14 @@ struct sim_accounts {
     struct proof proofs[RECENT];
     struct request requests[RECENT];
     uint64_t proofs_count, requests_count, draws, failures, revocations;
-    bool is_rolled_back; /* a fault may have brought older files back */
-    bool is_misdated;    /* a clock was wrong, or the keys were replaced */
+    const struct sim_host *primary;  /* that has acknowledged the last change; NULL: none has since a promotion */
+    struct sim_host_set rolled_back; /* a fault may have brought older files back */
+    bool has_spread;                 /* one of those has been the primary since */
+    bool is_misdated;                /* a clock was wrong, or the keys were replaced */
     struct {
         struct sim_host *host; /* NULL: no command is running */
         uint32_t code, user;
-        struct account before, after; /* an empty set in `after`: not changed */
+        struct possible before, after; /* an empty set in `after`: not changed */
         dfs_time_ns at;
     } change;
 };
@@ -85,8 +97,20 @@ static uint32_t index_of(const char *const table[VALUES], struct dfs_text text)
 
 static void require(struct sim_accounts *accounts, bool holds, struct sim_host *host, uint32_t user, const char *what)
 {
-    if (!holds && !accounts->is_rolled_back)
-        sim_run_violation(accounts->console.run, "accounts", host, "account %s: %s", users[user], what);
+    struct sim_run *run = accounts->console.run;
+
+    if (!holds && !SIM_EXEMPT(run, ACCOUNTS_ROLLED_BACK,
+                              accounts->has_spread || sim_host_set_has(&accounts->rolled_back, sim_host_index(host))))
+        sim_run_violation(run, "accounts", host, "account %s: %s", users[user], what);
+}
+
+static const struct possible *possible_at(const struct sim_accounts *accounts, const struct sim_host *host,
+                                          uint32_t user)
+{
+    const struct account *account = &accounts->of[user];
+    const bool is_primary = host == accounts->primary && host == accounts->console.run->cluster->auth_primary->host;
+
+    return is_primary ? &account->at_primary : &account->anywhere;
 }
 
 /* Commands on the auth server */
@@ -94,16 +118,17 @@ static void require(struct sim_accounts *accounts, bool holds, struct sim_host *
 static void check_list(struct sim_accounts *accounts, struct sim_host *host, const struct dfs_auth_answer *answer)
 {
     for (uint32_t user = 0; user < USERS; user++) {
+        const struct possible *possible = possible_at(accounts, host, user);
         unsigned exists = ABSENT;
 
         for (size_t i = 0; i < answer->users_count; i++) {
             if (strcmp(answer->users[i].user, users[user]) != 0)
                 continue;
             exists = PRESENT;
-            require(accounts, accounts->of[user].scopes >> index_of(scopes, dfs_text_of(answer->users[i].scope)) & 1,
-                    host, user, "the list of users shows the wrong scope");
+            require(accounts, possible->scopes >> index_of(scopes, dfs_text_of(answer->users[i].scope)) & 1, host, user,
+                    "the list of users shows the wrong scope");
         }
-        require(accounts, accounts->of[user].exists & exists, host, user,
+        require(accounts, possible->exists & exists, host, user,
                 exists == PRESENT ? "the account was removed, but is still in the list of users"
                                   : "the account is missing from the list of users");
     }
@@ -115,8 +140,8 @@ static bool is_replicated(const struct sim_accounts *accounts)
     const dfs_time_ns now = sim_world_now(run->world);
 
     return !run->cluster->options.has_auth2 || sim_succession_is_enforced(accounts->succession) ||
-           (now - accounts->change.at < REPLICATED_NS && !sim_nemesis_touches(run->nemesis, 0, now) &&
-            !sim_nemesis_touches(run->nemesis, sim_host_index(run->cluster->auth2.host), now));
+           (now - accounts->change.at < REPLICATED_NS && !sim_nemesis_touches(run->nemesis, 0, RECONNECT_NS) &&
+            !sim_nemesis_touches(run->nemesis, sim_host_index(run->cluster->auth2.host), RECONNECT_NS));
 }
 
 static void on_changed(void *arg, const struct dfs_auth_answer *answer)
@@ -124,8 +149,8 @@ static void on_changed(void *arg, const struct dfs_auth_answer *answer)
     struct sim_accounts *accounts = arg;
     struct sim_host *host = accounts->change.host;
     const uint32_t user = accounts->change.user;
-    const struct account *after = &accounts->change.after;
-    struct account *account = &accounts->of[user];
+    const struct possible *after = &accounts->change.after;
+    struct possible *possible = &accounts->of[user].at_primary;
 
     accounts->change.host = NULL;
     if (accounts->change.code == DFS_AUTH_USER_LIST && answer->status == DFS_OK)
@@ -139,27 +164,39 @@ static void on_changed(void *arg, const struct dfs_auth_answer *answer)
         return;
     require(accounts, after->exists == PRESENT || (accounts->change.before.exists & PRESENT) != 0, host, user,
             "a change to the account succeeded, although the account does not exist");
-    if (!is_replicated(accounts))
+    for (uint32_t i = 0; i < USERS && host != accounts->primary; i++)
+        accounts->of[i].at_primary = accounts->of[i].anywhere;
+    accounts->primary = host;
+    possible->exists = after->exists != 0 ? after->exists : PRESENT;
+    possible->passwords = after->passwords != 0 ? after->passwords : possible->passwords;
+    possible->scopes = after->scopes != 0 ? after->scopes : possible->scopes;
+    possible->revoked = after->revoked != 0 ? after->revoked : possible->revoked;
+    if (SIM_EXEMPT(accounts->console.run, ACCOUNTS_UNREPLICATED, !is_replicated(accounts)))
         return;
-    account->exists = after->exists != 0 ? after->exists : PRESENT;
-    account->passwords = after->passwords != 0 ? after->passwords : account->passwords;
-    account->scopes = after->scopes != 0 ? after->scopes : account->scopes;
-    account->revoked = after->revoked != 0 ? after->revoked : account->revoked;
+    for (uint32_t i = 0; i < USERS; i++) /* the secondary copies all accounts at once */
+        accounts->of[i].anywhere = accounts->of[i].at_primary;
+}
+
+static void widen(struct possible *possible, const struct possible *by)
+{
+    possible->exists |= by->exists;
+    possible->passwords |= by->passwords;
+    possible->scopes |= by->scopes;
 }
 
 static void command(struct sim_accounts *accounts, struct sim_host *host, uint32_t code, uint32_t user)
 {
     struct account *account = &accounts->of[user];
-    struct account *after = &accounts->change.after;
+    struct possible *after = &accounts->change.after;
     struct dfs_auth_user argument = {.user = users[user]};
-    const uint32_t fields = code != DFS_AUTH_USER_SET                             ? 0
-                            : account->exists != PRESENT && draw(accounts, 4) > 0 ? 3
-                                                                                  : 1 + draw(accounts, 3);
+    const uint32_t fields = code != DFS_AUTH_USER_SET                                        ? 0
+                            : account->at_primary.exists != PRESENT && draw(accounts, 4) > 0 ? 3
+                                                                                             : 1 + draw(accounts, 3);
 
     if (accounts->change.host != NULL || !sim_host_is_up(host))
         return;
-    accounts->change.before = *account;
-    *after = (struct account){.exists = fields == 3 ? PRESENT : code == DFS_AUTH_USER_REMOVE ? ABSENT : 0};
+    accounts->change.before = *possible_at(accounts, host, user);
+    *after = (struct possible){.exists = fields == 3 ? PRESENT : code == DFS_AUTH_USER_REMOVE ? ABSENT : 0};
     if ((fields & 1) != 0) {
         account->password = draw(accounts, VALUES);
         argument.password = passwords[account->password];
@@ -174,9 +211,8 @@ static void command(struct sim_accounts *accounts, struct sim_host *host, uint32
     if (argument.password != NULL || code == DFS_AUTH_USER_REMOVE || code == DFS_AUTH_USER_LOGOUT)
         after->revoked = ++account->revocations;
     accounts->revocations += after->revoked != 0;
-    account->exists |= after->exists;
-    account->passwords |= after->passwords;
-    account->scopes |= after->scopes;
+    widen(&account->at_primary, after);
+    widen(&account->anywhere, after);
     accounts->change.host = host;
     accounts->change.code = code;
     accounts->change.user = user;
@@ -240,11 +276,14 @@ static void on_request(struct sim_run *run, void *state, const struct sim_seen *
 }
 
 /* Revocations are dated in whole seconds, and each is dated after the one before. That holds up to token_leeway. */
-static bool has_exact_dates(const struct sim_accounts *accounts, const struct account *account)
+static bool has_inexact_dates(const struct sim_accounts *accounts, const struct account *account)
 {
-    return !accounts->is_misdated && !account->is_forgotten &&
-           accounts->revocations <
-               (uint64_t)accounts->console.run->cluster->options.settings.token_leeway_ns / DFS_SECONDS;
+    const struct sim_run *run = accounts->console.run;
+
+    return SIM_EXEMPT(run, ACCOUNTS_INEXACT_DATES,
+                      accounts->is_misdated || account->is_forgotten ||
+                          accounts->revocations >=
+                              (uint64_t)run->cluster->options.settings.token_leeway_ns / DFS_SECONDS);
 }
 
 static void check_granted(struct sim_accounts *accounts, const struct request *request, const struct sim_seen *seen)
@@ -255,15 +294,16 @@ static void check_granted(struct sim_accounts *accounts, const struct request *r
     const uint32_t user = request->proof.user;
     struct account *account = &accounts->of[user];
     struct sim_host *host = seen->message->from;
+    const struct possible *possible = possible_at(accounts, host, user);
 
-    require(accounts, account->exists & PRESENT, host, user, "a login succeeded, although the account does not exist");
+    require(accounts, possible->exists & PRESENT, host, user, "a login succeeded, although the account does not exist");
     if (request->number == DFS_MSG_LOGIN)
-        require(accounts, account->passwords >> request->password & 1, host, user, "a wrong password was accepted");
-    else if (has_exact_dates(accounts, account))
-        require(accounts, request->proof.revocations >= account->revoked, host, user,
-                "a revoked token or refresh credential was accepted");
+        require(accounts, possible->passwords >> request->password & 1, host, user, "a wrong password was accepted");
+    else
+        require(accounts, request->proof.revocations >= possible->revoked || has_inexact_dates(accounts, account), host,
+                user, "a revoked token or refresh credential was accepted");
     if (is_token)
-        require(accounts, account->scopes >> index_of(scopes, body->token.scope) & 1, host, user,
+        require(accounts, possible->scopes >> index_of(scopes, body->token.scope) & 1, host, user,
                 "a token has the wrong scope");
     (void)snprintf(is_token ? account->token : account->credential,
                    is_token ? sizeof account->token : sizeof account->credential, "%.*s", (int)text.count, text.at);
@@ -271,7 +311,7 @@ static void check_granted(struct sim_accounts *accounts, const struct request *r
         (struct proof){.hash = dfs_hash64(0, text.at, text.count),
                        .user = user,
                        .revocations = account->revocations,
-                       .is_settled = account->revoked == account->revocations,
+                       .is_settled = account->anywhere.revoked == account->revocations,
                        .expires_s = is_token ? body->token.expires_s : body->kept.expires_s};
 }
 
@@ -281,19 +321,22 @@ static void check_refused(struct sim_accounts *accounts, const struct request *r
     const struct dfs_settings *settings = &accounts->console.run->cluster->options.settings;
     const struct proof *proof = &request->proof;
     const struct account *account = &accounts->of[proof->user];
+    const struct possible *possible = possible_at(accounts, host, proof->user);
 
-    if (status == DFS_UNAVAILABLE || account->exists != PRESENT ||
+    if (status == DFS_UNAVAILABLE || possible->exists != PRESENT ||
         (request->number == DFS_MSG_KEEP && settings->login_lifetime_ns < (int64_t)DFS_SECONDS))
         return;
     if (status == DFS_RATE_LIMITED)
         require(accounts, accounts->failures >= (uint64_t)settings->login_rate_per_minute, host, proof->user,
                 "a login was rate-limited before the number of failed logins reached login_rate");
     else if (request->number == DFS_MSG_LOGIN)
-        require(accounts, account->passwords != 1u << request->password, host, proof->user,
+        require(accounts, possible->passwords != 1u << request->password, host, proof->user,
                 "the correct password was rejected");
-    else if (has_exact_dates(accounts, account) && sim_host_wall(host) / DFS_SECONDS < proof->expires_s)
-        require(accounts, !proof->is_settled || proof->revocations != account->revocations, host, proof->user,
-                "a valid token or refresh credential was rejected");
+    else if (sim_host_wall(host) / DFS_SECONDS < proof->expires_s)
+        require(accounts,
+                !proof->is_settled || proof->revocations != account->revocations ||
+                    has_inexact_dates(accounts, account),
+                host, proof->user, "a valid token or refresh credential was rejected");
 }
 
 static void on_reply(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
@@ -330,7 +373,7 @@ static void act(void *arg, struct sim_world *world)
         return;
     if (action < sizeof codes / sizeof codes[0])
         command(accounts, run->cluster->auth_primary->host, codes[action], user);
-    else if (accounts->of[user].exists == ABSENT && action % 3 != 0)
+    else if (accounts->of[user].at_primary.exists == ABSENT && action % 3 != 0)
         command(accounts, run->cluster->auth_primary->host, DFS_AUTH_USER_SET, user);
     else
         use(accounts, user);
@@ -371,11 +414,18 @@ static void on_fault(struct sim_run *run, void *state, size_t index, const struc
     const enum sim_fault_kind kind = fault->kind;
 
     (void)index, (void)begins;
+    if (kind == SIM_FAULT_PROMOTE) {
+        accounts->primary = NULL;
+        accounts->has_spread |= sim_host_set_count(&accounts->rolled_back) > 0;
+    }
     if (host == NULL || (host != run->cluster->auth.host && host != run->cluster->auth2.host))
         return;
-    accounts->is_rolled_back |= sim_accounts_may_lose(fault);
+    if (sim_accounts_may_lose(fault)) {
+        sim_host_set_add(&accounts->rolled_back, sim_host_index(host));
+        accounts->has_spread |= host == run->cluster->auth_primary->host || accounts->succession != NULL;
+    }
     for (uint32_t i = 0; i < USERS; i++)
-        accounts->of[i].is_forgotten |= (accounts->of[i].exists & ABSENT) != 0;
+        accounts->of[i].is_forgotten |= (accounts->of[i].anywhere.exists & ABSENT) != 0;
     accounts->is_misdated |= kind == SIM_FAULT_CLOCK || kind == SIM_FAULT_ROTATE_KEYS;
 }
 
@@ -395,7 +445,7 @@ struct sim_accounts *sim_accounts_new(struct sim_run *run, const struct sim_succ
 
     accounts->succession = succession;
     for (uint32_t i = 0; i < VALUES; i++)
-        accounts->of[i].exists = ABSENT;
+        accounts->of[i].at_primary.exists = accounts->of[i].anywhere.exists = ABSENT;
     sim_run_listen(run, "accounts", &hooks, accounts);
     return accounts;
 }

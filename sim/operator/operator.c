@@ -8,6 +8,7 @@
 #include "sim/operator/quotas.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/settings.h"
+#include "sim/world/exemptions.h"
 
 struct sim_operator {
     struct sim_console console;
@@ -120,12 +121,19 @@ static bool is_predictable(const struct sim_run *run)
            !sim_nemesis_touches_metadata(run->nemesis, 0) && !sim_nemesis_was_outdated(run->nemesis, 0);
 }
 
+static bool has_enough_servers(struct sim_run *run)
+{
+    struct sim_host_set active;
+
+    return !SIM_EXEMPT(run, OPERATOR_FEW_SERVERS,
+                       sim_copies_active(run, &active) < run->cluster->options.settings.replication);
+}
+
 void sim_operator_finish(struct sim_operator *admin)
 {
     struct sim_console *console = &admin->console;
-    struct sim_host_set active;
 
-    if (console->run == NULL || !is_predictable(console->run))
+    if (console->run == NULL || SIM_EXEMPT(console->run, OPERATOR_LASTING_FAULT, !is_predictable(console->run)))
         return;
     struct sim_run *run = console->run;
     const struct sim_operator_words *words = &run->scenario->admin;
@@ -134,16 +142,15 @@ void sim_operator_finish(struct sim_operator *admin)
     (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
     if (words->status_ns > 0)
         sim_reports_check(console);
-    if (words->quotas > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication) {
+    if (words->quotas > 0 && has_enough_servers(run)) {
         sim_quotas_check(console, (uint32_t)words->quotas);
         admin->race = sim_quota_race_run(console);
     }
-    if (words->commands > 0 && sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
+    if (words->commands > 0 && has_enough_servers(run))
         sim_commands_check(console, (uint32_t)words->commands);
     if (admin->accounts != NULL)
         sim_accounts_finish(admin->accounts);
-    if (words->lifecycle + words->lifecycle_acls > 0 &&
-        sim_copies_active(run, &active) >= run->cluster->options.settings.replication)
+    if (words->lifecycle + words->lifecycle_acls > 0 && has_enough_servers(run))
         sim_lifecycle_run(admin->lifecycle, console, (uint32_t)words->lifecycle, (uint32_t)words->lifecycle_acls);
     if (admin->accounts != NULL) {
         sim_access_check(console, &admin->joiner);

@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,13 +56,14 @@ static struct server *server_of(struct sim_succession *succession, const struct 
 static void check_list(struct sim_succession *succession, const struct server *server,
                        const struct dfs_auth_answer *answer)
 {
-    for (size_t user = 0; user < SERVERS && !succession->is_rolled_back; user++) {
+    for (size_t user = 0; user < SERVERS; user++) {
         uint64_t counter = 0;
 
         for (size_t i = 0; i < answer->users_count; i++)
             if (strcmp(answer->users[i].user, users[user]) == 0)
                 counter = strtoull(answer->users[i].scope + strlen(SCOPE), NULL, 10);
-        if (counter < server->needs[user])
+        if (counter < server->needs[user] &&
+            !SIM_EXEMPT(succession->run, ACCOUNTS_ROLLED_BACK, succession->is_rolled_back))
             sim_run_violation(succession->run, "accounts", server->host,
                               "this server %s, but lacks change %llu of the account %s, which %s had acknowledged",
                               server->has_agreed ? "acknowledges changes" : "serves logins",

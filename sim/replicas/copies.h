@@ -170,11 +170,11 @@ bool sim_copies_verifies(struct sim_run *run, const struct dfs_block_id *block, 
 
 /* The copies of a block that are left after a data server has removed its own. */
 struct sim_copies_left {
-    bool was_good;    /* the removed copy was good */
-    bool was_corrupt; /* its server had reported a wrong checksum for it, rightly or not */
-    uint32_t
-        members; /* other good copies on members, and those that were lost so recently that metadata could not know */
-    uint32_t anywhere; /* other good copies on the disks of all servers, also of those that are down */
+    bool was_good;      /* the removed copy was good */
+    bool was_corrupt;   /* its server had reported a wrong checksum for it, rightly or not */
+    uint32_t members;   /* other good copies on members */
+    uint32_t just_lost; /* other copies that were lost so recently that metadata could not know */
+    uint32_t anywhere;  /* other good copies on the disks of all servers, also of those that are down */
 };
 
 /* Counts what is left. Call it when the disk has removed the file and its server does not know yet. Returns false if

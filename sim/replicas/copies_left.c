@@ -181,7 +181,7 @@ bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_dis
         const struct sim_file *file = other == data ? NULL : sim_block_file(its, SIM_NOW, block);
 
         if (other != data && is_just_lost(run, block, i, good_faith)) {
-            ret_left->members++;
+            ret_left->just_lost++;
             ret_left->anywhere++;
             continue;
         }
@@ -189,7 +189,8 @@ bool sim_copies_removed(struct sim_run *run, uint32_t data, const struct sim_dis
             continue;
         const dfs_time_ns since = lost_since(run, other, its, block, file);
 
-        ret_left->members += since == DFS_NEVER || (since > 0 && sim_world_now(run->world) < since + good_faith);
+        ret_left->members += since == DFS_NEVER;
+        ret_left->just_lost += since != DFS_NEVER && since > 0 && sim_world_now(run->world) < since + good_faith;
         ret_left->anywhere += sim_copies_has(run, other, block);
     }
     return true;

@@ -293,6 +293,14 @@ static void print_lost(FILE *out, const json_t *result)
     (void)fprintf(out, "%s\n", count > SHOWN_MAX ? " and others (see --json)" : "");
 }
 
+static void print_exemptions(FILE *out, const json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names); i++)
+        (void)fprintf(out, "%s%s", i == 0 ? "  exemptions   " : ", ", json_string_value(json_array_get(names, i)));
+    if (json_array_size(names) > 0)
+        (void)fprintf(out, "\n");
+}
+
 void sim_report_without(FILE *out, const char *head, const json_t *without)
 {
     const char *checker;
@@ -350,6 +358,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
         (void)fprintf(out, "\n");
     print_lost(out, result);
     print_expectations(out, json_object_get(result, "expectations"));
+    print_exemptions(out, json_object_get(result, "exemptions"));
     sim_report_without(out, "  without      ", json_object_get(result, "without"));
     print_violations(out, json_object_get(result, "violations"));
     print_reason(out, text(result, "reason"));

@@ -4,6 +4,7 @@
 #include "sim/report/report.h"
 #include "sim/run/expect.h"
 #include "sim/run/run.h"
+#include "sim/world/exemptions.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -243,6 +244,7 @@ json_t *sim_run_json(const struct sim_run *run)
         text_or_null(run->scenario->drawn));
 
     (void)json_object_set_new(result, "leaders", leaders_json(run));
+    (void)json_object_set_new(result, "exemptions", sim_exemptions_json(run));
     (void)json_object_set_new(result, "notes", sim_notes_json(run));
     (void)json_object_set_new(
         result, "transfers",

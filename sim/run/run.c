@@ -21,6 +21,7 @@
 #include "sim/workload/workload.h"
 #include "sim/scenario/scale.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -394,6 +395,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     run->options = *options;
     run->zero = DFS_NEVER;
     run->fault_last = DFS_NEVER;
+    run->exempted = dfs_alloc_zero_array(SIM_EXEMPTION_COUNT, sizeof *run->exempted);
     run->world = make_world(scenario, options);
     sim_ledger_init(&run->ledger);
     run->ledger.has_folders = sim_scenario_has_folders(scenario);
@@ -447,6 +449,7 @@ void sim_run_free(struct sim_run *run)
     sim_workload_free(run->workload);
     sim_coverage_free(run->coverage);
     sim_ledger_close(&run->ledger);
+    dfs_free(run->exempted);
     dfs_free(run->evictions);
     dfs_free(run->terms);
     dfs_free(run->unread);

@@ -8,6 +8,7 @@
 #include "sim/report/junit.h"
 #include "sim/job/own_seed.h"
 #include "sim/report/report.h"
+#include "sim/search/exemption_counts.h"
 #include "sim/search/shell_word.h"
 
 #include <errno.h>
@@ -52,6 +53,7 @@ struct state {
     int error; /* exit code of a run that could not start; 0: none */
     struct totals totals;
     struct sim_causes causes;
+    struct sim_exemption_counts exemptions;
     struct sim_coverage *coverage;
     FILE *coverage_file;    /* opened at the start, because a mistake in its name should not show after an hour */
     struct sim_junit junit; /* used when the sweep writes a report */
@@ -244,15 +246,14 @@ static void take_outcome(struct state *state, struct worker *worker, json_t *out
     const struct sim_job *job = &worker->job;
     const struct sim_cause *cause =
         verdict != SIM_PASS ? sim_causes_add(&state->causes, job->source->file, job->seed, result) : NULL;
+    char repeat[SIM_REPEAT_BYTES];
 
     add_up(&state->totals, result, verdict);
     junit_case(state, worker, result, cause);
-    if (state->coverage != NULL) {
-        char repeat[SIM_REPEAT_BYTES];
-
-        repeat_command(state, job->source->file, job->seed, repeat, sizeof repeat);
+    repeat_command(state, job->source->file, job->seed, repeat, sizeof repeat);
+    sim_exemption_counts_add(&state->exemptions, result, repeat);
+    if (state->coverage != NULL)
         (void)sim_coverage_merge(state->coverage, json_object_get(outcome, "coverage"), job->seed, repeat);
-    }
     if (cause == NULL)
         return;
     tell_failure(state, job, result, cause->count == 1);
@@ -456,12 +457,14 @@ static void summarise(const struct state *state)
                       (json_int_t)totals->seeds_repaired);
 
         (void)json_object_set_new(summary, "causes", causes_json(state));
+        (void)json_object_set_new(summary, "exemptions", sim_exemption_counts_json(&state->exemptions));
         (void)json_object_set_new(summary, "mistakes", mistakes_json(state->sweep));
         (void)json_dumpf(summary, stdout, JSON_COMPACT);
         (void)putchar('\n');
         json_decref(summary);
         return;
     }
+    sim_exemption_counts_print(&state->exemptions, stdout);
     if (state->causes.count < totals->failed)
         print_causes(state, stdout);
     if (sim_annotate_wanted())
@@ -554,6 +557,7 @@ int sim_sweep_run(const struct sim_sweep *sweep)
     summarise(&state);
     code = close_outputs(&state);
     sim_causes_close(&state.causes);
+    sim_exemption_counts_close(&state.exemptions);
     if (state.error != 0)
         return state.error;
     if (code != 0)

@@ -9,6 +9,7 @@
 #include "sim/posix/process.h"
 #include "sim/workload/library.h"
 #include "sim/world/listen.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -133,15 +134,12 @@ static bool is_destroyed(const struct process *process)
            sim_loss_is_by_faults(run, path);
 }
 
-static bool is_excused(const struct process *process, enum dfs_status status)
+static bool may_follow_from_fault(const struct process *process, enum dfs_status status)
 {
     const struct sim_run *run = process->calls->run;
     const dfs_time_ns first = first_fault_at(run);
     const dfs_time_ns now = sim_run_time(run);
 
-    /* A documented limit: changes that did not fit into the cache cannot be merged with those of another host. */
-    if (status == DFS_IO && (client_of(process)->has_spilled || client_of(process)->has_lost_stream))
-        return true;
     if (first == DFS_NEVER)
         return false;
     /* An open file stays readable while its data servers work and its session lasts. */
@@ -154,6 +152,15 @@ static bool is_excused(const struct process *process, enum dfs_status status)
             return true;
     }
     return status == DFS_DATA_LOST && is_destroyed(process);
+}
+
+static bool is_excused(const struct process *process, enum dfs_status status)
+{
+    const struct sim_run *run = process->calls->run;
+    const struct client *client = client_of(process);
+
+    return SIM_EXEMPT(run, POSIX_SPILLED, status == DFS_IO && (client->has_spilled || client->has_lost_stream)) ||
+           SIM_EXEMPT(run, POSIX_ERROR_AFTER_FAULT, may_follow_from_fault(process, status));
 }
 
 /* The history ------------------------------------------------------------------------------------------------------ */
@@ -810,7 +817,8 @@ static void note_losses(const struct sim_calls *calls, struct directory *directo
         const uint32_t client = directory->hosts[call->host].client;
 
         if (client < calls->run->cluster->options.mounts &&
-            call->ended + calls->run->zero >= sim_kernel_lost_since(calls->kernels[client]))
+            SIM_EXEMPT(calls->run, POSIX_WRITE_BEHIND,
+                       call->ended + calls->run->zero >= sim_kernel_lost_since(calls->kernels[client])))
             history->losses_from = dfs_time_min(history->losses_from, call->ended);
     }
 }
@@ -819,7 +827,8 @@ static void check_all(struct sim_run *run, void *state)
 {
     struct sim_calls *calls = state;
 
-    if (run->options.no_checkers || sim_nemesis_may_have_lost_changes(run->nemesis))
+    if (run->options.no_checkers || calls->directories_count == 0 ||
+        SIM_EXEMPT(run, POSIX_LOST_CHANGES, sim_nemesis_may_have_lost_changes(run->nemesis)))
         return;
     for (size_t i = 0; i < calls->directories_count; i++) {
         struct directory *directory = calls->directories[i];

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/files/files_internal.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 
@@ -206,7 +207,7 @@ void sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
     if (words->exercise + words->bursts > 0 && mounts < 2)
         sim_run_verdict(run, SIM_VACUOUS,
                         "\"exercise\" and \"bursts\" need two mounts; raise \"mounts\" in \"cluster\"");
-    else if (words->exercise + words->bursts > 0 && is_healthy(run))
+    else if (words->exercise + words->bursts > 0 && !SIM_EXEMPT(run, POSIX_NOT_EXERCISED, !is_healthy(run)))
         run_rounds(exercise);
     for (uint32_t client = 0; client < mounts; client++) {
         if (words->unmount && is_reachable(run, client)) {

@@ -13,6 +13,7 @@
 #include "sim/model/service.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/token_make.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -227,24 +228,26 @@ static bool is_excused(const struct sim_workload *workload, const struct sim_ope
     const uint32_t client = 2 + run->cluster->options.data + operation->client;
     enum sim_loss loss;
 
-    if (sim_nemesis_was_outdated(run->nemesis, operation->asked_at))
+    if (SIM_EXEMPT(run, READ_OUTDATED, sim_nemesis_was_outdated(run->nemesis, operation->asked_at)))
         return true;
     if (operation->status == DFS_NOT_FOUND)
-        return sim_nemesis_destroyed_metadata(run->nemesis);
+        return SIM_EXEMPT(run, READ_NO_METADATA, sim_nemesis_destroyed_metadata(run->nemesis));
     if (operation->status != DFS_DATA_LOST)
         return false;
-    if (sim_nemesis_destroyed_metadata(run->nemesis) || sim_nemesis_touches(run->nemesis, client, lately))
+    if (SIM_EXEMPT(run, READ_NO_METADATA, sim_nemesis_destroyed_metadata(run->nemesis)) ||
+        SIM_EXEMPT(run, READ_CLIENT_FAULT, sim_nemesis_touches(run->nemesis, client, lately)))
         return true;
     if (!dfs_id_is_zero(&operation->listed)) { /* the model may know it under another path */
         const struct sim_version *version = sim_copies_version_of(run->copies, &operation->listed);
 
         return version != NULL && sim_loss_of(run, version, 0) != SIM_LOSS_NONE &&
-               sim_loss_of_version_is_by_faults(run, version);
+               SIM_EXEMPT(run, READ_OUT_OF_REACH, sim_loss_of_version_is_by_faults(run, version));
     }
     loss = sim_loss_of_path(run, operation->path->name, operation->asked_at, lately);
     /* At the end, a block without any good copy was destroyed either by faults of disks or by the cluster itself. */
-    return operation->audit && loss == SIM_LOSS_GONE ? sim_loss_is_by_faults(run, operation->path->name)
-                                                     : loss != SIM_LOSS_NONE;
+    return SIM_EXEMPT(run, READ_OUT_OF_REACH,
+                      operation->audit && loss == SIM_LOSS_GONE ? sim_loss_is_by_faults(run, operation->path->name)
+                                                                : loss != SIM_LOSS_NONE);
 }
 
 /* How long a client waits before it tries again to log in after a restart. */
@@ -352,7 +355,8 @@ static void operation_answered(struct sim_workload *workload, struct sim_operati
     /* If metadata runs on an older copy of its disk, NOT_FOUND proves nothing. Files that it finds and acknowledges
      * still count. */
     operation->is_forgotten =
-        result->status == DFS_NOT_FOUND && sim_nemesis_was_outdated(run->nemesis, operation->asked_at);
+        result->status == DFS_NOT_FOUND &&
+        SIM_EXEMPT(run, READ_OUTDATED, sim_nemesis_was_outdated(run->nemesis, operation->asked_at));
     const enum dfs_status status = operation->is_forgotten ? DFS_UNAVAILABLE : result->status;
     const bool kept =
         sim_ledger_answer(&run->ledger, operation, sim_world_now(run->world), status, version, file, &violation);
@@ -522,7 +526,7 @@ static void program_misread(void *arg, const struct sim_operation *read, const c
     struct sim_run *run = workload->run;
 
     read->path->is_misread |= read->audit;
-    if (!sim_nemesis_may_have_lost_changes(run->nemesis))
+    if (!SIM_EXEMPT(run, PROGRAMS_LOST_CHANGES, sim_nemesis_may_have_lost_changes(run->nemesis)))
         sim_run_violation(run, checker, run->cluster->clients[read->client].host, "%s", message);
 }
 

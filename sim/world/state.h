@@ -122,6 +122,7 @@ struct sim_run {
     struct sim_violation violations[SIM_VIOLATIONS_MAX];
     size_t violations_count;
     uint64_t violations_more;
+    bool *exempted; /* by enum sim_exemption: the run has used it */
 
     /* figures */
     uint64_t events_seen[SIM_EVENT_COUNT]; /* since time 0 */

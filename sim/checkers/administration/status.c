@@ -4,6 +4,7 @@
  */
 #include "sim/checkers/checkers.h"
 #include "sim/world/figures.h"
+#include "sim/world/exemptions.h"
 
 /* A status with this many findings may have left some out. */
 #define FINDINGS_MAX 48
@@ -74,11 +75,11 @@ static void on_health(struct sim_run *run, void *state, const struct sim_seen *s
     const struct dfs_m_health_done *health = seen->body;
 
     (void)state, (void)when;
-    if (health == NULL || !health->is_extended || health->checks_count == FINDINGS_MAX)
+    if (health == NULL || !health->is_extended)
         return;
     const char *wrong = contradiction(run, health);
 
-    if (wrong != NULL)
+    if (wrong != NULL && !SIM_EXEMPT(run, STATUS_MANY_FINDINGS, health->checks_count == FINDINGS_MAX))
         sim_run_violation(run, "status", seen->message->from, "sent an inconsistent status: %s", wrong);
 }
 

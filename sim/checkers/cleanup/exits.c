@@ -7,6 +7,7 @@
  * primary auth server must exit once the secondary has been promoted, and so must a revoked metadata server.
  */
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
 
 struct state {
     struct sim_host_set explained; /* the present process has had a disk error, or its exit was reported */
@@ -79,7 +80,7 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     const enum dfs_status status = failure_of(sim_checker_role(run, host), sim_host_machine(host), &words);
 
     (void)event, (void)deadline;
-    if (status == DFS_OK || state->journal_replaced)
+    if (status == DFS_OK)
         return;
     const uint32_t number = sim_run_host_number(run, host);
 
@@ -87,7 +88,9 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         return;
     if (state->is_promoted && host == run->cluster->auth.host && status == DFS_SUPERSEDED)
         sim_host_set_add(&state->altered, number); /* its directory now records that it was replaced */
-    if (sim_host_set_has(&state->explained, number) || sim_host_set_has(&state->altered, number))
+    if (sim_host_set_has(&state->explained, number) ||
+        SIM_EXEMPT(run, EXITS_ALTERED, sim_host_set_has(&state->altered, number)) ||
+        SIM_EXEMPT(run, EXITS_JOURNAL_REPLACED, state->journal_replaced))
         return;
     sim_run_violation(run, "exits", host, "the process exited although no fault affected it: %s: %s",
                       dfs_status_name(status), words != NULL ? words : dfs_status_words(status));

@@ -10,6 +10,7 @@
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
 
 struct request {
     struct dfs_list link;
@@ -109,7 +110,7 @@ static void check_lost(struct sim_run *run, const struct state *state, struct en
 
         if (request->arrived_at >= state->idle_at[sim_host_index(host)])
             return;
-        if (request->is_optional)
+        if (SIM_EXEMPT(run, REPLIES_MAY_WAIT, request->is_optional))
             continue;
         sim_run_violation(run, "replies", host, "the server has finished its work without replying to %s (request %u)",
                           dfs_message_name(request->number), request->id);

@@ -23,6 +23,7 @@
 #include "core/meta/state/outcomes.h"
 #include "core/meta/state/uploads.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
 
 /* A recount takes time in proportion to the state, so the next one waits for as many steps, plus this many. */
 #define STEPS_BETWEEN 16
@@ -600,7 +601,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         state->steps_left[number]--;
         return;
     }
-    recount.may_have_open_files = sim_host_set_has(&state->failed_to_close, number);
+    recount.may_have_open_files =
+        SIM_EXEMPT(run, RESOURCES_DISK_ERROR, sim_host_set_has(&state->failed_to_close, number));
     if (node->role == DFS_ROLE_AUTH)
         check_auth(&recount, sim_host_machine(host));
     else if (node->role == DFS_ROLE_META)

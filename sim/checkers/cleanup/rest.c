@@ -18,9 +18,11 @@
 #include "core/meta/state/namespace.h"
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/consistency/sharing.h"
+#include "sim/checkers/kept.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/settings.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -74,7 +76,8 @@ static bool members_at_rest(struct sim_run *run, const struct quiet *quiet, cons
         const uint32_t data = sim_checker_data_index(run, &view.node);
 
         if (data == UINT32_MAX || view.state == DFS_NODE_ACTIVE || view.state == DFS_NODE_DRAINING ||
-            sim_host_set_has(&quiet->taken, 2 + data) || sim_nemesis_touches(run->nemesis, 2 + data, 0))
+            sim_nemesis_touches(run->nemesis, 2 + data, 0) ||
+            SIM_EXEMPT(run, PROGRESS_STORE_TAKEN, sim_host_set_has(&quiet->taken, 2 + data)))
             continue;
         (void)snprintf(why, room, "d%u is running and unaffected by faults, but the metadata server considers it %s",
                        data + 1, dfs_node_state_name(view.state));
@@ -95,7 +98,8 @@ static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char
         const char *words = "";
         const enum dfs_status status = machine != NULL ? dfs_meta_failure(machine, &words) : DFS_OK;
 
-        if (status == DFS_OK || status == DFS_SUPERSEDED || status == DFS_OLDER_JOURNAL ||
+        if (status == DFS_OK || status == DFS_SUPERSEDED ||
+            SIM_EXEMPT(run, PROGRESS_OLDER_JOURNAL, status == DFS_OLDER_JOURNAL) ||
             (status == DFS_BAD_CONFIG && sim_cluster_meta_node(run->cluster, i)->may_be_revoked))
             continue;
         (void)snprintf(why, room, "%s exited with an error: %s", sim_host_name(host), words);
@@ -218,7 +222,7 @@ static void accounting_end(struct sim_run *run, void *arg, bool settled)
         sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),
                           "the cluster is idle, but %llu bytes are still reserved for block transfers",
                           (unsigned long long)account.receiving_bytes);
-    if (account.removals_waiting != 0 && !any_in_maintenance(meta))
+    if (account.removals_waiting != 0 && !SIM_EXEMPT(run, ACCOUNTING_MAINTENANCE, any_in_maintenance(meta)))
         sim_run_violation(run, "accounting", sim_cluster_meta_host(run->cluster),
                           "the cluster is idle, but %llu deletions are still counted as pending",
                           (unsigned long long)account.removals_waiting);
@@ -226,7 +230,8 @@ static void accounting_end(struct sim_run *run, void *arg, bool settled)
     /* When every block can have all its copies, metadata's count must agree with the disks. With a trash it need not,
      * because metadata also counts versions in the trash. */
     if (count.under == 0 && count.active >= sim_setting_range(run->cluster, DFS_SETTING_AT_replication, 0).max &&
-        account.blocks_under != 0 && run->cluster->options.settings.trash_keep_ns == 0)
+        account.blocks_under != 0 &&
+        !SIM_EXEMPT(run, ACCOUNTING_TRASH, run->cluster->options.settings.trash_keep_ns != 0))
         sim_run_violation(
             run, "accounting", sim_cluster_meta_host(run->cluster),
             "the metadata server counts %llu under-replicated blocks, but all blocks have enough replicas on disk",
@@ -260,7 +265,6 @@ struct state {
     dfs_time_ns scanned_at;    /* when the disks were last scanned; 0: not yet */
     dfs_time_ns started_at;    /* metadata's newest start after time 0, in the world's time; 0: there was none */
     dfs_time_ns *reported_at;  /* when each data server last sent JOIN or REMOVE_DONE */
-    bool was_recovered;        /* etcd has lost the journal, and a server has restored it */
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -351,7 +355,6 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 
     (void)index, (void)begins;
     sim_store_taken_note(run, &state->taken, fault, host);
-    state->was_recovered |= fault->kind == SIM_FAULT_JOURNAL && fault->journal == SIM_JOURNAL_RECOVERED;
 }
 
 /* An upload that is silent may keep its blocks for this time. */
@@ -368,24 +371,10 @@ struct scan {
     struct state *state;
     struct sim_host *host;
     bool strict;
+    uint64_t may_keep; /* how many more blocks of earlier leaders */
     uint64_t orphans;
     struct dfs_block_id first;
 };
-
-/* Once a minute, metadata checks which unknown blocks it has kept long enough, and then asks for an inventory. */
-#define LOST_SLACK_NS (150 * DFS_SECONDS)
-
-/* Blocks from before metadata's last start may belong to a file that is missing in its journal, if the journal is an
- * old copy. Metadata therefore keeps them for `lost_keep`, or after a recovery until an operator removes them. */
-static bool is_kept_for_now(const struct sim_run *run, const struct state *state)
-{
-    const struct dfs_settings *settings = &run->cluster->options.settings;
-    const dfs_duration_ns keep_ns =
-        dfs_time_max(sim_setting_range(run->cluster, DFS_SETTING_AT_lost_keep, state->started_at).max,
-                     (dfs_duration_ns)settings->upload_lease_ns);
-
-    return state->was_recovered || sim_world_now(run->world) - state->started_at < keep_ns + LOST_SLACK_NS;
-}
 
 /* A metadata server that another one has just replaced may still have planned it. */
 static bool is_of_another_start(const struct sim_run *run, const struct state *state, const struct upload *upload)
@@ -420,9 +409,11 @@ static bool check_block(void *arg, const char *name, const struct sim_file *file
     if (!scan->strict && upload != NULL && upload->is_planned &&
         sim_world_now(scan->run->world) - upload->active_at < young)
         return true;
-    if (upload != NULL && is_of_another_start(scan->run, scan->state, upload) &&
-        is_kept_for_now(scan->run, scan->state))
+    if (SIM_EXEMPT(scan->run, ORPHANS_EARLIER_LEADER,
+                   upload != NULL && scan->may_keep > 0 && is_of_another_start(scan->run, scan->state, upload))) {
+        scan->may_keep--;
         return true;
+    }
     if (scan->orphans++ == 0)
         scan->first = block;
     return true;
@@ -439,10 +430,13 @@ static uint64_t orphans_count(struct sim_run *run, struct state *state, bool str
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         struct scan scan = {.run = run, .state = state, .host = run->cluster->data[i].host, .strict = strict};
 
-        if (!sim_host_set_has(&active, i + 2) || sim_host_set_has(&state->taken, i + 2))
+        if (!sim_host_set_has(&active, i + 2))
             continue;
+        scan.may_keep = sim_kept_blocks(run, i);
         sim_disk_each(run->cluster->data[i].disk, SIM_NOW, check_block, &scan);
-        if (count == 0 && scan.orphans > 0)
+        if (scan.orphans == 0 || SIM_EXEMPT(run, ORPHANS_STORE_TAKEN, sim_host_set_has(&state->taken, i + 2)))
+            continue;
+        if (count == 0)
             *ret_scan = scan;
         count += scan.orphans;
     }
@@ -497,7 +491,8 @@ static bool orphans_at_rest(struct sim_run *run, void *arg, char *why, size_t ro
 
     /* If they are not young, waiting does not help: orphans_end reports them. With a long lease, the run ends before
      * they expire. */
-    if ((!are_young && !may_still_remove(run, state, scan.host)) || (are_young && now + young_ns(run) > end))
+    if ((!are_young && !may_still_remove(run, state, scan.host)) ||
+        SIM_EXEMPT(run, ORPHANS_YOUNG, are_young && now + young_ns(run) > end))
         return true;
     state->scanned_at = now;
     dfs_id_print(&scan.first.file, text);
@@ -513,12 +508,11 @@ static void orphans_end(struct sim_run *run, void *arg, bool settled)
     struct scan scan;
     char text[DFS_ID_TEXT_BYTES];
 
-    /* A wrong journal may have left blocks that stay until an operator removes them. */
-    if (!settled || !sim_cluster_any_meta_is_up(run->cluster) || sim_nemesis_was_outdated(run->nemesis, 0))
+    if (!settled || !sim_cluster_any_meta_is_up(run->cluster))
         return;
     const uint64_t count = orphans_count(run, state, false, &scan);
 
-    if (count == 0)
+    if (count == 0 || SIM_EXEMPT(run, ORPHANS_OUTDATED, sim_nemesis_was_outdated(run->nemesis, 0)))
         return;
     dfs_id_print(&scan.first.file, text);
     sim_run_violation(run, "orphans", scan.host,

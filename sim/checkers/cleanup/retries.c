@@ -13,6 +13,7 @@
 #include "net_sim/explore.h"
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -75,10 +76,13 @@ struct disk_queue {
 struct state {
     struct sim_run *run;
     dfs_duration_ns slow_ns;
-    struct disk_queue *disks; /* by host */
-    dfs_time_ns cause_at;     /* the earliest; DFS_NEVER: none */
-    dfs_time_ns recovery_at;  /* the first; DFS_NEVER: none */
-    bool has_deleted;         /* a reader may then find that the blocks of its plan are gone */
+    struct disk_queue *disks;    /* by host */
+    dfs_time_ns cause_at;        /* the earliest; DFS_NEVER: none */
+    dfs_time_ns recovery_at;     /* the first; DFS_NEVER: none */
+    bool has_deleted;            /* a reader may then find that the blocks of its plan are gone */
+    dfs_time_ns fault_at;        /* the first; DFS_NEVER: none */
+    struct sim_host_set refused; /* metadata servers that etcd has not allowed to compact */
+    struct sim_host_set warned;  /* those that have logged it */
     const struct sim_host *host;
     char recovery[256];
 };
@@ -149,7 +153,7 @@ static void on_fault(void *arg, const struct sim_begun_fault *begun)
 {
     struct state *state = arg;
 
-    cause(state, sim_run_world_time(state->run, begun->at));
+    state->fault_at = dfs_time_min(state->fault_at, sim_run_world_time(state->run, begun->at));
 }
 
 static void note_limit(struct state *state, enum dfs_status status)
@@ -213,12 +217,25 @@ static bool has_hit_limit(const struct sim_run *run)
     return has_hit;
 }
 
-/* A mount logs the errors of programs, and a metadata server warns if etcd refuses to compact. */
-static bool is_expected_note(struct sim_run *run, struct sim_host *host, const struct dfs_trace *trace)
+static void on_log(struct sim_run *run, void *arg, const struct sim_log_event *event)
 {
-    return sim_checker_role(run, host) == DFS_ROLE_CLIENT ||
-           (run->cluster->options.journal_compaction != SIM_LOG_COMPACTION_ALLOWED &&
-            strcmp(trace->text, META_WORDS_HISTORY_REFUSED) == 0);
+    if (event->op->verb == DFS_LOG_COMPACT && event->status == DFS_DENIED)
+        sim_host_set_add(&((struct state *)arg)->refused, sim_run_host_number(run, event->host));
+}
+
+static bool is_expected_note(struct state *state, struct sim_host *host, const struct dfs_trace *trace)
+{
+    const struct sim_run *run = state->run;
+    const uint32_t number = sim_run_host_number(run, host);
+
+    if (trace->status == DFS_OK || SIM_EXEMPT(run, RETRIES_CLIENT_LOG, sim_checker_role(run, host) == DFS_ROLE_CLIENT))
+        return true;
+    if (!SIM_EXEMPT(run, RETRIES_COMPACTION,
+                    sim_host_set_has(&state->refused, number) && !sim_host_set_has(&state->warned, number) &&
+                        strcmp(trace->text, META_WORDS_HISTORY_REFUSED) == 0))
+        return false;
+    sim_host_set_add(&state->warned, number);
+    return true;
 }
 
 static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
@@ -227,7 +244,7 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
 
     if (!is_watching(state) || sim_checker_role(run, host) == DFS_ROLE_NONE)
         return;
-    if (trace->kind == DFS_TRACE_NOTE && is_expected_note(run, host, trace))
+    if (trace->kind == DFS_TRACE_NOTE && is_expected_note(state, host, trace))
         return;
     if (trace->kind == DFS_TRACE_TOKEN_REFUSED || is_any_of(trace, causes, sizeof causes / sizeof causes[0]))
         cause_now(state);
@@ -278,7 +295,10 @@ static void end(struct sim_run *run, void *arg, bool settled)
 {
     struct state *state = arg;
 
+    state->fault_at = DFS_NEVER;
     sim_nemesis_each(run->nemesis, on_fault, state);
+    (void)SIM_EXEMPT(run, RETRIES_OVERLOAD, state->cause_at < state->fault_at);
+    cause(state, state->fault_at);
     if (settled && state->recovery_at < state->cause_at)
         sim_run_violation(run, "retries", state->host, "at %.3f s, before any fault or overload, %s",
                           (double)(state->recovery_at - run->zero) / 1e9, state->recovery);
@@ -304,4 +324,5 @@ const struct sim_checker sim_checker_retries = {
               .disk_submitted = on_disk,
               .disk_done = on_disk,
               .host_changed = on_host,
+              .log_happened = on_log,
               .end = end}};

@@ -11,6 +11,7 @@
 #include "core/meta/state/sessions.h"
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 
@@ -118,7 +119,8 @@ static void end(struct sim_run *run, void *arg, bool settled)
     const struct meta_version *version = settled ? leftover(run) : NULL;
     char path[DFS_PATH_BYTES_MAX];
 
-    if (version == NULL || state->waits_since == 0 || sim_world_now(run->world) < overdue_at(run, state))
+    if (version == NULL || SIM_EXEMPT(run, SESSIONS_TOO_EARLY,
+                                      state->waits_since == 0 || sim_world_now(run->world) < overdue_at(run, state)))
         return;
     const struct meta_namespace *ns = sim_cluster_meta(run->cluster)->ns;
     const size_t bytes = meta_path_write(ns, meta_version_path(ns, version), path);

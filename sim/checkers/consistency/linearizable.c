@@ -23,6 +23,7 @@
 #include "core/base/mem.h"
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -336,7 +337,8 @@ static void asked(struct sim_run *run, void *arg, const struct sim_operation *op
     const struct sim_ledger *ledger = &run->ledger;
     struct state *state = arg;
 
-    if (operation->kind != SIM_OP_LIST || ledger->paths_count > LIST_PATHS_MAX || ledger->has_folders)
+    if (operation->kind != SIM_OP_LIST || ledger->has_folders ||
+        SIM_EXEMPT(run, LINEAR_MANY_PATHS, ledger->paths_count > LIST_PATHS_MAX))
         return;
     if (state->lists_count == state->lists_room) {
         state->lists_room = state->lists_room == 0 ? 8 : 2 * state->lists_room;
@@ -361,12 +363,12 @@ static void answered(struct sim_run *run, void *arg, const struct sim_operation 
 {
     struct state *state = arg;
     const bool done = operation->answered_at != DFS_NEVER && operation->status == DFS_OK && !run->ledger.has_folders &&
-                      !sim_nemesis_was_outdated(run->nemesis, operation->asked_at);
+                      !SIM_EXEMPT(run, LINEAR_OUTDATED, sim_nemesis_was_outdated(run->nemesis, operation->asked_at));
     struct open_list *list = operation->kind == SIM_OP_LIST ? list_of(state, operation) : NULL;
 
     if (list != NULL) {
-        for (size_t i = 0; i < list->count; i++) { /* asynchronous PUTs may have been lost since it was asked */
-            if (list->at[i].is_async && operation->asked_at <= run->ledger.revoked_at)
+        for (size_t i = 0; i < list->count; i++) {
+            if (SIM_EXEMPT(run, LINEAR_ASYNC, list->at[i].is_async && operation->asked_at <= run->ledger.revoked_at))
                 list->at[i] = (struct expected){.path = list->at[i].path};
         }
         if (done && result != NULL && result->number == DFS_MSG_LIST_PAGE)

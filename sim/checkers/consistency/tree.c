@@ -16,6 +16,7 @@
 #include "sim/checkers/consistency/tree_watch.h"
 #include "sim/model/trees.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -71,6 +72,7 @@ struct truncation {
 };
 
 struct state {
+    const struct sim_run *run;
     bool is_on;
     struct sim_trees trees;
     struct dfs_list asked;
@@ -98,6 +100,7 @@ static void init(struct sim_run *run, void *arg)
     dfs_map_init(&state->operations_by_id, offsetof(struct operation, id), sizeof(struct dfs_id), 0);
     dfs_map_init(&state->uploads_by_file, offsetof(struct upload, file), sizeof(struct dfs_id), 0);
     sim_trees_init(&state->trees);
+    state->run = run;
     state->is_on = run->ledger.has_folders;
     for (size_t i = 0; i < run->scenario->faults_count; i++)
         state->trees.keeps_past |= run->scenario->faults[i].kind == SIM_FAULT_START_ON;
@@ -125,6 +128,12 @@ static void close_state(struct sim_run *run, void *arg)
     dfs_free(state->truncations);
     sim_trees_close(&state->trees);
     sim_watch_close(&state->watch);
+}
+
+static void give_up(struct state *state, enum sim_exemption exemption)
+{
+    (void)sim_exempt(state->run, exemption, state->trees.count > 0);
+    sim_trees_give_up(&state->trees);
 }
 
 /* Requests ----------------------------------------------------------------------------------------------------------- */
@@ -514,7 +523,7 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
         }
     } else if (request_of(&state->watch, number, body, &asks, &is_composed)) {
         if (asks.verb == SIM_TREE_CREATE && asks.holder == 0)
-            sim_trees_give_up(&state->trees); /* too many sessions */
+            give_up(state, SIM_EXEMPT_TREE_MANY_SESSIONS);
         asked_add(run, state, seen, &asks, is_composed);
     }
 }
@@ -732,7 +741,7 @@ static uint64_t folder_around(struct state *state, const struct sim_tree_request
 
     for (uint32_t i = 1; i < trees->count; i++) {
         if (folder_in(trees, i, asks) != folder) {
-            sim_trees_give_up(trees);
+            give_up(state, SIM_EXEMPT_TREE_DIRECTORY_UNKNOWN);
             return 0;
         }
     }
@@ -780,7 +789,7 @@ static void pass_earlier(struct sim_run *run, struct state *state, struct asked 
         asked->is_passed = true;
         if (is_new && sim_tree_changes(asked->asks.verb) && !operation_of(state, &asked->asks.operation)->is_answered) {
             if (asked->may_wait)
-                sim_trees_give_up(&state->trees); /* nobody knows when it has happened */
+                give_up(state, SIM_EXEMPT_TREE_ORDER_UNKNOWN);
             else
                 sim_trees_unanswered(&state->trees, request_now(state, asked));
         }
@@ -852,15 +861,25 @@ static struct asked *asked_find(struct dfs_list *list, const struct sim_seen *re
     return NULL;
 }
 
-/* A deposed leader's reply changes nothing now. Like the reply to a retry, it may be the first to name an entry. */
+/* A deposed leader's reply changes nothing now. But a change that it acknowledges is in the journal, so the new leader
+ * must have it. Like the reply to a retry, it may be the first to name an entry. */
 static void on_late_answer(struct sim_run *run, struct state *state, const struct sim_seen *seen)
 {
-    const struct asked *asked = seen->number == DFS_MSG_MADE ? asked_find(&state->unanswered, seen) : NULL;
+    const struct asked *asked = asked_find(&state->unanswered, seen);
     const void *body = asked == NULL ? NULL : sim_seen_body(run, seen);
     struct sim_tree_answer answer;
+
+    if (body == NULL || !answer_of(seen, body, &answer) || !is_about_names(asked, answer.status) ||
+        SIM_EXEMPT(run, TREE_LATE_REPLY, !sim_tree_changes(asked->asks.verb) || answer.status != DFS_OK))
+        return;
+    const struct operation *operation = operation_of(state, &asked->asks.operation);
     struct dfs_why why;
 
-    if (body != NULL && answer_of(seen, body, &answer))
+    if (operation->is_answered ? operation->status != DFS_OK : !sim_trees_confirm(&state->trees, &asked->asks))
+        sim_run_violation(run, "tree", seen->message->from,
+                          "a deposed leader acknowledged \"%s %.*s\", but the new leader lacks that change",
+                          verbs[asked->asks.verb], (int)asked->asks.path.count, asked->asks.path.at);
+    if (seen->number == DFS_MSG_MADE)
         (void)sim_trees_answered(&state->trees, &asked->asks, &answer, true, &why);
 }
 
@@ -999,6 +1018,7 @@ static void end(struct sim_run *run, void *arg, bool settled)
     (void)settled;
     if (state->is_on)
         unheard(state);
+    (void)SIM_EXEMPT(run, TREE_MANY_OUTCOMES, trees->has_overflowed);
     for (uint32_t i = 1; state->is_on && trees->count > 0 && i < trees->all[0].count; i++) {
         const struct sim_tree_node *node = &trees->all[0].nodes[i];
         bool is_certain =

@@ -9,6 +9,7 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/settings.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -107,9 +108,9 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
             sim_run_violation(run, "discovery", host, "handed over the leadership although no fault had cut it off");
         if (trace->text != NULL && strstr(trace->text, ": this server's disk ") != NULL)
             check_unfit_leader(run, state, host, trace->text);
-    } else if (run->cluster->has_control_hosts && !state->is_journal_replaced &&
-               host == sim_cluster_meta_host(run->cluster) && strcmp(trace->text, "meta") == 0 &&
-               strcmp(trace->text3, "SERVING") == 0) {
+    } else if (run->cluster->has_control_hosts && host == sim_cluster_meta_host(run->cluster) &&
+               strcmp(trace->text, "meta") == 0 && strcmp(trace->text3, "SERVING") == 0 &&
+               !SIM_EXEMPT(run, DISCOVERY_JOURNAL_REPLACED, state->is_journal_replaced)) {
         check_leader(run, sim_host_user(host));
     }
 }
@@ -177,7 +178,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const dfs_duration_ns interval = (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns;
     struct state *state = arg;
 
-    if (state->is_journal_replaced || are_maps_right(run, why, room)) {
+    if (are_maps_right(run, why, room) || SIM_EXEMPT(run, DISCOVERY_JOURNAL_REPLACED, state->is_journal_replaced)) {
         state->stale_since = 0;
         return true;
     }

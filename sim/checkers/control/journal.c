@@ -12,6 +12,7 @@
 #include "core/meta/persist/servers.h"
 #include "sim/checkers/checkers.h"
 #include "sim/world/settings.h"
+#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -128,7 +129,8 @@ static uint32_t checkpoints_behind(struct sim_run *run, const struct journal *jo
         const struct teller *teller = &journal->tellers[i];
 
         count += checkpoint_of(run, i) >= first ||
-                 (teller->checkpoint >= first && now - teller->at < META_SERVER_SILENCE_NS + DFS_SECONDS);
+                 SIM_EXEMPT(run, JOURNAL_LOSS_UNKNOWN,
+                            teller->checkpoint >= first && now - teller->at < META_SERVER_SILENCE_NS + DFS_SECONDS);
     }
     return count;
 }

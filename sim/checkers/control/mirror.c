@@ -6,9 +6,10 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/checkpoint_inside.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
 
 struct state {
-    bool is_excused; /* a fault may have damaged or replaced files */
+    struct sim_host_set damaged; /* a fault may have damaged or replaced their files */
 };
 
 /* Files come in ascending order, so this advances `*next` past all consecutive batches. */
@@ -35,13 +36,14 @@ static void on_checkpoint(struct sim_run *run, void *arg, struct sim_host *host,
 {
     const struct state *state = arg;
 
-    if (run->cluster->log == NULL || state->is_excused || trace->kind != DFS_TRACE_CHECKPOINT)
+    if (run->cluster->log == NULL || trace->kind != DFS_TRACE_CHECKPOINT)
         return;
     const struct meta_checkpoint *checkpoint = ((const struct dfs_meta *)sim_host_machine(host))->checkpoint;
     uint64_t next = checkpoint->batch;
 
     sim_disk_each(sim_host_disk(host), SIM_DURABLE, read_file, &next);
-    if (next <= checkpoint->seen)
+    if (next <= checkpoint->seen &&
+        !SIM_EXEMPT(run, MIRROR_DAMAGED, sim_host_set_has(&state->damaged, sim_run_host_number(run, host))))
         sim_run_violation(run, "mirror", host,
                           "the server wrote a metadata snapshot that depends on the journal up to batch %llu, but "
                           "batch %llu is missing from this server's disk",
@@ -56,7 +58,7 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
     (void)index, (void)begins;
     if (sim_checker_role(run, host) == DFS_ROLE_META &&
         (fault->kind == SIM_FAULT_BIT_ROT || fault->kind == SIM_FAULT_DISK_VANISH))
-        state->is_excused = true;
+        sim_host_set_add(&state->damaged, sim_run_host_number(run, host));
 }
 
 const struct sim_checker sim_checker_mirror = {.name = "mirror",

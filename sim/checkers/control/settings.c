@@ -6,6 +6,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/settings.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 
@@ -13,7 +14,8 @@ struct state {
     struct dfs_meta_config files[SIM_METADATA_MAX]; /* with which each process has started */
     bool is_checked;                                /* the present leader */
     bool has_new_secret;
-    bool is_off; /* the journal was replaced, or a violation was reported */
+    bool is_journal_replaced;
+    bool is_off; /* a violation was reported */
 };
 
 static struct dfs_meta_config *file_of(const struct sim_run *run, struct state *state, const struct sim_host *host)
@@ -45,7 +47,7 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
     (void)index, (void)begins;
     state->is_checked = false;
     state->has_new_secret |= fault->kind == SIM_FAULT_ADD_SECRET;
-    state->is_off |= sim_checker_replaces_journal(run, fault, host);
+    state->is_journal_replaced |= sim_checker_replaces_journal(run, fault, host);
 }
 
 static uint64_t member_of(const struct dfs_meta_config *config, enum dfs_setting setting)
@@ -97,7 +99,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     for (enum dfs_setting setting = 0; setting < DFS_SETTING_COUNT && !state->is_off; setting++) {
         const uint64_t found = member_of(dfs_meta_config_of(sim_host_machine(host)), setting);
 
-        if (is_possible(run->cluster, setting, found, member_of(file_of(run, state, host), setting)))
+        if (is_possible(run->cluster, setting, found, member_of(file_of(run, state, host), setting)) ||
+            SIM_EXEMPT(run, SETTINGS_JOURNAL_REPLACED, state->is_journal_replaced))
             continue;
         sim_run_violation(run, "cluster_settings", host, "the leader does not use the configured value of %s",
                           dfs_settings_table.rows[setting].name);
@@ -112,7 +115,7 @@ static void on_plan(struct sim_run *run, void *arg, const struct sim_seen *seen,
     const struct dfs_m_put_plan *plan = may_differ ? sim_seen_body(run, seen) : NULL;
 
     (void)when;
-    if (plan == NULL)
+    if (plan == NULL || SIM_EXEMPT(run, SETTINGS_JOURNAL_REPLACED, state->is_journal_replaced))
         return;
     /* A repeated PUT_OPEN gets the plan of the first one. */
     const struct sim_range replication = sim_setting_range(run->cluster, DFS_SETTING_AT_replication, 0);

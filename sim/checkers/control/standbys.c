@@ -18,6 +18,7 @@
 #include "core/meta/state/sessions.h"
 #include "core/meta/state/trees.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
 
 /* Samples of the newest batches. */
 #define SAMPLES 256
@@ -263,7 +264,7 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     const uint64_t batch = meta_journal_newest(meta->journal);
     struct sample *kept = &state->samples[batch % SAMPLES];
 
-    if (!is_sampled(meta, batch))
+    if (SIM_EXEMPT(run, STANDBYS_SAMPLED, !is_sampled(meta, batch)))
         return;
     const struct sample sample = {.batch = batch,
                                   .mark = meta->mark,

@@ -11,6 +11,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/loss.h"
+#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -361,7 +362,7 @@ static bool counts(struct sim_run *run, const struct state *state, const struct 
     dfs_block_name(&block, name);
     return (member->store_lost_at == 0 || member->store_lost_at > upload->commit_at) &&
            (sim_disk_find(disk, SIM_NOW, name) != NULL ||
-            is_listed(upload, &block, stored->nodes[which], member->incarnation));
+            SIM_EXEMPT(run, ACKED_DISK_SWAPPED, is_listed(upload, &block, stored->nodes[which], member->incarnation)));
 }
 
 /* Another client may have removed the file before the answer came: metadata that was replaced or died had stored it. */
@@ -387,8 +388,8 @@ static void check_rule(struct sim_run *run, const struct state *state, const str
             made += stored->durable[k] || !sync;
             copies += (stored->durable[k] || !sync) && counts(run, state, upload, i, k);
         }
-        /* A stream cannot be sent again. If all its copies were stored, and servers were lost since, one that is left is enough for repair. */
-        if (copies < (upload->once && made >= wanted ? 1 : wanted)) {
+        if (copies < wanted && !SIM_EXEMPT(run, ACKED_STREAM, upload->once && made >= wanted && copies > 0) &&
+            !SIM_EXEMPT(run, ACKED_REMOVED, is_removed(run, &done->file))) {
             sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
                               "a PUT was acknowledged with %u %sreplicas of block %u on cluster members, but its "
                               "\"ack\" setting requires %u",
@@ -449,7 +450,7 @@ static void on_put_done(struct sim_run *run, void *arg, const struct sim_seen *s
     if (!upload->journaled && !(upload->durability == DFS_DURABILITY_ASYNC && done->replicas_durable == 0))
         sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
                           "a commit was acknowledged before its journal record was on stable storage");
-    if (upload->planned && !upload->acknowledged && !is_removed(run, &done->file))
+    if (upload->planned && !upload->acknowledged)
         check_rule(run, state, upload, done);
     if (!upload->compacts && done->blocks > upload->own_blocks &&
         (done->replicas_durable > 0 || upload->durability == DFS_DURABILITY_SYNC))
@@ -599,7 +600,7 @@ static void end(struct sim_run *run, void *arg, bool settled)
     for (const struct sim_version *version = NULL;
          count.lost > 0 && (version = sim_copies_version_next(run->copies, version)) != NULL;) {
         if (!sim_version_is_live(version) || sim_loss_of(run, version, 0) != SIM_LOSS_GONE ||
-            sim_loss_of_version_is_by_faults(run, version))
+            SIM_EXEMPT(run, ACKED_DESTROYED, sim_loss_of_version_is_by_faults(run, version)))
             continue;
         gone++;
         first = first == NULL ? version : first;

@@ -10,6 +10,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/loss.h"
 #include "sim/replicas/copies.h"
+#include "sim/world/exemptions.h"
 
 static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
@@ -61,8 +62,11 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
     if (version == NULL ||
         !sim_copies_removed(run, sim_checker_data_index(run, &node->id), event->disk, block, &left) || !left.was_good)
         return;
-    if ((left.anywhere > 0 && (left.members >= wanted || left.was_corrupt)) ||
-        sim_copies_is_replaced(run, event->disk, block) || sim_loss_has_expired_since_restore(run, &id))
+    if ((left.anywhere > 0 && left.members >= wanted) || sim_copies_is_replaced(run, event->disk, block))
+        return;
+    if (SIM_EXEMPT(run, COPIES_GOOD_FAITH, left.anywhere > 0 && left.members + left.just_lost >= wanted) ||
+        SIM_EXEMPT(run, COPIES_REPORTED_CORRUPT, left.anywhere > 0 && left.was_corrupt) ||
+        SIM_EXEMPT(run, COPIES_RESTORED, sim_loss_has_expired_since_restore(run, &id)))
         return;
     if (left.anywhere == 0)
         sim_run_violation(run, checker, event->host, "deleted the last intact replica of block %u of \"%s\"", id.index,
@@ -91,7 +95,7 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     (void)arg;
-    if (disk == NULL || sim_disk_vanished_at(disk) != DFS_NEVER)
+    if (disk == NULL || SIM_EXEMPT(run, COPIES_DISK_VANISHED, sim_disk_vanished_at(disk) != DFS_NEVER))
         return;
     dfs_block_name(&trace->block, name);
     const struct sim_file *file = sim_disk_find(disk, SIM_NOW, name);
@@ -99,7 +103,8 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     if (file == NULL)
         sim_run_violation(run, "copies", host, "reported block %u as stored, but its file is not on the disk",
                           trace->block.index);
-    else if (!sim_copies_verifies(run, &trace->block, file) && !rots_now(run, disk, file))
+    else if (!sim_copies_verifies(run, &trace->block, file) &&
+             !SIM_EXEMPT(run, COPIES_ROT_WHILE_STORING, rots_now(run, disk, file)))
         sim_run_violation(run, "copies", host, "stored block %u with data that fails checksum verification",
                           trace->block.index);
 }
@@ -141,13 +146,15 @@ static void end(struct sim_run *run, void *arg, bool settled)
 
     if (!settled)
         return;
-    if (run->cluster->replicated.last != 0 && !((struct state *)arg)->is_journal_replaced) {
+    if (run->cluster->replicated.last != 0 &&
+        !SIM_EXEMPT(run, COPIES_JOURNAL_REPLACED, ((struct state *)arg)->is_journal_replaced)) {
         for (const struct sim_version *at = NULL; (at = sim_copies_version_next(run->copies, at)) != NULL;)
             check_replicated(run, at);
     }
     sim_copies_look(run, NULL, &count);
     /* The count leaves out three cases: blocks that are lost (acked_data reports them), copies on servers in
      * maintenance, and copies whose rot no read has found yet. */
+    (void)SIM_EXEMPT(run, COPIES_DAMAGE_UNREAD, count.unread > 0);
     if (count.missing > 0)
         sim_run_violation(run, "copies", NULL,
                           "at the end of the run, %llu of %llu blocks are still under-replicated; "

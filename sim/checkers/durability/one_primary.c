@@ -9,6 +9,7 @@
 #include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
+#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -277,7 +278,7 @@ static void on_write(struct sim_run *run, void *arg, const struct sim_seen *seen
     struct state *state = arg;
 
     (void)when;
-    if (state->shared_identity || sim_checker_role(run, seen->message->to) != DFS_ROLE_DATA)
+    if (sim_checker_role(run, seen->message->to) != DFS_ROLE_DATA)
         return;
     const uint32_t node = sim_run_host_number(run, seen->message->to) - 2;
     const struct lease *lease = &state->leases[node];
@@ -286,7 +287,7 @@ static void on_write(struct sim_run *run, void *arg, const struct sim_seen *seen
         return;
     const struct dfs_m_block_write *write = sim_seen_body(run, seen);
 
-    if (write == NULL || write->hop != 0)
+    if (write == NULL || write->hop != 0 || SIM_EXEMPT(run, PRIMARY_SHARED_IDENTITY, state->shared_identity))
         return;
     state->late[state->late_next++ % LATE_MAX] =
         (struct late){.block = {write->grant.block.file, write->grant.block.index, write->grant.block.generation},

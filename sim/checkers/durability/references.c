@@ -6,11 +6,14 @@
  * under this name when only a composed version needs it. Here is the other half: at the end, no disk has a shared block
  * that nobody needs any more.
  */
+#include "core/base/mem.h"
 #include "core/data/data.h"
 #include "sim/checkers/checkers.h"
+#include "sim/checkers/kept.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/settings.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 
@@ -22,6 +25,7 @@ struct left {
     struct sim_run *run;
     uint64_t count;
     const struct sim_block *first;
+    uint64_t *may_keep; /* by data server: how many more replicas of earlier leaders' blocks */
 };
 
 static dfs_duration_ns patience(const struct sim_run *run)
@@ -58,7 +62,7 @@ static bool may_be_forgotten(const struct sim_run *run, const struct sim_version
 static bool may_be_needed(const struct sim_run *run, const struct sim_version *version)
 {
     return version->uncertain || !version->removed || !version->committed ||
-           sim_world_now(run->world) - version->removed_at < patience(run) || may_be_forgotten(run, version);
+           sim_world_now(run->world) - version->removed_at < patience(run);
 }
 
 /* An earlier leader had placed the block, and this replica missed the order to delete it: its repair ended too late, or
@@ -83,30 +87,41 @@ static void on_shared(void *arg, const struct sim_block *block)
 
     if (sim_copies_owner(left->run, &block->id, may_be_needed) != NULL)
         return;
+    const bool is_forgotten = sim_copies_owner(left->run, &block->id, may_be_forgotten) != NULL;
+
     (void)sim_copies_active(left->run, &active);
     for (uint32_t i = 0; i < left->run->cluster->options.data; i++) {
         const dfs_time_ns since = sim_copies_active_since(left->run, i);
 
         if (!sim_host_set_has(&active, 2 + i) || since == DFS_NEVER ||
-            sim_world_now(left->run->world) - since < patience(left->run) || !sim_copies_has(left->run, i, block) ||
-            came_late(left->run, block, since))
+            sim_world_now(left->run->world) - since < patience(left->run) || !sim_copies_has(left->run, i, block))
             continue;
-        left->first = left->count++ == 0 ? block : left->first;
+        if (SIM_EXEMPT(left->run, REFERENCES_EARLIER_LEADER,
+                       left->may_keep[i] > 0 && (is_forgotten || came_late(left->run, block, since))))
+            left->may_keep[i]--;
+        else
+            left->first = left->count++ == 0 ? block : left->first;
     }
 }
 
 static struct left leftovers(struct sim_run *run)
 {
-    struct left left = {.run = run};
+    const dfs_time_ns now = sim_world_now(run->world);
+    struct left left = {.run = run, .may_keep = dfs_alloc_zero_array(run->cluster->options.data + 1, sizeof(uint64_t))};
 
-    if (sim_nemesis_was_outdated(run->nemesis, 0) ||
-        sim_world_now(run->world) - sim_copies_metadata_since(run) < patience(run))
+    for (uint32_t i = 0; i < run->cluster->options.data; i++)
+        left.may_keep[i] = sim_kept_blocks(run, i);
+    sim_copies_shared_each(run, on_shared, &left);
+    dfs_free(left.may_keep);
+    left.may_keep = NULL;
+    if (left.count == 0)
         return left;
-    const struct sim_range keep =
-        sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, sim_world_now(run->world) - patience(run));
+    const struct sim_range keep = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, now - patience(run));
 
-    if (keep.min == keep.max)
-        sim_copies_shared_each(run, on_shared, &left);
+    if (SIM_EXEMPT(run, REFERENCES_OUTDATED, sim_nemesis_was_outdated(run->nemesis, 0)) ||
+        SIM_EXEMPT(run, REFERENCES_TOO_EARLY,
+                   now - sim_copies_metadata_since(run) < patience(run) || keep.min != keep.max))
+        left.count = 0;
     return left;
 }
 

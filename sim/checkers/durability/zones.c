@@ -14,6 +14,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -93,10 +94,13 @@ static void init(struct sim_run *run, void *arg)
     state->copy_failed_at = DFS_NEVER;
     dfs_map_init(&state->granted, 0, sizeof(struct dfs_block_id), 0);
     dfs_arena_init(&state->arena, SIZE_MAX);
-    state->judges[ZONES] = run->cluster->options.zones > 1 && run->cluster->options.zones <= DOMAINS_MAX;
-    state->judges[HOSTS] = run->scenario->cluster.servers_per_host > 1 && run->cluster->options.data <= DOMAINS_MAX;
+    state->judges[ZONES] = run->cluster->options.zones > 1 &&
+                           !SIM_EXEMPT(run, ZONES_MANY_DOMAINS, run->cluster->options.zones > DOMAINS_MAX);
+    state->judges[HOSTS] = run->scenario->cluster.servers_per_host > 1 &&
+                           !SIM_EXEMPT(run, ZONES_MANY_DOMAINS, run->cluster->options.data > DOMAINS_MAX);
     for (size_t i = 0; i < run->scenario->faults_count; i++) {
-        if (run->scenario->faults[i].kind == SIM_FAULT_IMPERSONATE) /* a server moves to another address */
+        if (state->judges[HOSTS] &&
+            SIM_EXEMPT(run, ZONES_SERVER_MOVED, run->scenario->faults[i].kind == SIM_FAULT_IMPERSONATE))
             state->judges[HOSTS] = false;
     }
 }
@@ -326,7 +330,9 @@ static void on_copy(struct sim_run *run, void *arg, const struct sim_seen *seen,
     (void)when;
     state->moved_at = sim_world_now(run->world);
     if (copy == NULL || !is_judged(run, state) ||
-        (state->copy_failed_at != DFS_NEVER && sim_world_now(run->world) - state->copy_failed_at < AVOIDED_NS))
+        SIM_EXEMPT(run, ZONES_TARGET_AVOIDED,
+                   state->copy_failed_at != DFS_NEVER &&
+                       sim_world_now(run->world) - state->copy_failed_at < AVOIDED_NS))
         return;
     const struct dfs_w_block *id = &copy->order.block;
     const struct dfs_block_id block_id = {id->file, id->index, id->generation};
@@ -359,7 +365,7 @@ static void check_trim_on(struct sim_run *run, enum level level, const struct si
         }
     }
     if (others < wanted || count_of(left) >= wanted || (left & domain_bit(run, level, victim)) != 0 ||
-        block->found_bad || sim_copies_was_taken(run, block))
+        SIM_EXEMPT(run, ZONES_DAMAGED_BLOCK, block->found_bad || sim_copies_was_taken(run, block)))
         return;
     sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
                       "the wrong surplus replica of block %u is being deleted: it is the only replica in the %s of "
@@ -442,9 +448,9 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const dfs_time_ns end =
         sim_run_world_time(run, (dfs_time_ns)(run->scenario->duration_ns + run->scenario->settle_ns));
 
-    /* Metadata removes nothing while data servers refuse its journal. */
-    if (!is_judged(run, state) || now + SCAN_AGAIN_NS >= end || sim_cluster_meta(run->cluster) == NULL ||
-        sim_nemesis_was_outdated(run->nemesis, 0))
+    if (!is_judged(run, state) || sim_cluster_meta(run->cluster) == NULL ||
+        SIM_EXEMPT(run, ZONES_STILL_MOVING, now + SCAN_AGAIN_NS >= end) ||
+        SIM_EXEMPT(run, ZONES_OUTDATED, sim_nemesis_was_outdated(run->nemesis, 0)))
         return true;
     if (now >= state->scan_at) {
         scan(run, state);

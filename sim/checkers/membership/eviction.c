@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/world/exemptions.h"
 
 /* A scenario may let clocks drift. A tenth of an interval covers that, and the latency of the step itself. */
 #define TOLERANCE_PARTS 10
@@ -214,13 +215,18 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
         state->slow = true;
 }
 
+static bool is_untimed(const struct sim_run *run, const struct state *state, const struct beat *beat)
+{
+    return SIM_EXEMPT(run, EVICTION_ENDED_ITSELF, beat->exempt) || SIM_EXEMPT(run, EVICTION_SLOW_LEADER, state->slow);
+}
+
 static void on_evicted_time(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
 {
     struct state *state = arg;
     struct beat *beat = beat_of(run, state, &trace->node);
     const dfs_duration_ns interval = (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns;
 
-    if (beat == NULL || beat->exempt || state->slow || beat->heard_at == DFS_NEVER)
+    if (beat == NULL || beat->heard_at == DFS_NEVER || is_untimed(run, state, beat))
         return;
     const dfs_duration_ns fair = fair_wait(run, state, beat);
     const char *name = sim_host_name(run->cluster->data[sim_checker_data_index(run, &trace->node)].host);
@@ -246,9 +252,11 @@ static void check_calm(struct sim_run *run, struct sim_host *host, const struct 
 {
     const dfs_duration_ns calm = CALM_INTERVALS * (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns;
 
-    if (run->zero == DFS_NEVER || sim_run_time(run) < calm || run->scenario->network.loss_ppb > LOSS_PPB_MAX ||
-        sim_world_now(run->world) - state->started_at < calm || sim_nemesis_touches(run->nemesis, 2 + data, calm) ||
-        sim_nemesis_touches_metadata(run->nemesis, calm))
+    if (run->zero == DFS_NEVER || sim_run_time(run) < calm || sim_world_now(run->world) - state->started_at < calm ||
+        sim_nemesis_touches(run->nemesis, 2 + data, calm) || sim_nemesis_touches_metadata(run->nemesis, calm))
+        return;
+    if (SIM_EXEMPT(run, FALSE_EVICTION_NOT_JOINED, !state->beats[data].joined) ||
+        SIM_EXEMPT(run, FALSE_EVICTION_LOSSY, run->scenario->network.loss_ppb > LOSS_PPB_MAX))
         return;
     sim_run_violation(run, "no_false_eviction", host, "%s was evicted although it is running and no fault affected it",
                       sim_host_name(run->cluster->data[data].host));
@@ -260,10 +268,9 @@ static void on_evicted_false(struct sim_run *run, void *arg, struct sim_host *ho
     struct state *state = arg;
     struct beat *beat = beat_of(run, state, &trace->node);
 
-    if (beat == NULL || beat->exempt || beat->heard_at == DFS_NEVER)
+    if (beat == NULL || beat->heard_at == DFS_NEVER || SIM_EXEMPT(run, FALSE_EVICTION_ENDED_ITSELF, beat->exempt))
         return;
-    if (beat->joined)
-        check_calm(run, host, state, sim_checker_data_index(run, &trace->node));
+    check_calm(run, host, state, sim_checker_data_index(run, &trace->node));
     if (beat->arrived > beat->sequence && beat->arrived_at > state->started_at &&
         fair_wait(run, state, beat) < 2 * (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns)
         sim_run_violation(run, "no_false_eviction", host,
@@ -306,16 +313,16 @@ static void end(struct sim_run *run, void *arg, bool settled)
     const dfs_duration_ns interval = (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns;
     const dfs_time_ns now = sim_world_now(run->world);
 
-    if (!settled || state->slow || state->paused_at != DFS_NEVER || sim_cluster_meta(run->cluster) == NULL)
+    if (!settled || state->paused_at != DFS_NEVER || sim_cluster_meta(run->cluster) == NULL)
         return;
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         const struct beat *beat = &state->beats[i];
 
-        if (beat->heard_at == DFS_NEVER || beat->exempt)
+        if (beat->heard_at == DFS_NEVER)
             continue;
         const dfs_duration_ns fair = now - beat->heard_at - (state->stalled - beat->stalled);
 
-        if (fair > 3 * interval + interval / TOLERANCE_PARTS)
+        if (fair > 3 * interval + interval / TOLERANCE_PARTS && !is_untimed(run, state, beat))
             sim_run_violation(run, "eviction_time", sim_cluster_meta_host(run->cluster),
                               "%s has still not been evicted %llu ms after its last accepted heartbeat",
                               sim_host_name(run->cluster->data[i].host), (unsigned long long)(fair / DFS_MILLISECONDS));

@@ -14,6 +14,7 @@
 #include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/figures.h"
+#include "sim/world/exemptions.h"
 
 #define NOTICE_NS (60 * DFS_SECONDS)
 
@@ -208,8 +209,8 @@ static void survey_block(void *arg, const struct sim_version *version, const str
     (void)version;
     for (uint64_t places = copies->places; places != 0; places &= places - 1)
         usable += !sim_host_set_has(&survey->unusable, block->holders[__builtin_ctzll(places)].data);
-    /* Damage that nobody has read yet is for the scrubber to find. */
-    if (usable < survey->least && !sim_copies_was_taken(survey->run, block))
+    if (usable < survey->least &&
+        !SIM_EXEMPT(survey->run, HEALTH_DAMAGE_UNREAD, sim_copies_was_taken(survey->run, block)))
         survey->least = usable;
 }
 
@@ -223,8 +224,9 @@ static void check_losses(struct sim_run *run, const struct dfs_m_health_done *he
 
         if (is_unreachable(run, i))
             sim_host_set_add(&survey.unusable, i);
-        /* Membership is changing, or the failure cannot be known. */
-        if ((sim_host_is_up(node->host) && !is_member(run, i)) || (is_old && sim_disk_is_unreadable(node->disk)))
+        if (SIM_EXEMPT(run, HEALTH_MEMBERSHIP,
+                       (sim_host_is_up(node->host) && !is_member(run, i)) ||
+                           (is_old && sim_disk_is_unreadable(node->disk))))
             return;
     }
     (void)sim_copies_each(run, survey_block, &survey);
@@ -239,13 +241,15 @@ static struct dfs_meta_status *status_of(const struct sim_run *run)
 {
     const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
 
-    if (meta == NULL || run->nemesis == NULL || sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS) ||
-        sim_nemesis_was_outdated(run->nemesis, 0))
+    if (meta == NULL || run->nemesis == NULL ||
+        SIM_EXEMPT(run, HEALTH_METADATA_FAULT, sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS)) ||
+        SIM_EXEMPT(run, HEALTH_OUTDATED, sim_nemesis_was_outdated(run->nemesis, 0)))
         return NULL;
     const uint16_t cap = dfs_meta_config_of(meta)->protocol_cap;
     struct dfs_meta_status *status = cap == 0 || cap >= DFS_PROTOCOL_7 ? dfs_meta_status_new(meta, true) : NULL;
 
-    if (status == NULL || (status->is_leader && status->health.checks_count < FINDINGS_MAX))
+    if (status == NULL ||
+        (status->is_leader && !SIM_EXEMPT(run, HEALTH_MANY_FINDINGS, status->health.checks_count >= FINDINGS_MAX)))
         return status;
     dfs_meta_status_free(status);
     return NULL;

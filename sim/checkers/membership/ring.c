@@ -7,6 +7,7 @@
 #include "core/meta/nodes/keyring.h"
 #include "core/meta/nodes/table.h"
 #include "sim/checkers/checkers.h"
+#include "sim/world/exemptions.h"
 
 #define POSITIONS_MAX 4096
 #define LARGE_EVERY 64
@@ -65,7 +66,9 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     state->changed = false;
     const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
 
-    if (meta != NULL && dfs_meta_keyring(meta)->tree.count > POSITIONS_MAX && state->changes % LARGE_EVERY != 0)
+    if (meta != NULL &&
+        SIM_EXEMPT(run, RING_SAMPLED,
+                   dfs_meta_keyring(meta)->tree.count > POSITIONS_MAX && state->changes % LARGE_EVERY != 0))
         return;
     check_ring(run);
 }

@@ -12,6 +12,7 @@
 #include "core/base/mem.h"
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/security/token_clock.h"
+#include "sim/world/exemptions.h"
 
 /* A connection that has shown a good token. A map keeps them all, because old connections may still be open. */
 struct shown {
@@ -180,7 +181,7 @@ static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *see
         return;
     struct member *member = &state->members[index];
 
-    if (sim_checker_is_late_joined(run, seen, member->incarnation))
+    if (SIM_EXEMPT(run, AUTHORITY_LATE_JOIN, sim_checker_is_late_joined(run, seen, member->incarnation)))
         return;
     if (joined->incarnation <= member->incarnation)
         sim_run_violation(run, "authority", sim_cluster_meta_host(run->cluster),
