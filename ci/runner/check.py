@@ -56,7 +56,7 @@ ROWS: tuple[tuple[str, tuple[str, ...]], ...] = (
     (r"tests/(why|page)/.*", (r"sim/\1",)),
     (r"tests/mutants/.*", ("mutants",)),
     (r"tests/ci/.*|ci/check_.*|ci/setup|ci/packages|ci/runner/.*", ("self-test",)),
-    (r"ci/stages/(determinism|explore|language|why|junit|outputs|pcap|perfetto)\.sh", (r"sim/\1",)),
+    (r"ci/stages/(determinism|exemptions|explore|language|why|junit|outputs|pcap|perfetto)\.sh", (r"sim/\1",)),
 )
 
 

@@ -217,6 +217,7 @@ def simulator(base: str) -> list[Test]:
         stage("why", 20),
         Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
         stage("junit", 2, tools=("xmllint",)),
+        stage("exemptions", 2),
         stage("outputs", 30),
         stage("pcap", 50, tools=("tshark",)),
         stage("perfetto", 3),

@@ -554,6 +554,7 @@ static const char *const nothing[SIM_FAULT_COUNT] = {
     [SIM_FAULT_PROMOTE] = "the host was down",
     [SIM_FAULT_SET] = "the command did not succeed",
     [SIM_FAULT_REPLICATION] = "the command did not succeed",
+    [SIM_FAULT_QUOTA] = "the command did not succeed",
     [SIM_FAULT_HAND_OVER] = "the command did not succeed",
     [SIM_FAULT_CONTROL_HOSTS] = "the command did not succeed",
     [SIM_FAULT_PARTITION] = "no message was sent between the partitioned groups",

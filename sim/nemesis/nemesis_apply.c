@@ -796,11 +796,12 @@ static const struct action actions[SIM_FAULT_COUNT] = {
     [SIM_FAULT_PROMOTE] = {.host = promote},
     [SIM_FAULT_SET] = {.begin = sim_injection_set},
     [SIM_FAULT_REPLICATION] = {.begin = sim_injection_replication},
+    [SIM_FAULT_QUOTA] = {.begin = sim_injection_quota, .end = sim_injection_quota_end},
     [SIM_FAULT_HAND_OVER] = {.host = sim_injection_hand_over},
     [SIM_FAULT_CONTROL_HOSTS] = {.begin = sim_injection_control_hosts},
     [SIM_FAULT_ADD_SECRET] = {.host = sim_injection_add_secret},
 };
-_Static_assert(SIM_FAULT_COUNT == 42, "a fault kind was added or removed; update the fault actions in this file, "
+_Static_assert(SIM_FAULT_COUNT == 43, "a fault kind was added or removed; update the fault actions in this file, "
                                       "then this count");
 
 void sim_injection_begin(struct sim_injection *injection)

@@ -1,4 +1,4 @@
-/* The operator who changes settings, replication, control hosts and the leader, one command at a time. */
+/* The operator who changes settings, replication, quotas, control hosts and the leader, one command at a time. */
 #include "sim/nemesis/nemesis_internal.h"
 
 #include "core/base/assert.h"
@@ -13,9 +13,11 @@
 /* Some refusals pass when the leader reads the next reports of the standbys. */
 #define REFUSALS_MAX 10
 
+enum quota_step { QUOTA_MAKE, QUOTA_SET, QUOTA_UNSET };
+
 struct order {
     struct sim_injection *injection;
-    uint32_t item; /* SET: the index of the setting. HAND_OVER: the number of the host */
+    uint32_t item; /* SET: the index of the setting. HAND_OVER: the number of the host. QUOTA: its step */
     uint32_t refusals;
 };
 
@@ -92,6 +94,30 @@ static bool take_replication(struct sim_control *control, const struct dfs_m_rep
     return page->last.count > 0;
 }
 
+static void send_quota(struct sim_control *control, const struct sim_quota *quota, enum quota_step step)
+{
+    const bool is_account = quota->account[0] != '\0';
+    const struct dfs_text name = dfs_text_of(is_account ? quota->account : quota->directory);
+    const struct dfs_m_make make = {.path = name, .kind = DFS_KIND_FOLDER};
+    const struct dfs_m_set_quota set = {
+        .path = name,
+        .is_account = is_account,
+        .sets_files = 1,
+        .files_max = step == QUOTA_SET && quota->files_seen ? (uint64_t)quota->files : DFS_UNLIMITED,
+        .sets_bytes = 1,
+        .bytes_max = step == QUOTA_SET && quota->bytes_seen ? (uint64_t)quota->bytes : DFS_UNLIMITED};
+
+    if (step == QUOTA_MAKE)
+        send_command(control, DFS_CLIENT_MAKE, &make, sizeof make);
+    else
+        send_command(control, DFS_CLIENT_SET_QUOTA, &set, sizeof set);
+}
+
+static bool is_quota_step(const struct order *order, enum quota_step step)
+{
+    return order->injection->fault->kind == SIM_FAULT_QUOTA && order->item == step;
+}
+
 static void send_hand_over(struct sim_control *control, struct dfs_id node)
 {
     send_command(control, DFS_CLIENT_HAND_OVER, &(struct dfs_m_hand_over){node}, sizeof(struct dfs_m_hand_over));
@@ -161,12 +187,19 @@ static void send_hosts(struct sim_control *control, const struct order *order)
 static void send_next(void *arg, struct sim_world *world)
 {
     struct sim_control *control = arg;
+
+    (void)world;
+    /* After the workload, the operator only removes the quotas that have ended. */
+    while (control->run->over && control->done < control->count &&
+           !is_quota_step(&control->orders[control->done], QUOTA_UNSET))
+        control->done++;
+    if (control->done == control->count)
+        return;
     const struct order *order = &control->orders[control->done];
     const struct sim_fault *fault = order->injection->fault;
 
-    (void)world;
-    if (control->run->over)
-        control->done = control->count;
+    if (fault->kind == SIM_FAULT_QUOTA)
+        send_quota(control, &fault->quota, (enum quota_step)order->item);
     else if (fault->kind == SIM_FAULT_SET)
         send_setting(control, &fault->stored, order->item);
     else if (fault->kind == SIM_FAULT_REPLICATION)
@@ -189,6 +222,11 @@ static void take_hosts(struct sim_control *control, const struct dfs_m_hosts_don
         if ((done->hosts[i].flags & DFS_HOST_PRIMARY) != 0)
             control->primary = done->hosts[i].auth;
     }
+}
+
+static bool is_refusal(enum dfs_status status)
+{
+    return status == DFS_REFUSED || status == DFS_NOT_FOUND || status == DFS_BAD_REQUEST || status == DFS_NOT_A_FOLDER;
 }
 
 static void on_answer(void *arg, uint64_t code, const void *answer)
@@ -215,11 +253,17 @@ static void on_answer(void *arg, uint64_t code, const void *answer)
 
     if (!is_ok)
         control->after[0] = '\0';
+    if (is_quota_step(order, QUOTA_MAKE) && (is_ok || result->status == DFS_EXISTS)) {
+        order->item = QUOTA_SET;
+        sim_world_call(run->world, sim_world_now(run->world), send_next, control);
+        return;
+    }
     if (is_ok && !has_more &&
         (order->injection->fault->kind != SIM_FAULT_CONTROL_HOSTS || code == DFS_CLIENT_SET_HOSTS)) {
-        sim_injection_effect(order->injection, sim_cluster_meta_host(run->cluster));
+        if (!is_quota_step(order, QUOTA_UNSET))
+            sim_injection_effect(order->injection, sim_cluster_meta_host(run->cluster));
         control->done++;
-    } else if (result->status == DFS_REFUSED || result->status == DFS_NOT_FOUND) {
+    } else if (is_refusal(result->status)) {
         control->done += ++order->refusals == REFUSALS_MAX;
     }
     if (control->done < control->count)
@@ -272,6 +316,16 @@ void sim_injection_set(struct sim_injection *injection)
 void sim_injection_replication(struct sim_injection *injection)
 {
     enqueue(injection, 0);
+}
+
+void sim_injection_quota(struct sim_injection *injection)
+{
+    enqueue(injection, injection->fault->quota.account[0] != '\0' ? QUOTA_SET : QUOTA_MAKE);
+}
+
+void sim_injection_quota_end(struct sim_injection *injection)
+{
+    enqueue(injection, QUOTA_UNSET);
 }
 
 void sim_injection_control_hosts(struct sim_injection *injection)

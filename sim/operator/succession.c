@@ -207,6 +207,16 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
         server->is_busy = false;
 }
 
+/* A new metadata leader waits for the auth servers' reports from the beginning. */
+static void on_leader(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
+{
+    struct sim_succession *succession = state;
+
+    (void)host;
+    if (change == SIM_HOST_STARTED)
+        succession->excused_at = sim_world_now(run->world);
+}
+
 static void on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
                      struct sim_host *host, bool begins)
 {
@@ -240,6 +250,7 @@ struct sim_succession *sim_succession_new(struct sim_run *run)
                                            .messages = messages,
                                            .messages_count = sizeof messages / sizeof messages[0],
                                            .host_changed = on_host,
+                                           .metadata_changed = on_leader,
                                            .fault = on_fault,
                                            .at_rest = at_rest};
     struct sim_succession *succession = dfs_alloc_zero(sizeof *succession);

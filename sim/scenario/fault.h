@@ -100,7 +100,8 @@ int sim_trigger_log_verb(int operation);
     X(HAND_OVER, "hand_over", false) \
     X(CONTROL_HOSTS, "control_hosts", false) \
     X(ADD_SECRET, "add_secret", false) \
-    X(REPLICATION, "replication", false)
+    X(REPLICATION, "replication", false) \
+    X(QUOTA, "quota", false)
 
 enum sim_fault_kind {
 #define X(name, text, drawn) SIM_FAULT_##name,
@@ -199,6 +200,16 @@ struct sim_changes {
     } at[SIM_CHANGES_MAX];
 };
 
+/* QUOTA. Exactly one of the two names is not empty. */
+#define SIM_QUOTA_NAME_BYTES 128
+struct sim_quota {
+    char directory[SIM_QUOTA_NAME_BYTES];
+    char account[SIM_QUOTA_NAME_BYTES];
+    int64_t bytes;
+    int64_t files;
+    bool bytes_seen, files_seen;
+};
+
 /* Of a step or fault that happens again. The reader makes single ones of it. */
 struct sim_repeat {
     int64_t every_ns; /* 0: it happens once */
@@ -256,8 +267,9 @@ struct sim_fault {
     int found;                  /* WRONG_ADDRESS: enum sim_found */
     struct sim_network network; /* LINK */
     struct sim_random_faults random;
-    struct sim_changes changes;       /* LEAVE, CRASH, RESTART */
-    struct sim_changes stored;        /* SET */
+    struct sim_changes changes; /* LEAVE, CRASH, RESTART */
+    struct sim_changes stored;  /* SET */
+    struct sim_quota quota;
     bool kinds_seen[SIM_FAULT_COUNT]; /* set by the reader; exactly one is true */
     bool at_seen, on_seen, after_seen, every_seen, for_seen, in_turn_seen, from_seen, to_seen, one_way_seen,
         unsynced_seen, streams_seen, ppb_seen, offset_seen, drift_seen, taken_seen;

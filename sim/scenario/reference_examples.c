@@ -119,6 +119,8 @@ const struct sim_example sim_examples[] = {
     {"faults", "{\"at\": \"30s\", \"promote\": \"auth2\"}"},
     {"faults", "{\"at\": \"30s\", \"set\": {\"replication\": 2, \"trash_keep\": null}}"},
     {"faults", "{\"at\": \"30s\", \"replication\": 2}"},
+    {"faults",
+     "{\"at\": \"30s\", \"quota\": {\"directory\": \"mix\", \"size\": \"1MB\", \"files\": 100}, \"for\": \"20s\"}"},
     {"faults", "{\"at\": \"30s\", \"hand_over\": \"meta2\"}"},
     {"faults", "{\"at\": \"30s\", \"control_hosts\": [\"meta\", \"meta2\"]}"},
     {"faults", "{\"at\": \"30s\", \"add_secret\": \"metadata\"}"},

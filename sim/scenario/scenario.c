@@ -1010,9 +1010,9 @@ static void explain_unsupported(const struct dfs_json_doc *doc, struct dfs_conf_
 
         if (node->key == NULL || (parent != NULL && strcmp(parent, "cluster") != 0))
             continue;
-        if (strcmp(node->key, "quota") == 0)
-            hint = "scenarios cannot set directory or account quotas; \"operator\": {\"quotas\": 50} tests random "
-                   "ones, and \"cluster.journal.quota\" limits the size of etcd";
+        if (strcmp(node->key, "quota") == 0 && parent != NULL)
+            hint = "set a directory or account quota with the fault \"quota\"; "
+                   "\"cluster.journal.quota\" limits the size of etcd";
         else if (strcmp(node->key, "forget") == 0)
             hint =
                 "scenarios cannot forget a server; to take one out of service, use \"drain\", or \"crash\" without \"for\"";

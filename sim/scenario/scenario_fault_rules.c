@@ -277,6 +277,16 @@ static enum dfs_status check_wrong_address(struct dfs_key_reader *reader, const 
     return DFS_OK;
 }
 
+static enum dfs_status check_quota(struct dfs_key_reader *reader, const struct dfs_json_node *value,
+                                   const struct sim_quota *quota)
+{
+    if ((quota->directory[0] == '\0') == (quota->account[0] == '\0'))
+        return dfs_key_refuse(reader, value, "requires either \"directory\" or \"account\"");
+    if (!quota->bytes_seen && !quota->files_seen)
+        return dfs_key_refuse(reader, value, "requires \"size\" or \"files\"; use \"for\" to remove a quota again");
+    return DFS_OK;
+}
+
 /* Checks what a kind of fault needs beyond its own table. */
 static enum dfs_status check_kind(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                   struct sim_fault *fault)
@@ -304,6 +314,8 @@ static enum dfs_status check_kind(struct dfs_key_reader *reader, const struct df
         return check_start_on(reader, object, value, fault);
     if (kind == SIM_FAULT_WRONG_ADDRESS)
         return check_wrong_address(reader, value, fault);
+    if (kind == SIM_FAULT_QUOTA)
+        return check_quota(reader, value, &fault->quota);
     if (kind == SIM_FAULT_JOURNAL)
         return check_journal(reader, object, value, fault);
     if ((kind == SIM_FAULT_SLOW || kind == SIM_FAULT_DISK_SLOW || kind == SIM_FAULT_SYNC_SLOW) && fault->factor == 0)

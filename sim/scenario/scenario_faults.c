@@ -287,6 +287,30 @@ static const struct dfs_conf_key disk_error_rows[] = {
 };
 static const struct dfs_keytable disk_error_table = {.name = "disk_error", SIM_ROWS(disk_error_rows)};
 
+static const struct dfs_conf_key quota_rows[] = {
+    {.name = "directory",
+     .type = DFS_KEY_TEXT,
+     .offset = AT(quota.directory),
+     .size = SIM_QUOTA_NAME_BYTES,
+     .help = "The directory to limit, which is created if necessary. A random mix stores its files in \"mix\"."},
+    {.name = "account",
+     .type = DFS_KEY_TEXT,
+     .offset = AT(quota.account),
+     .size = SIM_QUOTA_NAME_BYTES,
+     .help = "The account to limit. Each client uses the account with its own name, such as \"c1\"."},
+    {.name = "size",
+     .type = DFS_KEY_SIZE,
+     .offset = AT(quota.bytes),
+     .seen = SEEN(quota.bytes_seen),
+     .help = "The limit on the size of the files (default: none)."},
+    {.name = "files",
+     .type = DFS_KEY_COUNT,
+     .offset = AT(quota.files),
+     .seen = SEEN(quota.files_seen),
+     .help = "The limit on the number of files (default: none)."},
+};
+static const struct dfs_keytable quota_table = {.name = "quota", SIM_ROWS(quota_rows)};
+
 /* The words have the order of enum sim_start_disk. */
 static const struct dfs_conf_key start_on_rows[] = {
     HOST_ROW,
@@ -725,6 +749,8 @@ static const struct dfs_conf_key rows[] = {
          .help = "An operator runs `dfs config set` for each setting, or `dfs config unset` if its value is null."),
     KIND(REPLICATION, "replication", DFS_KEY_COUNT, .offset = AT(replicas), .min = 1, .max = DFS_REPLICAS_MAX,
          .help = "An operator gives all existing files this many replicas, with `dfs replication set N / -r`."),
+    KIND(QUOTA, "quota", DFS_KEY_OBJECT, .offset = 0, .table = &quota_table,
+         .help = "An operator runs `dfs quota set`, and `dfs quota unset` when the fault ends."),
     KIND(HAND_OVER, "hand_over", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN(ONE_METADATA),
          .help = "An operator makes this metadata server the leader with `dfs meta leader`."),
     KIND(CONTROL_HOSTS, "control_hosts", DFS_KEY_CUSTOM, OF_HOSTS,

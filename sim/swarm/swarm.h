@@ -17,8 +17,11 @@
  *   - Four seeds in ten have a day that operators know (swarm_days.c): metadata starts on a backup or an empty
  *     directory, all disks vanish for a moment, a drained server is switched off. Copies may then be out of reach
  *     everywhere, but only destroyed within the budget.
- *   - A quarter have a storm (swarm_storm.c): temporary faults without a budget, aimed at state transitions. Some others
- *     have a loss from which an operator recovers (swarm_recoveries.c).
+ *   - A quarter have a storm (swarm_storm.c): temporary faults without a budget, aimed at state transitions and at
+ *     background work. Some others have a loss from which an operator recovers (swarm_recoveries.c), also with standbys
+ *     that lag or are damaged.
+ *   - Operators change settings, replication, control hosts and quotas (swarm_control.c). Programs continue after the
+ *     refusals that a quota causes.
  *   - One in ten tests only mounts (swarm_mounts.c): small caches, lost sessions, errors of their disks.
  *   - In one of 25, data servers stay partly broken for over a minute (swarm_partial.c).
  *   - One in 25 restores three metadata backups in a row (swarm_backups.c).

@@ -2,6 +2,8 @@
 
 #include "core/wire/message.h"
 
+#include <stdio.h>
+
 #define SETTINGS_PERCENT 30
 #define SECRET_PERCENT 50 /* of the seeds that seal */
 #define HOSTS_PERCENT 20
@@ -9,6 +11,7 @@
 #define HAND_OVER_PERCENT 30
 #define UNFIT_DISK_PERCENT 12
 #define REPLICATION_PERCENT 15
+#define QUOTA_PERCENT 20 /* of the clusters that have features */
 #define ISOLATION_PERCENT 15
 #define ONE_ADDRESS_PERCENT 40
 #define SLOW_INVENTORY_PERCENT 25
@@ -125,6 +128,24 @@ static void change_replication(struct dice *dice)
         sim_swarm_fault(&dice->swarm, SIM_FAULT_REPLICATION, at_ns + MS(roll(dice, 1, 8000)), 0)->replicas = setting;
 }
 
+/* About as much as the workload stores, so that programs meet refusals and successes, and continue after both. */
+static void set_quota(struct dice *dice)
+{
+    struct sim_fault *fault =
+        sim_swarm_fault(&dice->swarm, SIM_FAULT_QUOTA, MS(roll(dice, 1000, 8000)), MS(roll(dice, 1000, 9000)));
+    struct sim_quota *quota = &fault->quota;
+
+    if (hits(dice, 60))
+        (void)snprintf(quota->directory, sizeof quota->directory, "mix");
+    else
+        (void)snprintf(quota->account, sizeof quota->account, "c%d",
+                       (int)roll(dice, 1, dice->swarm.scenario->cluster.clients));
+    quota->files_seen = hits(dice, 40);
+    quota->files = quota->files_seen ? roll(dice, 1, 30) : 0;
+    quota->bytes_seen = !quota->files_seen || hits(dice, 30);
+    quota->bytes = quota->bytes_seen ? 1000 * roll(dice, 1, INT64_C(1) << roll(dice, 3, 10)) : 0;
+}
+
 void sim_swarm_control(const struct swarm *swarm)
 {
     struct dice dice = dice_of(swarm);
@@ -146,6 +167,8 @@ void sim_swarm_control(const struct swarm *swarm)
         slow_inventories(&dice);
     if (hits(&dice, REPLICATION_PERCENT) && swarm->scenario->cluster.data > swarm->scenario->cluster.replication)
         change_replication(&dice);
+    if (hits(&dice, QUOTA_PERCENT) && swarm->scenario->cluster.features)
+        set_quota(&dice);
 }
 
 static void remove_host(struct dice *dice, uint32_t removed)

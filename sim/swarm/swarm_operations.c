@@ -73,7 +73,7 @@ static bool needs_protocol_5(const struct sim_scenario *scenario)
             return true;
     }
     return sim_scenario_has_folders(scenario) || has_fault(scenario, SIM_FAULT_REBALANCE) ||
-           has_fault(scenario, SIM_FAULT_START_ON) ||
+           has_fault(scenario, SIM_FAULT_START_ON) || has_fault(scenario, SIM_FAULT_REPLICATION) ||
            scenario->cluster.settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED;
 }
 

@@ -126,6 +126,28 @@ void sim_swarm_recovery(struct swarm *swarm)
     sim_swarm_outage(swarm);
 }
 
+/* A standby that misses the last batches, or whose own copy of them is damaged. The recovery may try it first. */
+static void standby_falls_behind(struct swarm *swarm, int64_t loss_ns)
+{
+    const struct sim_host_ref standby = {.kind = SIM_HOST_STANDBY};
+    const int64_t at_ns = loss_ns - MS(number(swarm, 10, 100, 1500));
+    const int64_t for_ns = MS(number(swarm, 11, 1500, 12000));
+    const int64_t how = number(swarm, 12, 0, 2);
+
+    swarm->scenario->cluster.settings.checkpoint_every_bytes = 4096 * number(swarm, 13, 1, 16);
+    if (how == 0) {
+        struct sim_fault *cut = sim_swarm_fault(swarm, SIM_FAULT_PARTITION, at_ns, for_ns);
+
+        cut->groups_count = 2;
+        sim_host_refs_add(&cut->groups[0], SIM_HOST_STANDBY, 0);
+        sim_host_refs_add(&cut->groups[1], SIM_HOST_JOURNAL, 0);
+        return;
+    }
+    if (how == 1)
+        fault_of(swarm, SIM_FAULT_BIT_ROT, at_ns - MS(1), 0, standby)->blocks = number(swarm, 14, 1, 4);
+    fault_of(swarm, SIM_FAULT_CRASH, at_ns, for_ns, standby)->unsynced = SIM_UNSYNCED_SEEDED;
+}
+
 /* etcd loses its data or returns to a snapshot. The leader keeps running, so nothing may be lost. */
 static void journal_lost(struct swarm *swarm)
 {
@@ -134,6 +156,8 @@ static void journal_lost(struct swarm *swarm)
     loss->journal = SIM_JOURNAL_RECOVERED;
     loss->taken_seen = number(swarm, 3, 0, 1) == 0;
     loss->taken_ns = loss->taken_seen ? MS(number(swarm, 4, 1, loss->at_ns / MS(1) - 1)) : 0;
+    if (number(swarm, 5, 0, 3) > 0)
+        standby_falls_behind(swarm, loss->at_ns);
 }
 
 /* One server restarts with damaged checkpoints or a damaged copy of the journal. */

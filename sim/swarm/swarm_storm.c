@@ -269,6 +269,48 @@ static void aim(struct storm *storm, struct sim_host_ref host)
     strike_on(storm, host, &on);
 }
 
+/* Background work -------------------------------------------------------------------------------------------------- */
+
+/* Each starts work that takes many steps, and returns the message of one such step. */
+
+static uint32_t start_drain(struct storm *storm, int64_t at_ns)
+{
+    static const uint32_t steps[] = {DFS_MSG_COPY, DFS_MSG_COPY_DONE, DFS_MSG_VERIFY_DONE, DFS_MSG_REMOVE_BLOCK};
+
+    add(&sim_swarm_fault(storm->swarm, SIM_FAULT_DRAIN, at_ns, MS(roll(storm, 500, 9000)))->hosts,
+        host_of(storm, SIM_HOST_DATA));
+    return ONE_OF(storm, steps);
+}
+
+static uint32_t start_replication(struct storm *storm, int64_t at_ns)
+{
+    static const uint32_t steps[] = {DFS_MSG_REPLICATION_PAGE, DFS_MSG_COPY_DONE, DFS_MSG_VERIFY, DFS_MSG_VERIFY_DONE};
+    struct swarm *swarm = storm->swarm;
+
+    sim_swarm_fault(swarm, SIM_FAULT_REPLICATION, at_ns, 0)->replicas = swarm->replication + 1;
+    sim_swarm_fault(swarm, SIM_FAULT_REPLICATION, at_ns + MS(roll(storm, 1, 4000)), 0)->replicas = swarm->replication;
+    return ONE_OF(storm, steps);
+}
+
+static uint32_t start_expiry(struct storm *storm, int64_t at_ns)
+{
+    storm->swarm->scenario->cluster.settings.trash_keep_ns = at_ns / S(1) * S(1);
+    return one_in(storm, 2) ? DFS_MSG_REMOVE_BLOCK : DFS_MSG_REMOVE_DONE;
+}
+
+/* Faults that hit a drain, a change of replication or the expiry of the trash while it is under way. */
+static void strike_background_work(struct storm *storm)
+{
+    static uint32_t (*const starts[])(struct storm *, int64_t) = {start_drain, start_replication, start_expiry};
+    const uint32_t message = ONE_OF(storm, starts)(storm, MS(roll(storm, 2000, 8000)));
+
+    for (int64_t left = roll(storm, 1, 3); left > 0; left--) {
+        const struct sim_trigger on = {.event = SIM_EVENT_MESSAGE, .message = message, .nth = magnitude(storm, 4)};
+
+        strike_on(storm, host_of(storm, one_in(storm, 2) ? SIM_HOST_LEADER : SIM_HOST_DATA), &on);
+    }
+}
+
 /* The storm -------------------------------------------------------------------------------------------------------- */
 
 /* The storm can kill the steps that the random operations depend on, and a run without a file would be vacuous. */
@@ -298,11 +340,8 @@ void sim_swarm_storm(struct swarm *swarm)
         aim(&storm, any_host(&storm));
     for (int64_t left = roll(&storm, 1, 6); left > 0; left--)
         (void)strike(&storm, any_host(&storm));
-    if (one_in(&storm, 6) && swarm->data > swarm->replication + 1) {
-        struct sim_fault *drain = sim_swarm_fault(swarm, SIM_FAULT_DRAIN, MS(roll(&storm, 1000, 12000)), S(5));
-
-        add(&drain->hosts, host_of(&storm, SIM_HOST_DATA));
-    }
+    if (!one_in(&storm, 3) && swarm->data > swarm->replication + 1)
+        strike_background_work(&storm);
     sim_swarm_outage(swarm);
     last_file(swarm->scenario);
 }

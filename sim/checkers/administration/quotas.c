@@ -1,5 +1,6 @@
 /*
- * quotas: the usage of each directory and account equals a recount from versions and blocks, on standbys too.
+ * quotas: the usage of each directory and account equals a recount from versions and blocks, on standbys too. No
+ * step of the leader raises a usage above its limit.
  *
  * The operator reports excess and unjust refusals under this name (sim/operator/quotas.h).
  */
@@ -8,8 +9,22 @@
 #include "core/meta/state/blockmap.h"
 #include "sim/checkers/checkers.h"
 
+/* A quota of the leader after one of its steps. */
+struct sample {
+    uint64_t key; /* the number of a directory, or the key of an account */
+    struct meta_usage usage;
+    struct meta_limits limits;
+};
+
+struct samples {
+    struct sample *at;
+    size_t count;
+};
+
 struct state {
-    uint64_t steps; /* of metadata servers */
+    struct samples before; /* after the leader's previous step */
+    bool has_quotas;       /* the scenario has set one */
+    uint64_t steps;        /* of metadata servers */
     uint64_t check_at;
 };
 
@@ -97,6 +112,81 @@ static void check(struct sim_run *run, struct sim_host *host)
         sim_run_violation(run, "quotas", host, "the usage of an account differs from its versions and blocks");
 }
 
+static void add_sample(struct samples *samples, struct sample sample)
+{
+    samples->at = dfs_grow_array(samples->at, samples->count, sizeof *samples->at);
+    samples->at[samples->count++] = sample;
+}
+
+static struct samples samples_of(const struct meta_namespace *ns)
+{
+    struct samples samples = {.count = 0};
+
+    for (const struct meta_folder *folder = meta_folders_limited_from(&ns->folders, 0); folder != NULL;
+         folder = meta_folders_limited_from(&ns->folders, folder->number + 1))
+        add_sample(&samples, (struct sample){folder->number, folder->usage, meta_folder_limits(folder)});
+    for (const struct meta_account *account = meta_accounts_from(&ns->accounts, 0); account != NULL;
+         account = meta_account_next(account)) {
+        struct meta_limits limits = account->limits;
+
+        /* A compaction stores data before it frees any. */
+        limits.bytes = limits.bytes > UINT64_MAX / 2 ? UINT64_MAX : 2 * limits.bytes;
+        if (meta_is_limited(account->limits))
+            add_sample(&samples, (struct sample){account->key, account->usage, limits});
+    }
+    return samples;
+}
+
+static bool has_grown_past(meta_total before, meta_total after, uint64_t limit_before, uint64_t limit_after)
+{
+    return after > before && after > limit_before && after > limit_after;
+}
+
+static void check_limits(struct sim_run *run, struct state *state, struct sim_host *host)
+{
+    const struct dfs_meta *meta = sim_host_machine(host);
+    const struct samples now = dfs_meta_is_ready(meta) ? samples_of(meta->ns) : (struct samples){.count = 0};
+
+    for (size_t i = 0; i < now.count; i++) {
+        for (size_t k = 0; k < state->before.count; k++) {
+            const struct sample *before = &state->before.at[k], *after = &now.at[i];
+
+            if (before->key != after->key)
+                continue;
+            if (has_grown_past(before->usage.files, after->usage.files, before->limits.files, after->limits.files) ||
+                has_grown_past(before->usage.bytes, after->usage.bytes, before->limits.bytes, after->limits.bytes))
+                sim_run_violation(run, "quotas", host,
+                                  "a change was accepted that raises a usage above its quota, to %llu files and %llu "
+                                  "bytes",
+                                  (unsigned long long)after->usage.files, (unsigned long long)after->usage.bytes);
+        }
+    }
+    dfs_free(state->before.at);
+    state->before = now;
+}
+
+static void forget_samples(struct sim_run *run, void *arg)
+{
+    struct state *state = arg;
+
+    (void)run;
+    dfs_free(state->before.at);
+    state->before = (struct samples){.count = 0};
+}
+
+static void on_leader(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
+{
+    (void)host, (void)change;
+    forget_samples(run, arg);
+}
+
+static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
+                     bool begins)
+{
+    (void)run, (void)index, (void)host, (void)begins;
+    ((struct state *)arg)->has_quotas |= fault->kind == SIM_FAULT_QUOTA;
+}
+
 /* A recount takes time in proportion to the state, so it is done ever more rarely. */
 static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
                        dfs_time_ns deadline)
@@ -104,6 +194,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     struct state *state = arg;
 
     (void)event, (void)deadline;
+    if (state->has_quotas && host == sim_cluster_meta_host(run->cluster))
+        check_limits(run, state, host);
     if (++state->steps < state->check_at)
         return;
     state->check_at = state->steps + state->steps / 4 + run->files_held + 100;
@@ -116,7 +208,11 @@ static void finish(struct sim_run *run, void *arg)
     check(run, sim_cluster_meta_host(run->cluster));
 }
 
-const struct sim_checker sim_checker_quotas = {
-    .name = "quotas",
-    .state_bytes = sizeof(struct state),
-    .hooks = {.steps = 1u << DFS_ROLE_META, .after_step = after_step, .finish = finish}};
+const struct sim_checker sim_checker_quotas = {.name = "quotas",
+                                               .state_bytes = sizeof(struct state),
+                                               .hooks = {.close = forget_samples,
+                                                         .metadata_changed = on_leader,
+                                                         .fault = on_fault,
+                                                         .steps = 1u << DFS_ROLE_META,
+                                                         .after_step = after_step,
+                                                         .finish = finish}};

@@ -66,9 +66,19 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
         struct meta_r_folder r;
 
         meta_folder_record(meta->ns, folder, &r);
-        const uint64_t fields[] = {
-            r.number,     r.parent, hash_text(r.name),  r.made, r.mode, r.uid, r.gid, r.modified_ns,
-            r.changed_ns, r.newest, hash_text(r.xattrs)};
+        const uint64_t fields[] = {r.number,
+                                   r.parent,
+                                   hash_text(r.name),
+                                   r.made,
+                                   r.mode,
+                                   r.uid,
+                                   r.gid,
+                                   r.modified_ns,
+                                   r.changed_ns,
+                                   r.newest,
+                                   hash_text(r.xattrs),
+                                   meta_folder_limits(folder).files,
+                                   meta_folder_limits(folder).bytes};
 
         sum += dfs_hash64(0, fields, sizeof fields);
     }
@@ -139,6 +149,12 @@ static uint64_t files_digest(const struct dfs_meta *meta)
 
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL)
         sum += version->path == 0 ? 0 : file_digest(meta, version);
+    for (const struct meta_account *account = meta_accounts_from(&meta->ns->accounts, 0); account != NULL;
+         account = meta_account_next(account)) {
+        const uint64_t fields[] = {account->key, account->limits.files, account->limits.bytes, account->links_max};
+
+        sum += meta_account_is_limited(account) ? dfs_hash64(0, fields, sizeof fields) : 0;
+    }
     return sum;
 }
 

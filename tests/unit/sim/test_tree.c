@@ -116,6 +116,22 @@ static void a_lost_answer_leaves_two_trees_until_somebody_looks(void **state)
     assert_true(has("a", DFS_KIND_FOLDER));
 }
 
+static void a_late_acknowledgement_needs_a_tree_with_the_change(void **state)
+{
+    const struct sim_tree_request kept = ask(SIM_TREE_MAKE, "a", "");
+    const struct sim_tree_request lost = ask(SIM_TREE_MAKE, "b", "");
+    const struct sim_tree_request read = ask(SIM_TREE_READ_FOLDER, "b", "");
+
+    (void)state;
+    sim_trees_unanswered(&fixture.trees, &kept);
+    assert_true(sim_trees_confirm(&fixture.trees, &kept));
+    assert_int_equal(fixture.trees.count, 1);
+    assert_true(has("a", DFS_KIND_FOLDER));
+    sim_trees_unanswered(&fixture.trees, &lost);
+    assert_true(fits(&read, DFS_NOT_FOUND));
+    assert_false(sim_trees_confirm(&fixture.trees, &lost));
+}
+
 static void a_change_that_may_have_happened_may_happen_at_its_next_try(void **state)
 {
     const struct sim_tree_request remove = ask(SIM_TREE_REMOVE, "a", "");
@@ -269,6 +285,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_wrong_answer_fits_no_tree, setup, teardown),
         cmocka_unit_test_setup_teardown(an_implied_folder_goes_with_its_last_file, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lost_answer_leaves_two_trees_until_somebody_looks, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_late_acknowledgement_needs_a_tree_with_the_change, setup, teardown),
         cmocka_unit_test_setup_teardown(a_change_that_may_have_happened_may_happen_at_its_next_try, setup, teardown),
         cmocka_unit_test_setup_teardown(merged_trees_keep_the_outcomes_of_both, setup, teardown),
         cmocka_unit_test_setup_teardown(of_unanswered_changes_a_first_part_has_happened, setup, teardown),
