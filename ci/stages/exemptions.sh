@@ -21,7 +21,8 @@ done <"$work/names"
 
 echo '{"dfs_scenario": 1, "duration": "20s", "cluster": {"data": 3, "replication": 1},
        "workload": [{"at": "1s", "put": "a", "size": "1KB"}],
-       "faults": [{"at": "5s", "start_on": {"host": "data", "disk": "new"}}], "expect": [{"lost": 1}]}' >"$work/lost.json"
+       "faults": [{"at": "5s", "start_on": {"host": "data", "disk": "new"}}],
+       "expect": [{"lost": {"at_least": 1}}]}' >"$work/lost.json"
 "$sim" run "$work/lost.json" | grep '^  exemptions .*acked_data.destroyed' || fail "the run does not name its exemption"
 "$sim" sweep "$work/lost.json" sim/scenario/first.json --seeds 1..3 | grep 'acked_data.destroyed 3\b' ||
     fail "the sweep does not count three runs"

@@ -34,6 +34,9 @@
 /* With fewer writes at a time, data servers can refuse an upload without any fault. An operator's must succeed. */
 #define WRITES_FEW 16
 
+/* A delayed duplicate of a request can hold the place of an upload until its lease ends. */
+#define UPLOADS_FEW 4
+
 /* Percentage of seeds with uploads beside the random mix. */
 #define STEPS_PERCENT 15
 
@@ -144,7 +147,7 @@ static void cluster(struct swarm *swarm)
         words->bounds.client_streams < STREAMS_FEW || settings->parallel < STREAMS_FEW ||
         words->bounds.meta_answers_per_peer < ANSWERS_FEW || words->bounds.client_nodes < STREAMS_FEW)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
-    if (words->bounds.data_writes < WRITES_FEW)
+    if (words->bounds.data_writes < WRITES_FEW || words->bounds.meta_uploads < UPLOADS_FEW)
         swarm->scenario->admin.commands = swarm->scenario->admin.quotas = swarm->scenario->admin.lifecycle = 0;
     if (swarm->scenario->admin.lifecycle == 0)
         swarm->scenario->admin.lifecycle_acls = 0;

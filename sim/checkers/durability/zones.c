@@ -75,6 +75,7 @@ struct state {
     struct room {
         uint64_t now; /* free bytes, from the newest heartbeat that arrived */
         uint64_t before;
+        dfs_time_ns unfit_until; /* a grant that waits for the journal may have been chosen while it was avoided */
     } * rooms;
     dfs_time_ns copy_failed_at;
     dfs_time_ns moved_at; /* when a copy was last ordered, or the fit domains changed */
@@ -183,7 +184,7 @@ static bool is_certain(struct sim_run *run, const struct state *state, uint32_t 
     if (state_of(run, data) == DFS_NODE_MAINTENANCE)
         return false;
     /* Suspicion outlasts its cause for a while. The checker `health` makes sure that it ends. */
-    if (view_of(run, data).is_unfit)
+    if (view_of(run, data).is_unfit || now < state->rooms[data].unfit_until)
         return false;
     /* The newest heartbeat may have come between the choice and its answer, which waits for the log. */
     return state->rooms[data].now >= enough && state->rooms[data].before >= enough && !is_excused(run, state, data);
@@ -495,9 +496,15 @@ static void on_heartbeat(struct sim_run *run, void *arg, const struct sim_seen *
     struct state *state = arg;
 
     (void)when;
-    if (index != UINT32_MAX)
-        state->rooms[index] =
-            (struct room){.now = beat->fenced ? 0 : beat->free_bytes, .before = state->rooms[index].now};
+    if (index == UINT32_MAX)
+        return;
+    struct room *room = &state->rooms[index];
+
+    room->before = room->now;
+    room->now = beat->fenced ? 0 : beat->free_bytes;
+    if (is_judged(run, state) && view_of(run, index).is_unfit)
+        room->unfit_until =
+            sim_world_now(run->world) + 2 * (dfs_duration_ns)run->cluster->options.settings.heartbeat_interval_ns;
 }
 
 static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)

@@ -188,7 +188,8 @@ static const char every_fault[] =
     "{\"at\":\"1s\",\"hand_over\":\"meta2\"},\n"
     "{\"at\":\"1s\",\"control_hosts\":[\"meta\",\"meta2\"]},\n"
     "{\"at\":\"1s\",\"add_secret\":\"metadata\"},\n"
-    "{\"at\":\"1s\",\"replication\":2}\n"
+    "{\"at\":\"1s\",\"replication\":2},\n"
+    "{\"at\":\"1s\",\"quota\":{\"account\":\"c1\",\"files\":0}}\n"
     "]}";
 
 static void faults(void **state)
