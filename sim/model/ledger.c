@@ -597,11 +597,12 @@ static bool answer_get(struct sim_ledger *ledger, struct sim_operation *get, str
         return false;
     if (put == NULL && ledger->has_programs)
         return true;
+    get->has_wrong_bytes = put == NULL || !is_got(ledger, get, place);
     if (put == NULL)
         return violated(ret, "acked_data", get,
                         "returned data that was never written (%" PRIu64 " bytes of version %" PRIu64 ")",
                         get->got_bytes, get->version);
-    if (!is_got(ledger, get, place))
+    if (get->has_wrong_bytes)
         return violated(ret, "acked_data", get,
                         "returned different data than was written (%" PRIu64 " bytes; written by operation %" PRIu32
                         ")",

@@ -70,6 +70,7 @@ struct sim_operation {
     enum dfs_status status;
     /* Metadata that was rolled back answered NOT_FOUND. That proves nothing to checkers, so `status` is UNAVAILABLE. */
     bool is_forgotten;
+    bool has_wrong_bytes; /* a GET has succeeded with data that was not written */
     bool aborting;
     bool if_absent;
     bool maybe;   /* a change that failed but may have happened nevertheless */
@@ -116,8 +117,8 @@ struct sim_path_key {
 };
 struct sim_path_key sim_path_key(const char *path);
 
-/* What the audit has found at a path. A later member overrides an earlier one. */
-enum sim_finding { SIM_FINDING_NONE, SIM_FINDING_CUT_OFF, SIM_FINDING_READ, SIM_FINDING_LOST };
+/* What the audit has found of the current version at a path. */
+enum sim_finding { SIM_FINDING_NONE, SIM_FINDING_READ, SIM_FINDING_LOST };
 
 /* What is certain about the past of a path. */
 struct sim_path {
@@ -143,6 +144,7 @@ struct sim_path {
     bool is_misread;          /* the audit's read through a mount did not find what programs had closed */
     enum dfs_status mount_status; /* of that read, if it failed */
     enum sim_finding finding;
+    uint32_t unread; /* its place among the lost files, from 1; 0: none of its versions is lost */
     char name[]; /* not a fixed size, so that paths lie close together in memory */
 };
 

@@ -17,6 +17,7 @@ struct sim_operator {
     struct sim_quota_race *race;
     struct sim_lifecycle *lifecycle;
     struct sim_node joiner;
+    bool has_finished;
 };
 
 static const struct dfs_client_token credentials = {.token = "", .user = "admin", .secret = "password-admin"};
@@ -125,19 +126,28 @@ static bool has_enough_servers(struct sim_run *run)
 {
     struct sim_host_set active;
 
-    return !SIM_EXEMPT(run, OPERATOR_FEW_SERVERS,
-                       sim_copies_active(run, &active) < run->cluster->options.settings.replication);
+    if (!SIM_EXEMPT(run, OPERATOR_FEW_SERVERS, sim_copies_active(run, &active) < run->cluster->options.settings.replication))
+        return true;
+    sim_run_unchecked(run, "operator", "the operator's final writes were skipped, because too few servers were active");
+    return false;
 }
 
-void sim_operator_finish(struct sim_operator *admin)
+bool sim_operator_finish(struct sim_operator *admin)
 {
     struct sim_console *console = &admin->console;
 
-    if (console->run == NULL || SIM_EXEMPT(console->run, OPERATOR_LASTING_FAULT, !is_predictable(console->run)))
-        return;
+    if (console->run == NULL)
+        return false;
     struct sim_run *run = console->run;
     const struct sim_operator_words *words = &run->scenario->admin;
+    const bool writes = words->quotas + words->commands + words->lifecycle + words->lifecycle_acls > 0;
 
+    if (SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, !is_predictable(run))) {
+        if (writes || words->status_ns > 0 || words->accounts_ns > 0 || words->shutdown)
+            sim_run_unchecked(run, "operator",
+                              "the operator's final steps were skipped, because of a lasting fault or an older protocol");
+        return false;
+    }
     (void)sim_console_call(console, DFS_CLIENT_CLOSE, NULL, 0);
     (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
     if (words->status_ns > 0)
@@ -156,6 +166,12 @@ void sim_operator_finish(struct sim_operator *admin)
         sim_access_check(console, &admin->joiner);
         (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
     }
-    if (words->shutdown)
-        sim_shutdown_check(console);
+    admin->has_finished = true;
+    return writes;
+}
+
+void sim_operator_shut_down(struct sim_operator *admin)
+{
+    if (admin->has_finished && admin->console.run->scenario->admin.shutdown)
+        sim_shutdown_check(&admin->console);
 }

@@ -404,8 +404,11 @@ static bool next_scripted(struct sim_posix_process *process, struct sim_posix_re
 {
     while (process->script[0] != '\0') {
         process->script = sim_posix_request_parse(process->script, request);
-        if (is_possible(process, request))
+        if (is_possible(process, request)) {
+            process->calls += request->kind != SIM_POSIX_SLEEP;
             return true;
+        }
+        process->skipped++;
     }
     return false;
 }

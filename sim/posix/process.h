@@ -21,7 +21,8 @@ struct sim_posix_process {
     bool has_all_calls;   /* also links, special files, attributes and holes */
     const char *script;   /* what is left of it; NULL: random calls */
 
-    uint32_t calls;
+    uint32_t calls;   /* without sleeps */
+    uint32_t skipped; /* calls of the script */
     uint32_t draws;
     bool has_slept;
     struct sim_posix_request last;

@@ -156,6 +156,10 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
     switch ((int)expect->kind) {
     case SIM_EXPECT_BALANCED:
         return "\"balanced\"";
+    case SIM_EXPECT_DRAINED:
+        return "\"drained\"";
+    case SIM_EXPECT_VERIFIED:
+        return "\"verified\"";
     case SIM_EXPECT_LOST:
         return expect->path[0] != '\0' ? "\"lost\" with a path; specify the number of lost files instead" : NULL;
     case SIM_EXPECT_REPLICATED:

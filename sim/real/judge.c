@@ -184,6 +184,8 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     case SIM_EXPECT_OPERATIONS:
         return served(course, expect, ret_measured);
     case SIM_EXPECT_BALANCED: /* sim_real_form refuses it */
+    case SIM_EXPECT_DRAINED:
+    case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_COUNT:
         break;
     }

@@ -1,7 +1,5 @@
 #include "sim/report/report.h"
 
-#include "sim/run/holds.h"
-
 #include <inttypes.h>
 #include <string.h>
 
@@ -288,9 +286,32 @@ static void print_lost(FILE *out, const json_t *result)
     for (size_t i = 0; i < json_array_size(lost) && i < SHOWN_MAX; i++) {
         const json_t *file = json_array_get(lost, i);
 
-        (void)fprintf(out, "%s%s (%s)", i > 0 ? ", " : "", text(file, "path"), text(file, "status"));
+        (void)fprintf(out, "%s%s (%s", i > 0 ? ", " : "", text(file, "path"), text(file, "status"));
+        if (integer(file, "trashed_version") > 0)
+            (void)fprintf(out, ", version %lld in the trash", (long long)integer(file, "trashed_version"));
+        (void)fprintf(out, ")");
     }
     (void)fprintf(out, "%s\n", count > SHOWN_MAX ? " and others (see --json)" : "");
+    for (size_t i = 0; i < json_array_size(lost) && i < SHOWN_MAX; i++) {
+        const char *cause = text(json_array_get(lost, i), "cause");
+        size_t first = 0;
+
+        while (strcmp(text(json_array_get(lost, first), "cause"), cause) != 0)
+            first++;
+        if (first == i && cause[0] != '\0')
+            (void)fprintf(out, "               explained by %s\n", cause);
+    }
+}
+
+static void print_unchecked(FILE *out, const json_t *unchecked)
+{
+    const char *what;
+    json_t *words;
+
+    json_object_foreach((json_t *)(uintptr_t)unchecked, what, words)
+    {
+        (void)fprintf(out, "  unchecked    %s\n", json_is_string(words) ? json_string_value(words) : what);
+    }
 }
 
 static void print_exemptions(FILE *out, const json_t *names)
@@ -351,12 +372,12 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
                       json_is_true(json_object_get(stats, "metadata_down")) ? "without a metadata server"
                                                                             : "and fully repaired",
                       (double)json_integer_value(settled) / 1e3, (long long)integer(stats, "files_read_back"));
-    if (json_is_integer(settled) && integer(stats, "files_held") > SIM_HELD_READ)
-        (void)fprintf(out, " (among them about %d of the %lld preloaded files)", SIM_HELD_READ,
-                      (long long)integer(stats, "files_held"));
+    if (json_is_integer(settled) && integer(stats, "trash_read_back") > 0)
+        (void)fprintf(out, ", and %lld versions in the trash", (long long)integer(stats, "trash_read_back"));
     if (json_is_integer(settled))
         (void)fprintf(out, "\n");
     print_lost(out, result);
+    print_unchecked(out, json_object_get(result, "unchecked"));
     print_expectations(out, json_object_get(result, "expectations"));
     print_exemptions(out, json_object_get(result, "exemptions"));
     sim_report_without(out, "  without      ", json_object_get(result, "without"));

@@ -52,17 +52,29 @@ static json_t *expectations_json(const struct sim_run *run)
     return list;
 }
 
-/* The result lists at most this many unreadable files. */
-#define UNREAD_SHOWN_MAX 50
-
 static json_t *unread_json(const struct sim_run *run)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; i < run->unread_count && i < UNREAD_SHOWN_MAX; i++)
-        (void)json_array_append_new(list, json_pack("{s:o, s:s}", "path", text_or_null(run->unread[i].path), "status",
-                                                    dfs_status_name(run->unread[i].status)));
+    for (size_t i = 0; i < run->unread_count && i < SIM_UNREAD_SHOWN_MAX; i++) {
+        const struct sim_unread *unread = &run->unread[i];
+        json_t *file = json_pack("{s:o, s:s, s:o}", "path", text_or_null(unread->path), "status",
+                                 dfs_status_name(unread->status), "cause", text_or_null(unread->cause));
+
+        if (unread->trashed != 0)
+            (void)json_object_set_new(file, "trashed_version", json_integer((json_int_t)unread->trashed));
+        (void)json_array_append_new(list, file);
+    }
     return list;
+}
+
+static json_t *unchecked_json(const struct sim_run *run)
+{
+    json_t *object = json_object();
+
+    for (size_t i = 0; i < run->unchecked_count; i++)
+        (void)json_object_set_new(object, run->unchecked[i].what, text_or_null(run->unchecked[i].text));
+    return object;
 }
 
 static json_t *statuses_json(const struct sim_answers *answers)
@@ -186,6 +198,7 @@ static json_t *stats_json(const struct sim_run *run)
         {"starts", counts->starts},
         {"puts_acknowledged", run->ledger.put_acknowledged},
         {"files_read_back", run->audited},
+        {"trash_read_back", run->audited_trash},
         {"files_lost", run->unread_count},
         {"violations_not_shown", run->violations_more},
     };
@@ -245,6 +258,7 @@ json_t *sim_run_json(const struct sim_run *run)
 
     (void)json_object_set_new(result, "leaders", leaders_json(run));
     (void)json_object_set_new(result, "exemptions", sim_exemptions_json(run));
+    (void)json_object_set_new(result, "unchecked", unchecked_json(run));
     (void)json_object_set_new(result, "notes", sim_notes_json(run));
     (void)json_object_set_new(
         result, "transfers",

@@ -1,18 +1,25 @@
 /*
- * audit.h - the end of a run. All files that must exist are read, and metadata is asked about them. If a run does not
- * come to rest, the audit finds out why.
+ * audit.h - the end of a run: clients read back everything that was acknowledged, whoever wrote it.
+ *
+ * Each pass lists the files (audit_list.c), reads them (audit_read.c) and judges the results (audit_judge.c). A file
+ * is then verified, lost (run->unread) or unchecked (run->unchecked). A fault may explain a loss, but does not remove
+ * it from the list; only an expectation lets such a run pass.
  */
 #ifndef DFS_SIM_RUN_AUDIT_H
 #define DFS_SIM_RUN_AUDIT_H
 
 #include "sim/run/run.h"
 
-/* Called when everything is at rest. Answers to reads and to FSCK must agree with the disks: a lost file must not be
- * called whole, nor a whole one lost. */
-void sim_audit(struct sim_run *run);
+/* The passes, in this order. */
+enum sim_audit_pass {
+    SIM_AUDIT_CURRENT, /* current versions; if the run is at rest, also directories, fsck and reads through a mount */
+    SIM_AUDIT_TRASH,   /* it may find bad replicas and start repairs, so decide expectations that count them first */
+    SIM_AUDIT_LAST     /* both again, with the files that `exercise`, the operator or the script have written */
+};
 
-/* Reads the versions in the trash. That may find bad replicas and start repairs, so decide the expectations first. */
-void sim_audit_trash(struct sim_run *run);
+/* Runs the world. */
+void sim_audit(struct sim_run *run, enum sim_audit_pass pass);
+void sim_audit_free(struct sim_run *run); /* after the world */
 
 /* Called when the time to come to rest is over. Takes the first block that lacks copies, and adds to the run's reason:
  * which servers have it, what metadata says of it, and which hosts have a fault. */

@@ -1,10 +1,9 @@
 #include "sim/run/audit_rollback.h"
 
 #include "core/base/mem.h"
-#include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
 #include "sim/nemesis/nemesis.h"
-#include "sim/replicas/copies.h"
+#include "sim/run/audit_internal.h"
 #include "sim/world/listen.h"
 
 #include <string.h>
@@ -24,13 +23,6 @@ struct state {
     bool has_new_disk;             /* its namespace has not been compared yet */
     bool has_changed;
 };
-
-static const struct meta_namespace *namespace_of(const struct sim_run *run)
-{
-    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
-
-    return meta != NULL && dfs_meta_is_ready(meta) ? meta->ns : NULL;
-}
 
 static const struct meta_version *version_at(const struct meta_namespace *ns, const char *name)
 {
@@ -174,12 +166,14 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
         state->restored_at = sim_world_now(run->world);
         state->lacks_from = dfs_time_min(state->lacks_from, sim_nemesis_taken_at(run->nemesis, index));
         state->has_new_disk = true;
+        run->rolled_back_at = sim_world_now(run->world);
     } else if (!begins && state->backup != NULL && state->backup != run->cluster->meta.disk) {
         /* Its own disk is back, and lacks only what was changed on a restored backup. */
         state->backup = NULL;
         state->count = 0;
         state->lacks_from = fault->restored ? state->restored_at : DFS_NEVER;
         state->has_new_disk = true;
+        run->rolled_back_at = sim_world_now(run->world);
     }
 }
 
@@ -193,7 +187,7 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
                        dfs_time_ns deadline)
 {
     struct state *state = arg;
-    const struct meta_namespace *ns = namespace_of(run);
+    const struct meta_namespace *ns = sim_audit_namespace(run);
 
     (void)host, (void)event, (void)deadline;
     if (ns != NULL && (state->has_new_disk || state->has_changed))
@@ -203,7 +197,7 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
 static void end(struct sim_run *run, void *arg, bool settled)
 {
     struct state *state = arg;
-    const struct meta_namespace *ns = namespace_of(run);
+    const struct meta_namespace *ns = sim_audit_namespace(run);
 
     (void)settled;
     if (ns == NULL)

@@ -1,27 +1,7 @@
 #include "sim/run/balance.h"
 
-#include "core/meta/copies/copymap.h"
-#include "core/meta/copies/repair.h"
-#include "core/meta/nodes/table.h"
 #include "sim/nemesis/serving.h"
 #include "sim/replicas/copies.h"
-
-bool sim_balance_is_move(const struct dfs_meta *meta, const struct dfs_trace *trace)
-{
-    dfs_list_each(at, &meta->repair->moves_all)
-    {
-        const struct meta_move *move = dfs_container_of_const(at, struct meta_move, all);
-        struct dfs_block_id block;
-
-        if (!dfs_id_equal(&meta_node_at(meta, move->to)->id, &trace->node))
-            continue;
-        meta_block_id(meta, move->block, &block);
-        if (dfs_id_equal(&block.file, &trace->block.file) && block.index == trace->block.index &&
-            block.generation == trace->block.generation)
-            return true;
-    }
-    return false;
-}
 
 static double magnitude(double value)
 {

@@ -4,9 +4,6 @@
 
 #include "sim/world/state.h"
 
-/* Whether the transfer of a REPAIR_DONE trace moves a replica. Call it while `meta` is reporting the trace. */
-bool sim_balance_is_move(const struct dfs_meta *meta, const struct dfs_trace *trace);
-
 /* The serving data server whose disk usage, as a fraction of its capacity, is furthest from that of all together. */
 struct sim_imbalance {
     uint32_t data;    /* 0 is d1 */

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "sim/replicas/copies.h"
 #include "sim/run/balance.h"
+#include "sim/run/drain.h"
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/nemesis/serving.h"
@@ -19,6 +20,7 @@
 
 /* `balanced` measures the disks every LOOK_NS, but no more often than this in all. */
 #define BALANCE_LOOKS_MAX 10000
+#define DRAIN_LOOKS_MAX 1000
 
 /* `readable` fails if a file cannot be read within this time. */
 #define READ_WITHIN_NS (30 * DFS_SECONDS)
@@ -30,6 +32,7 @@
 
 struct reading {
     const struct sim_path *path;
+    const struct sim_version *version; /* NULL: the ledger requires the file */
     struct sim_operation *operation; /* NULL: not begun */
 };
 
@@ -157,6 +160,8 @@ void sim_expects_event(struct sim_expects *expects, enum sim_event event, struct
             break;
         case SIM_EXPECT_REPLICATED:
         case SIM_EXPECT_BALANCED:
+        case SIM_EXPECT_DRAINED:
+        case SIM_EXPECT_VERIFIED:
         case SIM_EXPECT_READABLE:
         case SIM_EXPECT_OPERATION:
         case SIM_EXPECT_LOST:
@@ -356,6 +361,44 @@ static void decide_balanced(struct state *state)
     }
 }
 
+/* Drains ----------------------------------------------------------------------------------------------------------- */
+
+/* Takes each server out of `wanted` when its drain has ended. `count` sums their blocks. */
+static void look_at_drains(void *arg, struct sim_world *world)
+{
+    struct state *state = arg;
+    struct sim_run *run = state->expects->run;
+    const dfs_time_ns now = sim_run_time(run);
+    const dfs_time_ns by = (dfs_time_ns)state->expect->by_ns;
+    const dfs_time_ns next = dfs_time_min(now + dfs_time_max(LOOK_NS, by / DRAIN_LOOKS_MAX), by);
+
+    state->ok = true;
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (!sim_host_set_has(&state->wanted, 2 + i))
+            continue;
+        const struct sim_drain drain = sim_drain_measure(run, i, now >= by);
+
+        if (drain.is_ordered && drain.pending == 0) {
+            sim_host_set_remove(&state->wanted, 2 + i);
+            state->count += drain.blocks;
+            continue;
+        }
+        state->ok = false;
+        if (drain.is_ordered)
+            (void)snprintf(state->message, sizeof state->message,
+                           "%llu of the %llu blocks of d%u are not fully replicated on other servers",
+                           (unsigned long long)drain.pending, (unsigned long long)drain.blocks, i + 1);
+        else
+            (void)snprintf(state->message, sizeof state->message, "no leader was draining d%u", i + 1);
+    }
+    if (state->ok)
+        (void)snprintf(state->message, sizeof state->message, "the drain ended at %.3f s", (double)now / 1e9);
+    if (state->ok || now >= by)
+        state->at = now;
+    else
+        sim_world_call(world, sim_run_world_time(run, next), look_at_drains, state);
+}
+
 /* Operations --------------------------------------------------------------------------------------------------------------- */
 
 static void on_asked(struct sim_run *run, void *listener, const struct sim_operation *operation)
@@ -421,6 +464,8 @@ static void read_more(struct state *state)
         reading->operation = sim_workload_get(state->expects->run->workload, client, reading->path->name, 0);
         if (reading->operation == NULL)
             state->readings_done++;
+        else if (reading->version != NULL)
+            reading->operation->listed = reading->version->file;
     }
 }
 
@@ -477,6 +522,27 @@ static void choose_clients(struct state *state)
     }
 }
 
+static void reading_add(struct state *state, const struct sim_path *path, const struct sim_version *version)
+{
+    if (!state->expect->all && strcmp(path->name, state->expect->path) != 0)
+        return;
+    state->readings = dfs_realloc_array(state->readings, state->readings_count + 1, sizeof *state->readings);
+    state->readings[state->readings_count++] = (struct reading){.path = path, .version = version};
+}
+
+/* With directories or programs, the ledger does not follow paths. */
+static void readings_add_committed(struct state *state)
+{
+    struct sim_run *run = state->expects->run;
+
+    for (const struct sim_version *version = NULL; (version = sim_copies_version_next(run->copies, version)) != NULL;) {
+        if (!version->committed || version->removed || version->path[0] == '\0' || version->blocks_count == 0)
+            continue;
+        for (uint32_t i = 0; i <= version->links_count; i++)
+            reading_add(state, sim_ledger_path(&run->ledger, i == 0 ? version->path : version->links[i - 1]), version);
+    }
+}
+
 static void read_begin(void *arg, struct sim_world *world)
 {
     struct state *state = arg;
@@ -485,29 +551,63 @@ static void read_begin(void *arg, struct sim_world *world)
     (void)world;
     state->begun = true;
     choose_clients(state);
-    for (size_t i = 0; i < ledger->paths_count; i++) {
-        const struct sim_path *path = ledger->paths[i];
-
-        if (!sim_path_must_exist(path) || (!state->expect->all && strcmp(path->name, state->expect->path) != 0))
-            continue;
-        state->readings = dfs_realloc_array(state->readings, state->readings_count + 1, sizeof *state->readings);
-        state->readings[state->readings_count++] = (struct reading){.path = path};
+    if (ledger->has_folders)
+        readings_add_committed(state);
+    for (size_t i = 0; i < ledger->paths_count && !ledger->has_folders; i++) {
+        if (sim_path_must_exist(ledger->paths[i]))
+            reading_add(state, ledger->paths[i], NULL);
     }
     if (state->clients_count > 0)
         read_more(state);
 }
 
-static bool is_read(const struct sim_operation *operation)
+static bool is_still_there(const struct reading *reading)
 {
+    if (reading->version == NULL)
+        return sim_path_must_exist(reading->path);
+    return sim_version_is_live(reading->version) && sim_version_has_name(reading->version, reading->path->name);
+}
+
+/* As after a restored backup. */
+static bool shows_other_data(const struct reading *reading)
+{
+    const struct sim_operation *get = reading->operation;
+
+    if (reading->version != NULL)
+        return get->has_wrong_bytes || (is_still_there(reading) && !dfs_id_equal(&get->file, &reading->version->file) &&
+                                        get->version < reading->version->number);
+    return get->has_wrong_bytes || get->version < get->floor_version;
+}
+
+static bool is_read(const struct reading *reading)
+{
+    const struct sim_operation *operation = reading->operation;
+
     return operation != NULL && operation->answered_at != DFS_NEVER && operation->status == DFS_OK &&
-           operation->answered_at - operation->asked_at <= READ_WITHIN_NS;
+           operation->answered_at - operation->asked_at <= READ_WITHIN_NS && !shows_other_data(reading);
 }
 
 /* Whether the read proves nothing, because the file was removed or replaced meanwhile. */
-static bool is_void(const struct sim_operation *operation)
+static bool is_void(const struct reading *reading)
 {
-    return operation != NULL && operation->answered_at != DFS_NEVER && operation->status == DFS_NOT_FOUND &&
-           !sim_path_must_exist(operation->path);
+    const struct sim_operation *operation = reading->operation;
+
+    return operation != NULL && operation->answered_at != DFS_NEVER && !is_still_there(reading) &&
+           (operation->status == DFS_NOT_FOUND || operation->status == DFS_IS_A_FOLDER ||
+            operation->status == DFS_NOT_A_FOLDER);
+}
+
+static const char *why_unread(const struct reading *reading)
+{
+    const struct sim_operation *operation = reading->operation;
+
+    if (operation == NULL)
+        return "no client was up";
+    if (operation->answered_at == DFS_NEVER)
+        return "no answer";
+    if (operation->status != DFS_OK)
+        return dfs_status_name(sim_operation_status(operation));
+    return shows_other_data(reading) ? "it had older or wrong data" : "the read took longer";
 }
 
 static void decide_readable(struct state *state)
@@ -525,18 +625,16 @@ static void decide_readable(struct state *state)
     for (size_t i = 0; i < state->readings_count && state->ok; i++) {
         const struct sim_operation *operation = state->readings[i].operation;
 
-        if (is_read(operation)) {
+        if (is_read(&state->readings[i])) {
             const dfs_time_ns at = operation->answered_at - run->zero;
 
             state->at = state->at == DFS_NEVER || at > state->at ? at : state->at;
-        } else if (!is_void(operation)) {
+        } else if (!is_void(&state->readings[i])) {
             state->ok = false;
             state->at = operation != NULL ? operation->asked_at - run->zero : (dfs_time_ns)state->expect->at_ns;
             (void)snprintf(state->message, sizeof state->message, "%s was not read within 30 s: %s",
                            state->readings[i].path->name,
-                           operation == NULL                     ? "no client was up"
-                           : operation->answered_at == DFS_NEVER ? "no answer"
-                                                                 : dfs_status_name(sim_operation_status(operation)));
+                           why_unread(&state->readings[i]));
         }
     }
 }
@@ -671,6 +769,15 @@ static void decide_lost(struct state *state)
         (void)snprintf(state->message, sizeof state->message, "%s was not lost", path);
 }
 
+static void decide_verified(struct state *state)
+{
+    const struct sim_run *run = state->expects->run;
+
+    state->ok = run->unchecked_count == 0;
+    if (!state->ok)
+        (void)snprintf(state->message, sizeof state->message, "%s", run->unchecked[0].text);
+}
+
 static void decide(struct state *state)
 {
     const struct sim_run *run = state->expects->run;
@@ -711,6 +818,13 @@ static void decide(struct state *state)
     case SIM_EXPECT_BALANCED:
         decide_balanced(state);
         return;
+    case SIM_EXPECT_DRAINED:
+        if (state->at == DFS_NEVER)
+            (void)snprintf(state->message, sizeof state->message, "the run ended before the drain did");
+        return;
+    case SIM_EXPECT_VERIFIED:
+        decide_verified(state);
+        return;
     case SIM_EXPECT_COUNT:
         break;
     }
@@ -749,6 +863,24 @@ bool sim_expect_means_loss(const struct sim_scenario *scenario, const char *path
     return false;
 }
 
+bool sim_expects_miss_a_loss(const struct sim_run *run)
+{
+    for (size_t i = 0; i < run->unread_count; i++) {
+        if (!sim_expect_means_loss(run->scenario, run->unread[i].path))
+            return true;
+    }
+    return false;
+}
+
+bool sim_expect_wants_all_verified(const struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->expects_count; i++) {
+        if (scenario->expects[i].kind == SIM_EXPECT_VERIFIED)
+            return true;
+    }
+    return false;
+}
+
 /* How many files the reason names. The result lists all of them. */
 #define NAMED_MAX 5
 
@@ -765,9 +897,9 @@ static void judge_unread(struct sim_run *run)
 
         if (sim_expect_means_loss(run->scenario, unread->path))
             continue;
-        if (count++ < NAMED_MAX && used + strlen(unread->path) + strlen(status) + sizeof ",  ()" < sizeof names)
-            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s (%s)", used > 0 ? ", " : "", unread->path,
-                                     status);
+        if (count++ < NAMED_MAX && used + strlen(unread->path) + strlen(status) + sizeof ",  ( in the trash)" < sizeof names)
+            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s (%s%s)", used > 0 ? ", " : "", unread->path,
+                                     status, unread->trashed != 0 ? " in the trash" : "");
     }
     if (count > 0)
         sim_run_verdict(run, SIM_FAIL,
@@ -798,27 +930,6 @@ static void name_strangers(struct state *state, char *text, size_t room)
         name_wanted(state, "never joined", text, room);
 }
 
-static void why_operations(const struct state *state, char *text, size_t room)
-{
-    const struct sim_expect *expect = state->expect;
-    const struct sim_service *service = &state->service;
-    const int64_t duration = state->expects->run->scenario->duration_ns;
-    const int64_t to = expect->to_ns < duration ? expect->to_ns : duration;
-    const bool may_all_fail = expect->succeed_seen && expect->succeed_ppb == 0 && !expect->longest_gap_seen;
-
-    if (service->asked == 0)
-        (void)snprintf(text, room, "no %s was issued between \"from\" and \"to\"",
-                       sim_operation_name((enum sim_operation_kind)expect->operations));
-    else if (service->judged == 0 && !may_all_fail)
-        (void)snprintf(text, room,
-                       "all %llu operations were on files that did not exist, so none counts as a success or "
-                       "a failure",
-                       (unsigned long long)service->asked);
-    else if (expect->longest_gap_seen && expect->longest_gap_ns >= to - expect->from_ns)
-        (void)snprintf(text, room,
-                       "\"longest_gap\" is at least as long as the whole time window between \"from\" and \"to\"");
-}
-
 /* Says why the expectation could not fail. `text` stays empty if it could. */
 static void why_vacuous(struct state *state, char *text, size_t room)
 {
@@ -845,17 +956,22 @@ static void why_vacuous(struct state *state, char *text, size_t room)
             (void)snprintf(text, room, "the run ended before this expectation was due to be checked");
         return;
     case SIM_EXPECT_LOST:
-        if (run->settled && run->audited + run->unread_count == 0 && !run->options.no_audit)
+        if (run->settled && run->audited + run->audited_trash + run->unread_count == 0 && !run->options.no_audit)
             (void)snprintf(text, room, "no file was stored successfully, so none could be lost");
         return;
     case SIM_EXPECT_OPERATIONS:
-        why_operations(state, text, room);
+        sim_expect_operations_vacuity(expect, &state->service, run->scenario->duration_ns, text, room);
         return;
     case SIM_EXPECT_BALANCED:
         if (!state->imbalance.is_measured)
             (void)snprintf(text, room,
                            "at the deadline (\"by\"), no file existed, or fewer than two data servers were active");
         return;
+    case SIM_EXPECT_DRAINED:
+        if (state->count == 0)
+            (void)snprintf(text, room, "the server had stored no block");
+        return;
+    case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_EVICTED:
     case SIM_EXPECT_JOINED:
     case SIM_EXPECT_OPERATION:
@@ -864,12 +980,14 @@ static void why_vacuous(struct state *state, char *text, size_t room)
     }
 }
 
-void sim_expects_decide(struct sim_expects *expects)
+static void decide_all(struct sim_expects *expects, bool of_audit)
 {
     for (size_t i = 0; i < expects->count; i++) {
         struct state *state = &expects->states[i];
         char why[256] = "";
 
+        if ((state->expect->kind == SIM_EXPECT_LOST || state->expect->kind == SIM_EXPECT_VERIFIED) != of_audit)
+            continue;
         decide(state);
         if (state->ok && state->expect->line > 0) /* a drawn one claims nothing */
             why_vacuous(state, why, sizeof why);
@@ -881,7 +999,24 @@ void sim_expects_decide(struct sim_expects *expects)
                             "expectation %zu (line %u, %s) tests nothing, because it could not fail: %s", i,
                             state->expect->line, sim_expect_name(state->expect->kind), why);
     }
+}
+
+void sim_expects_decide(struct sim_expects *expects)
+{
+    decide_all(expects, false);
+}
+
+void sim_expects_decide_audit(struct sim_expects *expects)
+{
+    decide_all(expects, true);
     judge_unread(expects->run);
+}
+
+bool sim_expect_awaits_events(const struct sim_expect *expect, uint64_t count, dfs_time_ns now)
+{
+    const bool may_be_exceeded = expect->at_most != INT64_MAX && count <= (uint64_t)expect->at_most;
+
+    return expect->to_seen && now <= (dfs_time_ns)expect->to_ns && (count < (uint64_t)expect->at_least || may_be_exceeded);
 }
 
 /* Whether the time of the expectation is still to come. */
@@ -901,7 +1036,10 @@ static bool waits(const struct state *state, dfs_time_ns now)
         return !state->begun ? now <= (dfs_time_ns)expect->at_ns
                              : state->readings_done < state->readings_count && state->clients_count > 0;
     case SIM_EXPECT_EVENT:
-        return expect->to_seen && now <= (dfs_time_ns)expect->to_ns && events_of(state) < (uint64_t)expect->at_least;
+        return sim_expect_awaits_events(expect, events_of(state), now);
+    case SIM_EXPECT_DRAINED:
+        return state->at == DFS_NEVER;
+    case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_NEVER_EVICTED:
     case SIM_EXPECT_OPERATION:
     case SIM_EXPECT_REPAIRS:
@@ -988,6 +1126,8 @@ void sim_expects_begin(struct sim_expects *expects)
             look_begin(state);
         else if (state->expect->kind == SIM_EXPECT_BALANCED)
             look_at_balance(state, run->world);
+        else if (state->expect->kind == SIM_EXPECT_DRAINED)
+            look_at_drains(state, run->world);
         else if (is_counted_by_world(state->expect))
             count_window(state);
         else if (state->expect->kind == SIM_EXPECT_READABLE)

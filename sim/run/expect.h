@@ -12,9 +12,19 @@ void sim_expects_free(struct sim_expects *expects);
 void sim_expects_begin(struct sim_expects *expects); /* at time 0 */
 void sim_expects_event(struct sim_expects *expects, enum sim_event event, struct sim_host *host);
 
-/* Decides all expectations at the end. The run fails if one of them failed, or if a file was lost and the scenario does
- * not allow it. */
+/* Decides all expectations but `lost` and `verified`. The run fails if one of them failed. */
 void sim_expects_decide(struct sim_expects *expects);
+
+/* Decides these two, after the audit's last pass. The run also fails if sim_expects_miss_a_loss. */
+void sim_expects_decide_audit(struct sim_expects *expects);
+
+/* Whether a file was lost, and the scenario does not allow it. */
+bool sim_expects_miss_a_loss(const struct sim_run *run);
+
+bool sim_expect_wants_all_verified(const struct sim_scenario *scenario);
+
+/* Whether the result of an `event` expectation can still change within its window, after `count` events. */
+bool sim_expect_awaits_events(const struct sim_expect *expect, uint64_t count, dfs_time_ns now);
 
 /* Whether the scenario allows the loss of the file at this path. It does so by "lost", or by a step that should end
  * with DATA_LOST. */
@@ -25,6 +35,9 @@ bool sim_expect_means_loss(const struct sim_scenario *scenario, const char *path
 bool sim_expect_is_about(const struct sim_expect *expect, const struct sim_operation *operation, dfs_time_ns asked_at);
 dfs_duration_ns sim_expect_within(const struct sim_expect *expect);
 bool sim_expect_served(const struct sim_expect *expect, const struct sim_service *service, char *text, size_t room);
+
+/* Says why an `operations` expectation could not fail; otherwise `text` is left unchanged. */
+void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct sim_service *service, int64_t duration, char *text, size_t room);
 
 /* When a failed `operations` expectation went wrong: the start of the longest gap, or when the first failed or late
  * operation was issued. */

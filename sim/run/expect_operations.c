@@ -101,3 +101,21 @@ bool sim_expect_served(const struct sim_expect *expect, const struct sim_service
                        (unsigned long long)service->refused);
     return ok;
 }
+
+void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct sim_service *service, int64_t duration, char *text, size_t room)
+{
+    const int64_t to = expect->to_ns < duration ? expect->to_ns : duration;
+    const bool may_all_fail = expect->succeed_seen && expect->succeed_ppb == 0 && !expect->longest_gap_seen;
+
+    if (service->asked == 0)
+        (void)snprintf(text, room, "no %s was issued between \"from\" and \"to\"",
+                       sim_operation_name((enum sim_operation_kind)expect->operations));
+    else if (service->judged == 0 && !may_all_fail)
+        (void)snprintf(text, room,
+                       "all %llu operations were on files that did not exist, so none counts as a success or "
+                       "a failure",
+                       (unsigned long long)service->asked);
+    else if (expect->longest_gap_seen && expect->longest_gap_ns >= to - expect->from_ns)
+        (void)snprintf(text, room,
+                       "\"longest_gap\" is at least as long as the whole time window between \"from\" and \"to\"");
+}

@@ -6,7 +6,6 @@
 #include "sim/run/audit.h"
 #include "sim/run/audit_fsck.h"
 #include "sim/run/audit_rollback.h"
-#include "sim/run/balance.h"
 #include "sim/replicas/copies.h"
 #include "sim/run/coverage.h"
 #include "sim/world/digest.h"
@@ -54,12 +53,12 @@ static void note_eviction(struct sim_run *run, const struct sim_host *host)
         (struct sim_eviction){.data = sim_run_host_number(run, host) - 2, .at = sim_run_time(run)};
 }
 
-static void note_repair(struct sim_run *run, struct sim_host *meta, const struct dfs_trace *trace)
+static void note_repair(struct sim_run *run, const struct dfs_trace *trace)
 {
     if (trace->status != DFS_OK || run->zero == DFS_NEVER)
         return;
     const uint64_t bytes = trace->a * (uint64_t)run->scenario->cluster.scale;
-    struct sim_transfers *kind = sim_balance_is_move(sim_host_machine(meta), trace) ? &run->moves : &run->repairs;
+    struct sim_transfers *kind = trace->b != 0 ? &run->moves : &run->repairs;
 
     if (run->repair_copies++ == 0)
         run->repair_first_at = sim_run_time(run);
@@ -123,7 +122,7 @@ static void on_trace(struct sim_run *run, void *state, struct sim_host *host, co
     if (event == SIM_EVENT_EVICTED)
         note_eviction(run, node != NULL ? node->host : NULL);
     else if (event == SIM_EVENT_REPAIR_DONE)
-        note_repair(run, host, trace);
+        note_repair(run, trace);
     sim_run_event(run, event, about);
 }
 
@@ -441,6 +440,7 @@ void sim_run_free(struct sim_run *run)
     sim_listeners_free(run->listeners);
     sim_world_free(run->world);
     sim_script_free(run);
+    sim_audit_free(run);
     sim_operator_free(run->admin);
     sim_expects_free(run->expects);
     sim_nemesis_free(run->nemesis);
@@ -556,24 +556,53 @@ static void upgrades_vacuity(struct sim_run *run)
                         "no host was upgraded: an upgrade needs a restart after the time given in \"upgraded\"");
 }
 
-void sim_run_end(struct sim_run *run)
+/* These steps predict exact replies, so they run only if nothing has gone wrong. */
+static void run_final_steps(struct sim_run *run, bool audits)
 {
+    const bool has_script = run->scenario->script[0] != '\0';
+    bool has_written = false;
+
+    if (run->verdict != SIM_PASS || sim_expects_miss_a_loss(run)) {
+        if (has_script)
+            sim_run_unchecked(run, "script", "the script was skipped, because the run had not passed until then");
+        return;
+    }
+    if (audits)
+        has_written = sim_exercise_finish(run, sim_workload_kernels(run->workload));
+    if (audits && run->verdict == SIM_PASS)
+        has_written |= sim_operator_finish(run->admin);
+    if (has_script && run->verdict == SIM_PASS)
+        sim_script_run(run);
+    if (audits && (has_written || has_script) && run->verdict == SIM_PASS)
+        sim_audit(run, SIM_AUDIT_LAST);
+    if (run->verdict == SIM_PASS)
+        sim_operator_shut_down(run->admin);
+}
+
+/* A run that is stuck is audited too, so that its losses are counted. */
+static void conclude(struct sim_run *run, bool is_stuck)
+{
+    const bool audits = (run->settled || is_stuck) && !run->options.no_audit;
+
     sim_tell_end(run, run->settled);
-    if (run->settled && !run->options.no_audit)
-        sim_audit(run);
+    if (audits)
+        sim_audit(run, SIM_AUDIT_CURRENT);
+    else
+        sim_run_unchecked(run, "files", "no file was read back, because the run ended before its audit");
     sim_expects_decide(run->expects);
     sim_nemesis_vacuity(run->nemesis);
     sim_workload_vacuity(run->workload);
     upgrades_vacuity(run);
-    if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
-        sim_audit_trash(run);
-    if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
-        sim_exercise_finish(run, sim_workload_kernels(run->workload));
-    if (run->settled && !run->options.no_audit && run->verdict == SIM_PASS)
-        sim_operator_finish(run->admin);
-    if (run->scenario->script[0] != '\0' && run->verdict == SIM_PASS)
-        sim_script_run(run);
+    if (audits)
+        sim_audit(run, SIM_AUDIT_TRASH);
+    run_final_steps(run, audits);
+    sim_expects_decide_audit(run->expects);
     sim_tell_finish(run);
+}
+
+void sim_run_end(struct sim_run *run)
+{
+    conclude(run, false);
 }
 
 bool sim_run_at_rest(struct sim_run *run, char *why, size_t room)
@@ -599,7 +628,7 @@ void sim_run_go(struct sim_run *run)
     const bool ran = run_until(run, (dfs_time_ns)run->scenario->duration_ns);
 
     sim_run_stop(run);
-    if (ran)
-        (void)settle(run);
-    sim_run_end(run);
+    const bool has_events_left = ran && settle(run);
+
+    conclude(run, has_events_left && !run->settled);
 }

@@ -136,6 +136,8 @@ const struct sim_example sim_examples[] = {
     {"expect", "{\"never_evicted\": \"d1\"}"},
     {"expect", "{\"replicated\": \"all\", \"by\": \"30s\"}"},
     {"expect", "{\"balanced\": 0.1, \"by\": \"50s\"}"},
+    {"expect", "{\"drained\": \"d2\", \"by\": \"50s\"}"},
+    {"expect", "{\"verified\": \"all\"}"},
     {"expect", "{\"readable\": \"a/one\", \"at\": \"20s\"}"},
     {"expect", "{\"operation\": \"first\", \"is\": \"OK\"}"},
     {"expect", "{\"operations\": \"get\", \"succeed\": 0.99, \"within\": \"1s\"}"},

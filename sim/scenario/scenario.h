@@ -97,6 +97,8 @@ enum sim_expect_kind {
     SIM_EXPECT_LOST,
     SIM_EXPECT_OPERATIONS,
     SIM_EXPECT_BALANCED,
+    SIM_EXPECT_DRAINED,
+    SIM_EXPECT_VERIFIED,
     SIM_EXPECT_COUNT
 };
 
@@ -124,6 +126,7 @@ struct sim_expect {
     int64_t longest_gap_ns;
     bool succeed_seen, within_seen, longest_gap_seen;
     int64_t tolerance_ppb; /* BALANCED */
+    int verified;          /* VERIFIED: its only word is "all" */
     int64_t at_least;
     int64_t at_most; /* INT64_MAX: no limit */
     enum sim_event event;

@@ -19,6 +19,8 @@ static const char *const kind_names[SIM_EXPECT_COUNT] = {
     [SIM_EXPECT_LOST] = "lost",
     [SIM_EXPECT_OPERATIONS] = "operations",
     [SIM_EXPECT_BALANCED] = "balanced",
+    [SIM_EXPECT_DRAINED] = "drained",
+    [SIM_EXPECT_VERIFIED] = "verified",
 };
 
 const char *sim_expect_name(enum sim_expect_kind kind)
@@ -156,7 +158,8 @@ static const struct dfs_conf_key rows[] = {
     KIND(LOST, "lost", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = 0, .read = lost_read, .table = &bounds_table,
          .schema = "{\"anyOf\":[{\"type\":\"string\",\"minLength\":1}," SIM_REF_SCHEMA("bounds") "]}",
          .help = "Expects data loss. The value is either the path of a file that must be unreadable at the end of "
-                 "the run, or the number of such files. Any other unreadable file fails the run."),
+                 "the run, or the number of such files. A file also counts if only a version in its trash is lost. "
+                 "Any other unreadable file fails the run."),
     KIND(OPERATIONS, "operations", DFS_KEY_CHOICE, .offset = AT(operations), .words = OPERATION_WORDS,
          .help = "The kind of operation whose success rate (`succeed`) or longest outage (`longest_gap`) is checked "
                  "between `from` and `to`. An error that is the correct answer, such as NOT_FOUND for a missing file, "
@@ -166,6 +169,13 @@ static const struct dfs_conf_key rows[] = {
          .help = "Expects the data to be evenly spread at the time `by`. The value is the tolerance: with 0.1, each "
                  "active data server must store within 10% of its fair share, which is proportional to its disk "
                  "capacity."),
+    KIND(DRAINED, "drained", DFS_KEY_CUSTOM, OF_HOSTS, SIM_NOT_DRAWN("random scenarios set no deadlines for drains"),
+         .help = "Expects the drain of this data server to end by the time `by`: each of its blocks, including those "
+                 "in the trash, is then fully replicated on other servers that can serve reads."),
+    KIND(VERIFIED, "verified", DFS_KEY_CHOICE, .offset = AT(verified), .words = "all",
+         SIM_NOT_DRAWN("random faults may prevent the final steps"),
+         .help = "Expects that the result lists nothing as unchecked: no file that could not be reached, and no "
+                 "skipped call or final step. All preloaded files are then read back, instead of a sample."),
     {.name = "succeed",
      .type = DFS_KEY_SHARE,
      .offset = AT(succeed_ppb),
@@ -207,7 +217,7 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_DURATION,
      .offset = AT(by_ns),
      .seen = SEEN(by_seen),
-     .help = "For `replicated` and `balanced`: the time by which the expectation must be met."},
+     .help = "For `replicated`, `balanced` and `drained`: the time by which the expectation must be met."},
     {.name = "at",
      .type = DFS_KEY_DURATION,
      .offset = AT(at_ns),
@@ -236,6 +246,7 @@ static const struct dfs_conf_key rows[] = {
 
 /* The keys that go with each kind. */
 #define OF(NAME) (1u << SIM_EXPECT_##NAME)
+#define DEADLINES (OF(REPLICATED) | OF(BALANCED) | OF(DRAINED))
 static const struct {
     const char *key;
     uint32_t kinds;
@@ -247,7 +258,7 @@ static const struct {
     {"longest_gap", OF(OPERATIONS)},
     {"clients", OF(OPERATIONS)},
     {"client", OF(READABLE)},
-    {"by", OF(REPLICATED) | OF(BALANCED)},
+    {"by", DEADLINES},
     {"at", OF(READABLE)},
     {"is", OF(OPERATION)},
     {"at_least", OF(EVENT)},
@@ -320,7 +331,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     }
     if (check_clients(reader, object, expect) != DFS_OK)
         return DFS_BAD_CONFIG;
-    if ((expect->kind == SIM_EXPECT_REPLICATED || expect->kind == SIM_EXPECT_BALANCED) && !expect->by_seen)
+    if ((DEADLINES >> expect->kind & 1u) != 0 && !expect->by_seen)
         return missing(reader, object, "by");
     if (expect->kind == SIM_EXPECT_READABLE && !expect->at_seen)
         return missing(reader, object, "at");
@@ -369,6 +380,8 @@ static const struct dfs_key_synonym synonyms[] = {
     {"downtime", "longest_gap"},
     {"repair", "repairs"},
     {"rebalanced", "balanced"},
+    {"drain", "drained"},
+    {"checked", "verified"},
     {NULL, NULL},
 };
 const struct dfs_keytable sim_expect_table = {.name = "expectation",

@@ -350,6 +350,13 @@ static json_t *expect_json(const struct sim_expect *expect)
         put_named(object, &sim_expect_table, key, expect);
         put_duration(object, "by", expect->by_ns);
         break;
+    case SIM_EXPECT_DRAINED:
+        put(object, key, hosts_json(&expect->hosts));
+        put_duration(object, "by", expect->by_ns);
+        break;
+    case SIM_EXPECT_VERIFIED:
+        put(object, key, json_string("all"));
+        break;
     case SIM_EXPECT_COUNT:
         dfs_unreachable("unknown expectation type");
     }

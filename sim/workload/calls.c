@@ -631,6 +631,24 @@ size_t sim_calls_fill(const struct sim_calls *calls, uint64_t source, uint64_t o
 
 /* Begin and end ---------------------------------------------------------------------------------------------------- */
 
+static void report_skipped(const struct process *process)
+{
+    struct sim_run *run = process->calls->run;
+    const struct sim_operation *operation = process->operation;
+
+    if (process->chooser.skipped == 0 || operation->step == UINT32_MAX)
+        return;
+    const uint32_t line = run->scenario->works[operation->step].line;
+
+    if (process->chooser.calls == 0 && line > 0)
+        sim_run_verdict(run, SIM_VACUOUS,
+                        "all calls of step %u (line %u) were skipped: they need a mount on c%u, or an open file",
+                        operation->step, line, operation->client + 1);
+    else
+        sim_run_unchecked(run, "calls", "%u calls of step %u (line %u) were impossible, and were skipped",
+                          process->chooser.skipped, operation->step, line);
+}
+
 static void next_call(struct process *process)
 {
     struct sim_run *run = process->calls->run;
@@ -640,6 +658,7 @@ static void next_call(struct process *process)
     if (process->chooser.script == NULL && sim_run_time(run) > (dfs_time_ns)run->scenario->duration_ns + OVERTIME_NS)
         process->chooser.script = "";
     if (!sim_posix_process_next(&process->chooser, &process->request)) {
+        report_skipped(process);
         finish(process);
         return;
     }

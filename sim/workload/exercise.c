@@ -193,13 +193,13 @@ static void run_rounds(struct exercise *exercise)
     exercise->directory[0] = '\0';
 }
 
-void sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
+bool sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
 {
     const struct sim_mount_words *words = &run->scenario->cluster.mount;
     const uint32_t mounts = run->cluster->options.mounts;
 
     if (mounts == 0 || run->options.no_checkers)
-        return;
+        return false;
     struct exercise *exercise = dfs_alloc_zero(sizeof *exercise);
 
     exercise->run = run;
@@ -209,6 +209,8 @@ void sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
                         "\"exercise\" and \"bursts\" need two mounts; raise \"mounts\" in \"cluster\"");
     else if (words->exercise + words->bursts > 0 && !SIM_EXEMPT(run, POSIX_NOT_EXERCISED, !is_healthy(run)))
         run_rounds(exercise);
+    else if (words->exercise + words->bursts > 0)
+        sim_run_unchecked(run, "exercise", "\"exercise\" and \"bursts\" were skipped, because of a lasting fault");
     for (uint32_t client = 0; client < mounts; client++) {
         if (words->unmount && is_reachable(run, client)) {
             const struct dfs_files *files = sim_host_machine(run->cluster->clients[client].host);
@@ -218,8 +220,13 @@ void sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
             check_leaks(exercise->mounts);
             if (is_mounted)
                 unmount(exercise->mounts);
+        } else if (words->unmount) {
+            sim_run_unchecked(run, "unmount", "\"unmount\" was skipped for c%u, because of a lasting fault", client + 1);
         }
         sim_kernel_intercept(kernels[client], NULL, NULL);
     }
+    const bool has_written = exercise->draws > 0;
+
     dfs_free(exercise);
+    return has_written;
 }

@@ -230,6 +230,10 @@ static bool is_excused(const struct sim_workload *workload, const struct sim_ope
 
     if (SIM_EXEMPT(run, READ_OUTDATED, sim_nemesis_was_outdated(run->nemesis, operation->asked_at)))
         return true;
+    /* Its time in the trash may end at any moment. The audit judges whether it has. */
+    if (operation->audit && operation->wanted_version != 0 && operation->status != DFS_OK &&
+        !sim_copies_are_kept(run, sim_copies_version_of(run->copies, &operation->listed)))
+        return true;
     if (operation->status == DFS_NOT_FOUND)
         return SIM_EXEMPT(run, READ_NO_METADATA, sim_nemesis_destroyed_metadata(run->nemesis));
     if (operation->status != DFS_DATA_LOST)

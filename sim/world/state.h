@@ -23,6 +23,7 @@ struct sim_expects;
 struct sim_copies;
 struct sim_coverage;
 struct sim_listeners;
+struct sim_console;
 
 enum sim_verdict_kind {
     SIM_PASS,
@@ -75,7 +76,19 @@ struct sim_transfers {
 struct sim_unread {
     const char *path;       /* points into the ledger */
     enum dfs_status status; /* the answer to the read; TIMEOUT: there was none */
+    uint64_t trashed;       /* the lost version if it is only one in the trash; otherwise 0 */
+    char cause[48];         /* the fault that explains it; "": none does */
 };
+
+/* A result lists at most this many of them. */
+#define SIM_UNREAD_SHOWN_MAX 50
+
+/* Something that the run has not checked, although it may pass. */
+struct sim_unchecked {
+    const char *what; /* a static word */
+    char text[256];
+};
+#define SIM_UNCHECKED_MAX 16
 
 struct sim_run_options {
     uint64_t seed;
@@ -102,6 +115,7 @@ struct sim_run {
     struct sim_coverage *coverage; /* NULL: not wanted */
     struct sim_listeners *listeners;
     struct sim_fsck *fsck; /* while the audit runs fsck; otherwise NULL */
+    struct sim_console *auditor; /* the client of the audit's last pass; NULL: none */
 
     dfs_time_ns zero; /* the world's time at time 0; DFS_NEVER before */
     bool over;        /* `duration` has passed */
@@ -111,6 +125,7 @@ struct sim_run {
     dfs_time_ns fault_last;
 
     struct sim_host_set destroyed; /* hosts whose data a fault may have destroyed permanently */
+    dfs_time_ns rolled_back_at; /* when a backup last replaced the metadata or gave way, in the world's time; 0: never */
 
     /* The line of the scenario to which a violation most probably belongs. It is that of the last fault or step that
      * began or ended, or before these that of a mix. 0: none, or it is in no file. */
@@ -139,9 +154,12 @@ struct sim_run {
     struct sim_transfers moves;   /* to rebalance, or to spread replicas over failure domains */
     uint64_t files_held;          /* at time 0: versions 1 to this one */
     uint64_t audited;             /* files that were read back at the end with their bytes */
+    uint64_t audited_trash;       /* the same for versions in the trash */
     struct sim_unread *unread;
     size_t unread_count;
     size_t unread_room;
+    struct sim_unchecked unchecked[SIM_UNCHECKED_MAX];
+    size_t unchecked_count;
 };
 
 /* Adds a listener; `state` is the caller's. In options.attach only. */
@@ -153,6 +171,11 @@ void sim_run_violation(struct sim_run *run, const char *checker, const struct si
 
 /* Makes the verdict at least this bad, and adds the text to the reason. */
 void sim_run_verdict(struct sim_run *run, enum sim_verdict_kind verdict, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* States in the result that something was not checked; the first text for each `what` is kept. The expectation
+ * `verified` forbids it. */
+void sim_run_unchecked(struct sim_run *run, const char *what, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* The scenario's time now; 0 before time 0. */

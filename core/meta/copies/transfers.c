@@ -9,12 +9,15 @@
 static void trace_copy(struct dfs_meta *meta, const struct meta_copying *copying, enum dfs_trace_kind kind,
                        enum dfs_status status)
 {
+    const struct meta_move *move = meta_repair_move_of(meta->repair, copying->block);
     struct dfs_trace trace = {.kind = kind,
                               .status = status,
                               .node = meta_node_at(meta, copying->target.node)->id,
                               .node2 = meta_node_at(meta, copying->source.node)->id,
                               .a = status == DFS_OK ? copying->length_bytes : 0};
 
+    /* b = 1: the replica was moved for balance or spread, and none was missing. */
+    trace.b = kind == DFS_TRACE_REPAIR_DONE && move != NULL && move->to == copying->target.node;
     meta_block_id(meta, copying->block, &trace.block);
     dfs_trace_put(&meta->env, &trace);
 }

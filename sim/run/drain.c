@@ -1,0 +1,52 @@
+#include "sim/run/drain.h"
+
+#include "core/meta/nodes/table.h"
+#include "sim/nemesis/serving.h"
+#include "sim/replicas/copies.h"
+
+static bool is_ordered(const struct sim_run *run, uint32_t data)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+    const struct meta_node *node =
+        meta != NULL && dfs_meta_is_ready(meta) ? meta_node_by_id(meta, &run->cluster->data[data].id) : NULL;
+
+    return node != NULL && node->member.draining;
+}
+
+static void count_block(struct sim_run *run, uint32_t data, const struct sim_host_set *staying,
+                        const struct sim_block *block, struct sim_drain *drain)
+{
+    bool is_holder = false;
+    uint32_t replicas = 0;
+
+    for (uint32_t i = 0; i < block->holders_count; i++)
+        is_holder |= block->holders[i].data == data;
+    for (uint32_t i = 0; i < block->holders_count && is_holder; i++) {
+        const uint32_t other = block->holders[i].data;
+
+        replicas += other != data && sim_host_set_has(staying, 2 + other) && sim_copies_has(run, other, block);
+    }
+    drain->blocks += is_holder;
+    drain->pending += is_holder && replicas < sim_copies_wanted(run, &block->id);
+}
+
+struct sim_drain sim_drain_measure(struct sim_run *run, uint32_t data, bool counts_all)
+{
+    struct sim_drain drain = {.is_ordered = is_ordered(run, data)};
+    const struct sim_version *version = NULL;
+    struct sim_host_set staying;
+
+    if (!drain.is_ordered)
+        return drain;
+    (void)sim_serving_members(run, &staying);
+    while ((counts_all || drain.pending == 0) && (version = sim_copies_version_next(run->copies, version)) != NULL) {
+        /* A crash of the leader leaves it uncertain whether a file was removed. It is kept either way. */
+        const bool is_kept = version->committed && (!version->removed || sim_copies_are_kept(run, version));
+
+        for (uint32_t i = 0; i < version->blocks_count && is_kept; i++) {
+            if (version->blocks[i] != NULL)
+                count_block(run, data, &staying, version->blocks[i], &drain);
+        }
+    }
+    return drain;
+}
