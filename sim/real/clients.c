@@ -18,10 +18,13 @@
 /* An operation that waits, runs or has ended. */
 struct sim_real_task {
     struct sim_operation *operation; /* NULL until it is asked */
-    const struct sim_work *work;     /* NULL: the audit asks it */
+    const struct sim_work *work;     /* NULL: the audit, `holds` or an expectation asks it */
+    const struct sim_expect *expect; /* a `readable`: one of its reads, or with `plans_reads` its beginning */
     dfs_time_ns at;
+    dfs_time_ns started_at;
     pid_t pid;
     bool audit;
+    bool plans_reads;
     bool has_started;
 };
 
@@ -171,7 +174,7 @@ static const char target_word[] = "TARGET";
 static const char path_word[] = "PATH";
 static const char to_path_word[] = "TO_PATH";
 
-#define COMMAND_WORDS_MAX 6
+#define COMMAND_WORDS_MAX 7
 
 static const char *const commands[SIM_OP_COUNT][COMMAND_WORDS_MAX] = {
     [SIM_OP_PUT] = {"dfs", "put", "--json", source_word, path_word},
@@ -190,6 +193,7 @@ static void task_start(struct sim_real_clients *clients, struct sim_real_task *t
     char target[SIM_REAL_PATH_BYTES];
     char out[SIM_REAL_PATH_BYTES];
     char err[SIM_REAL_PATH_BYTES];
+    char version[24];
     const char *words[COMMAND_WORDS_MAX];
 
     DFS_ASSERT(operation != NULL && commands[operation->kind][0] != NULL);
@@ -205,6 +209,11 @@ static void task_start(struct sim_real_clients *clients, struct sim_real_task *t
                    : word == path_word    ? operation->path->name
                    : word == to_path_word ? operation->to_path->name
                                           : word;
+    }
+    if (operation->wanted_version != 0) {
+        (void)snprintf(version, sizeof version, "%" PRIu64, operation->wanted_version);
+        words[4] = "--version";
+        words[5] = version;
     }
     if (operation->kind == SIM_OP_PUT)
         (void)source_write(clients, operation); /* if it fails, the program reports the missing file */
@@ -352,11 +361,16 @@ static void task_end(struct sim_real_clients *clients, struct sim_real_task *tas
     facts_take(clients, operation, &version, &file);
     if (operation->kind == SIM_OP_GET && status == DFS_OK)
         get_take(clients, operation, &version, &file);
+    if (operation->wanted_version != 0)
+        version = operation->wanted_version;
     if ((operation->kind == SIM_OP_MOVE || operation->kind == SIM_OP_REMOVE) && version == 0)
         version = operation->floor_version;
     clients->ledger.has_programs = may_hold_program_data(&clients->ledger, operation->path);
+    /* A loss may be expected, and the audit judges a failure to read the trash. */
     if (!sim_ledger_answer(&clients->ledger, operation, sim_real_now(clients->site), status, version,
-                           dfs_id_is_zero(&file) ? NULL : &file, &broken))
+                           dfs_id_is_zero(&file) ? NULL : &file, &broken) &&
+        !(status == DFS_DATA_LOST && sim_expect_means_loss(clients->scenario, operation->path->name)) &&
+        !(task->audit && operation->wanted_version != 0 && status != DFS_OK))
         sim_real_clients_violation(clients, broken.checker, broken.text);
     for (size_t i = 0; i < sizeof file_kinds / sizeof file_kinds[0]; i++) {
         file_of(clients, path, operation, file_kinds[i]);
@@ -375,7 +389,7 @@ static struct sim_operation *ask(struct sim_real_clients *clients, enum sim_oper
                                  const char *path, const char *to_path, uint64_t size)
 {
     struct sim_operation *operation =
-        sim_ledger_ask(&clients->ledger, kind, kind >= SIM_OP_PROGRAMS ? client % clients->mounts : 0, path, to_path,
+        sim_ledger_ask(&clients->ledger, kind, kind >= SIM_OP_PROGRAMS ? client % clients->mounts : client, path, to_path,
                        sim_real_now(clients->site));
 
     if (kind == SIM_OP_PUT)
@@ -387,11 +401,11 @@ static struct sim_operation *ask(struct sim_real_clients *clients, enum sim_oper
     return operation;
 }
 
-/* Draws one of the mix's own paths. */
+/* As in the simulator, all mixes and `holds` share their paths. */
 static void mix_path(const struct sim_real_clients *clients, uint64_t stream, uint64_t number, int64_t paths,
                      char ret_path[64])
 {
-    (void)snprintf(ret_path, 64, "mix-%" PRIu64 "/%" PRIu64, stream, draw(clients, stream, number, (uint64_t)paths));
+    (void)snprintf(ret_path, 64, "mix/%" PRIu64, draw(clients, stream, number, (uint64_t)paths));
 }
 
 static uint32_t mix_client(const struct sim_real_clients *clients, const struct sim_work *work, uint64_t stream,
@@ -453,7 +467,7 @@ static void step_ask(struct sim_real_clients *clients, struct sim_real_task *tas
 
 static void task_ask(struct sim_real_clients *clients, struct sim_real_task *task)
 {
-    if (task->audit)
+    if (task->work == NULL)
         return;
     if (task->work->is_mix)
         mix_ask(clients, task, (uint64_t)(task - clients->tasks));
@@ -468,6 +482,40 @@ static struct sim_real_task *task_add(struct sim_real_clients *clients, dfs_time
     clients->tasks = dfs_realloc_array(clients->tasks, clients->tasks_count + 1, sizeof *clients->tasks);
     clients->tasks[clients->tasks_count] = (struct sim_real_task){.at = at};
     return &clients->tasks[clients->tasks_count++];
+}
+
+/* Plans a GET outside the workload, which is in no count of operations. */
+static struct sim_real_task *get_add(struct sim_real_clients *clients, const char *path)
+{
+    struct sim_real_task *task = task_add(clients, sim_real_now(clients->site));
+
+    task->operation = ask(clients, SIM_OP_GET, 0, path, NULL, 0);
+    task->operation->audit = true;
+    return task;
+}
+
+struct reading {
+    struct sim_real_clients *clients;
+    const struct sim_expect *expect;
+};
+
+static void reading_add(void *arg, const char *path)
+{
+    const struct reading *reading = arg;
+
+    if (reading->expect->all || strcmp(path, reading->expect->path) == 0)
+        get_add(reading->clients, path)->expect = reading->expect;
+}
+
+static void readings_plan(struct sim_real_clients *clients, const struct sim_expect *expect)
+{
+    struct reading reading = {clients, expect};
+
+    for (size_t i = 0; i < clients->ledger.paths_count; i++) {
+        if (sim_path_must_exist(clients->ledger.paths[i]))
+            reading_add(&reading, clients->ledger.paths[i]->name);
+    }
+    sim_programs_files(clients->programs, reading_add, &reading);
 }
 
 /* Plans the operations of a mix at equal intervals. */
@@ -509,6 +557,14 @@ void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_re
         else
             task_add(clients, (dfs_time_ns)work->at_ns)->work = work;
     }
+    for (const struct sim_expect *expect = scenario->expects; expect < scenario->expects + scenario->expects_count; expect++) {
+        if (expect->kind != SIM_EXPECT_READABLE)
+            continue;
+        struct sim_real_task *task = task_add(clients, (dfs_time_ns)expect->at_ns);
+
+        task->expect = expect;
+        task->plans_reads = true;
+    }
 }
 
 void sim_real_clients_close(struct sim_real_clients *clients)
@@ -532,6 +588,8 @@ static struct sim_real_task *next_due(const struct sim_real_clients *clients)
     for (size_t i = 0; i < clients->tasks_count; i++) {
         struct sim_real_task *task = &clients->tasks[i];
 
+        if (clients->is_preloading && task->operation == NULL)
+            continue;
         if (!task->has_started && task->at <= now && (next == NULL || task->at < next->at))
             next = task;
     }
@@ -549,6 +607,11 @@ void sim_real_clients_step(struct sim_real_clients *clients)
     }
     for (struct sim_real_task *task; clients->running < SIM_REAL_RUNNING_MAX && (task = next_due(clients)) != NULL;) {
         task->has_started = true;
+        task->started_at = sim_real_now(clients->site);
+        if (task->plans_reads) {
+            readings_plan(clients, task->expect);
+            continue;
+        }
         task_ask(clients, task);
         if (task->operation->kind >= SIM_OP_PROGRAMS)
             program_start(clients, task->operation);
@@ -570,8 +633,69 @@ bool sim_real_clients_all_answered(const struct sim_real_clients *clients)
     for (size_t i = 0; i < clients->tasks_count; i++) {
         const struct sim_operation *operation = clients->tasks[i].operation;
 
-        if (operation == NULL || operation->answered_at == DFS_NEVER)
+        if (clients->tasks[i].plans_reads ? !clients->tasks[i].has_started
+                                          : operation == NULL || operation->answered_at == DFS_NEVER)
             return false;
+    }
+    return true;
+}
+
+enum dfs_status sim_real_clients_preload(struct sim_real_clients *clients, struct dfs_why *ret_why)
+{
+    const struct sim_holds_plan plan = sim_holds_plan(clients->scenario);
+    const dfs_time_ns end = sim_real_now(clients->site) + SIM_REAL_COMMAND_LIMIT_NS;
+    const size_t first = clients->tasks_count;
+    char path[32];
+
+    for (uint64_t i = 0; i < plan.files; i++) {
+        struct sim_real_task *task = task_add(clients, 0);
+
+        (void)snprintf(path, sizeof path, "mix/%" PRIu64, i);
+        task->operation = ask(clients, SIM_OP_PUT, 0, path, NULL, plan.file_bytes);
+        task->operation->audit = true;
+    }
+    clients->is_preloading = true;
+    for (sim_real_clients_step(clients); clients->running > 0 && sim_real_now(clients->site) < end;) {
+        sim_real_clients_wait(clients);
+        sim_real_clients_step(clients);
+    }
+    clients->is_preloading = false;
+    clients->ledger.asked[SIM_OP_PUT] = clients->ledger.put_acknowledged = 0;
+    for (size_t i = first; i < clients->tasks_count; i++) {
+        const struct sim_operation *put = clients->tasks[i].operation;
+
+        if (put->answered_at != DFS_NEVER && put->status == DFS_OK)
+            continue;
+        dfs_why_set(ret_why, "cannot upload %s of \"holds\": %s", put->path->name,
+                    put->answered_at != DFS_NEVER ? dfs_status_name(put->status) : "timed out");
+        return DFS_IO;
+    }
+    return DFS_OK;
+}
+
+bool sim_real_clients_have_read(const struct sim_real_clients *clients, const struct sim_expect *expect,
+                                dfs_duration_ns within, uint64_t *ret_reads, struct dfs_why *ret_why)
+{
+    *ret_reads = 0;
+    for (const struct sim_real_task *task = clients->tasks; task < clients->tasks + clients->tasks_count; task++) {
+        const struct sim_operation *get = task->operation;
+
+        if (task->expect != expect || (task->plans_reads && task->has_started))
+            continue;
+        if (task->plans_reads) {
+            dfs_why_set(ret_why, "the run ended before this expectation was due to be checked");
+            return false;
+        }
+        const bool is_answered = get->answered_at != DFS_NEVER;
+
+        if (is_answered && get->status == DFS_NOT_FOUND && !sim_path_must_exist(get->path))
+            continue; /* removed meanwhile, or a program's file, which the audit judges */
+        if (!is_answered || get->status != DFS_OK || get->answered_at - task->started_at > within) {
+            dfs_why_set(ret_why, "%s was not read within 30 s: %s", get->path->name,
+                        is_answered ? dfs_status_name(get->status) : "no answer");
+            return false;
+        }
+        ++*ret_reads;
     }
     return true;
 }
@@ -595,14 +719,18 @@ void sim_real_clients_audit_begin(struct sim_real_clients *clients)
     for (size_t i = 0; i < paths; i++) {
         const struct sim_path *path = clients->ledger.paths[i];
 
-        if (!sim_path_must_exist(path))
-            continue;
-        struct sim_real_task *task = task_add(clients, sim_real_now(clients->site));
-
-        task->audit = true;
-        task->operation = ask(clients, SIM_OP_GET, 0, path->name, NULL, 0);
+        if (sim_path_must_exist(path))
+            get_add(clients, path->name)->audit = true;
     }
     sim_programs_files(clients->programs, audit_closed, clients);
+}
+
+void sim_real_clients_audit_trashed(struct sim_real_clients *clients, const char *path, uint64_t version)
+{
+    struct sim_real_task *task = get_add(clients, path);
+
+    task->audit = true;
+    task->operation->wanted_version = version;
 }
 
 void sim_real_clients_audit_end(struct sim_real_clients *clients)
@@ -616,14 +744,19 @@ void sim_real_clients_audit_end(struct sim_real_clients *clients)
         DFS_ASSERT(operation != NULL); /* set when the audit began */
         const bool answered = operation->answered_at != DFS_NEVER;
 
-        if (answered && operation->status == DFS_OK)
+        if (answered && operation->status == DFS_OK) {
+            clients->audited++;
             continue;
+        }
+        if (answered && operation->wanted_version != 0 && operation->status == DFS_NOT_FOUND)
+            continue; /* it has expired since it was listed */
         if (answered && operation->kind == SIM_OP_READ && operation->status == DFS_NOT_FOUND)
             continue; /* close_told has judged whether the file may be missing */
-        clients->unread++;
+        if (operation->path->unread == 0) /* each name counts once */
+            operation->path->unread = (uint32_t)++clients->unread;
         if (sim_expect_means_loss(clients->scenario, operation->path->name))
             continue;
-        (void)snprintf(text, sizeof text, "\"%s\" cannot be read back: %s", operation->path->name,
+        (void)snprintf(text, sizeof text, "\"%s\"%s cannot be read back: %s", operation->path->name, operation->wanted_version != 0 ? " in the trash" : "",
                        answered ? dfs_status_name(operation->status) : "timed out");
         sim_real_clients_violation(clients, "acked_data", text);
     }

@@ -78,6 +78,8 @@ static void take_event(struct sim_real_events *events, uint32_t number, const js
             events->copies_first = now;
         events->copies_bytes += (uint64_t)json_integer_value(json_object_get(event, "a"));
         events->copies_last = now;
+        if (json_object_get(event, "b") == NULL)
+            events->repairs_last = now;
     }
     if (kind == SIM_EVENT_EVICTED && data != UINT32_MAX)
         (void)json_array_append_new(events->evictions,

@@ -23,6 +23,7 @@ struct sim_real_events {
     uint64_t copies_bytes;
     dfs_time_ns copies_first;
     dfs_time_ns copies_last;
+    dfs_time_ns repairs_last; /* without moves for balance or spread; 0: none */
 };
 
 /* Skips the events that the logs have already. The daemons must live longer. */

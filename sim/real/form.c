@@ -1,6 +1,7 @@
 #include "sim/real/form.h"
 
 #include "core/env/env.h"
+#include "sim/real/clients.h"
 #include "sim/real/mounts.h"
 #include "sim/scenario/roles.h"
 
@@ -58,7 +59,7 @@ static bool work_is_real(const struct sim_work *work)
                                   1u << SIM_OP_MOVE | 1u << SIM_OP_REMOVE | 1u << SIM_OP_READ | 1u << SIM_OP_EDIT |
                                   1u << SIM_OP_LOG | 1u << SIM_OP_UNTAR | 1u << SIM_OP_RSYNC | 1u << SIM_OP_DATABASE;
 
-    if (work->sparse)
+    if (work->sparse || work->if_absent || work->version != 0)
         return false;
     if (!work->is_mix)
         return (kinds >> work->kind & 1u) != 0 && work->token == SIM_TOKEN_GOOD;
@@ -150,9 +151,41 @@ static bool is_logged(enum sim_event event)
     return event == SIM_EVENT_FAILOVER;
 }
 
+/* A new leader logs no eviction for a data server that does not rejoin it. That needs a fault of each. */
+static bool may_miss_evictions(const struct sim_scenario *scenario, const struct sim_host_refs *watched)
+{
+    const struct sim_host_counts counts = sim_scenario_hosts(scenario);
+    const struct sim_roles roles = {.count = sim_metas_count(counts)};
+    struct sim_host_set servers = {{0}};
+    bool has_new_leader = false;
+    bool has_absentee = false;
+
+    sim_host_refs_expand(watched, counts, &servers);
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        struct sim_fault fault = scenario->faults[i];
+        struct sim_host_set hosts = {{0}};
+
+        if (fault.kind == SIM_FAULT_DRAIN || fault.kind == SIM_FAULT_UNDRAIN)
+            continue;
+        (void)sim_roles_resolve_fault(&roles, &fault);
+        sim_host_refs_expand(&fault.hosts, counts, &hosts);
+        has_absentee |= fault.kind == SIM_FAULT_PARTITION || fault.kind == SIM_FAULT_DROP;
+        for (uint32_t k = 0; k < roles.count && (fault.kind != SIM_FAULT_PAUSE || roles.count > 1); k++)
+            has_new_leader |= sim_host_set_has(&hosts, sim_host_meta(counts, k));
+        for (uint32_t k = 2; k < 2 + counts.data; k++)
+            has_absentee |= sim_host_set_has(&hosts, k) && (watched->count == 0 || sim_host_set_has(&servers, k));
+    }
+    return has_new_leader && has_absentee;
+}
+
 /* Describes an expectation that a real run cannot judge as the simulator does. NULL: it can. */
 static const char *unsupported(const struct sim_scenario *scenario, const struct sim_expect *expect)
 {
+    const bool is_about_evictions = expect->kind == SIM_EXPECT_EVICTED || expect->kind == SIM_EXPECT_NEVER_EVICTED ||
+                                    (expect->kind == SIM_EXPECT_EVENT && expect->event == SIM_EVENT_EVICTED);
+
+    if (is_about_evictions && may_miss_evictions(scenario, &expect->hosts))
+        return "about evictions if a metadata server fails too, because a new leader does not log them all";
     switch ((int)expect->kind) {
     case SIM_EXPECT_BALANCED:
         return "\"balanced\"";
@@ -165,11 +198,7 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
     case SIM_EXPECT_REPLICATED:
         return expect->all ? NULL : "\"replicated\" with a path; use \"all\"";
     case SIM_EXPECT_READABLE:
-        if (!expect->all || expect->client.count > 0)
-            return "\"readable\" with a path or a client; use a \"get\" step and expect its result";
-        return expect->at_ns < scenario->duration_ns
-                   ? "\"readable\" before the end of the run; set \"at\" to the \"duration\", or use a \"get\" step"
-                   : NULL;
+        return expect->client.count > 0 ? "\"readable\" with a client, because all commands run on one host" : NULL;
     case SIM_EXPECT_EVENT:
         if (expect->event == SIM_EVENT_PUT_ACKNOWLEDGED)
             return expect->from_ns > 0 || expect->to_seen
@@ -201,14 +230,18 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         dfs_why_set(ret_why, "--real does not support the key \"one_address\"");
         return DFS_BAD_CONFIG;
     }
-    if (scenario->cluster.scale > 1 || scenario->cluster.holds.data_bytes > 0 || scenario->cluster.holds.full_ppb > 0 ||
-        scenario->cluster.holds.files > 0) {
-        dfs_why_set(ret_why, "--real does not support preloaded files (\"holds\") or \"scale\"; "
-                             "upload the data in the workload instead");
+    const struct sim_holds_plan held = sim_holds_plan(scenario);
+
+    if (scenario->cluster.scale > 1 || scenario->cluster.holds.full_ppb > 0 || held.files > SIM_REAL_HELD_FILES_MAX ||
+        (held.files > 0 && (held.file_bytes > SIM_REAL_FILE_BYTES_MAX || held.files * held.file_bytes > SIM_REAL_HELD_BYTES_MAX))) {
+        dfs_why_set(ret_why,
+                    "--real uploads the files of \"holds\", so it supports at most %d files, %d MB each and %d MB in all, "
+                    "and neither \"full\" nor \"scale\"",
+                    SIM_REAL_HELD_FILES_MAX, SIM_REAL_FILE_BYTES_MAX / 1000000, SIM_REAL_HELD_BYTES_MAX / 1000000);
         return DFS_BAD_CONFIG;
     }
     if (scenario->admin.status_ns > 0 || scenario->admin.accounts_ns > 0 || scenario->admin.commands > 0 ||
-        scenario->admin.quotas > 0 || scenario->admin.shutdown) {
+        scenario->admin.quotas > 0 || scenario->admin.lifecycle + scenario->admin.lifecycle_acls > 0 || scenario->admin.shutdown) {
         dfs_why_set(ret_why, "--real does not support the key \"operator\"");
         return DFS_BAD_CONFIG;
     }
@@ -266,7 +299,7 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             continue;
         dfs_why_set(ret_why,
                     "line %u: --real does not support this step (only put, get, stat, "
-                    "list, move, remove, read, edit, log, untar, rsync and database with a valid token)",
+                    "list, move, remove, read, edit, log, untar, rsync and database, with a valid token and without \"sparse\", \"if_absent\" or \"version\")",
                     scenario->works[i].line);
         return DFS_BAD_CONFIG;
     }

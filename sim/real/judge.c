@@ -14,8 +14,7 @@
 static bool each_host(const struct sim_real_course *course, const struct sim_expect *expect, enum sim_event event,
                       bool wanted)
 {
-    const dfs_time_ns first =
-        (dfs_time_ns)expect->from_ns > SIM_REAL_SLACK_NS ? (dfs_time_ns)expect->from_ns - SIM_REAL_SLACK_NS : 0;
+    const dfs_time_ns first = (dfs_time_ns)expect->from_ns; /* a busy machine makes no event early */
     const dfs_time_ns last = dfs_time_add((dfs_time_ns)expect->to_ns, SIM_REAL_SLACK_NS);
     struct sim_host_set hosts;
 
@@ -38,23 +37,6 @@ static dfs_time_ns faults_end(const struct sim_scenario *scenario)
     return last;
 }
 
-dfs_time_ns sim_real_judge_from(const struct sim_scenario *scenario)
-{
-    /* Until the leader has noticed a failure, it reports the replicas of the failed server as healthy. */
-    const dfs_time_ns noticed = faults_end(scenario) +
-                                2 * (dfs_duration_ns)scenario->cluster.settings.heartbeat_interval_ns +
-                                SIM_REAL_SLACK_NS;
-    dfs_time_ns from = (dfs_time_ns)scenario->duration_ns;
-
-    for (size_t i = 0; i < scenario->expects_count; i++) {
-        if (scenario->expects[i].kind == SIM_EXPECT_REPLICATED && scenario->faults_count > 0)
-            from = dfs_time_max(from, noticed);
-        else if (scenario->expects[i].kind == SIM_EXPECT_READABLE)
-            from = dfs_time_max(from, (dfs_time_ns)scenario->expects[i].at_ns);
-    }
-    return dfs_time_min(from, (dfs_time_ns)scenario->duration_ns + (dfs_time_ns)scenario->settle_ns);
-}
-
 /* Blocks that are fully replicated at the end have been so since the last repair, however long the check took. */
 static bool replicated(const struct sim_real_course *course, const struct sim_expect *expect,
                        struct dfs_why *ret_measured)
@@ -71,9 +53,9 @@ static bool replicated(const struct sim_real_course *course, const struct sim_ex
         dfs_why_set(ret_measured, "full replication was not confirmed before the end of the run");
         return false;
     }
-    if (course->events->copies > 0)
-        dfs_why_set(ret_measured, "the last repair ended at %.3f s", (double)course->events->copies_last / 1e9);
-    return course->events->copies_last <= dfs_time_add(by, SIM_REAL_SLACK_NS);
+    if (course->events->repairs_last > 0)
+        dfs_why_set(ret_measured, "the last repair ended at %.3f s", (double)course->events->repairs_last / 1e9);
+    return course->events->repairs_last <= dfs_time_add(by, SIM_REAL_SLACK_NS);
 }
 
 static bool operation_ended(const struct sim_real_course *course, const struct sim_expect *expect)
@@ -109,6 +91,42 @@ static uint64_t events_in_window(const struct sim_real_course *course, const str
                                                    : (uint64_t)expect->at_least;
 }
 
+static bool awaits(const struct sim_real_course *course, const struct sim_expect *expect, dfs_time_ns now)
+{
+    const struct sim_scenario *scenario = course->scenario;
+    const dfs_time_ns late = now > SIM_REAL_SLACK_NS ? now - SIM_REAL_SLACK_NS : 0;
+    const bool is_open = expect->to_seen && late <= (dfs_time_ns)expect->to_ns;
+
+    switch ((int)expect->kind) {
+    case SIM_EXPECT_EVICTED:
+        return is_open && !each_host(course, expect, SIM_EVENT_EVICTED, true);
+    case SIM_EXPECT_JOINED:
+        return is_open && !each_host(course, expect, SIM_EVENT_JOINED, true);
+    case SIM_EXPECT_EVENT:
+        return sim_expect_awaits_events(expect, events_in_window(course, expect), late);
+    case SIM_EXPECT_READABLE:
+        return now < (dfs_time_ns)expect->at_ns;
+    case SIM_EXPECT_NEVER_EVICTED:
+    case SIM_EXPECT_REPLICATED:
+    case SIM_EXPECT_REPAIRS:
+        /* Until the leader has noticed a failure, it reports the replicas of the failed server as healthy. */
+        return scenario->faults_count > 0 &&
+               late < faults_end(scenario) + 2 * (dfs_duration_ns)scenario->cluster.settings.heartbeat_interval_ns;
+    default:
+        return false;
+    }
+}
+
+bool sim_real_judge_waits(const struct sim_real_course *course, dfs_time_ns now)
+{
+    const struct sim_scenario *scenario = course->scenario;
+    bool waits = now < (dfs_time_ns)scenario->duration_ns;
+
+    for (size_t i = 0; i < scenario->expects_count && !waits; i++)
+        waits = awaits(course, &scenario->expects[i], now);
+    return waits && now < (dfs_time_ns)scenario->duration_ns + (dfs_time_ns)scenario->settle_ns;
+}
+
 /* What happened to an operation, at its time. */
 struct moment {
     dfs_time_ns at;
@@ -127,7 +145,7 @@ static int by_time(const void *a, const void *b)
 }
 
 /* Tells whether clients were served as expected. The ledger of a real run forgets no operation. */
-static bool served(const struct sim_real_course *course, const struct sim_expect *expect, struct dfs_why *ret_measured)
+static bool served(const struct sim_real_course *course, const struct sim_expect *expect, struct dfs_why *ret_measured, struct dfs_why *ret_vacuous)
 {
     const struct sim_ledger *ledger = &course->clients->ledger;
     struct moment *moments = dfs_alloc_zero_array(2 * ledger->operations_count + 1, sizeof *moments);
@@ -152,12 +170,53 @@ static bool served(const struct sim_real_course *course, const struct sim_expect
     }
     dfs_free(moments);
     sim_service_end(&service, course->end);
+    sim_expect_operations_vacuity(expect, &service, course->scenario->duration_ns, ret_vacuous->text, sizeof ret_vacuous->text);
     return sim_expect_served(expect, &service, ret_measured->text, sizeof ret_measured->text);
 }
 
-static bool expected(const struct sim_real_course *course, const struct sim_expect *expect,
-                     struct dfs_why *ret_measured)
+static bool readable(const struct sim_real_course *course, const struct sim_expect *expect,
+                     struct dfs_why *ret_measured, struct dfs_why *ret_vacuous)
 {
+    uint64_t reads;
+
+    if (!sim_real_clients_have_read(course->clients, expect, SIM_READABLE_WITHIN_NS + SIM_REAL_SLACK_NS, &reads, ret_measured))
+        return false;
+    if (reads == 0)
+        dfs_why_set(expect->all ? ret_vacuous : ret_measured, "there was no acknowledged file to read");
+    return reads > 0 || expect->all;
+}
+
+static bool names_data_server(const struct sim_scenario *scenario, const struct sim_expect *expect)
+{
+    struct sim_host_set hosts = {{0}};
+    bool names = false;
+
+    sim_host_refs_expand(&expect->hosts, sim_scenario_hosts(scenario), &hosts);
+    for (uint32_t i = 0; i < (uint32_t)scenario->cluster.data; i++)
+        names |= sim_host_set_has(&hosts, 2 + i);
+    return names;
+}
+
+/* Says why the expectation could not fail, in the cases in which the simulator does. */
+static void why_vacuous(const struct sim_real_course *course, const struct sim_expect *expect, struct dfs_why *ret_why)
+{
+    const bool counts = expect->kind == SIM_EXPECT_EVENT || expect->kind == SIM_EXPECT_REPAIRS;
+
+    if (expect->kind == SIM_EXPECT_NEVER_EVICTED && !names_data_server(course->scenario, expect))
+        dfs_why_set(ret_why, "only data servers can be evicted");
+    else if (counts && expect->at_least == 0 && expect->at_most == INT64_MAX)
+        dfs_why_set(ret_why, "\"at_least\" and \"at_most\" allow every possible count");
+    else if (counts && (dfs_time_ns)expect->from_ns > course->end)
+        dfs_why_set(ret_why, "the run ended before this expectation was due to be checked");
+    else if ((expect->kind == SIM_EXPECT_REPLICATED || expect->kind == SIM_EXPECT_LOST) &&
+             course->clients->audited + course->clients->unread == 0)
+        dfs_why_set(ret_why, "no file was stored");
+}
+
+static bool expected(const struct sim_real_course *course, const struct sim_expect *expect,
+                     struct dfs_why *ret_measured, struct dfs_why *ret_vacuous)
+{
+    why_vacuous(course, expect, ret_vacuous);
     switch (expect->kind) {
     case SIM_EXPECT_EVICTED:
         return each_host(course, expect, SIM_EVENT_EVICTED, true);
@@ -168,8 +227,7 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     case SIM_EXPECT_REPLICATED:
         return replicated(course, expect, ret_measured);
     case SIM_EXPECT_READABLE:
-        /* the audit reads every file, and sim_real_form refuses an earlier time */
-        return json_array_size(course->clients->violations) == 0 && course->clients->unread == 0;
+        return readable(course, expect, ret_measured, ret_vacuous);
     case SIM_EXPECT_OPERATION:
         return operation_ended(course, expect);
     case SIM_EXPECT_REPAIRS:
@@ -182,8 +240,8 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     case SIM_EXPECT_LOST:
         return counts_within(expect, course->clients->unread, "files were lost", ret_measured);
     case SIM_EXPECT_OPERATIONS:
-        return served(course, expect, ret_measured);
-    case SIM_EXPECT_BALANCED: /* sim_real_form refuses it */
+        return served(course, expect, ret_measured, ret_vacuous);
+    case SIM_EXPECT_BALANCED: /* sim_real_form refuses these */
     case SIM_EXPECT_DRAINED:
     case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_COUNT:
@@ -192,28 +250,34 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     dfs_unreachable("unsupported expectation type");
 }
 
-/* Judges all expectations, in the form of `run --json`. An unmet one sets *ret_failed and adds a line to `reason`. */
-static json_t *expectations(const struct sim_real_course *course, bool *ret_failed, char *reason, size_t room)
+/* Judges all expectations, in the form of `run --json`. One that is not met, or could not fail, makes *verdict worse and
+ * adds a line to `reason`. */
+static json_t *expectations(const struct sim_real_course *course, enum sim_verdict_kind *verdict, char *reason, size_t room)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < course->scenario->expects_count; i++) {
         const struct sim_expect *expect = &course->scenario->expects[i];
         struct dfs_why measured = {.text = ""};
-        const bool ok = expected(course, expect, &measured);
+        struct dfs_why vacuous = {.text = ""};
+        const bool ok = expected(course, expect, &measured, &vacuous);
+        const size_t used = strlen(reason);
         struct dfs_why words = measured;
 
         if (!ok) {
-            const size_t used = strlen(reason);
-
             dfs_why_set(&words, "the expectation on line %u was not met%s%s", expect->line,
                         measured.text[0] != '\0' ? ": " : "", measured.text);
             (void)snprintf(reason + used, room - used, "%s%s", used > 0 ? "\n" : "", words.text);
+            *verdict = SIM_FAIL;
+        } else if (vacuous.text[0] != '\0') {
+            (void)snprintf(reason + used, room - used,
+                           "%sthe expectation on line %u tests nothing, because it could not fail: %s",
+                           used > 0 ? "\n" : "", expect->line, vacuous.text);
+            *verdict = *verdict == SIM_PASS ? SIM_VACUOUS : *verdict;
         }
         (void)json_array_append_new(list, json_pack("{s:I, s:b, s:n, s:o}", "index", (json_int_t)i, "ok", ok, "at_ms",
                                                     "message",
                                                     words.text[0] == '\0' ? json_null() : json_string(words.text)));
-        *ret_failed |= !ok;
     }
     return list;
 }
@@ -260,13 +324,12 @@ static bool is_vacuous(const struct sim_real_course *course, char *reason, size_
 json_t *sim_real_judge(const struct sim_real_course *course)
 {
     const struct sim_real_events *events = course->events;
-    bool failed = json_array_size(course->clients->violations) > 0;
+    enum sim_verdict_kind verdict = json_array_size(course->clients->violations) > 0 ? SIM_FAIL : course->stuck != NULL ? SIM_STUCK : SIM_PASS;
     char reason[2048] = "";
 
     if (course->stuck != NULL)
         (void)snprintf(reason, sizeof reason, "%s", course->stuck);
-    json_t *expects = expectations(course, &failed, reason, sizeof reason);
-    enum sim_verdict_kind verdict = failed ? SIM_FAIL : course->stuck != NULL ? SIM_STUCK : SIM_PASS;
+    json_t *expects = expectations(course, &verdict, reason, sizeof reason);
 
     if (verdict == SIM_PASS && is_vacuous(course, reason, sizeof reason))
         verdict = SIM_VACUOUS;
@@ -282,6 +345,7 @@ json_t *sim_real_judge(const struct sim_real_course *course)
     (void)json_object_set_new(json_object_get(result, "repairs"), "first_at_ms",
                               events->copies > 0 ? json_integer((json_int_t)(events->copies_first / DFS_MILLISECONDS))
                                                  : json_null());
+    (void)json_object_set_new(json_object_get(result, "stats"), "files_lost", json_integer((json_int_t)course->clients->unread));
     (void)json_object_set(result, "leaders", events->leaders);
     (void)json_object_set_new(result, "without", sim_scenario_without_json(course->scenario));
     if (reason[0] != '\0')

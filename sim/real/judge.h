@@ -28,8 +28,8 @@ struct sim_real_course {
     dfs_time_ns end;
 };
 
-/* The earliest time, `duration` or later, at which the final checks can tell what the expectations ask. */
-dfs_time_ns sim_real_judge_from(const struct sim_scenario *scenario);
+/* Whether the run must go on at this time, for its `duration` or until it can tell what the expectations ask. */
+bool sim_real_judge_waits(const struct sim_real_course *course, dfs_time_ns now);
 
 /* Returns the result as a new reference. */
 json_t *sim_real_judge(const struct sim_real_course *course);

@@ -9,6 +9,8 @@
 #include "sim/real/mounts.h"
 #include "sim/real/site.h"
 #include "sim/job/process.h"
+#include "sim/run/expect.h"
+#include "sim/workload/programs.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -70,34 +72,64 @@ static int64_t active_count(const json_t *list)
     return count;
 }
 
-static bool file_is_whole(const struct real *real, const char *path, int64_t wanted)
+static bool is_loss_allowed(const struct sim_scenario *scenario, const char *path)
 {
+    for (size_t i = 0; i < scenario->expects_count; i++) {
+        if (scenario->expects[i].kind == SIM_EXPECT_REPLICATED)
+            return false;
+    }
+    return sim_expect_means_loss(scenario, path);
+}
+
+static bool file_is_whole(const struct real *real, const char *path, int64_t wanted, bool must_exist)
+{
+    const bool may_be_lost = is_loss_allowed(real->scenario, path);
     json_t *stat = facts_of(real, "stat", path);
-    bool whole = stat != NULL;
+    bool whole = stat != NULL || !must_exist;
     size_t index;
     const json_t *block;
 
-    json_array_foreach(json_object_get(stat, "blocks"), index, block) whole &=
-        active_count(json_object_get(block, "replicas")) >= wanted;
+    json_array_foreach(json_object_get(stat, "blocks"), index, block)
+    {
+        const int64_t replicas = active_count(json_object_get(block, "replicas"));
+
+        whole &= replicas >= wanted || (replicas == 0 && may_be_lost);
+    }
     json_decref(stat);
     return whole;
 }
 
-/* Tells whether every block of every file that must exist has as many copies on ACTIVE servers as it can have. */
+struct census {
+    const struct real *real;
+    int64_t wanted;
+    bool is_whole;
+};
+
+static void count_closed(void *arg, const char *path)
+{
+    struct census *census = arg;
+
+    census->is_whole = census->is_whole && file_is_whole(census->real, path, census->wanted, false);
+}
+
+/* Tells whether every block of every acknowledged file has as many copies on ACTIVE servers as it can have. */
 static bool all_whole(const struct real *real)
 {
     const struct sim_ledger *ledger = &real->clients.ledger;
     const int64_t replication = real->scenario->cluster.settings.replication;
     json_t *nodes = facts_of(real, "nodes", NULL);
     const int64_t active = active_count(nodes);
-    bool whole = active > 0;
+    struct census census = {real, active < replication ? active : replication, active > 0};
 
     json_decref(nodes);
-    for (size_t i = 0; whole && i < ledger->paths_count; i++) {
-        if (sim_path_must_exist(ledger->paths[i]))
-            whole = file_is_whole(real, ledger->paths[i]->name, active < replication ? active : replication);
+    for (size_t i = 0; census.is_whole && i < ledger->paths_count; i++) {
+        const struct sim_path *path = ledger->paths[i];
+
+        if (sim_path_must_exist(path))
+            census.is_whole = file_is_whole(real, path->name, census.wanted, true);
     }
-    return whole;
+    sim_programs_files(real->clients.programs, count_closed, &census);
+    return census.is_whole;
 }
 
 /* Waits until all operations are answered and all blocks have their copies. Returns the time; DFS_NEVER: not within the
@@ -116,12 +148,29 @@ static dfs_time_ns settle(struct real *real, const char **ret_stuck)
     return DFS_NEVER;
 }
 
-/* Reads every file that must exist. */
+static void audit_trash(struct real *real)
+{
+    json_t *trash = facts_of(real, "trash", "ls");
+    size_t index;
+    const json_t *each;
+
+    if (trash == NULL)
+        sim_real_clients_violation(&real->clients, "acked_data", "the trash cannot be listed at the end of the run");
+    json_array_foreach(trash, index, each)
+    {
+        sim_real_clients_audit_trashed(&real->clients, json_string_value(json_object_get(each, "path")),
+                                       (uint64_t)json_integer_value(json_object_get(each, "version")));
+    }
+    json_decref(trash);
+}
+
+/* Reads every file that must exist, and the trash. */
 static void audit(struct real *real)
 {
     const dfs_time_ns end = sim_real_now(&real->site) + SIM_REAL_COMMAND_LIMIT_NS;
 
     sim_real_clients_audit_begin(&real->clients);
+    audit_trash(real);
     while (!sim_real_clients_all_answered(&real->clients) && sim_real_now(&real->site) < end)
         step(real);
     sim_real_clients_audit_end(&real->clients);
@@ -210,17 +259,14 @@ static json_t *play(struct real *real, uint64_t seed)
 
     sim_real_events_init(&real->events, &real->daemons);
     sim_real_faults_init(&real->faults, &real->daemons, &real->events);
-    sim_real_clients_init(&real->clients, &real->site, real->scenario, seed);
     sim_real_site_zero(&real->site);
-    while (sim_real_now(&real->site) < sim_real_judge_from(real->scenario))
+    while (sim_real_judge_waits(&course, sim_real_now(&real->site)))
         step(real);
     course.replicated_at = settle(real, &course.stuck);
     audit(real);
     course.end = sim_real_now(&real->site);
     json_t *result = sim_real_judge(&course);
 
-    sim_real_mounts_down(&real->mounts); /* first: a worker cannot exit while its mount hangs */
-    sim_real_clients_close(&real->clients);
     sim_real_faults_close(&real->faults);
     sim_real_events_close(&real->events);
     return result;
@@ -243,8 +289,13 @@ json_t *sim_real_run(const struct sim_scenario *scenario, uint64_t seed, const c
     const pid_t keeper = keeper_start(&real);
 
     if (sim_real_daemons_up(&real.daemons, &real.site, scenario, ret_why) == DFS_OK &&
-        sim_real_mounts_up(&real.mounts, ret_why) == DFS_OK)
-        result = play(&real, seed);
+        sim_real_mounts_up(&real.mounts, ret_why) == DFS_OK) {
+        sim_real_clients_init(&real.clients, &real.site, scenario, seed);
+        if (sim_real_clients_preload(&real.clients, ret_why) == DFS_OK)
+            result = play(&real, seed);
+        sim_real_mounts_down(&real.mounts); /* first: a worker cannot exit while its mount hangs */
+        sim_real_clients_close(&real.clients);
+    }
     sim_real_daemons_down(&real.daemons);
     sim_real_site_close(&real.site);
     keeper_end(keeper);

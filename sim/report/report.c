@@ -282,7 +282,7 @@ static void print_lost(FILE *out, const json_t *result)
 
     if (count == 0)
         return;
-    (void)fprintf(out, "  lost         %lld file%s: ", count, count == 1 ? "" : "s");
+    (void)fprintf(out, "  lost         %lld file%s%s", count, count == 1 ? "" : "s", lost != NULL ? ": " : "");
     for (size_t i = 0; i < json_array_size(lost) && i < SHOWN_MAX; i++) {
         const json_t *file = json_array_get(lost, i);
 

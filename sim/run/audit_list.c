@@ -174,6 +174,9 @@ static void add_missing_trash(struct listing *listing, const struct sim_version 
         !sim_copies_are_kept(run, version) ||
         (listing->ns != NULL && meta_namespace_file(listing->ns, &version->file) != NULL))
         return;
+    /* The model of settings does not see the commands of a script. */
+    if (listing->is_last && SIM_EXEMPT(run, AUDIT_TRASH_ENDED, strstr(run->scenario->script, "trash_keep") != NULL))
+        return;
     if (SIM_EXEMPT(run, AUDIT_REWRITTEN, run->rolled_back_at != 0 && version->removed_at > run->rolled_back_at))
         return;
     struct sim_audit_file *file = add(listing, sim_ledger_path(&run->ledger, version->path), &version->file);

@@ -1,4 +1,4 @@
-/* balance.h - observes rebalancing: which transfers are moves, and how evenly the disks are filled. */
+/* balance.h - measures how evenly the disks are filled. */
 #ifndef DFS_SIM_RUN_BALANCE_H
 #define DFS_SIM_RUN_BALANCE_H
 

@@ -22,9 +22,6 @@
 #define BALANCE_LOOKS_MAX 10000
 #define DRAIN_LOOKS_MAX 1000
 
-/* `readable` fails if a file cannot be read within this time. */
-#define READ_WITHIN_NS (30 * DFS_SECONDS)
-
 /* How many reads one `readable` has running at a time. A client accepts some hundred commands. */
 #define READS_MAX 32
 
@@ -441,7 +438,7 @@ static bool waits_for_login(struct state *state)
 {
     struct sim_run *run = state->expects->run;
 
-    if (sim_run_time(run) >= (dfs_time_ns)state->expect->at_ns + READ_WITHIN_NS)
+    if (sim_run_time(run) >= (dfs_time_ns)state->expect->at_ns + SIM_READABLE_WITHIN_NS)
         return false;
     for (uint32_t i = 0; i < state->clients_count; i++) {
         if (sim_workload_login(run->workload, state->clients[i])) {
@@ -584,7 +581,7 @@ static bool is_read(const struct reading *reading)
     const struct sim_operation *operation = reading->operation;
 
     return operation != NULL && operation->answered_at != DFS_NEVER && operation->status == DFS_OK &&
-           operation->answered_at - operation->asked_at <= READ_WITHIN_NS && !shows_other_data(reading);
+           operation->answered_at - operation->asked_at <= SIM_READABLE_WITHIN_NS && !shows_other_data(reading);
 }
 
 /* Whether the read proves nothing, because the file was removed or replaced meanwhile. */

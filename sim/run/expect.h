@@ -7,6 +7,9 @@
 #include "sim/model/service.h"
 #include "sim/run/run.h"
 
+/* `readable` fails if a file cannot be read within this time. */
+#define SIM_READABLE_WITHIN_NS (30 * DFS_SECONDS)
+
 struct sim_expects *sim_expects_new(struct sim_run *run); /* adds its listener */
 void sim_expects_free(struct sim_expects *expects);
 void sim_expects_begin(struct sim_expects *expects); /* at time 0 */

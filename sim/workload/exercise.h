@@ -9,6 +9,7 @@
 
 #include "sim/workload/kernel.h"
 
-void sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels);
+/* Returns whether it has written files. */
+bool sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels);
 
 #endif

@@ -270,21 +270,20 @@ static void expectations_with_another_meaning_are_refused(void **state)
 {
 #define EXPECT(text) "{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"put\": \"a\"}],\n\"expect\": [" text "]}"
     (void)state;
-    no_form(EXPECT("{\"readable\": \"all\", \"at\": \"5s\"}"), "line 2: --real does not support the expectation");
-    no_form(EXPECT("{\"readable\": \"a\", \"at\": \"60s\"}"), "\"readable\" with a path");
+    no_form(EXPECT("{\"readable\": \"all\", \"at\": \"5s\", \"client\": \"c1\"}"), "line 2: --real does not support the expectation");
     no_form(EXPECT("{\"replicated\": \"a\", \"by\": \"5s\"}"), "\"replicated\" with a path");
     no_form(EXPECT("{\"event\": \"crashed\", \"at_most\": 0}"), "do not log it");
 #undef EXPECT
 }
 
-/* Judges one expectation of a run in which d1 crashed at 3 s, the only repair ended at 30 s, and the final check was
- * slow. */
+/* Judges one expectation of a run in which d1 crashed at 3 s, the only repair ended at 30 s, a move at 90 s, and
+ * the final check was slow. */
 static bool is_met(const char *expectation)
 {
     struct stage stage;
     struct sim_real_event repair = {SIM_EVENT_REPAIR_DONE, 1, 30 * DFS_SECONDS};
     struct sim_real_events events = {
-        .list = &repair, .count = 1, .evictions = json_array(), .copies = 1, .copies_last = repair.at};
+        .list = &repair, .count = 1, .evictions = json_array(), .copies = 1, .copies_last = 90 * DFS_SECONDS, .repairs_last = repair.at};
     const struct sim_real_faults faults = {.took_effect = (bool[]){true}};
     const struct sim_real_course course = {.scenario = &stage.scenario,
                                            .faults = &faults,

@@ -1,0 +1,435 @@
+/*
+ * Tests of the judges: each expectation of the language, crossed with the faults and writers that must make it fail.
+ *
+ * A cell must fail for the reason of its row, and its control, the same scenario without the fault, must pass. Each
+ * row also says whether --real accepts the expectation. Texts are JSON with ' for ", and @ for the writer's path.
+ */
+#include "sim/real/form.h"
+#include "sim/report/report.h"
+#include "sim/run/expect.h"
+#include "sim/scenario/scenario_internal.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define COUNT(array) (sizeof(array) / sizeof(array)[0])
+#define LIST(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* Writers ---------------------------------------------------------------------------------------------------------- */
+
+enum {
+    PUT = 1,       /* the plain one */
+    WORKLOAD = 2,  /* it writes at 3 s */
+    PRELOADED = 4, /* it has written before the run, so each backup has the file */
+    TRASH = 8,     /* its file is in the trash */
+    FILES = PUT | WORKLOAD | PRELOADED
+};
+
+struct writer {
+    unsigned kind;
+    const char *cluster;
+    const char *workload;
+    const char *path;
+};
+
+#define STEP(at, words) "{'at':'" at "','client':'c1'," words "}"
+#define WRITE(words) STEP("3s", words)
+#define THEN(words) "," STEP("4s", words)
+#define CALLS(script) "'calls':'s','script':'" script "'"
+#define FEATURES ",'features':true"
+#define BEHIND FEATURES ",'mount':{'write_behind':true}"
+
+static const struct writer writers[] = {
+    {PUT, "", WRITE("'put':'f'"), "f"},
+    {WORKLOAD, "", WRITE("'put':'f','stream':true"), "f"},
+    {WORKLOAD, FEATURES, WRITE("'put':'f','sparse':true,'size':'100KB'"), "f"},
+    {WORKLOAD, "", WRITE("'append':'f'"), "f"},
+    {WORKLOAD, "", WRITE("'put':'e'") THEN("'move':'e','to_path':'f'"), "f"},
+    {WORKLOAD, "", WRITE("'put':'d/f'") THEN("'rename':'d','to_path':'e'"), "e/f"},
+    {WORKLOAD, "", WRITE("'put':'f'") THEN("'remove':'f'") "," STEP("5s", "'restore':'f'"), "f"},
+    {WORKLOAD, "", WRITE("'edit':'f'"), "f"},
+    {WORKLOAD, "", WRITE("'log':'f'"), "f"},
+    {WORKLOAD, "", WRITE("'untar':'t'"), "t/0"},
+    {WORKLOAD, "", WRITE("'rsync':'t'"), "t/0"},
+    {WORKLOAD, FEATURES, WRITE("'database':'f'"), "f"},
+    {WORKLOAD, BEHIND, WRITE("'untar':'t'"), "t/0"},
+    {WORKLOAD, BEHIND, WRITE(CALLS("open a wc; write 0 64; fsync")), "s/a"},
+    {WORKLOAD, FEATURES, WRITE(CALLS("open a wc; write 0 64; close; link a b")), "s/b"},
+    {WORKLOAD, FEATURES ",'mounts':1,'libdfs':true",
+     "{'at':'3s','client':'c2'," CALLS("put a 8; open a w; write 0 64; close") "}", "s/a"},
+    {PRELOADED, ",'holds':{'files':3,'file':'1KB'}", "", "mix/1"},
+    {TRASH, "", WRITE("'put':'f'") THEN("'remove':'f'"), "f"},
+    {TRASH, "", WRITE(CALLS("open a wc; write 0 64; close; unlink a")), "s/a"},
+};
+
+/* Faults ----------------------------------------------------------------------------------------------------------- */
+
+#define AT(words) "{'at':'10s'," words "}"
+#define NEW_DISKS AT("'start_on':{'host':'data','disk':'new'}")
+#define DESTROY NEW_DISKS, AT("'crash':'data'"), AT("'bit_rot':{'host':'data','blocks':100}")
+#define ROLL_BACK AT("'start_on':{'host':'meta','disk':'older','taken':'1s','restored':true}")
+#define SILENCE(host) \
+    AT("'crash':'" host "'"), AT("'pause':'" host "','for':'9s'"), AT("'partition':['" host "','rest']"), \
+        AT("'drop':{'from':'" host "','message':'HEARTBEAT'}")
+#define BLINK(words) AT(words ",'for':'8s'")
+#define OUTAGES BLINK("'crash':'meta'"), BLINK("'pause':'meta'"), BLINK("'partition':['meta','clients']"), \
+        BLINK("'crash':'data'")
+#define DRAIN "{'at':'12s','drain':'d1'}"
+
+/* Rows ------------------------------------------------------------------------------------------------------------- */
+
+struct row {
+    const char *expect;
+    const char *reason; /* a part of the expectation's message */
+    unsigned writers;
+    const char *const *faults;
+    const char *refusal; /* a part of the message of --real; NULL: it accepts the expectation */
+    const char *cluster; /* these three are also in the control; NULL: none */
+    const char *workload;
+    const char *setting; /* a fault */
+    const char *rest;    /* further keys of the scenario */
+};
+
+#define MIX "{'from':'1s','to':'19s','rate':5,'paths':3,'size':'1KB','mix':{'put':1,'get':1}}"
+#define HELD ",'holds':{'files':20,'file':'10KB'}"
+#define ALLOW_LOSS ",{'lost':{'at_most':100}}"
+
+static const struct row rows[] = {
+    {.expect = "{'lost':{'at_most':0}}", "expected at most 0", FILES | TRASH, LIST(DESTROY), NULL},
+    {.expect = "{'lost':{'at_most':0}}", "expected at most 0", PUT | WORKLOAD | TRASH, LIST(ROLL_BACK), NULL},
+    /* A loss is counted even if no client is left to read the file, or the checker is off. */
+    {.expect = "{'lost':{'at_most':0}}", "expected at most 0", FILES | TRASH,
+     LIST(NEW_DISKS ",{'at':'15s','crash':'clients'}", NEW_DISKS ",{'at':'15s','crash':'meta'}"), NULL},
+    {.expect = "{'lost':{'at_most':0}}", "expected at most 0", PUT | TRASH, LIST(DESTROY), NULL,
+     .rest = ",'without':{'acked_data':'a test'}"},
+    {.expect = "{'lost':'@'}", "was not lost", FILES | TRASH, LIST("{'at':'15s','restart':'data'}"), "\"lost\" with a path",
+     .setting = AT("'crash':'data'")},
+    {.expect = "{'readable':'all','at':'15s'}", "was not read", FILES, LIST(DESTROY, AT("'crash':'meta'"), AT("'crash':'clients'")), NULL},
+    {.expect = "{'readable':'@','at':'15s'}", "was not read", PUT | WORKLOAD, LIST(NEW_DISKS, ROLL_BACK), NULL},
+    {.expect = "{'readable':'f','at':'15s'}" ALLOW_LOSS, "older or wrong data", PUT, LIST(ROLL_BACK), NULL,
+     .workload = STEP("0s", "'put':'f'")},
+    {.expect = "{'readable':'all','at':'15s','client':'c2'}", "was not read", PUT | PRELOADED,
+     LIST(AT("'crash':'c2'"), AT("'partition':['c2','data']"), AT("'partition':['c2','meta']")), "with a client"},
+    {.expect = "{'replicated':'all','by':'15s'}", "under-replicated", FILES, LIST(DESTROY), NULL},
+    {.expect = "{'replicated':'@','by':'15s'}", "under-replicated", FILES, LIST(NEW_DISKS), "\"replicated\" with a path"},
+    {.expect = "{'replicated':'all','by':'11s'}", "under-replicated", PUT,
+     LIST(AT("'crash':'d1'"), AT("'pause':'d1'"), AT("'partition':['d1','rest']"), AT("'leave':'d1'"),
+          AT("'bit_rot':{'host':'d1','blocks':100}")),
+     NULL, HELD},
+    {.expect = "{'never_evicted':'d1'}", "d1 was evicted", PUT,
+     LIST(SILENCE("d1"), "{'at':'19900ms','crash':'d1'}", "{'at':'19900ms','partition':['d1','rest']}",
+          AT("'crash':['meta','d1']") ",{'at':'11s','restart':'meta'}"),
+     NULL},
+    {.expect = "{'evicted':'d1','from':'11s','to':'14s'}", "was not evicted", PUT,
+     LIST("{'at':'5s','crash':'d1'}", "{'at':'9s','pause':'meta','for':'8s'}"), NULL,
+     .setting = AT("'partition':['d1','rest']")},
+    {.expect = "{'joined':'d1','from':'14s','to':'18s'}", "did not become ACTIVE", PUT,
+     LIST("{'at':'12s','partition':['d1','meta']}", "{'at':'12s','crash':'meta','for':'7s'}",
+          "{'at':'12s','drop':{'from':'d1','message':'JOIN'}}"),
+     NULL, .setting = AT("'crash':'d1','for':'4s'")},
+    {.expect = "{'operation':'x','is':'OK'}", "x ", PUT, LIST(DESTROY, ROLL_BACK, AT("'crash':'c1'"), AT("'crash':'meta'")), NULL,
+     .workload = STEP("15s", "'get':'f','id':'x'")},
+    {.expect = "{'operation':'x','is':'OK'}", "x ended with", PUT, LIST(DESTROY), NULL,
+     .workload = "{'at':'15s','client':'c2','read':'f','id':'x'}"},
+    {.expect = "{'repairs':{'at_most':0}}", "expected at most 0", PUT,
+     LIST(AT("'crash':'d1'"), AT("'drain':'d1'"), AT("'start_on':{'host':'d1','disk':'new'}"),
+          "{'at':'19900ms','crash':'d1'}"),
+     NULL, HELD},
+    {.expect = "{'repairs':{'at_least':1}}", "expected at least 1", PUT, LIST("{'at':'10500ms','restart':'d1'}"), NULL, HELD,
+     .setting = AT("'crash':'d1'")},
+    {.expect = "{'event':'evicted','at_most':0}", "expected at most 0", PUT, LIST(SILENCE("d1")), NULL},
+    /* The window ends long after the cluster has become idle. */
+    {.expect = "{'event':'scrub_done','from':'40s','to':'100s','at_most':0}", "expected at most 0", PUT,
+     LIST(AT("'leave':'d1','for':'1s','config':{'scrub_interval':'1m'}")), NULL, HELD},
+    {.expect = "{'event':'get_done','from':'12s','to':'16s','at_least':1}", "expected at least 1", PUT, LIST(OUTAGES),
+     "do not log it", .workload = MIX},
+    {.expect = "{'operations':'put','within':'1s'}", "were expected", PUT, LIST(OUTAGES), NULL, .workload = MIX},
+    {.expect = "{'operations':'get','succeed':0.9}" ALLOW_LOSS, "were expected", PUT, LIST(AT("'crash':'data'")), NULL,
+     .workload = MIX},
+    {.expect = "{'operations':'put','longest_gap':'5s'}", "no put succeeded", PUT, LIST(OUTAGES), NULL, .workload = MIX},
+    {.expect = "{'operations':'edit','longest_gap':'5s'}", "no edit succeeded", PUT, LIST(OUTAGES), NULL,
+     .workload = "{'from':'1s','to':'19s','rate':3,'paths':3,'size':'1KB','mix':{'edit':1}}"},
+    {.expect = "{'balanced':0.5,'by':'19s'}", "than its share", PUT,
+     LIST("{'at':'1s','crash':'d1'},{'at':'18s','start_on':{'host':'d1','disk':'new'}}",
+          "{'at':'1s','drain':'d1','for':'17s'}"),
+     "\"balanced\"", HELD},
+    {.expect = "{'drained':'d1','by':'19s'}", "not fully replicated on other servers", FILES | TRASH,
+     LIST(AT("'crash':'d2'"), AT("'partition':['d2','rest']")), "\"drained\"", ",'replication':3",
+     .workload = "{'at':'1s','repeat':'100ms','until':'2s','put':'p{n}','size':'1KB'}", .setting = DRAIN},
+    {.expect = "{'drained':'d1','by':'19s'}", "not fully replicated on other servers", PUT,
+     LIST(AT("'disk_full':'data'"), AT("'drop':{'from':'meta','message':'COPY'},'for':'9500ms'")), "\"drained\"", HELD,
+     .setting = DRAIN},
+    {.expect = "{'drained':'d1','by':'19s'}", "no leader was draining", PUT, LIST(AT("'crash':'meta'")), "\"drained\"", HELD,
+     .setting = DRAIN},
+    {.expect = "{'verified':'all'}", "were not read back", FILES | TRASH,
+     LIST(AT("'crash':'clients'"), AT("'crash':'meta'"), AT("'partition':['clients','meta']")), "\"verified\""},
+    {.expect = "{'verified':'all'}", "final steps were skipped", PUT, LIST(AT("'slow':{'host':'d1'}")), "\"verified\"", FEATURES,
+     .rest = ",'operator':{'lifecycle':10,'commands':5,'quotas':5}"},
+    {.expect = "{'verified':'all'}", "\"bursts\" were skipped", PUT, LIST(AT("'crash':'d1'")), "\"verified\"",
+     ",'mounts':2" FEATURES ",'mount':{'exercise':1,'bursts':1}"},
+    {.expect = "{'verified':'all'}", "were impossible", PUT, LIST("{'at':'10s','start_on':{'host':'meta','disk':'older','taken':'1s','restored':true}}"), "\"verified\"",
+     .workload = STEP("2s", CALLS("open a wc; close")) "," STEP("18s", CALLS("open a r; read 0 8"))},
+};
+
+/* Running ---------------------------------------------------------------------------------------------------------- */
+
+#define TEXT_BYTES 2048
+
+static const char *or_empty(const char *text)
+{
+    return text != NULL ? text : "";
+}
+
+static const char *comma(const char *left, const char *right)
+{
+    return or_empty(left)[0] != '\0' && or_empty(right)[0] != '\0' ? "," : "";
+}
+
+static void read_text(const char *text, const char *path, struct sim_scenario *scenario)
+{
+    struct dfs_conf_error error = {.text = ""};
+    char json[2 * TEXT_BYTES];
+    size_t at = 0;
+
+    for (const char *from = text; *from != '\0'; from++) {
+        if (*from == '@')
+            at += (size_t)snprintf(json + at, sizeof json - at, "%s", path);
+        else
+            json[at++] = *from == '\'' ? '"' : *from;
+    }
+    if (sim_scenario_read(scenario, "cell", json, at, 1, &error) != DFS_OK)
+        fail_msg("%s: %s", text, error.text);
+}
+
+/* Returns the result as a new reference. */
+static json_t *run_text(const char *text, const char *path)
+{
+    const struct sim_run_options options = {.seed = 1};
+    struct sim_scenario scenario;
+
+    read_text(text, path, &scenario);
+    struct sim_run *run = sim_run_new(&scenario, &options);
+
+    sim_run_go(run);
+    json_t *result = sim_run_json(run);
+
+    sim_run_free(run);
+    sim_scenario_close(&scenario);
+    return result;
+}
+
+static const char *text_at(const json_t *object, const char *key)
+{
+    return or_empty(json_string_value(json_object_get(object, key)));
+}
+
+/* `fault` NULL: the control. Returns 1 and prints the cell if it is wrong, so that a test shows all wrong ones. */
+static unsigned is_wrong(const struct row *row, const struct writer *writer, const char *fault)
+{
+    char text[TEXT_BYTES];
+
+    (void)snprintf(text, sizeof text,
+                   "{'dfs_scenario':1,'duration':'20s','cluster':{'data':4,'clients':2,'config':{'scrypt_n':16,"
+                   "'heartbeat_interval':'1s','repair_grace':'2s'}%s%s},'workload':[%s%s%s],'faults':[%s%s%s],"
+                   "'expect':[%s]%s}",
+                   writer->cluster, or_empty(row->cluster), writer->workload, comma(writer->workload, row->workload),
+                   or_empty(row->workload), or_empty(row->setting), comma(row->setting, fault), or_empty(fault),
+                   row->expect, or_empty(row->rest));
+    json_t *result = run_text(text, writer->path);
+    const json_t *judged = json_array_get(json_object_get(result, "expectations"), 0);
+    const json_t *violation = json_array_get(json_object_get(result, "violations"), 0);
+    const bool is_right = fault == NULL ? sim_result_verdict(result) == SIM_PASS
+                                        : sim_result_verdict(result) == SIM_FAIL && violation == NULL &&
+                                              json_is_false(json_object_get(judged, "ok")) &&
+                                              strstr(text_at(judged, "message"), row->reason) != NULL;
+
+    if (!is_right)
+        print_error("%s %s\n  %s: %s %s\n", fault == NULL ? "control" : "cell", strstr(text, "'2s'}") + 5,
+                    text_at(result, "verdict"), text_at(result, "reason"), text_at(violation, "message"));
+    json_decref(result);
+    return !is_right;
+}
+
+static void read_row(const struct row *row, struct sim_scenario *scenario)
+{
+    char text[TEXT_BYTES];
+
+    (void)snprintf(text, sizeof text,
+                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2},'workload':[%s],\n'expect':[%s]}",
+                   STEP("1s", "'put':'f','id':'x'"), row->expect);
+    read_text(text, "f", scenario);
+}
+
+/* Tests ------------------------------------------------------------------------------------------------------------ */
+
+static void each_expectation_of_the_language_has_a_row(void **state)
+{
+    unsigned kinds = 0;
+
+    (void)state;
+    for (size_t i = 0; i < sim_expect_table.rows_count; i++) {
+        const struct dfs_conf_key *key = &sim_expect_table.rows[i];
+        bool has_row = false;
+        char quoted[64];
+
+        (void)snprintf(quoted, sizeof quoted, "'%s':", key->name);
+        for (const struct row *row = rows; row < rows + COUNT(rows); row++) {
+            const char *found = strstr(row->expect, quoted);
+
+            has_row |= key->group != 0 ? found == row->expect + 1 : found != NULL;
+        }
+        if (!has_row)
+            fail_msg("no row shows that \"%s\" can fail", key->name);
+        kinds += key->group != 0;
+    }
+    assert_int_equal(kinds, SIM_EXPECT_COUNT);
+}
+
+static void each_cell_fails_and_its_control_passes(void **state)
+{
+    unsigned cells = 0;
+    unsigned controls = 0;
+    unsigned wrong = 0;
+
+    (void)state;
+    for (const struct row *row = rows; row < rows + COUNT(rows); row++) {
+        for (const struct writer *writer = writers; writer < writers + COUNT(writers); writer++) {
+            if ((row->writers & writer->kind) == 0)
+                continue;
+            wrong += is_wrong(row, writer, NULL);
+            controls++;
+            for (const char *const *fault = row->faults; *fault != NULL; fault++, cells++)
+                wrong += is_wrong(row, writer, *fault);
+        }
+    }
+    print_message("%d expectations, %zu rows, %zu writers: %u cells and %u controls\n", SIM_EXPECT_COUNT, COUNT(rows),
+                  COUNT(writers), cells, controls);
+    assert_int_equal(wrong, 0);
+}
+
+static void real_runs_accept_or_refuse_each_row(void **state)
+{
+    (void)state;
+    for (const struct row *row = rows; row < rows + COUNT(rows); row++) {
+        struct dfs_why why = {.text = ""};
+        struct sim_scenario scenario;
+
+        read_row(row, &scenario);
+        const enum dfs_status status = sim_real_form(&scenario, &why);
+
+        if (row->refusal == NULL ? status != DFS_OK
+                                 : strstr(why.text, row->refusal) == NULL || strstr(why.text, "line 2: ") == NULL)
+            fail_msg("%s: %s", row->expect, status == DFS_OK ? "accepted" : why.text);
+        sim_scenario_close(&scenario);
+    }
+}
+
+/* The final steps -------------------------------------------------------------------------------------------------- */
+
+#define FINAL(cluster, rest) "{'dfs_scenario':1,'duration':'5s','cluster':{'data':3,'clients':2" cluster "}," rest "}"
+#define WIPE "'data load new; data start; sleep 5s'"
+
+static json_int_t figure(const json_t *result, const char *name)
+{
+    return json_integer_value(json_object_get(json_object_get(result, "stats"), name));
+}
+
+/* These write after the faults of the scenario, so a script destroys the disks. */
+static void files_of_the_final_steps_are_audited(void **state)
+{
+#define BOTH(cluster, rest, script) \
+    {FINAL(FEATURES cluster, rest ",'script':['" script "']"), FINAL(FEATURES cluster, rest ",'script':['" script "'," WIPE "]")}
+    static const char *const scenarios[][2] = {
+        BOTH("", "'workload':[]", "client a; a PUT path=f data=a10"),
+        BOTH("", "'workload':[]", "client a; a PUT path=f data=a10; a REMOVE path=f"),
+        BOTH("", "'workload':[]", "mount m; m GET_ATTRIBUTES node=1; m CREATE name=f as f; m WRITE @f data=a9; m SYNC @f"),
+        BOTH("", "'workload':[" WRITE("'put':'f'") "]", "sleep 1s"),
+        BOTH("", "'operator':{'lifecycle':20}", "sleep 1s"),
+        BOTH("", "'operator':{'quotas':20}", "sleep 1s"),
+        BOTH("", "'operator':{'commands':20}", "sleep 1s"),
+        BOTH(",'mounts':2,'mount':{'exercise':2}", "'workload':[]", "sleep 1s"),
+        BOTH(",'mounts':2,'mount':{'bursts':2,'write_behind':true}", "'workload':[]", "sleep 1s"),
+    };
+#undef BOTH
+
+    (void)state;
+    for (size_t i = 0; i < 2 * COUNT(scenarios); i++) {
+        const bool is_wiped = i % 2 != 0;
+        json_t *result = run_text(scenarios[i / 2][is_wiped], "@");
+        const json_int_t read = figure(result, "files_read_back") + figure(result, "trash_read_back");
+
+        if (is_wiped ? figure(result, "files_lost") == 0 || sim_result_verdict(result) != SIM_FAIL
+                     : read == 0 || sim_result_verdict(result) != SIM_PASS)
+            fail_msg("%s: %s, %d read: %s", scenarios[i / 2][is_wiped], text_at(result, "verdict"), (int)read,
+                     text_at(result, "reason"));
+        json_decref(result);
+    }
+}
+
+/* Asserts the verdict, and a part of the result's JSON. */
+static void shows(const char *text, enum sim_verdict_kind verdict, const char *part)
+{
+    json_t *result = run_text(text, "");
+    char *json = json_dumps(result, JSON_COMPACT);
+
+    if (sim_result_verdict(result) != verdict || strstr(json, part) == NULL)
+        fail_msg("%s: no %s in %s: %s", text, part, text_at(result, "verdict"), strstr(json, "\"lost\""));
+    free(json);
+    json_decref(result);
+}
+
+static void a_result_says_what_was_not_checked(void **state)
+{
+#define MANY ",'holds':{'files':150,'file':'1KB'}"
+    (void)state;
+    shows(FINAL(MANY, "'workload':[]"), SIM_PASS, "\"unchecked\":{\"sample\":");
+    shows(FINAL(MANY, "'expect':[{'verified':'all'}]"), SIM_PASS, "\"files_read_back\":150");
+    shows(FINAL("", "'script':['client a; a PUT path=f data=a10; meta stop']"), SIM_PASS, "\"last_files\":\"1 ");
+    shows(FINAL("", "'faults':[{'at':'1s','restart':'d1'}],'script':['sleep 1s']"), SIM_VACUOUS, "script was skipped");
+    shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of step 0");
+#undef MANY
+}
+
+static void a_loss_names_its_fault(void **state)
+{
+#define AFTER(fault) \
+    FINAL("", "'workload':[" STEP("2s", "'put':'f'") "],'faults':[{'at':'1s','slow':{'host':'d1'},'for':'2s'},{'at':'4s'," fault "}]")
+    (void)state;
+    shows(AFTER("'start_on':{'host':'data','disk':'new'}"), SIM_FAIL, "\"fault 1, start_on at 4.000 s\"");
+    shows(AFTER("'crash':'data'"), SIM_FAIL, "\"fault 1, crash at 4.000 s\"");
+    shows(AFTER("'bit_rot':{'host':'data','blocks':9}"), SIM_FAIL, "\"fault 1, bit_rot at 4.000 s\"");
+    shows(AFTER("'start_on':{'host':'meta','disk':'older','taken':'1s','restored':true}"), SIM_FAIL,
+          "\"fault 1, start_on at 4.000 s\"");
+#undef AFTER
+}
+
+/* The repair of the other blocks cannot end within `settle`. */
+static void a_run_that_is_stuck_counts_its_losses(void **state)
+{
+    (void)state;
+    shows("{'dfs_scenario':1,'duration':'5s','settle':'10s','cluster':{'data':5,'replication':2,"
+          "'holds':{'files':50,'file':'1KB'},'config':{'repair_grace':'1h'}},'faults':[{'at':'1s','crash':['d1','d2']}]}",
+          SIM_FAIL, "\"lost\":[{");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_expectation_of_the_language_has_a_row),
+        cmocka_unit_test(each_cell_fails_and_its_control_passes),
+        cmocka_unit_test(real_runs_accept_or_refuse_each_row),
+        cmocka_unit_test(files_of_the_final_steps_are_audited),
+        cmocka_unit_test(a_result_says_what_was_not_checked),
+        cmocka_unit_test(a_loss_names_its_fault),
+        cmocka_unit_test(a_run_that_is_stuck_counts_its_losses),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
