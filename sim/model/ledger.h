@@ -145,7 +145,7 @@ struct sim_path {
     enum dfs_status mount_status; /* of that read, if it failed */
     enum sim_finding finding;
     uint32_t unread; /* its place among the lost files, from 1; 0: none of its versions is lost */
-    char name[]; /* not a fixed size, so that paths lie close together in memory */
+    char name[];     /* not a fixed size, so that paths lie close together in memory */
 };
 
 struct sim_ledger_violation {

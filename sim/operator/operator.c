@@ -126,7 +126,8 @@ static bool has_enough_servers(struct sim_run *run)
 {
     struct sim_host_set active;
 
-    if (!SIM_EXEMPT(run, OPERATOR_FEW_SERVERS, sim_copies_active(run, &active) < run->cluster->options.settings.replication))
+    if (!SIM_EXEMPT(run, OPERATOR_FEW_SERVERS,
+                    sim_copies_active(run, &active) < run->cluster->options.settings.replication))
         return true;
     sim_run_unchecked(run, "operator", "the operator's final writes were skipped, because too few servers were active");
     return false;
@@ -144,8 +145,9 @@ bool sim_operator_finish(struct sim_operator *admin)
 
     if (SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, !is_predictable(run))) {
         if (writes || words->status_ns > 0 || words->accounts_ns > 0 || words->shutdown)
-            sim_run_unchecked(run, "operator",
-                              "the operator's final steps were skipped, because of a lasting fault or an older protocol");
+            sim_run_unchecked(
+                run, "operator",
+                "the operator's final steps were skipped, because of a lasting fault or an older protocol");
         return false;
     }
     (void)sim_console_call(console, DFS_CLIENT_CLOSE, NULL, 0);

@@ -389,8 +389,8 @@ static struct sim_operation *ask(struct sim_real_clients *clients, enum sim_oper
                                  const char *path, const char *to_path, uint64_t size)
 {
     struct sim_operation *operation =
-        sim_ledger_ask(&clients->ledger, kind, kind >= SIM_OP_PROGRAMS ? client % clients->mounts : client, path, to_path,
-                       sim_real_now(clients->site));
+        sim_ledger_ask(&clients->ledger, kind, kind >= SIM_OP_PROGRAMS ? client % clients->mounts : client, path,
+                       to_path, sim_real_now(clients->site));
 
     if (kind == SIM_OP_PUT)
         sim_ledger_put(&clients->ledger, operation, sim_mix(clients->seed, operation->number), size);
@@ -557,7 +557,8 @@ void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_re
         else
             task_add(clients, (dfs_time_ns)work->at_ns)->work = work;
     }
-    for (const struct sim_expect *expect = scenario->expects; expect < scenario->expects + scenario->expects_count; expect++) {
+    for (const struct sim_expect *expect = scenario->expects; expect < scenario->expects + scenario->expects_count;
+         expect++) {
         if (expect->kind != SIM_EXPECT_READABLE)
             continue;
         struct sim_real_task *task = task_add(clients, (dfs_time_ns)expect->at_ns);
@@ -751,12 +752,13 @@ void sim_real_clients_audit_end(struct sim_real_clients *clients)
         if (answered && operation->wanted_version != 0 && operation->status == DFS_NOT_FOUND)
             continue; /* it has expired since it was listed */
         if (answered && operation->kind == SIM_OP_READ && operation->status == DFS_NOT_FOUND)
-            continue; /* close_told has judged whether the file may be missing */
+            continue;                     /* close_told has judged whether the file may be missing */
         if (operation->path->unread == 0) /* each name counts once */
             operation->path->unread = (uint32_t)++clients->unread;
         if (sim_expect_means_loss(clients->scenario, operation->path->name))
             continue;
-        (void)snprintf(text, sizeof text, "\"%s\"%s cannot be read back: %s", operation->path->name, operation->wanted_version != 0 ? " in the trash" : "",
+        (void)snprintf(text, sizeof text, "\"%s\"%s cannot be read back: %s", operation->path->name,
+                       operation->wanted_version != 0 ? " in the trash" : "",
                        answered ? dfs_status_name(operation->status) : "timed out");
         sim_real_clients_violation(clients, "acked_data", text);
     }

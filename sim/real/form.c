@@ -233,15 +233,18 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
     const struct sim_holds_plan held = sim_holds_plan(scenario);
 
     if (scenario->cluster.scale > 1 || scenario->cluster.holds.full_ppb > 0 || held.files > SIM_REAL_HELD_FILES_MAX ||
-        (held.files > 0 && (held.file_bytes > SIM_REAL_FILE_BYTES_MAX || held.files * held.file_bytes > SIM_REAL_HELD_BYTES_MAX))) {
-        dfs_why_set(ret_why,
-                    "--real uploads the files of \"holds\", so it supports at most %d files, %d MB each and %d MB in all, "
-                    "and neither \"full\" nor \"scale\"",
-                    SIM_REAL_HELD_FILES_MAX, SIM_REAL_FILE_BYTES_MAX / 1000000, SIM_REAL_HELD_BYTES_MAX / 1000000);
+        (held.files > 0 &&
+         (held.file_bytes > SIM_REAL_FILE_BYTES_MAX || held.files * held.file_bytes > SIM_REAL_HELD_BYTES_MAX))) {
+        dfs_why_set(
+            ret_why,
+            "--real uploads the files of \"holds\", so it supports at most %d files, %d MB each and %d MB in all, "
+            "and neither \"full\" nor \"scale\"",
+            SIM_REAL_HELD_FILES_MAX, SIM_REAL_FILE_BYTES_MAX / 1000000, SIM_REAL_HELD_BYTES_MAX / 1000000);
         return DFS_BAD_CONFIG;
     }
     if (scenario->admin.status_ns > 0 || scenario->admin.accounts_ns > 0 || scenario->admin.commands > 0 ||
-        scenario->admin.quotas > 0 || scenario->admin.lifecycle + scenario->admin.lifecycle_acls > 0 || scenario->admin.shutdown) {
+        scenario->admin.quotas > 0 || scenario->admin.lifecycle + scenario->admin.lifecycle_acls > 0 ||
+        scenario->admin.shutdown) {
         dfs_why_set(ret_why, "--real does not support the key \"operator\"");
         return DFS_BAD_CONFIG;
     }
@@ -297,10 +300,11 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
     for (size_t i = 0; i < scenario->works_count; i++) {
         if (work_is_real(&scenario->works[i]))
             continue;
-        dfs_why_set(ret_why,
-                    "line %u: --real does not support this step (only put, get, stat, "
-                    "list, move, remove, read, edit, log, untar, rsync and database, with a valid token and without \"sparse\", \"if_absent\" or \"version\")",
-                    scenario->works[i].line);
+        dfs_why_set(
+            ret_why,
+            "line %u: --real does not support this step (only put, get, stat, "
+            "list, move, remove, read, edit, log, untar, rsync and database, with a valid token and without \"sparse\", \"if_absent\" or \"version\")",
+            scenario->works[i].line);
         return DFS_BAD_CONFIG;
     }
     return sim_real_mounts_used(scenario) > 0 ? check_mounts(scenario, ret_why) : DFS_OK;

@@ -145,7 +145,8 @@ static int by_time(const void *a, const void *b)
 }
 
 /* Tells whether clients were served as expected. The ledger of a real run forgets no operation. */
-static bool served(const struct sim_real_course *course, const struct sim_expect *expect, struct dfs_why *ret_measured, struct dfs_why *ret_vacuous)
+static bool served(const struct sim_real_course *course, const struct sim_expect *expect, struct dfs_why *ret_measured,
+                   struct dfs_why *ret_vacuous)
 {
     const struct sim_ledger *ledger = &course->clients->ledger;
     struct moment *moments = dfs_alloc_zero_array(2 * ledger->operations_count + 1, sizeof *moments);
@@ -170,7 +171,8 @@ static bool served(const struct sim_real_course *course, const struct sim_expect
     }
     dfs_free(moments);
     sim_service_end(&service, course->end);
-    sim_expect_operations_vacuity(expect, &service, course->scenario->duration_ns, ret_vacuous->text, sizeof ret_vacuous->text);
+    sim_expect_operations_vacuity(expect, &service, course->scenario->duration_ns, ret_vacuous->text,
+                                  sizeof ret_vacuous->text);
     return sim_expect_served(expect, &service, ret_measured->text, sizeof ret_measured->text);
 }
 
@@ -179,7 +181,8 @@ static bool readable(const struct sim_real_course *course, const struct sim_expe
 {
     uint64_t reads;
 
-    if (!sim_real_clients_have_read(course->clients, expect, SIM_READABLE_WITHIN_NS + SIM_REAL_SLACK_NS, &reads, ret_measured))
+    if (!sim_real_clients_have_read(course->clients, expect, SIM_READABLE_WITHIN_NS + SIM_REAL_SLACK_NS, &reads,
+                                    ret_measured))
         return false;
     if (reads == 0)
         dfs_why_set(expect->all ? ret_vacuous : ret_measured, "there was no acknowledged file to read");
@@ -252,7 +255,8 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
 
 /* Judges all expectations, in the form of `run --json`. One that is not met, or could not fail, makes *verdict worse and
  * adds a line to `reason`. */
-static json_t *expectations(const struct sim_real_course *course, enum sim_verdict_kind *verdict, char *reason, size_t room)
+static json_t *expectations(const struct sim_real_course *course, enum sim_verdict_kind *verdict, char *reason,
+                            size_t room)
 {
     json_t *list = json_array();
 
@@ -324,7 +328,9 @@ static bool is_vacuous(const struct sim_real_course *course, char *reason, size_
 json_t *sim_real_judge(const struct sim_real_course *course)
 {
     const struct sim_real_events *events = course->events;
-    enum sim_verdict_kind verdict = json_array_size(course->clients->violations) > 0 ? SIM_FAIL : course->stuck != NULL ? SIM_STUCK : SIM_PASS;
+    enum sim_verdict_kind verdict = json_array_size(course->clients->violations) > 0 ? SIM_FAIL
+                                    : course->stuck != NULL                          ? SIM_STUCK
+                                                                                     : SIM_PASS;
     char reason[2048] = "";
 
     if (course->stuck != NULL)
@@ -345,7 +351,8 @@ json_t *sim_real_judge(const struct sim_real_course *course)
     (void)json_object_set_new(json_object_get(result, "repairs"), "first_at_ms",
                               events->copies > 0 ? json_integer((json_int_t)(events->copies_first / DFS_MILLISECONDS))
                                                  : json_null());
-    (void)json_object_set_new(json_object_get(result, "stats"), "files_lost", json_integer((json_int_t)course->clients->unread));
+    (void)json_object_set_new(json_object_get(result, "stats"), "files_lost",
+                              json_integer((json_int_t)course->clients->unread));
     (void)json_object_set(result, "leaders", events->leaders);
     (void)json_object_set_new(result, "without", sim_scenario_without_json(course->scenario));
     if (reason[0] != '\0')

@@ -224,7 +224,8 @@ struct sim_copies_count {
 /* Counts the copies of all blocks, or only of those at `path` if it is not NULL. */
 void sim_copies_look(struct sim_run *run, const char *path, struct sim_copies_count *ret_count);
 
-/* The same with `servers` in place of the active servers. A block needs one replica even if that set is empty. */
+/* The same with `servers` in place of the active servers. A block needs one replica even if that set is empty.
+ * Uncertain versions count if the leader has them. */
 void sim_copies_look_on(struct sim_run *run, const char *path, const struct sim_host_set *servers,
                         struct sim_copies_count *ret_count);
 

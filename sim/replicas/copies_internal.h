@@ -99,6 +99,7 @@ void sim_commits_step(struct sim_copies *copies);
 /* In copies_versions.c. */
 void sim_versions_init(struct sim_copies *copies);
 void sim_versions_close(struct sim_copies *copies);
+bool sim_versions_is_current(const struct sim_run *run, const struct dfs_id *file); /* for the leader; false: none */
 void sim_versions_on_trace(struct sim_copies *copies, const struct dfs_trace *trace);
 void sim_versions_on_done(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_versions_on_purge(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);

@@ -182,6 +182,13 @@ static bool is_current(const struct dfs_meta *meta, const struct dfs_id *file)
     return version != NULL && version->path != 0 && version->trash == 0;
 }
 
+bool sim_versions_is_current(const struct sim_run *run, const struct dfs_id *file)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+
+    return meta != NULL && dfs_meta_is_ready(meta) && is_current(meta, file);
+}
+
 /* A spill and an edit of a removed file have no trace. Neither has a commit whose sync a crash has interrupted. */
 void sim_versions_on_done(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
 {

@@ -277,10 +277,12 @@ static void report_gaps(const struct judging *judging, enum sim_audit_pass pass)
         sim_run_verdict(run, SIM_VACUOUS, "%llu stored files (such as %s) could not be verified at the end, because %s",
                         (unsigned long long)cut_off->count, cut_off->example, why);
     if (SIM_EXEMPT(run, AUDIT_OLD_PROTOCOL, judging->too_old.count > 0))
-        sim_run_unchecked(run, "protocol", "%llu %s (such as %s) were not read back, because they need a newer protocol",
+        sim_run_unchecked(run, "protocol",
+                          "%llu %s (such as %s) were not read back, because they need a newer protocol",
                           (unsigned long long)judging->too_old.count, subjects[pass], judging->too_old.example);
     if (SIM_EXEMPT(run, AUDIT_SAMPLE, judging->unsampled.count > 0))
-        sim_run_unchecked(run, "sample", "%llu of the %llu preloaded files were checked on the disks, but not read back",
+        sim_run_unchecked(run, "sample",
+                          "%llu of the %llu preloaded files were checked on the disks, but not read back",
                           (unsigned long long)judging->unsampled.count, (unsigned long long)run->files_held);
 }
 

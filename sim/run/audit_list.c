@@ -109,7 +109,8 @@ static void add_from_leader(struct listing *listing)
  * is required, as it is by the checker acked_data. */
 static bool must_be_known(const struct sim_run *run, const struct sim_version *version)
 {
-    return sim_nemesis_may_have_lost_changes(run->nemesis) || !SIM_EXEMPT(run, AUDIT_UNCERTAIN, version->uncertain || version->blocks_count == 0);
+    return sim_nemesis_may_have_lost_changes(run->nemesis) ||
+           !SIM_EXEMPT(run, AUDIT_UNCERTAIN, version->uncertain || version->blocks_count == 0);
 }
 
 /* Whether a file that was written later has taken its path. */

@@ -30,7 +30,7 @@
 struct reading {
     const struct sim_path *path;
     const struct sim_version *version; /* NULL: the ledger requires the file */
-    struct sim_operation *operation; /* NULL: not begun */
+    struct sim_operation *operation;   /* NULL: not begun */
 };
 
 struct state {
@@ -630,8 +630,7 @@ static void decide_readable(struct state *state)
             state->ok = false;
             state->at = operation != NULL ? operation->asked_at - run->zero : (dfs_time_ns)state->expect->at_ns;
             (void)snprintf(state->message, sizeof state->message, "%s was not read within 30 s: %s",
-                           state->readings[i].path->name,
-                           why_unread(&state->readings[i]));
+                           state->readings[i].path->name, why_unread(&state->readings[i]));
         }
     }
 }
@@ -751,6 +750,18 @@ static uint64_t events_of(const struct state *state)
     return (state->is_counted ? state->counted_to : counted(state)) - state->counted_from;
 }
 
+static void decide_event(struct state *state)
+{
+    struct sim_run *run = state->expects->run;
+    const struct sim_expect *expect = state->expect;
+
+    decide_count(state, events_of(state), sim_event_name(expect->event));
+    if (state->ok && sim_expect_awaits_events(expect, events_of(state), sim_run_time(run) + 2 * LOOK_NS))
+        sim_run_unchecked(run, "window",
+                          "the run ended before the window of the expectation on line %u; raise \"settle\"",
+                          expect->line);
+}
+
 static void decide_lost(struct state *state)
 {
     const struct sim_run *run = state->expects->run;
@@ -804,7 +815,7 @@ static void decide(struct state *state)
                                            : "replicas were created by repair");
         return;
     case SIM_EXPECT_EVENT:
-        decide_count(state, events_of(state), sim_event_name(state->expect->event));
+        decide_event(state);
         return;
     case SIM_EXPECT_LOST:
         decide_lost(state);
@@ -894,9 +905,10 @@ static void judge_unread(struct sim_run *run)
 
         if (sim_expect_means_loss(run->scenario, unread->path))
             continue;
-        if (count++ < NAMED_MAX && used + strlen(unread->path) + strlen(status) + sizeof ",  ( in the trash)" < sizeof names)
-            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s (%s%s)", used > 0 ? ", " : "", unread->path,
-                                     status, unread->trashed != 0 ? " in the trash" : "");
+        if (count++ < NAMED_MAX &&
+            used + strlen(unread->path) + strlen(status) + sizeof ",  ( in the trash)" < sizeof names)
+            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s (%s%s)", used > 0 ? ", " : "",
+                                     unread->path, status, unread->trashed != 0 ? " in the trash" : "");
     }
     if (count > 0)
         sim_run_verdict(run, SIM_FAIL,
@@ -1013,7 +1025,8 @@ bool sim_expect_awaits_events(const struct sim_expect *expect, uint64_t count, d
 {
     const bool may_be_exceeded = expect->at_most != INT64_MAX && count <= (uint64_t)expect->at_most;
 
-    return expect->to_seen && now <= (dfs_time_ns)expect->to_ns && (count < (uint64_t)expect->at_least || may_be_exceeded);
+    return expect->to_seen && now <= (dfs_time_ns)expect->to_ns &&
+           (count < (uint64_t)expect->at_least || may_be_exceeded);
 }
 
 /* Whether the time of the expectation is still to come. */

@@ -40,7 +40,8 @@ dfs_duration_ns sim_expect_within(const struct sim_expect *expect);
 bool sim_expect_served(const struct sim_expect *expect, const struct sim_service *service, char *text, size_t room);
 
 /* Says why an `operations` expectation could not fail; otherwise `text` is left unchanged. */
-void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct sim_service *service, int64_t duration, char *text, size_t room);
+void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct sim_service *service, int64_t duration,
+                                   char *text, size_t room);
 
 /* When a failed `operations` expectation went wrong: the start of the longest gap, or when the first failed or late
  * operation was issued. */

@@ -102,7 +102,8 @@ bool sim_expect_served(const struct sim_expect *expect, const struct sim_service
     return ok;
 }
 
-void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct sim_service *service, int64_t duration, char *text, size_t room)
+void sim_expect_operations_vacuity(const struct sim_expect *expect, const struct sim_service *service, int64_t duration,
+                                   char *text, size_t room)
 {
     const int64_t to = expect->to_ns < duration ? expect->to_ns : duration;
     const bool may_all_fail = expect->succeed_seen && expect->succeed_ppb == 0 && !expect->longest_gap_seen;

@@ -221,7 +221,8 @@ bool sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
             if (is_mounted)
                 unmount(exercise->mounts);
         } else if (words->unmount) {
-            sim_run_unchecked(run, "unmount", "\"unmount\" was skipped for c%u, because of a lasting fault", client + 1);
+            sim_run_unchecked(run, "unmount", "\"unmount\" was skipped for c%u, because of a lasting fault",
+                              client + 1);
         }
         sim_kernel_intercept(kernels[client], NULL, NULL);
     }

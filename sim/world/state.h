@@ -114,7 +114,7 @@ struct sim_run {
     struct sim_copies *copies;
     struct sim_coverage *coverage; /* NULL: not wanted */
     struct sim_listeners *listeners;
-    struct sim_fsck *fsck; /* while the audit runs fsck; otherwise NULL */
+    struct sim_fsck *fsck;       /* while the audit runs fsck; otherwise NULL */
     struct sim_console *auditor; /* the client of the audit's last pass; NULL: none */
 
     dfs_time_ns zero; /* the world's time at time 0; DFS_NEVER before */
@@ -125,7 +125,8 @@ struct sim_run {
     dfs_time_ns fault_last;
 
     struct sim_host_set destroyed; /* hosts whose data a fault may have destroyed permanently */
-    dfs_time_ns rolled_back_at; /* when a backup last replaced the metadata or gave way, in the world's time; 0: never */
+    dfs_time_ns
+        rolled_back_at; /* when a backup last replaced the metadata or gave way, in the world's time; 0: never */
 
     /* The line of the scenario to which a violation most probably belongs. It is that of the last fault or step that
      * began or ended, or before these that of a mix. 0: none, or it is in no file. */

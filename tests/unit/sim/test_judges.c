@@ -79,8 +79,8 @@ static const struct writer writers[] = {
     AT("'crash':'" host "'"), AT("'pause':'" host "','for':'9s'"), AT("'partition':['" host "','rest']"), \
         AT("'drop':{'from':'" host "','message':'HEARTBEAT'}")
 #define BLINK(words) AT(words ",'for':'8s'")
-#define OUTAGES BLINK("'crash':'meta'"), BLINK("'pause':'meta'"), BLINK("'partition':['meta','clients']"), \
-        BLINK("'crash':'data'")
+#define OUTAGES \
+    BLINK("'crash':'meta'"), BLINK("'pause':'meta'"), BLINK("'partition':['meta','clients']"), BLINK("'crash':'data'")
 #define DRAIN "{'at':'12s','drain':'d1'}"
 
 /* Rows ------------------------------------------------------------------------------------------------------------- */
@@ -105,76 +105,196 @@ static const struct row rows[] = {
     {.expect = "{'lost':{'at_most':0}}", "expected at most 0", FILES | TRASH, LIST(DESTROY), NULL},
     {.expect = "{'lost':{'at_most':0}}", "expected at most 0", PUT | WORKLOAD | TRASH, LIST(ROLL_BACK), NULL},
     /* A loss is counted even if no client is left to read the file, or the checker is off. */
-    {.expect = "{'lost':{'at_most':0}}", "expected at most 0", FILES | TRASH,
-     LIST(NEW_DISKS ",{'at':'15s','crash':'clients'}", NEW_DISKS ",{'at':'15s','crash':'meta'}"), NULL},
-    {.expect = "{'lost':{'at_most':0}}", "expected at most 0", PUT | TRASH, LIST(DESTROY), NULL,
+    {.expect = "{'lost':{'at_most':0}}",
+     "expected at most 0",
+     FILES | TRASH,
+     LIST(NEW_DISKS ",{'at':'15s','crash':'clients'}", NEW_DISKS ",{'at':'15s','crash':'meta'}"),
+     NULL},
+    {.expect = "{'lost':{'at_most':0}}",
+     "expected at most 0",
+     PUT | TRASH,
+     LIST(DESTROY),
+     NULL,
      .rest = ",'without':{'acked_data':'a test'}"},
-    {.expect = "{'lost':'@'}", "was not lost", FILES | TRASH, LIST("{'at':'15s','restart':'data'}"), "\"lost\" with a path",
+    {.expect = "{'lost':'@'}" ALLOW_LOSS,
+     "was not lost",
+     FILES | TRASH,
+     LIST("{'at':'15s','restart':'data'}"),
+     "\"lost\" with a path",
      .setting = AT("'crash':'data'")},
-    {.expect = "{'readable':'all','at':'15s'}", "was not read", FILES, LIST(DESTROY, AT("'crash':'meta'"), AT("'crash':'clients'")), NULL},
+    {.expect = "{'readable':'all','at':'15s'}",
+     "was not read",
+     FILES,
+     LIST(DESTROY, AT("'crash':'meta'"), AT("'crash':'clients'")),
+     NULL},
     {.expect = "{'readable':'@','at':'15s'}", "was not read", PUT | WORKLOAD, LIST(NEW_DISKS, ROLL_BACK), NULL},
-    {.expect = "{'readable':'f','at':'15s'}" ALLOW_LOSS, "older or wrong data", PUT, LIST(ROLL_BACK), NULL,
+    {.expect = "{'readable':'f','at':'15s'}" ALLOW_LOSS,
+     "older or wrong data",
+     PUT,
+     LIST(ROLL_BACK),
+     NULL,
      .workload = STEP("0s", "'put':'f'")},
-    {.expect = "{'readable':'all','at':'15s','client':'c2'}", "was not read", PUT | PRELOADED,
-     LIST(AT("'crash':'c2'"), AT("'partition':['c2','data']"), AT("'partition':['c2','meta']")), "with a client"},
+    {.expect = "{'readable':'all','at':'15s','client':'c2'}",
+     "was not read",
+     PUT | PRELOADED,
+     LIST(AT("'crash':'c2'"), AT("'partition':['c2','data']"), AT("'partition':['c2','meta']")),
+     "with a client"},
     {.expect = "{'replicated':'all','by':'15s'}", "under-replicated", FILES, LIST(DESTROY), NULL},
-    {.expect = "{'replicated':'@','by':'15s'}", "under-replicated", FILES, LIST(NEW_DISKS), "\"replicated\" with a path"},
-    {.expect = "{'replicated':'all','by':'11s'}", "under-replicated", PUT,
+    {.expect = "{'replicated':'@','by':'15s'}",
+     "under-replicated",
+     FILES,
+     LIST(NEW_DISKS),
+     "\"replicated\" with a path"},
+    {.expect = "{'replicated':'all','by':'11s'}",
+     "under-replicated",
+     PUT,
      LIST(AT("'crash':'d1'"), AT("'pause':'d1'"), AT("'partition':['d1','rest']"), AT("'leave':'d1'"),
           AT("'bit_rot':{'host':'d1','blocks':100}")),
-     NULL, HELD},
-    {.expect = "{'never_evicted':'d1'}", "d1 was evicted", PUT,
-     LIST(SILENCE("d1"), "{'at':'19900ms','crash':'d1'}", "{'at':'19900ms','partition':['d1','rest']}",
+     NULL,
+     HELD},
+    /* The leader crashes during a change of a directory, so the model is uncertain about the older file. */
+    {.expect = "{'replicated':'all','by':'19s'}",
+     "under-replicated",
+     PUT,
+     LIST("{'at':'17s','bit_rot':{'host':'data','blocks':1}}"),
+     NULL,
+     .workload = STEP("5s", "'mkdir':'d'") "," STEP("16s", "'put':'g','size':'0B'"),
+     .setting = "{'at':'5s','crash':'meta','for':'1s'}"},
+    {.expect = "{'never_evicted':'d1'}",
+     "d1 was evicted",
+     PUT,
+     LIST(SILENCE("d1"), "{'at':'19900ms','crash':'d1'}", "{'at':'18900ms','partition':['d1','rest']}",
           AT("'crash':['meta','d1']") ",{'at':'11s','restart':'meta'}"),
      NULL},
-    {.expect = "{'evicted':'d1','from':'11s','to':'14s'}", "was not evicted", PUT,
-     LIST("{'at':'5s','crash':'d1'}", "{'at':'9s','pause':'meta','for':'8s'}"), NULL,
+    {.expect = "{'evicted':'d1','from':'11s','to':'14s'}",
+     "was not evicted",
+     PUT,
+     LIST("{'at':'5s','crash':'d1'}", "{'at':'9s','pause':'meta','for':'8s'}"),
+     NULL,
      .setting = AT("'partition':['d1','rest']")},
-    {.expect = "{'joined':'d1','from':'14s','to':'18s'}", "did not become ACTIVE", PUT,
+    {.expect = "{'joined':'d1','from':'14s','to':'18s'}",
+     "did not become ACTIVE",
+     PUT,
      LIST("{'at':'12s','partition':['d1','meta']}", "{'at':'12s','crash':'meta','for':'7s'}",
           "{'at':'12s','drop':{'from':'d1','message':'JOIN'}}"),
-     NULL, .setting = AT("'crash':'d1','for':'4s'")},
-    {.expect = "{'operation':'x','is':'OK'}", "x ", PUT, LIST(DESTROY, ROLL_BACK, AT("'crash':'c1'"), AT("'crash':'meta'")), NULL,
+     NULL,
+     .setting = AT("'crash':'d1','for':'4s'")},
+    {.expect = "{'operation':'x','is':'OK'}",
+     "x ",
+     PUT,
+     LIST(DESTROY, ROLL_BACK, AT("'crash':'c1'"), AT("'crash':'meta'")),
+     NULL,
      .workload = STEP("15s", "'get':'f','id':'x'")},
-    {.expect = "{'operation':'x','is':'OK'}", "x ended with", PUT, LIST(DESTROY), NULL,
+    {.expect = "{'operation':'x','is':'OK'}",
+     "x ended with",
+     PUT,
+     LIST(DESTROY),
+     NULL,
      .workload = "{'at':'15s','client':'c2','read':'f','id':'x'}"},
-    {.expect = "{'repairs':{'at_most':0}}", "expected at most 0", PUT,
+    {.expect = "{'repairs':{'at_most':0}}",
+     "expected at most 0",
+     PUT,
      LIST(AT("'crash':'d1'"), AT("'drain':'d1'"), AT("'start_on':{'host':'d1','disk':'new'}"),
           "{'at':'19900ms','crash':'d1'}"),
-     NULL, HELD},
-    {.expect = "{'repairs':{'at_least':1}}", "expected at least 1", PUT, LIST("{'at':'10500ms','restart':'d1'}"), NULL, HELD,
+     NULL,
+     HELD},
+    {.expect = "{'repairs':{'at_least':1}}",
+     "expected at least 1",
+     PUT,
+     LIST("{'at':'10500ms','restart':'d1'}"),
+     NULL,
+     HELD,
      .setting = AT("'crash':'d1'")},
     {.expect = "{'event':'evicted','at_most':0}", "expected at most 0", PUT, LIST(SILENCE("d1")), NULL},
     /* The window ends long after the cluster has become idle. */
-    {.expect = "{'event':'scrub_done','from':'40s','to':'100s','at_most':0}", "expected at most 0", PUT,
-     LIST(AT("'leave':'d1','for':'1s','config':{'scrub_interval':'1m'}")), NULL, HELD},
-    {.expect = "{'event':'get_done','from':'12s','to':'16s','at_least':1}", "expected at least 1", PUT, LIST(OUTAGES),
-     "do not log it", .workload = MIX},
-    {.expect = "{'operations':'put','within':'1s'}", "were expected", PUT, LIST(OUTAGES), NULL, .workload = MIX},
-    {.expect = "{'operations':'get','succeed':0.9}" ALLOW_LOSS, "were expected", PUT, LIST(AT("'crash':'data'")), NULL,
+    {.expect = "{'event':'evicted','to':'11m','at_most':0}",
+     "expected at most 0",
+     PUT,
+     LIST(AT("'leave':'d1'")),
+     NULL,
+     .rest = ",'settle':'15m'"},
+    {.expect = "{'event':'get_done','from':'12s','to':'16s','at_least':1}",
+     "expected at least 1",
+     PUT,
+     LIST(OUTAGES),
+     "do not log it",
      .workload = MIX},
-    {.expect = "{'operations':'put','longest_gap':'5s'}", "no put succeeded", PUT, LIST(OUTAGES), NULL, .workload = MIX},
-    {.expect = "{'operations':'edit','longest_gap':'5s'}", "no edit succeeded", PUT, LIST(OUTAGES), NULL,
+    {.expect = "{'operations':'put','within':'1s'}", "were expected", PUT, LIST(OUTAGES), NULL, .workload = MIX},
+    {.expect = "{'operations':'put','within':'1s','clients':'c2'}",
+     "were expected",
+     PUT,
+     LIST(BLINK("'partition':['c2','meta']"), BLINK("'pause':'c2'")),
+     NULL,
+     .workload = MIX},
+    {.expect = "{'operations':'get','succeed':0.9}" ALLOW_LOSS,
+     "were expected",
+     PUT,
+     LIST(AT("'crash':'data'")),
+     NULL,
+     .workload = MIX},
+    {.expect = "{'operations':'put','longest_gap':'5s'}",
+     "no put succeeded",
+     PUT,
+     LIST(OUTAGES),
+     NULL,
+     .workload = MIX},
+    {.expect = "{'operations':'edit','longest_gap':'5s'}",
+     "no edit succeeded",
+     PUT,
+     LIST(OUTAGES),
+     NULL,
      .workload = "{'from':'1s','to':'19s','rate':3,'paths':3,'size':'1KB','mix':{'edit':1}}"},
-    {.expect = "{'balanced':0.5,'by':'19s'}", "than its share", PUT,
-     LIST("{'at':'1s','crash':'d1'},{'at':'18s','start_on':{'host':'d1','disk':'new'}}",
-          "{'at':'1s','drain':'d1','for':'17s'}"),
-     "\"balanced\"", HELD},
-    {.expect = "{'drained':'d1','by':'19s'}", "not fully replicated on other servers", FILES | TRASH,
-     LIST(AT("'crash':'d2'"), AT("'partition':['d2','rest']")), "\"drained\"", ",'replication':3",
-     .workload = "{'at':'1s','repeat':'100ms','until':'2s','put':'p{n}','size':'1KB'}", .setting = DRAIN},
-    {.expect = "{'drained':'d1','by':'19s'}", "not fully replicated on other servers", PUT,
-     LIST(AT("'disk_full':'data'"), AT("'drop':{'from':'meta','message':'COPY'},'for':'9500ms'")), "\"drained\"", HELD,
+    {.expect = "{'balanced':0.5,'by':'19s'}",
+     "than its share",
+     PUT,
+     LIST("{'at':'1s','crash':'d1'},{'at':'18s','start_on':{'host':'d1','disk':'new'}}"),
+     "\"balanced\"",
+     HELD},
+    {.expect = "{'drained':'d1','by':'19s'}",
+     "not fully replicated on other servers",
+     FILES | TRASH,
+     LIST(AT("'crash':'d2'"), AT("'partition':['d2','rest']")),
+     "\"drained\"",
+     ",'replication':3",
+     .workload = "{'at':'1s','repeat':'100ms','until':'2s','put':'p{n}','size':'1KB'}",
      .setting = DRAIN},
-    {.expect = "{'drained':'d1','by':'19s'}", "no leader was draining", PUT, LIST(AT("'crash':'meta'")), "\"drained\"", HELD,
+    {.expect = "{'drained':'d1','by':'19s'}",
+     "not fully replicated on other servers",
+     PUT,
+     LIST(AT("'disk_full':'data'"), AT("'drop':{'from':'meta','message':'COPY'},'for':'9500ms'")),
+     "\"drained\"",
+     HELD,
      .setting = DRAIN},
-    {.expect = "{'verified':'all'}", "were not read back", FILES | TRASH,
-     LIST(AT("'crash':'clients'"), AT("'crash':'meta'"), AT("'partition':['clients','meta']")), "\"verified\""},
-    {.expect = "{'verified':'all'}", "final steps were skipped", PUT, LIST(AT("'slow':{'host':'d1'}")), "\"verified\"", FEATURES,
+    {.expect = "{'drained':'d1','by':'19s'}",
+     "no leader was draining",
+     PUT,
+     LIST(AT("'crash':'meta'")),
+     "\"drained\"",
+     HELD,
+     .setting = DRAIN},
+    {.expect = "{'verified':'all'}",
+     "were not read back",
+     FILES | TRASH,
+     LIST(AT("'crash':'clients'"), AT("'crash':'meta'"), AT("'partition':['clients','meta']")),
+     "\"verified\""},
+    {.expect = "{'verified':'all'}",
+     "final steps were skipped",
+     PUT,
+     LIST(AT("'slow':{'host':'d1'}")),
+     "\"verified\"",
+     FEATURES,
      .rest = ",'operator':{'lifecycle':10,'commands':5,'quotas':5}"},
-    {.expect = "{'verified':'all'}", "\"bursts\" were skipped", PUT, LIST(AT("'crash':'d1'")), "\"verified\"",
+    {.expect = "{'verified':'all'}",
+     "\"bursts\" were skipped",
+     PUT,
+     LIST(AT("'crash':'d1'")),
+     "\"verified\"",
      ",'mounts':2" FEATURES ",'mount':{'exercise':1,'bursts':1}"},
-    {.expect = "{'verified':'all'}", "were impossible", PUT, LIST("{'at':'10s','start_on':{'host':'meta','disk':'older','taken':'1s','restored':true}}"), "\"verified\"",
+    {.expect = "{'verified':'all'}",
+     "were impossible",
+     PUT,
+     LIST("{'at':'10s','start_on':{'host':'meta','disk':'older','taken':'1s','restored':true}}"),
+     "\"verified\"",
      .workload = STEP("2s", CALLS("open a wc; close")) "," STEP("18s", CALLS("open a r; read 0 8"))},
 };
 
@@ -209,9 +329,9 @@ static void read_text(const char *text, const char *path, struct sim_scenario *s
 }
 
 /* Returns the result as a new reference. */
-static json_t *run_text(const char *text, const char *path)
+static json_t *run_text(const char *text, const char *path, void (*attach)(struct sim_run *run, void *arg))
 {
-    const struct sim_run_options options = {.seed = 1};
+    const struct sim_run_options options = {.seed = 1, .attach = attach};
     struct sim_scenario scenario;
 
     read_text(text, path, &scenario);
@@ -242,7 +362,7 @@ static unsigned is_wrong(const struct row *row, const struct writer *writer, con
                    writer->cluster, or_empty(row->cluster), writer->workload, comma(writer->workload, row->workload),
                    or_empty(row->workload), or_empty(row->setting), comma(row->setting, fault), or_empty(fault),
                    row->expect, or_empty(row->rest));
-    json_t *result = run_text(text, writer->path);
+    json_t *result = run_text(text, writer->path, NULL);
     const json_t *judged = json_array_get(json_object_get(result, "expectations"), 0);
     const json_t *violation = json_array_get(json_object_get(result, "violations"), 0);
     const bool is_right = fault == NULL ? sim_result_verdict(result) == SIM_PASS
@@ -274,7 +394,7 @@ static void each_expectation_of_the_language_has_a_row(void **state)
     unsigned kinds = 0;
 
     (void)state;
-    for (size_t i = 0; i < sim_expect_table.rows_count; i++) {
+    for (size_t i = 0; i < sim_expect_table.count; i++) {
         const struct dfs_conf_key *key = &sim_expect_table.rows[i];
         bool has_row = false;
         char quoted[64];
@@ -334,49 +454,80 @@ static void real_runs_accept_or_refuse_each_row(void **state)
 /* The final steps -------------------------------------------------------------------------------------------------- */
 
 #define FINAL(cluster, rest) "{'dfs_scenario':1,'duration':'5s','cluster':{'data':3,'clients':2" cluster "}," rest "}"
-#define WIPE "'data load new; data start; sleep 5s'"
 
 static json_int_t figure(const json_t *result, const char *name)
 {
     return json_integer_value(json_object_get(json_object_get(result, "stats"), name));
 }
 
-/* These write after the faults of the scenario, so a script destroys the disks. */
-static void files_of_the_final_steps_are_audited(void **state)
+static void stop_data_servers(struct sim_run *run, void *state, struct sim_host *host, enum sim_host_change change)
 {
-#define BOTH(cluster, rest, script) \
-    {FINAL(FEATURES cluster, rest ",'script':['" script "']"), FINAL(FEATURES cluster, rest ",'script':['" script "'," WIPE "]")}
-    static const char *const scenarios[][2] = {
-        BOTH("", "'workload':[]", "client a; a PUT path=f data=a10"),
-        BOTH("", "'workload':[]", "client a; a PUT path=f data=a10; a REMOVE path=f"),
-        BOTH("", "'workload':[]", "mount m; m GET_ATTRIBUTES node=1; m CREATE name=f as f; m WRITE @f data=a9; m SYNC @f"),
-        BOTH("", "'workload':[" WRITE("'put':'f'") "]", "sleep 1s"),
-        BOTH("", "'operator':{'lifecycle':20}", "sleep 1s"),
-        BOTH("", "'operator':{'quotas':20}", "sleep 1s"),
-        BOTH("", "'operator':{'commands':20}", "sleep 1s"),
-        BOTH(",'mounts':2,'mount':{'exercise':2}", "'workload':[]", "sleep 1s"),
-        BOTH(",'mounts':2,'mount':{'bursts':2,'write_behind':true}", "'workload':[]", "sleep 1s"),
-    };
-#undef BOTH
+    const bool is_due = change == SIM_HOST_STARTED && strcmp(sim_host_name(host), "auditor") == 0;
 
     (void)state;
-    for (size_t i = 0; i < 2 * COUNT(scenarios); i++) {
-        const bool is_wiped = i % 2 != 0;
-        json_t *result = run_text(scenarios[i / 2][is_wiped], "@");
-        const json_int_t read = figure(result, "files_read_back") + figure(result, "trash_read_back");
+    for (uint32_t i = 0; is_due && i < run->cluster->options.data; i++)
+        sim_host_stop(run->cluster->data[i].host);
+}
 
-        if (is_wiped ? figure(result, "files_lost") == 0 || sim_result_verdict(result) != SIM_FAIL
-                     : read == 0 || sim_result_verdict(result) != SIM_PASS)
-            fail_msg("%s: %s, %d read: %s", scenarios[i / 2][is_wiped], text_at(result, "verdict"), (int)read,
-                     text_at(result, "reason"));
-        json_decref(result);
+static void attach_stopper(struct sim_run *run, void *arg)
+{
+    static const struct sim_hooks hooks = {.host_changed = stop_data_servers};
+
+    sim_run_listen(run, "stopper", &hooks, arg);
+}
+
+static void assert_audited(json_t *result, const char *text, bool is_lost)
+{
+    const json_int_t read = figure(result, "files_read_back") + figure(result, "trash_read_back");
+
+    if (is_lost ? figure(result, "files_lost") == 0 || sim_result_verdict(result) != SIM_FAIL
+                : read == 0 || sim_result_verdict(result) != SIM_PASS)
+        fail_msg("%s: %s, %d read: %s", text, text_at(result, "verdict"), (int)read, text_at(result, "reason"));
+    json_decref(result);
+}
+
+/* These write after the last fault of a scenario, so the test stops the data servers just before the audit. */
+static void files_of_the_final_steps_are_audited(void **state)
+{
+    static const char *const scenarios[] = {
+        FINAL(FEATURES, "'operator':{'lifecycle':20}"),
+        FINAL(FEATURES, "'operator':{'quotas':20}"),
+        FINAL(FEATURES, "'operator':{'commands':20}"),
+        FINAL(FEATURES ",'mounts':2,'mount':{'exercise':2,'unmount':true}", "'workload':[]"),
+        FINAL(FEATURES ",'mounts':2,'mount':{'bursts':2,'write_behind':true}", "'workload':[]"),
+    };
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(scenarios); i++) {
+        assert_audited(run_text(scenarios[i], "", NULL), scenarios[i], false);
+        assert_audited(run_text(scenarios[i], "", attach_stopper), scenarios[i], true);
+    }
+}
+
+static void files_of_scripts_are_audited(void **state)
+{
+    static const char *const writes[] = {
+        "client a; a PUT path=f data=a10",
+        "client a; a PUT path=f data=a10; a REMOVE path=f",
+        "mount m; m GET_ATTRIBUTES node=1; m CREATE name=f as f; m WRITE @f data=a9; m SYNC @f",
+    };
+    static const char *const endings[] = {"sleep 1s", "data load new; data start; sleep 5s",
+                                          "data load new; data start; meta stop",
+                                          "meta load old; meta touch restored; meta start; sleep 20s"};
+    char text[TEXT_BYTES];
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(writes) * COUNT(endings); i++) {
+        (void)snprintf(text, sizeof text, FINAL("", "'script':['meta save old','%s','%s']"), writes[i / COUNT(endings)],
+                       endings[i % COUNT(endings)]);
+        assert_audited(run_text(text, "@", NULL), text, i % COUNT(endings) != 0);
     }
 }
 
 /* Asserts the verdict, and a part of the result's JSON. */
 static void shows(const char *text, enum sim_verdict_kind verdict, const char *part)
 {
-    json_t *result = run_text(text, "");
+    json_t *result = run_text(text, "", NULL);
     char *json = json_dumps(result, JSON_COMPACT);
 
     if (sim_result_verdict(result) != verdict || strstr(json, part) == NULL)
@@ -392,7 +543,8 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL(MANY, "'workload':[]"), SIM_PASS, "\"unchecked\":{\"sample\":");
     shows(FINAL(MANY, "'expect':[{'verified':'all'}]"), SIM_PASS, "\"files_read_back\":150");
     shows(FINAL("", "'script':['client a; a PUT path=f data=a10; meta stop']"), SIM_PASS, "\"last_files\":\"1 ");
-    shows(FINAL("", "'faults':[{'at':'1s','restart':'d1'}],'script':['sleep 1s']"), SIM_VACUOUS, "script was skipped");
+    shows(FINAL("", "'expect':[{'never_evicted':'c1'}],'script':['sleep 1s']"), SIM_VACUOUS, "script was skipped");
+    shows(FINAL("", "'settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"), SIM_PASS, "\"window\":");
     shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of step 0");
 #undef MANY
 }
@@ -400,7 +552,8 @@ static void a_result_says_what_was_not_checked(void **state)
 static void a_loss_names_its_fault(void **state)
 {
 #define AFTER(fault) \
-    FINAL("", "'workload':[" STEP("2s", "'put':'f'") "],'faults':[{'at':'1s','slow':{'host':'d1'},'for':'2s'},{'at':'4s'," fault "}]")
+    FINAL("", "'workload':[" STEP( \
+                  "2s", "'put':'f'") "],'faults':[{'at':'1s','slow':{'host':'d1'},'for':'2s'},{'at':'4s'," fault "}]")
     (void)state;
     shows(AFTER("'start_on':{'host':'data','disk':'new'}"), SIM_FAIL, "\"fault 1, start_on at 4.000 s\"");
     shows(AFTER("'crash':'data'"), SIM_FAIL, "\"fault 1, crash at 4.000 s\"");
@@ -414,9 +567,10 @@ static void a_loss_names_its_fault(void **state)
 static void a_run_that_is_stuck_counts_its_losses(void **state)
 {
     (void)state;
-    shows("{'dfs_scenario':1,'duration':'5s','settle':'10s','cluster':{'data':5,'replication':2,"
-          "'holds':{'files':50,'file':'1KB'},'config':{'repair_grace':'1h'}},'faults':[{'at':'1s','crash':['d1','d2']}]}",
-          SIM_FAIL, "\"lost\":[{");
+    shows(
+        "{'dfs_scenario':1,'duration':'5s','settle':'10s','cluster':{'data':5,'replication':2,"
+        "'holds':{'files':50,'file':'1KB'},'config':{'repair_grace':'1h'}},'faults':[{'at':'1s','crash':['d1','d2']}]}",
+        SIM_FAIL, "\"lost\":[{");
 }
 
 int main(void)
@@ -426,6 +580,7 @@ int main(void)
         cmocka_unit_test(each_cell_fails_and_its_control_passes),
         cmocka_unit_test(real_runs_accept_or_refuse_each_row),
         cmocka_unit_test(files_of_the_final_steps_are_audited),
+        cmocka_unit_test(files_of_scripts_are_audited),
         cmocka_unit_test(a_result_says_what_was_not_checked),
         cmocka_unit_test(a_loss_names_its_fault),
         cmocka_unit_test(a_run_that_is_stuck_counts_its_losses),

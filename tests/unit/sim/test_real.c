@@ -2,10 +2,12 @@
  * Scenarios against real daemons: which ones are refused, and how the answers of commands are judged. A script replaces
  * the `dfs` command here.
  */
+#include "core/base/mem.h"
 #include "sim/real/clients.h"
 #include "sim/real/form.h"
 #include "sim/real/judge.h"
 #include "sim/real/mounts.h"
+#include "sim/report/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -270,10 +272,81 @@ static void expectations_with_another_meaning_are_refused(void **state)
 {
 #define EXPECT(text) "{\"dfs_scenario\": 1, \"workload\": [{\"at\": \"0s\", \"put\": \"a\"}],\n\"expect\": [" text "]}"
     (void)state;
-    no_form(EXPECT("{\"readable\": \"all\", \"at\": \"5s\", \"client\": \"c1\"}"), "line 2: --real does not support the expectation");
+    no_form(EXPECT("{\"readable\": \"all\", \"at\": \"5s\", \"client\": \"c1\"}"),
+            "line 2: --real does not support the expectation");
     no_form(EXPECT("{\"replicated\": \"a\", \"by\": \"5s\"}"), "\"replicated\" with a path");
     no_form(EXPECT("{\"event\": \"crashed\", \"at_most\": 0}"), "do not log it");
 #undef EXPECT
+}
+
+static void the_scenario_of_init_is_accepted(void **state)
+{
+    struct sim_scenario scenario;
+    struct dfs_conf_error error;
+    struct dfs_why why;
+    size_t count;
+    char *text;
+
+    (void)state;
+    assert_int_equal(sim_file_load(DFS_SOURCE_DIR "/sim/scenario/first.json", &text, &count, &why), DFS_OK);
+    assert_int_equal(sim_scenario_read(&scenario, "first.json", text, count, 1, &error), DFS_OK);
+    assert_int_equal(sim_real_form(&scenario, &why), DFS_OK);
+    sim_scenario_close(&scenario);
+    dfs_free(text);
+    no_form("{\"dfs_scenario\": 1, \"cluster\": {\"holds\": {\"files\": 1001, \"file\": \"1KB\"}}}",
+            "at most 1000 files");
+    no_form("{\"dfs_scenario\": 1, \"faults\": [{\"at\": \"1s\", \"crash\": [\"meta\", \"d1\"]}],"
+            "\"expect\": [{\"never_evicted\": \"d1\"}]}",
+            "about evictions");
+}
+
+/* Judges an idle run of 10 s with one expectation. *ret_waits: whether it would still go on at 20 s. */
+static enum sim_verdict_kind verdict_of(const char *expectation, bool *ret_waits)
+{
+    struct stage stage;
+    struct sim_real_events events = {.evictions = json_array()};
+    const struct sim_real_course course = {
+        .scenario = &stage.scenario, .events = &events, .clients = &stage.clients, .end = 20 * DFS_SECONDS};
+    char text[256];
+
+    (void)snprintf(text, sizeof text, "{\"dfs_scenario\": 1, \"duration\": \"10s\", \"expect\": [%s]}", expectation);
+    stage_open(&stage, text, ":", ":");
+    stage_run(&stage);
+    *ret_waits = sim_real_judge_waits(&course, course.end);
+    json_t *result = sim_real_judge(&course);
+    const enum sim_verdict_kind verdict = sim_result_verdict(result);
+
+    json_decref(result);
+    json_decref(events.evictions);
+    stage_close(&stage);
+    return verdict;
+}
+
+static void windows_are_awaited_and_trivial_expectations_are_vacuous(void **state)
+{
+    static const struct {
+        const char *expectation;
+        enum sim_verdict_kind verdict;
+        bool waits;
+    } cases[] = {
+        {"{\"event\": \"evicted\", \"to\": \"30s\", \"at_most\": 0}", SIM_PASS, true},
+        {"{\"event\": \"evicted\", \"to\": \"30s\", \"at_least\": 1}", SIM_FAIL, true},
+        {"{\"event\": \"evicted\", \"to\": \"15s\", \"at_least\": 1}", SIM_FAIL, false},
+        {"{\"event\": \"evicted\", \"at_least\": 0}", SIM_VACUOUS, false},
+        {"{\"operations\": \"get\"}", SIM_VACUOUS, false},
+        {"{\"readable\": \"all\", \"at\": \"0s\"}", SIM_VACUOUS, false},
+        {"{\"readable\": \"a\", \"at\": \"0s\"}", SIM_FAIL, false},
+        {"{\"replicated\": \"all\", \"by\": \"5s\"}", SIM_VACUOUS, false},
+        {"{\"lost\": {\"at_most\": 0}}", SIM_VACUOUS, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        bool waits;
+
+        if (verdict_of(cases[i].expectation, &waits) != cases[i].verdict || waits != cases[i].waits)
+            fail_msg("%s", cases[i].expectation);
+    }
 }
 
 /* Judges one expectation of a run in which d1 crashed at 3 s, the only repair ended at 30 s, a move at 90 s, and
@@ -282,8 +355,12 @@ static bool is_met(const char *expectation)
 {
     struct stage stage;
     struct sim_real_event repair = {SIM_EVENT_REPAIR_DONE, 1, 30 * DFS_SECONDS};
-    struct sim_real_events events = {
-        .list = &repair, .count = 1, .evictions = json_array(), .copies = 1, .copies_last = 90 * DFS_SECONDS, .repairs_last = repair.at};
+    struct sim_real_events events = {.list = &repair,
+                                     .count = 1,
+                                     .evictions = json_array(),
+                                     .copies = 1,
+                                     .copies_last = 90 * DFS_SECONDS,
+                                     .repairs_last = repair.at};
     const struct sim_real_faults faults = {.took_effect = (bool[]){true}};
     const struct sim_real_course course = {.scenario = &stage.scenario,
                                            .faults = &faults,
@@ -323,6 +400,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(expectations_with_another_meaning_are_refused),
         cmocka_unit_test(deadlines_and_windows_are_judged_by_the_times_of_events),
+        cmocka_unit_test(the_scenario_of_init_is_accepted),
+        cmocka_unit_test(windows_are_awaited_and_trivial_expectations_are_vacuous),
         cmocka_unit_test(the_result_has_the_measured_values),
         cmocka_unit_test(faults_that_only_the_simulator_can_do_are_refused_with_their_line),
         cmocka_unit_test(several_metadata_servers_are_supported_unless_cut_from_the_journal),
