@@ -12,7 +12,8 @@
 struct sim_operator *sim_operator_new(struct sim_run *run); /* adds its listeners */
 void sim_operator_free(struct sim_operator *admin);         /* after the world */
 
-/* Runs the world for the final checks. These change the cluster, so expectations must be decided first. Returns whether it may have written files. */
+/* Runs the world for the final checks. These change the cluster, so expectations must be decided first. Returns
+ * whether it may have written files. */
 bool sim_operator_finish(struct sim_operator *admin);
 
 /* The last of these steps, if the others have run. Nothing can be read afterward. */

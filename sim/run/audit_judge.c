@@ -119,7 +119,7 @@ static bool needs_upgrade(const struct sim_run *run, const struct sim_audit_file
 static bool has_left_trash(const struct sim_run *run, const struct sim_audit_file *file)
 {
     return file->trashed != 0 && !sim_copies_are_kept(run, version_of(run, file)) &&
-           (stored_of(run, file) == NULL || sim_nemesis_was_outdated(run->nemesis, 0));
+           (file->status == DFS_NOT_FOUND || stored_of(run, file) == NULL || sim_nemesis_was_outdated(run->nemesis, 0));
 }
 
 /* Even a scenario that expects the loss fails if the error does not match the disks. */
