@@ -10,7 +10,8 @@ endforeach()
 
 # Files that become bytes of the program: report/dissector.lua is sim_dissector_lua, declared in the header of the second name, in the same folder.
 foreach(pair report/dissector.lua:pcap report/page.html:html report/page.css:html report/page.js:html report/spacetime.js:html
-    report/result.schema.json:report report/coverage.html:coverage_page scenario/first.json:reference)
+    report/result.schema.json:report report/coverage.html:coverage_page report/state_diagram.js:coverage_page
+    scenario/first.json:reference)
   string(REPLACE ":" ";" pair ${pair})
   list(GET pair 0 file)
   cmake_path(GET file FILENAME name)

@@ -55,6 +55,8 @@ FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-o
 UNSANITIZED = ("unit/sim/search/*", "unit/sim/holds", "unit/sim/settings", "unit/net_sim/partition",
                "unit/net_sim/chaos", "unit/meta/limits/sessions")
 
+PATHS_PERCENT = 75  # of the reachable transitions, which the tests must take
+
 # The unit tests whose transitions coverage/paths counts.
 PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "story/*")
 
@@ -179,7 +181,9 @@ def paths(name: str, group: str, sources: list[Test]) -> Test:
     """No transition of coverage/paths.baseline is missing from those that `sources` took, and none is undeclared."""
     sources = [test for test in sources if PATHS in test.command]
     folders = " ".join(sorted({f"{PATHS}/{test.group}" for test in sources}))
-    return Test(name, f"coverage/paths --build build/ci/release --from {folders}",
+    taken = " ".join(f"{folder}/*.paths" for folder in folders.split())
+    threshold = f"{SIM} coverage {taken} --fail-under {PATHS_PERCENT} -o {PATHS}/{group}.html"
+    return Test(name, f"coverage/paths --build build/ci/release --from {folders} && {threshold}",
                 tuple(test.name for test in sources), group=group)
 
 

@@ -40,7 +40,7 @@ static const struct dfs_path paths[] = {
 static const struct dfs_gate phase_gate = {"auth",      phase_names, phase_edges,
                                            PHASE_COUNT, "auth",      DFS_GATE_PATHS(paths)};
 
-const struct dfs_gate *const dfs_auth_gates[] = {&phase_gate, &dfs_auth_store_gate, NULL};
+const struct dfs_gate *const dfs_auth_gates[] = {&phase_gate, &dfs_auth_store_gate, &dfs_auth_role_gate, NULL};
 
 static void say_stay(const struct dfs_auth *auth, const char *event)
 {

@@ -6,6 +6,31 @@ static const char *const places[] = {
     [DFS_AUTH_FIRST] = "first", [DFS_AUTH_FOLLOWS] = "follows", [DFS_AUTH_REPLACED] = "replaced"};
 #define PLACES (sizeof places / sizeof places[0])
 
+static const char *const state_names[DFS_AUTH_ROLE_STATE_COUNT] = {"UNKNOWN",   "PRIMARY",   "COPYING",
+                                                                   "SECONDARY", "PROMOTING", "REPLACED"};
+
+#define TO(state) (1u << DFS_AUTH_ROLE_##state)
+static const uint32_t state_edges[DFS_AUTH_ROLE_STATE_COUNT] = {
+    [DFS_AUTH_ROLE_UNKNOWN] = TO(PRIMARY) | TO(COPYING) | TO(SECONDARY) | TO(REPLACED),
+    [DFS_AUTH_ROLE_PRIMARY] = TO(COPYING) | TO(SECONDARY) | TO(REPLACED),
+    [DFS_AUTH_ROLE_COPYING] = TO(SECONDARY),
+    [DFS_AUTH_ROLE_SECONDARY] = TO(PROMOTING),
+    [DFS_AUTH_ROLE_PROMOTING] = TO(PRIMARY) | TO(SECONDARY),
+};
+static const struct dfs_path paths[] = {
+    {DFS_AUTH_ROLE_UNKNOWN, "load", TO(PRIMARY) | TO(COPYING) | TO(SECONDARY) | TO(REPLACED)},
+    {DFS_AUTH_ROLE_PRIMARY, "auth_order SUPERSEDED", TO(COPYING) | TO(SECONDARY)},
+    {DFS_AUTH_ROLE_PRIMARY, "SUPERSEDED", TO(REPLACED)},
+    {DFS_AUTH_ROLE_COPYING, "synced", TO(SECONDARY)},
+    {DFS_AUTH_ROLE_SECONDARY, "auth_order command", TO(PROMOTING)},
+    {DFS_AUTH_ROLE_PROMOTING, "disk", TO(PRIMARY)},
+    {DFS_AUTH_ROLE_PROMOTING, "error", TO(SECONDARY)},
+};
+#undef TO
+const struct dfs_gate dfs_auth_role_gate = {
+    "auth_role",          state_names, state_edges, DFS_AUTH_ROLE_STATE_COUNT, "the role of an auth server",
+    DFS_GATE_PATHS(paths)};
+
 void dfs_auth_rank_write(const struct dfs_auth_rank *rank, struct dfs_lines *lines)
 {
     dfs_line_begin(lines);

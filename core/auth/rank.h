@@ -7,6 +7,7 @@
 #ifndef DFS_CORE_AUTH_RANK_H
 #define DFS_CORE_AUTH_RANK_H
 
+#include "core/base/gate.h"
 #include "core/auth/json_line.h"
 #include "core/base/status.h"
 
@@ -51,5 +52,18 @@ void dfs_auth_rank_write(const struct dfs_auth_rank *rank, struct dfs_lines *lin
 
 /* Overwrites `text`. BAD_CONFIG: it is no rank. */
 enum dfs_status dfs_auth_rank_read(char *text, size_t count, struct dfs_auth_rank *ret_rank) DFS_MUST_CHECK;
+
+/* The states of dfs_auth_role_gate, which the registry derives from its rank (core/env/derived.h). */
+enum dfs_auth_role {
+    DFS_AUTH_ROLE_UNKNOWN,
+    DFS_AUTH_ROLE_PRIMARY,
+    DFS_AUTH_ROLE_COPYING,
+    DFS_AUTH_ROLE_SECONDARY,
+    DFS_AUTH_ROLE_PROMOTING,
+    DFS_AUTH_ROLE_REPLACED,
+    DFS_AUTH_ROLE_STATE_COUNT
+};
+
+extern const struct dfs_gate dfs_auth_role_gate;
 
 #endif

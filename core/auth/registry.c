@@ -4,8 +4,8 @@
 #include "core/base/assert.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
+#include "core/env/derived.h"
 #include "core/env/directory.h"
-#include "core/env/trace.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -210,11 +210,25 @@ static bool start_rotate(struct dfs_auth_registry *registry, uint64_t id, enum d
     return true;
 }
 
+static void trace_role(struct dfs_auth_registry *registry, const char *event)
+{
+    const struct dfs_auth_rank *rank = &registry->rank;
+    const enum dfs_auth_role role = !registry->rank_known              ? DFS_AUTH_ROLE_UNKNOWN
+                                    : rank->place == DFS_AUTH_FIRST    ? DFS_AUTH_ROLE_PRIMARY
+                                    : rank->place == DFS_AUTH_REPLACED ? DFS_AUTH_ROLE_REPLACED
+                                    : registry->is_promoting           ? DFS_AUTH_ROLE_PROMOTING
+                                    : rank->heard_s == 0               ? DFS_AUTH_ROLE_COPYING
+                                                                       : DFS_AUTH_ROLE_SECONDARY;
+
+    dfs_derived_follow(registry->env, &dfs_auth_role_gate, &registry->traced_role, role, event);
+}
+
 static void save_rank(struct dfs_auth_registry *registry, struct dfs_auth_rank rank)
 {
     struct dfs_lines lines = {0};
 
     registry->rank_next = rank;
+    registry->is_promoting = rank.place == DFS_AUTH_FIRST && registry->rank.place == DFS_AUTH_FOLLOWS;
     dfs_auth_rank_write(&rank, &lines);
     dfs_auth_store_save(&registry->rank_store, &lines);
 }
@@ -236,9 +250,10 @@ static bool start_order(struct dfs_auth_registry *registry)
     const bool is_deposed = !order->is_primary && order->turn >= registry->rank.turn && registry->rank.is_managed;
     const bool steps_down = registry->rank.place == DFS_AUTH_FIRST && (is_deposed || registry->is_outranked);
 
-    registry->is_outranked = false;
     if (steps_down)
         step_down(registry);
+    trace_role(registry, registry->is_outranked ? "SUPERSEDED" : "auth_order");
+    registry->is_outranked = false;
     struct dfs_auth_rank next = registry->rank;
 
     if (order->primary.port != 0) /* a server may be outranked before its first order */
@@ -251,6 +266,7 @@ static bool start_order(struct dfs_auth_registry *registry)
     if (!steps_down && !probes && next.turn == registry->rank.turn && next.is_managed == registry->rank.is_managed)
         return false;
     save_rank(registry, next);
+    trace_role(registry, "auth_order");
     return true;
 }
 
@@ -282,6 +298,7 @@ static bool start_promote(struct dfs_auth_registry *registry, const struct job *
     }
     save_rank(registry,
               (struct dfs_auth_rank){.place = DFS_AUTH_FIRST, .turn = now_s > rank->turn ? now_s : rank->turn + 1});
+    trace_role(registry, "command");
     return true;
 }
 
@@ -649,6 +666,7 @@ static void load_ended(struct dfs_auth_registry *registry)
 {
     if (!registry->rank_known && registry->rank_store.status == DFS_OK)
         settle_rank(registry); /* damaged accounts of a server that follows are replaced by those of the first */
+    trace_role(registry, "load");
     if (registry->failure == NULL && !registry->keys_loaded && registry->rank.place == DFS_AUTH_FIRST) {
         make_first_key(registry);
         return;
@@ -715,6 +733,8 @@ static void rank_saved(struct dfs_auth_registry *registry)
     if (next.place == DFS_AUTH_FOLLOWS && next.heard_s < registry->rank.heard_s)
         next.heard_s = registry->rank.heard_s;
     registry->rank = next;
+    registry->is_promoting = false;
+    trace_role(registry, "disk");
 }
 
 static void saved(struct dfs_auth_registry *registry, enum dfs_auth_family family)
@@ -765,6 +785,8 @@ static void save_failed(struct dfs_auth_registry *registry, enum dfs_status stat
                                      "another primary, if one can take over; repeat the command there";
 
     registry->counters->saves_failed++;
+    registry->is_promoting = false;
+    trace_role(registry, "error");
     registry->cannot_write = status != DFS_EXISTS;
     registry->probe_at = dfs_time_add(registry->clock->now, PROBE_AGAIN_NS);
     dfs_accounts_close(&registry->accounts_next);
@@ -892,6 +914,7 @@ void dfs_auth_registry_heard(struct dfs_auth_registry *registry, dfs_time_ns mon
 {
     registry->heard_at = mono;
     registry->rank.heard_s = wall / DFS_SECONDS;
+    trace_role(registry, "synced");
 }
 
 dfs_duration_ns dfs_auth_registry_alone_ns(const struct dfs_auth_registry *registry)
@@ -1020,6 +1043,7 @@ void dfs_auth_registry_replaced(struct dfs_auth_registry *registry)
     if (registry->rank.place == DFS_AUTH_REPLACED)
         return;
     registry->rank.place = DFS_AUTH_REPLACED;
+    trace_role(registry, "SUPERSEDED");
     dfs_auth_registry_write_rank(registry, &registry->rank);
 }
 

@@ -41,6 +41,8 @@ struct dfs_auth_registry {
 
     struct dfs_auth_rank rank;
     bool rank_known;
+    bool is_promoting;                   /* rank_next makes this secondary the primary, and is being written */
+    uint8_t traced_role;                 /* enum dfs_auth_role */
     dfs_time_ns heard_at;                /* as rank.heard_s, by the monotonic clock */
     char elsewhere[DFS_WORDS_BYTES_MAX]; /* FOLLOWS: where accounts and keys are changed */
 

@@ -36,7 +36,9 @@
 /* Unmounting does not wait longer for the metadata server; the session then times out. */
 #define CLOSE_SESSION_NS DFS_SECONDS
 
-const struct dfs_gate *const dfs_files_gates[] = {&dfs_files_dirty_gate, &dfs_files_stage_gate, NULL};
+const struct dfs_gate *const dfs_files_gates[] = {
+    &dfs_files_dirty_gate,       &dfs_files_stage_gate, &dfs_files_session_gate,    &dfs_files_lock_gate,
+    &dfs_files_write_lease_gate, &dfs_files_queue_gate, &dfs_files_compaction_gate, NULL};
 
 /* Begin and end ------------------------------------------------------------------------------------------------------------ */
 
@@ -190,7 +192,7 @@ static void stop_advance(struct dfs_files *files)
     if (files->stop == 0 || files->queue.count > 0 || !dfs_list_empty(&files->dirty_files) ||
         dfs_files_call_runs(&files->closing))
         return;
-    const struct dfs_m_session_close wanted = {.session = dfs_files_session_leave(files)};
+    const struct dfs_m_session_close wanted = {.session = dfs_files_session_leave(files, "stop")};
 
     if (files->stop_status == DFS_OK && files->queue.errors > files->queue.reported) {
         files->stop_status = files->queue.error;

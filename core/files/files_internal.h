@@ -57,6 +57,7 @@ struct files_session {
     uint32_t block_bytes;
     bool is_refused; /* the last SESSION_OPEN was: some metadata server is too old */
     bool is_lost;    /* it has ended, or must end; fence.c has yet to draw the consequences */
+    uint8_t traced;  /* core/env/derived.h */
 
     /* The RENEW in progress. */
     struct dfs_w_pin *pins;

@@ -53,11 +53,12 @@ const char *dfs_cause_kind_name(enum dfs_cause_kind kind);
     X(LOCAL, sink, "wrote its local file") \
     X(COMMAND, command, "received a command") \
     X(COMMAND, start, "was started") \
+    X(COMMAND, stop, "was told to stop") \
     X(COMMAND, load, "was asked to load its state from disk") \
     X(COMMAND, save, "was asked to save its state to disk") \
     X(INNER, begin, "was started by its parent operation") \
     X(INNER, aborted, "was aborted by its parent operation") \
-    X(INNER, ready, "was ready to upload its changes") \
+    X(INNER, ready, "was ready for its next step") \
     X(INNER, retry, "had to ask the metadata server again to commit its upload") \
     X(INNER, failed, "failed to upload its changes") \
     X(INNER, full, "reached the connection limit") \
@@ -73,7 +74,28 @@ const char *dfs_cause_kind_name(enum dfs_cause_kind kind);
     X(INNER, heartbeat_again, "received a duplicate heartbeat") \
     X(INNER, heartbeat_late, "received an out-of-order heartbeat") \
     X(INNER, heartbeat_stale, "received a heartbeat sent before the data server last joined") \
-    X(INNER, heartbeat_forged, "received a heartbeat that failed authentication")
+    X(INNER, heartbeat_forged, "received a heartbeat that failed authentication") \
+    X(INNER, error, "failed with an error") \
+    X(INNER, failover, "saw another metadata server become the leader") \
+    X(INNER, session_over, "lost or closed its session") \
+    X(INNER, cached, "found that its mount already had the range") \
+    X(INNER, conflict, "found that another owner holds a conflicting lock") \
+    X(INNER, deadlock, "found that waiting would deadlock") \
+    X(INNER, withdrawn, "withdrew its request in favor of a newer message") \
+    X(INNER, wanted, "held something that another client asked for") \
+    X(INNER, displaced, "had to make way for a new session") \
+    X(INNER, restored, "was found in metadata that was restored or recovered") \
+    X(INNER, uncertain, "could not learn whether a change was applied") \
+    X(INNER, discarded, "discarded the locks and writes of its lost session") \
+    X(INNER, created, "belonged to a directory that the mount was creating") \
+    X(INNER, drained, "had no more queued changes") \
+    X(INNER, batch_full, "was released because many changes were queued") \
+    X(INNER, urgent, "was released because a program or another host was waiting") \
+    X(INNER, doomed, "depended on a change or a session that had failed") \
+    X(INNER, abandoned, "found that its file or its session was no longer usable") \
+    X(INNER, newest, "found that no other server has newer changes") \
+    X(INNER, forced, "was told to continue by --force") \
+    X(INNER, synced, "learned that it has all changes of the primary")
 
 /* Room for a name. */
 #define DFS_CAUSE_BYTES 32

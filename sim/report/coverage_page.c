@@ -1,6 +1,7 @@
 #include "sim/report/coverage_page.h"
 
 #include "core/base/assert.h"
+#include "sim/report/html_parts.h"
 #include "sim/report/path_words.h"
 #include "sim/report/paths.h"
 
@@ -112,16 +113,16 @@ struct sim_transition sim_coverage_page_transition(const struct sim_coverage_pag
     struct sim_transition transition = {.from = json_string_value(json_array_get(path, 0)),
                                         .event = json_string_value(json_array_get(path, 1)),
                                         .to = json_string_value(json_array_get(path, 2))};
+    const char *name = json_string_value(json_object_get(machine, "machine"));
     char key[KEY_BYTES];
 
     DFS_ASSERT(path != NULL);
-    path_key(key, sizeof key, json_string_value(json_object_get(machine, "machine")), transition.from, transition.event,
-             transition.to);
+    path_key(key, sizeof key, name, transition.from, transition.event, transition.to);
     const json_t *taken = json_object_get(page->by_path, key);
 
     transition.hits = json_integer_value(json_array_get(taken, 4));
     transition.repeat = json_string_value(json_array_get(taken, 6));
-    transition.is_reachable = taken != NULL || sim_transition_is_reachable(transition.from, transition.event);
+    transition.is_reachable = taken != NULL || sim_transition_is_reachable(name, transition.from, transition.event);
     return transition;
 }
 
@@ -145,21 +146,31 @@ struct sim_coverage_figure sim_coverage_page_figure(const struct sim_coverage_pa
     return figure;
 }
 
+/* Writes `text` up to `mark`, and returns what follows the mark. */
+static const char *write_until(FILE *file, const char *text, const char *mark)
+{
+    const char *at = strstr(text, mark);
+
+    DFS_ASSERT(at != NULL);
+    (void)fwrite(text, 1, (size_t)(at - text), file);
+    return at + strlen(mark);
+}
+
 void sim_coverage_page_write(const struct sim_coverage_page *page, FILE *file)
 {
-    static const char mark[] = "@DATA@";
-    const char *at = strstr(sim_coverage_html, mark);
     json_t *taken = json_array();
     const char *key;
     json_t *path;
 
-    DFS_ASSERT(at != NULL);
     json_object_foreach(page->by_path, key, path)(void) json_array_append(taken, path);
     json_t *data = json_pack("{s:s, s:O, s:O, s:o}", "version", DFS_VERSION, "files", page->files, "machines",
                              page->machines, "taken", taken);
 
-    (void)fwrite(sim_coverage_html, 1, (size_t)(at - sim_coverage_html), file);
-    (void)json_dumpf(data, file, JSON_COMPACT | JSON_ESCAPE_SLASH); /* "</script>" would end the data */
-    (void)fputs(at + strlen(mark), file);
+    const char *rest = write_until(file, sim_coverage_html, "@DIAGRAM@");
+
+    (void)fputs(sim_state_diagram_js, file);
+    rest = write_until(file, rest, "@DATA@");
+    (void)sim_html_write_json(file, data); /* the caller checks the stream */
+    (void)fputs(rest, file);
     json_decref(data);
 }

@@ -9,8 +9,9 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* The page, with @DATA@ where its data goes (coverage.html). */
+/* The page (coverage.html), and the script that replaces its @DIAGRAM@. Its data replaces @DATA@. */
 extern const char sim_coverage_html[];
+extern const char sim_state_diagram_js[];
 
 struct sim_coverage_page {
     json_t *files; /* their names */

@@ -454,8 +454,7 @@ static void put_escaped(FILE *file, const char *text)
     }
 }
 
-/* Writes JSON inside a script element, with "</" escaped, because that would end the element. */
-static bool json_write(FILE *file, const json_t *json)
+bool sim_html_write_json(FILE *file, const json_t *json)
 {
     char *text = json_dumps(json, JSON_COMPACT | JSON_REAL_PRECISION(12));
 
@@ -560,7 +559,7 @@ bool sim_html_write(const struct sim_html *html, const struct sim_run *run, cons
     (void)fprintf(out, ", seed %" PRIu64 ": %s</title>\n<style>\n%s</style></head>\n%s", run->options.seed,
                   sim_verdict_name(run->verdict), sim_page_css, sim_page_html);
     (void)fputs("<script id=\"data\" type=\"application/json\">", out);
-    bool written = json_write(out, data);
+    bool written = sim_html_write_json(out, data);
 
     (void)fputs("</script>\n", out);
     written &= sim_html_messages_write(html->messages, out);

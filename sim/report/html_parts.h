@@ -4,6 +4,9 @@
 
 #include "sim/run/run.h"
 
+#include <jansson.h>
+#include <stdio.h>
+
 /* Messages. Numbers go to one temporary file, fields to another with one line for each message. */
 struct sim_html_messages;
 struct sim_html_messages *sim_html_messages_new(struct sim_run *run); /* listens to the world */
@@ -28,5 +31,8 @@ void sim_html_blocks_look(struct sim_html_blocks *blocks);
 json_t *sim_html_blocks_samples(const struct sim_html_blocks *blocks);
 json_t *sim_html_blocks_json(const struct sim_html_blocks *blocks);
 uint64_t sim_html_blocks_more(const struct sim_html_blocks *blocks); /* blocks that were only counted */
+
+/* Writes JSON inside a script element. It escapes "<", because "</script" and "<!--" would change where that ends. */
+bool sim_html_write_json(FILE *file, const json_t *json);
 
 #endif

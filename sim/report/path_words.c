@@ -87,6 +87,72 @@ static const struct machine_words machines[] = {
      {{"CLOSED", "The client is not connected to this data server."},
       {"CONNECTING", "The client connects to this data server."},
       {"OPEN", "The client is connected to this data server and can write and read blocks."}}},
+    {"lock",
+     "core/files/locks/locks.c",
+     "clients",
+     {{"NEW", "A program has called fcntl or flock, or has closed a file that it may have locked."},
+      {"COMMITTING", "The mount commits what was written under the lock before it releases or converts the lock."},
+      {"ADMITTING", "The request waits for a usable session, and for changes in the write-behind queue."},
+      {"QUEUED", "The request waits for another owner's lock, or for its turn to ask the metadata server."},
+      {"ASKING", "The mount has asked the metadata server for the range."},
+      {"REFRESHING", "The lock is granted, and the mount fetches the file's current version."},
+      {"SETTLING", "The mount tells the metadata server about released ranges that other hosts may be waiting for."},
+      {"ENDED", "The call has returned to the program."}}},
+    {"lock_grant",
+     "core/meta/sessions/lock_states.c",
+     "clients",
+     {{"NONE", "The mount holds no lock on the file."},
+      {"JOURNALED", "The server knows the locks only from the journal, because it is not the leader yet."},
+      {"CACHED", "The mount holds ranges that its programs may already have unlocked."},
+      {"RECALLED",
+       "Another mount has wanted one of the ranges, so the server has asked the holder to release unused ones."},
+      {"EXACT", "The mount has reported that its programs use all of the ranges."}}},
+    {"mount_session",
+     "core/files/cache/session.c",
+     "clients",
+     {{"NONE", "The mount has no session, so it holds no locks or leases and pins no files."},
+      {"OPENING", "The mount asks the metadata server for a session."},
+      {"OPEN", "The mount has a session."},
+      {"RENEWING", "The mount renews its session, and lists the file versions that it has open."},
+      {"LOST", "The session has ended or must end. The mount discards its locks and the writes made under them."}}},
+    {"meta_session",
+     "core/meta/sessions/session_states.c",
+     "clients",
+     {{"NONE", "The session does not exist yet."},
+      {"JOURNALED", "The server knows the session only from the journal, because it is not the leader yet."},
+      {"INHERITED", "The session began under an earlier leader, and has not been renewed under this one."},
+      {"ACTIVE", "The session is being renewed, and pins no file."},
+      {"PINNING", "The session is being renewed, and pins open files so that their versions are not freed."},
+      {"PROBATION", "The client is back after a long silence, and has five seconds to prove that it is up to date."},
+      {"LAPSED", "The session has timed out. It keeps its locks and reservations until another client wants them."},
+      {"ENDED", "The session has ended, and everything that it held is released."}}},
+    {"write_lease",
+     "core/files/behind/write_leases.c",
+     "clients",
+     {{"NONE", "The mount has no write lease on the directory."},
+      {"ACQUIRING", "The mount asks the metadata server for the lease."},
+      {"HELD", "The mount may change the directory first and tell the metadata server later."},
+      {"REFUSED", "The lease was not granted, so changes go to the metadata server at once."},
+      {"RECALLED", "Another host needs the directory, so the mount sends its queued changes."},
+      {"RELEASING", "The mount returns the lease."},
+      {"ENDED", "The mount has returned or lost the lease."}}},
+    {"write_behind",
+     "core/files/behind/queue.c",
+     "clients",
+     {{"NEW", "A program changes a directory for which its mount has a write lease."},
+      {"BATCHED", "The program's call has returned, and the change waits for others to form a batch."},
+      {"BLOCKED", "The change waits for an earlier one that it depends on."},
+      {"READY", "The change can be sent."},
+      {"SENT", "The change was sent to the metadata server."},
+      {"STORED", "The metadata server has stored the change, or there was nothing left to store."},
+      {"LOST", "The change has failed. The mount undoes it and reports the loss."}}},
+    {"compaction",
+     "core/files/commit/compact.c",
+     "clients",
+     {{"IDLE", "The client is not compacting a file."},
+      {"LISTING", "The client asks the metadata server for the file's fragmented ranges."},
+      {"READING", "The client reads a batch of fragmented ranges."},
+      {"WRITING", "The client stores the batch as new blocks, which replace the fragments."}}},
     {"member",
      "core/meta/nodes/membership.c",
      "operators",
@@ -138,6 +204,24 @@ static const struct machine_words machines[] = {
      {{"LOADING", "The auth server reads its users and keys."},
       {"SERVING", "Users can log in."},
       {"STOPPING", "The auth server is flushing pending changes before it exits."}}},
+    {"auth_role",
+     "core/auth/rank.c",
+     "operators",
+     {{"UNKNOWN", "The auth server has not read its role from disk yet."},
+      {"PRIMARY", "This auth server accepts changes to accounts and keys."},
+      {"COPYING", "This server is a secondary without a complete copy, so it cannot be promoted."},
+      {"SECONDARY", "This server has a complete copy of the primary's accounts and keys."},
+      {"PROMOTING", "The secondary records on its disk that it is the primary."},
+      {"REPLACED", "An operator has promoted another server, so this former primary exits."}}},
+    {"recovery",
+     "core/meta/persist/recovery.c",
+     "operators",
+     {{"IDLE", "The metadata server has not begun a recovery of the journal."},
+      {"COMPARING", "The server compares its journal with those of etcd and the other metadata servers."},
+      {"MARKING", "The server marks its data directory as restored."},
+      {"REPLACING", "The server writes a checkpoint and begins a new journal in etcd."},
+      {"DONE", "The journal is recovered."},
+      {"FAILED", "The recovery was refused or has failed."}}},
     {"auth_store",
      "core/auth/store.c",
      "inside",
@@ -189,9 +273,6 @@ static const struct machine_words machines[] = {
       {"ENDED", "The next data server has responded, or this server has stopped waiting for it."}}},
 };
 
-/* Begins the description of an event that does not count against the coverage. */
-#define NO_SCENARIO "No scenario triggers this transition, except a developer's script: "
-
 #define ASKED_BY_OPERATORS \
     "Add an \"operator\" with \"status\", \"commands\" and \"shutdown\", who sends administrative requests."
 
@@ -199,14 +280,15 @@ static const struct machine_words machines[] = {
 static const struct words events[] = {
     {"timeout", "Make the peer unresponsive with the fault \"stall\", \"partition\" or \"pause\", or lose its response "
                 "with \"drop\"."},
-    {"stranger", NO_SCENARIO "simulated clients always authenticate."},
+    {"stranger",
+     "Delay HELLO or JOIN with the fault \"delay\" for longer than the setting `request_timeout`, or take the auth server down until tokens expire."},
     {"slow", "No known scenario triggers this transition: a client would have to stop in the middle of a message."},
     {"idle", "Pause clients for several minutes."},
     {"open", "This transition occurs at the start of every run. To trigger it again later, use the fault \"reset\" "
              "or \"restart\"."},
     {"closed", "Break the connection while the component is in this state, with the fault \"reset\" or \"crash\"."},
     {"frame_bad", "Apply the fault \"corrupt\" to what the host receives."},
-    {"unexpected", NO_SCENARIO "simulated hosts follow the protocol."},
+    {"unexpected", "Remove a running standby with the fault \"control_hosts\"."},
     {"replaced", "Use the fault \"half_open\" or \"impersonate\", so that a data server connects while its "
                  "old connection is still open."},
     {"exists", "Make a client send the same block twice: break its connection with the fault \"reset\" after all data "
@@ -291,16 +373,91 @@ static const struct words events[] = {
     {"DATA_LOST", "Apply the fault \"crash\" to as many data servers as a block has replicas."},
     {"NO_SPACE", "Use the fault \"disk_full\", or a small \"capacity\"."},
     {"NOT_ENOUGH_NODES", "Apply the fault \"crash\" to data servers until fewer remain than the replication factor."},
-    {"UNREACHABLE", NO_SCENARIO "simulated clients retry until they fail with TIMEOUT."},
+    {"UNREACHABLE",
+     "Make the auth server or all data servers unreachable for a client, with the fault \"crash\" or \"partition\"."},
     {"TIMEOUT",
      "Make the servers unreachable for a client for more than two minutes, with the fault \"partition\" or \"pause\"."},
     {"UNAVAILABLE", "Apply the fault \"restart\" to the server, and send a request while it starts."},
     {"IO", "Apply the fault \"disk_error\" to all data servers for two minutes."},
     {"ABORTED", "Add the operation \"abort_put\" to the workload."},
     {"BAD_REQUEST", "Add an \"operator\" with \"commands\", or run the swarm."},
-    {"RECEIPT_INVALID", NO_SCENARIO "simulated data servers confirm only blocks that they "
-                                    "stored."},
-    {"TOO_LARGE", NO_SCENARIO "simulated clients stay within the limits."},
+    {"RECEIPT_INVALID",
+     "No known scenario triggers this transition: data servers would have to send invalid receipts on every retry."},
+    {"TOO_LARGE", "Add a \"put\" of more than 1,048,576 blocks."},
+};
+
+#define LOSE_SESSION \
+    "Cut the mount off from the metadata server with the fault \"partition\" for over a minute, while another mount uses " \
+    "the same files."
+#define FAIL_OVER "Apply the fault \"crash\" to the leader while a mount has locked files open."
+#define UNMOUNT "Unmount in this state. A script can do that at a chosen moment."
+
+/* These override `events` for one machine. A NULL event stands for all others of the machine. */
+static const struct machine_event {
+    const char *machine;
+    const char *event;
+    const char *words;
+} machine_events[] = {
+    {"lock", "deadlock", "Let two programs on one mount each wait for a POSIX lock that the other holds."},
+    {"lock", "QUOTA_EXCEEDED", "Lock more than 1,024 ranges of a file, or let more than 1,024 programs wait."},
+    {"lock", "ABORTED", "Interrupt a program while it waits for a lock."},
+    {"lock", "error", "Make the servers unreachable with the fault \"partition\" while programs lock files."},
+    {"lock", "session_over", LOSE_SESSION},
+    {"lock", "SESSION_ENDED", LOSE_SESSION},
+    {"lock", NULL, "Let several mounts lock the same file, with the workload operation \"database\" or \"calls\"."},
+    {"lock_grant", "failover", FAIL_OVER},
+    {"lock_grant", "session_over", LOSE_SESSION},
+    {"lock_grant", NULL,
+     "Let several mounts lock the same file, with the workload operation \"database\" or \"calls\"."},
+    {"mount_session", "failover", FAIL_OVER},
+    {"mount_session", "stop", UNMOUNT},
+    {"mount_session", "idle", "Leave a mount without open files for more than 20 seconds."},
+    {"mount_session", "REFUSED", "Use a mount while a metadata server of the first release is in the cluster."},
+    {"mount_session", "DENIED", "Give a mount that has a session the token of another account."},
+    {"mount_session", "error",
+     "Cut a mount off from the metadata server with the fault \"partition\" for two minutes."},
+    {"mount_session", "timeout", "Keep a file open on a mount, also while the metadata server is unreachable."},
+    {"mount_session", "renewed",
+     "Keep files open on a mount. A renewal has several pages only with thousands of them."},
+    {"mount_session", "SESSION_ENDED", LOSE_SESSION},
+    {"mount_session", "uncertain",
+     "Cut a mount off with the fault \"partition\" for two minutes while it commits a locked file."},
+    {"mount_session", NULL, "Add the operation \"edit\", which changes a file through a mount, to the workload."},
+    {"meta_session", "failover", FAIL_OVER},
+    {"meta_session", "restored", "Restore a metadata backup that was taken while a mount had a session."},
+    {"meta_session", "displaced",
+     "Open more than 1,024 sessions for one account while a libdfs session is in this state."},
+    {"meta_session", "session_close", "Unmount, or end the session as an operator, while it is in this state."},
+    {"meta_session", "wanted", LOSE_SESSION},
+    {"meta_session", NULL, "Apply the fault \"pause\" to a mount for about a minute, with and without open files."},
+    {"write_lease", "session_over", "Turn on \"write_behind\", and unmount or end the mount's session in this state."},
+    {"write_lease", "error",
+     "Turn on \"write_behind\", and cut the mount off with the fault \"partition\" for two minutes."},
+    {"write_lease", NULL,
+     "Turn on \"write_behind\", and let two mounts use one directory, for example with \"calls\"."},
+    {"write_behind", "error",
+     "Turn on \"write_behind\", and apply the fault \"disk_full\" or \"partition\" during \"untar\"."},
+    {"write_behind", "doomed", "Turn on \"write_behind\", and make a change fail while later ones wait for it."},
+    {"write_behind", "session_over",
+     "Turn on \"write_behind\", and end the mount's session while changes are in flight."},
+    {"write_behind", NULL, "Turn on \"write_behind\", and add \"untar\" or \"calls\" to the workload."},
+    {"compaction", "stop", UNMOUNT},
+    {"compaction", "error",
+     "Make the servers unreachable with the fault \"partition\" when compaction enters this state."},
+    {"compaction", "abandoned",
+     "Apply the fault \"pause\" to the mount for 40 seconds when compaction enters this state."},
+    {"compaction", NULL,
+     "Set \"features\" in \"cluster\", and make many small writes to a large file, as \"database\" does."},
+    {"recovery", "disk", "Recover the journal. To make this step fail, apply the fault \"disk_error\" when it begins."},
+    {"recovery", "forced", "Recover the journal while another metadata server is permanently down."},
+    {"recovery", "EXISTS", "Recover the journal on two servers at once."},
+    {"recovery", NULL,
+     "Use several metadata servers and the fault \"journal\", with a journal that is lost and recovered."},
+    {"auth_role", "command", "Use two auth servers (\"auth\": 2 in \"cluster\"), and the fault \"promote\"."},
+    {"auth_role", "load", "Use two auth servers (\"auth\": 2 in \"cluster\"), and restart one that has this role."},
+    {"auth_role", "error", "Apply the fault \"disk_error\" to the secondary when it enters PROMOTING."},
+    {"auth_role", NULL,
+     "Use two auth servers and the fault \"promote\" or \"control_hosts\", and cut the primary off for a while."},
 };
 
 static const char *const by_kind[DFS_CAUSE_KIND_COUNT] = {
@@ -351,20 +508,38 @@ const char *sim_machine_source(const char *machine)
     return found->source;
 }
 
-bool sim_transition_is_reachable(const char *from, const char *event)
+bool sim_transition_is_reachable(const char *machine, const char *from, const char *event)
 {
-    const char *words = sim_event_reached_by(event);
+    static const struct {
+        const char *machine, *from, *event;
+    } unreachable[] = {
+        /* Simulated hosts follow the protocol, check the role of their peer, and have valid certificates. */
+        {"auth", "LOADING", "unexpected"},
+        {"auth", "SERVING", "unexpected"},
+        {"meta_peer", "STRANGER", "unexpected"},
+        {"data_link", "OPEN", "unexpected"},
+        /* A scenario cannot make a client's buffer pool smaller than a frame. */
+        {"get", "READING", "TOO_LARGE"},
+    };
 
-    /* The simulated operator authenticates before it sends a request. */
-    if (strcmp(from, "STRANGER") == 0 && strcmp(words, ASKED_BY_OPERATORS) == 0)
-        return false;
-    return strncmp(words, NO_SCENARIO, strlen(NO_SCENARIO)) != 0;
+    for (size_t i = 0; i < sizeof unreachable / sizeof unreachable[0]; i++) {
+        if (strcmp(unreachable[i].machine, machine) == 0 && strcmp(unreachable[i].from, from) == 0 &&
+            strcmp(unreachable[i].event, event) == 0)
+            return false;
+    }
+    return true;
 }
 
-const char *sim_event_reached_by(const char *event)
+const char *sim_event_reached_by(const char *machine, const char *event)
 {
     enum dfs_cause_kind kind = DFS_CAUSE_INNER;
 
+    for (size_t i = 0; i < sizeof machine_events / sizeof machine_events[0]; i++) {
+        const struct machine_event *row = &machine_events[i];
+
+        if (strcmp(row->machine, machine) == 0 && (row->event == NULL || strcmp(row->event, event) == 0))
+            return row->words;
+    }
     for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
         if (strcmp(events[i].name, event) == 0)
             return events[i].words;

@@ -18,9 +18,9 @@ const char *sim_machine_noticed_by(const char *machine);
 const char *sim_machine_source(const char *machine);
 
 /* false: no scenario can cause this event in this state. Scripts do not count: they can send anything. */
-bool sim_transition_is_reachable(const char *from, const char *event);
+bool sim_transition_is_reachable(const char *machine, const char *from, const char *event);
 
 /* One sentence on the event of a path (core/wire/cause.h). */
-const char *sim_event_reached_by(const char *event);
+const char *sim_event_reached_by(const char *machine, const char *event);
 
 #endif

@@ -36,7 +36,7 @@ static void name_in_capitals(const char *name, char ret_text[DFS_CAUSE_BYTES])
     ret_text[i] = '\0';
 }
 
-static json_t *event_json(const char *event)
+static json_t *event_json(const char *machine, const char *event)
 {
     enum dfs_cause_kind kind = DFS_CAUSE_INNER;
     const char *words = NULL;
@@ -45,7 +45,7 @@ static json_t *event_json(const char *event)
     DFS_ASSERT(dfs_cause_find(event, &kind, &words)); /* a test checks all events */
     name_in_capitals(event, name);
     return json_pack("{s:s, s:s, s:[], s:o}", "kind", dfs_cause_kind_name(kind), "reached_by",
-                     sim_event_reached_by(event), "unreachable_in", "words",
+                     sim_event_reached_by(machine, event), "unreachable_in", "words",
                      kind == DFS_CAUSE_MESSAGE  ? json_sprintf("received %s", name)
                      : kind == DFS_CAUSE_STATUS ? json_sprintf("ended with %s", name)
                                                 : json_string(words));
@@ -59,8 +59,8 @@ static void add_path(void *arg, const struct dfs_gate *gate, unsigned from, cons
     (void)json_array_append_new(json_object_get(machine, "paths"),
                                 json_pack("[sss]", gate->names[from], event, gate->names[to]));
     if (json_object_get(events, event) == NULL)
-        (void)json_object_set_new(events, event, event_json(event));
-    if (!sim_transition_is_reachable(gate->names[from], event)) {
+        (void)json_object_set_new(events, event, event_json(gate->machine, event));
+    if (!sim_transition_is_reachable(gate->machine, gate->names[from], event)) {
         json_t *states = json_object_get(json_object_get(events, event), "unreachable_in");
         const char *last = json_string_value(json_array_get(states, json_array_size(states) - 1));
 

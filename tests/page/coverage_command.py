@@ -56,8 +56,8 @@ class Coverage(unittest.TestCase):
         paths = [(machine["machine"], *path) for machine in machines for path in machine["paths"]
                  if path[0] not in machine["events"][path[1]]["unreachable_in"]]
         unreachable = ("auth", "SERVING", "unexpected", "SERVING")
-        self.assertNotIn(("meta_peer", "STRANGER", "trash", "STRANGER"), paths)
-        self.assertIn(("meta_peer", "KNOWN", "trash", "KNOWN"), paths)
+        self.assertNotIn(("meta_peer", "STRANGER", "unexpected", "CLOSED"), paths)
+        self.assertIn(("meta_peer", "KNOWN", "unexpected", "CLOSED"), paths)
         self.assertNotIn(unreachable, paths)
         write("all.paths", paths)
         self.assertEqual(figure(run("coverage", "all.paths", "--fail-under", "100")),

@@ -2,7 +2,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/minmax.h"
-#include "core/env/trace.h"
+#include "core/env/derived.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/dirty.h"
 #include "core/files/cache/session.h"
@@ -20,6 +20,40 @@
 #define BYTES_MAX (UINT64_C(32) << 20)
 #define PAUSE_NS (60 * DFS_SECONDS)
 
+enum {
+    CHANGE_NEW,
+    CHANGE_BATCHED,
+    CHANGE_BLOCKED,
+    CHANGE_READY,
+    CHANGE_SENT,
+    CHANGE_STORED,
+    CHANGE_LOST,
+    CHANGE_STATE_COUNT
+};
+
+static const char *const state_names[CHANGE_STATE_COUNT] = {"NEW",  "BATCHED", "BLOCKED", "READY",
+                                                            "SENT", "STORED",  "LOST"};
+
+#define TO(state) (1u << CHANGE_##state)
+static const uint32_t state_edges[CHANGE_STATE_COUNT] = {
+    [CHANGE_NEW] = TO(BATCHED),
+    [CHANGE_BATCHED] = TO(BLOCKED) | TO(READY),
+    [CHANGE_BLOCKED] = TO(READY),
+    [CHANGE_READY] = TO(SENT) | TO(STORED) | TO(LOST),
+    [CHANGE_SENT] = TO(READY) | TO(STORED) | TO(LOST),
+};
+static const struct dfs_path paths[] = {
+    {CHANGE_NEW, "command", TO(BATCHED)},     {CHANGE_BATCHED, "timeout batch_full urgent", TO(BLOCKED) | TO(READY)},
+    {CHANGE_BLOCKED, "turn", TO(READY)},      {CHANGE_READY, "turn", TO(SENT)},
+    {CHANGE_READY, "OK", TO(STORED)},         {CHANGE_READY, "doomed error", TO(LOST)},
+    {CHANGE_SENT, "OK", TO(STORED)},          {CHANGE_SENT, "error", TO(LOST)},
+    {CHANGE_SENT, "session_over", TO(READY)},
+};
+#undef TO
+const struct dfs_gate dfs_files_queue_gate = {
+    "write_behind",       state_names, state_edges, CHANGE_STATE_COUNT, "a change in a mount's write-behind queue",
+    DFS_GATE_PATHS(paths)};
+
 struct queued {
     struct files_request base; /* node: what is changed; text: the message */
     struct dfs_list link;
@@ -32,7 +66,30 @@ struct queued {
     uint32_t blockers; /* earlier changes that it waits for */
     bool is_sent;
     enum dfs_status doom; /* one of them has failed */
+    uint8_t traced;
 };
+
+static void trace_state(struct queued *change, const char *event)
+{
+    struct dfs_files *files = change->base.files;
+    const unsigned state = change->is_sent                          ? CHANGE_SENT
+                           : change->serial > files->queue.released ? CHANGE_BATCHED
+                           : change->blockers > 0                   ? CHANGE_BLOCKED
+                                                                    : CHANGE_READY;
+
+    dfs_derived_follow(&files->env, &dfs_files_queue_gate, &change->traced, state, event);
+}
+
+static void trace_end(const struct queued *change, enum dfs_status status)
+{
+    const bool is_doomed = change->traced == CHANGE_READY && change->doom != DFS_OK;
+
+    dfs_derived_step(&change->base.files->env, &dfs_files_queue_gate, change->traced,
+                     status == DFS_OK ? CHANGE_STORED : CHANGE_LOST,
+                     status == DFS_OK ? "OK"
+                     : is_doomed      ? "doomed"
+                                      : "error");
+}
 
 static bool creates(const struct queued *change)
 {
@@ -131,13 +188,14 @@ static void undo(const struct queued *change)
         dfs_files_dircache_drop(change->folders[i]);
 }
 
-static void note_ready(struct queued *change)
+static void note_ready(struct queued *change, const char *event)
 {
     struct files_queue *queue = &change->base.files->queue;
 
     if (change->blockers == 0 && change->serial <= queue->released && !change->is_sent &&
         !dfs_list_linked(&change->ready))
         dfs_list_push(&queue->ready, &change->ready);
+    trace_state(change, event);
 }
 
 static void finish(struct files_request *request, enum dfs_status status, const char *words)
@@ -146,6 +204,7 @@ static void finish(struct files_request *request, enum dfs_status status, const 
     struct dfs_files *files = request->files;
     struct files_queue *queue = &files->queue;
 
+    trace_end(change, status);
     for (struct dfs_list *at = change->link.next; at != &queue->changes; at = at->next) {
         struct queued *later = dfs_container_of(at, struct queued, link);
 
@@ -153,7 +212,7 @@ static void finish(struct files_request *request, enum dfs_status status, const 
             continue;
         later->blockers--;
         later->doom = later->doom == DFS_OK ? status : later->doom;
-        note_ready(later);
+        note_ready(later, "turn");
     }
     dfs_list_remove(&change->link);
     count(change, UINT32_MAX);
@@ -190,7 +249,7 @@ static void on_replied(struct files_call *call, const struct dfs_client_result *
     dfs_files_session_check(files, change->base.session, result->status);
     /* Only the end of the session keeps the request from taking effect later, out of order. */
     if (result->status == DFS_TIMEOUT || result->status == DFS_UNREACHABLE || result->status == DFS_UNAVAILABLE)
-        dfs_files_session_check(files, change->base.session, DFS_SESSION_ENDED);
+        dfs_files_session_abandon(files, change->base.session);
     if (result->status == DFS_OK && creates(change) && made->item.entry == change->base.node->entry)
         born(change, made);
     if (result->status == DFS_OK && change->code == DFS_CLIENT_UNLINK) /* a commit before it has said otherwise */
@@ -205,19 +264,22 @@ static void send(struct queued *change)
 {
     struct files_request *request = &change->base;
     const struct files_node *node = request->node;
+    const bool has_content = is_commit(change) && dfs_files_has_changes(node) && !node->is_scratch;
 
     change->is_sent = true;
+    if (change->doom == DFS_OK && (!is_commit(change) || has_content))
+        trace_state(change, "turn");
     if (change->doom != DFS_OK)
         finish(request, change->doom, NULL);
     else if (!is_commit(change))
         dfs_files_call_start(&request->files->adapter, &request->call, change->code, request->text, on_replied);
-    else if (dfs_files_has_changes(node) && !node->is_scratch)
+    else if (has_content)
         dfs_files_commit(node->dirty, request, node->dirty->change, false);
     else
         finish(request, node->state.is_reserved != 0 && !node->is_scratch ? DFS_IO : DFS_OK, NULL);
 }
 
-static void release(struct files_queue *queue, uint64_t serial)
+static void release(struct files_queue *queue, uint64_t serial, const char *event)
 {
     struct dfs_list *at = &queue->changes;
 
@@ -225,7 +287,7 @@ static void release(struct files_queue *queue, uint64_t serial)
         at = at->prev;
     queue->released = dfs_max(queue->released, serial);
     for (; at != &queue->changes; at = at->next)
-        note_ready(dfs_container_of(at, struct queued, link));
+        note_ready(dfs_container_of(at, struct queued, link), event);
     queue->is_due = true;
     if (queue->released < queue->newest)
         dfs_client_timer_set_after(&queue->timer, BATCH_NS);
@@ -238,7 +300,7 @@ static void on_timer(struct client_timer *timer)
 {
     struct files_queue *queue = dfs_container_of(timer, struct files_queue, timer);
 
-    release(queue, queue->newest - (queue->released + 1 < queue->newest));
+    release(queue, queue->newest - (queue->released + 1 < queue->newest), "timeout");
 }
 
 static const struct queued *oldest_of(const struct files_queue *queue)
@@ -261,7 +323,7 @@ void dfs_files_queue_advance(struct dfs_files *files)
     struct dfs_list *at;
 
     if (queue->is_urgent)
-        release(queue, queue->newest);
+        release(queue, queue->newest, "urgent");
     while ((at = dfs_list_pop(&queue->ready)) != NULL)
         send(dfs_container_of(at, struct queued, ready));
     queue->is_due = queue->is_urgent = false;
@@ -282,7 +344,7 @@ bool dfs_files_queue_admits(struct files_request *request)
         return true;
     dfs_list_push(&queue->blocked, &request->waits);
     if (oldest_of(queue)->serial > queue->released)
-        release(queue, queue->newest);
+        release(queue, queue->newest, "urgent");
     return false;
 }
 
@@ -312,8 +374,9 @@ void dfs_files_queue_add(struct dfs_files *files, const struct files_change *cha
     dfs_list_push(&queue->changes, &added->link);
     count(added, 1);
     queue->bytes += added->bytes;
+    trace_state(added, "command");
     if (queue->newest - queue->released > files->config.bounds.behind / BATCH_SHARE)
-        release(queue, queue->newest - 1);
+        release(queue, queue->newest - 1, "batch_full");
     else if (!dfs_heap_has(&queue->timer.item))
         dfs_client_timer_set_after(&queue->timer, BATCH_NS);
 }
@@ -330,7 +393,7 @@ void dfs_files_queue_abort(struct dfs_files *files)
         if (dfs_files_call_runs(&change->base.call)) { /* a commit ends when its writes are discarded */
             dfs_files_call_drop(&files->adapter, &change->base.call);
             change->is_sent = false;
-            note_ready(change);
+            note_ready(change, "session_over");
         }
     }
     queue->is_urgent = queue->is_due = true;

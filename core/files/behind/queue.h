@@ -9,6 +9,7 @@
 #ifndef DFS_CORE_FILES_BEHIND_QUEUE_H
 #define DFS_CORE_FILES_BEHIND_QUEUE_H
 
+#include "core/base/gate.h"
 #include "core/files/state/request.h"
 
 /* A change, as its command describes it. */
@@ -35,5 +36,7 @@ void dfs_files_queue_add(struct dfs_files *files, const struct files_change *cha
 void dfs_files_queue_advance(struct dfs_files *files);
 /* The session has ended, so all changes fail. */
 void dfs_files_queue_abort(struct dfs_files *files);
+
+extern const struct dfs_gate dfs_files_queue_gate;
 
 #endif

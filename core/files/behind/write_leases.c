@@ -1,6 +1,7 @@
 #include "core/files/behind/write_leases.h"
 
 #include "core/base/mem.h"
+#include "core/env/derived.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
@@ -8,6 +9,51 @@
 #define IDLE_NS DFS_SECONDS
 /* After a refusal or a recall, the directory is taken to be shared for this long. */
 #define SHARED_NS (5 * DFS_SECONDS)
+
+enum {
+    LEASE_NONE,
+    LEASE_ACQUIRING,
+    LEASE_HELD,
+    LEASE_REFUSED,
+    LEASE_RECALLED,
+    LEASE_RELEASING,
+    LEASE_ENDED,
+    LEASE_STATE_COUNT
+};
+
+static const char *const state_names[LEASE_STATE_COUNT] = {"NONE",     "ACQUIRING", "HELD", "REFUSED",
+                                                           "RECALLED", "RELEASING", "ENDED"};
+
+#define TO(state) (1u << LEASE_##state)
+static const uint32_t state_edges[LEASE_STATE_COUNT] = {
+    [LEASE_NONE] = TO(ACQUIRING) | TO(HELD) | TO(RECALLED),
+    [LEASE_ACQUIRING] = TO(HELD) | TO(REFUSED) | TO(RECALLED) | TO(ENDED),
+    [LEASE_HELD] = TO(RECALLED) | TO(RELEASING) | TO(ENDED),
+    [LEASE_REFUSED] = TO(RECALLED) | TO(RELEASING) | TO(ENDED),
+    [LEASE_RECALLED] = TO(RELEASING) | TO(ENDED),
+    [LEASE_RELEASING] = TO(ENDED),
+};
+static const struct dfs_path paths[] = {
+    {LEASE_NONE, "request", TO(ACQUIRING)},
+    {LEASE_NONE, "created", TO(HELD)},
+    {LEASE_NONE, "recall", TO(RECALLED)},
+    {LEASE_ACQUIRING, "write_leased", TO(HELD) | TO(REFUSED) | TO(RECALLED)},
+    {LEASE_ACQUIRING, "error", TO(REFUSED) | TO(RECALLED)},
+    {LEASE_ACQUIRING, "session_over", TO(ENDED)},
+    {LEASE_HELD, "recall", TO(RECALLED)},
+    {LEASE_HELD, "idle", TO(RELEASING)},
+    {LEASE_HELD, "session_over", TO(ENDED)},
+    {LEASE_REFUSED, "recall", TO(RECALLED)},
+    {LEASE_REFUSED, "idle", TO(RELEASING)},
+    {LEASE_REFUSED, "session_over", TO(ENDED)},
+    {LEASE_RECALLED, "drained", TO(RELEASING)},
+    {LEASE_RECALLED, "session_over", TO(ENDED)},
+    {LEASE_RELEASING, "write_leased error session_over", TO(ENDED)},
+};
+#undef TO
+const struct dfs_gate dfs_files_write_lease_gate = {
+    "write_lease",        state_names, state_edges, LEASE_STATE_COUNT, "a mount's write lease on a directory",
+    DFS_GATE_PATHS(paths)};
 
 /* It exists while the server may count this session as the holder. Its messages are sent one at a time. */
 struct write_lease {
@@ -19,7 +65,21 @@ struct write_lease {
     bool is_recalled;
     uint64_t serial; /* of the last change that needs it */
     dfs_time_ns used_at;
+    uint8_t traced;
 };
+
+static void on_released(struct files_call *call, const struct dfs_client_result *result);
+
+static void trace_state(struct write_lease *lease, const char *event)
+{
+    const struct files_call *call = &lease->base.call;
+    const unsigned state = dfs_files_call_runs(call) ? (call->done == on_released ? LEASE_RELEASING : LEASE_ACQUIRING)
+                           : lease->is_recalled      ? LEASE_RECALLED
+                           : lease->is_held          ? LEASE_HELD
+                                                     : LEASE_REFUSED;
+
+    dfs_derived_follow(&lease->base.files->env, &dfs_files_write_lease_gate, &lease->traced, state, event);
+}
 
 static struct write_lease *find(const struct dfs_files *files, uint64_t entry)
 {
@@ -54,11 +114,13 @@ static void stop_trusting(struct write_lease *lease)
     folder->lease.has_times = false; /* the server has its own */
 }
 
-static void lease_free(struct write_lease *lease)
+static void lease_free(struct write_lease *lease, const char *event)
 {
     struct dfs_files *files = lease->base.files;
     struct dfs_list waiting;
 
+    if (!files->is_over)
+        dfs_derived_step(&files->env, &dfs_files_write_lease_gate, lease->traced, LEASE_ENDED, event);
     dfs_list_init(&waiting);
     dfs_list_move_all(files->is_over ? &files->queue.blocked : &waiting, &lease->waiting);
     stop_trusting(lease);
@@ -104,6 +166,7 @@ static void on_acquired(struct files_call *call, const struct dfs_client_result 
         hold(lease, reply);
     else /* it is released anyway, because an earlier attempt may have succeeded */
         lease->base.node->lease.write_after = files->clock.now + SHARED_NS;
+    trace_state(lease, result->status == DFS_OK ? "write_leased" : "error");
     files->queue.is_due = true;
     dfs_files_wake(&lease->waiting, result->status == DFS_SESSION_ENDED ? DFS_OK : result->status, result->words);
 }
@@ -113,7 +176,8 @@ static void on_released(struct files_call *call, const struct dfs_client_result 
     struct write_lease *lease = dfs_container_of(call, struct write_lease, base.call);
 
     dfs_files_session_check(lease->base.files, lease->base.session, result->status);
-    lease_free(lease); /* after a failure, a recall leads here again */
+    /* After a failure, a recall leads here again. */
+    lease_free(lease, result->status == DFS_OK ? "write_leased" : "error");
 }
 
 static void send(struct write_lease *lease, bool releases)
@@ -130,6 +194,7 @@ static void send(struct write_lease *lease, bool releases)
     stop_trusting(lease);
     dfs_files_call_start(&files->adapter, &lease->base.call, DFS_CLIENT_WRITE_LEASE, &message,
                          releases ? on_released : on_acquired);
+    trace_state(lease, !releases ? "request" : lease->is_recalled ? "drained" : "idle");
 }
 
 /* Users ------------------------------------------------------------------------------------------------------------ */
@@ -160,7 +225,10 @@ bool dfs_files_write_lease_ask(struct files_request *request, struct files_node 
 
 void dfs_files_write_lease_assume(struct dfs_files *files, struct files_node *folder)
 {
-    lease_new(files, folder->entry, folder)->is_held = true;
+    struct write_lease *lease = lease_new(files, folder->entry, folder);
+
+    lease->is_held = true;
+    trace_state(lease, "created");
     folder->lease.is_exclusive = folder->lease.has_times = true;
     folder->lease.session = files->session.id;
     folder->lease.cache = ++files->nodes.turn;
@@ -184,6 +252,7 @@ void dfs_files_write_lease_recall(struct dfs_files *files, uint64_t entry)
     if (lease->base.node != NULL)
         lease->base.node->lease.write_after = files->clock.now + SHARED_NS;
     lease->is_recalled = files->write_leases.has_recalled = true;
+    trace_state(lease, "recall");
     files->queue.is_urgent = files->queue.is_due = true;
 }
 
@@ -221,7 +290,8 @@ void dfs_files_write_leases_init(struct dfs_files *files)
 
 void dfs_files_write_leases_forget(struct dfs_files *files)
 {
-    dfs_list_each(at, &files->write_leases.all) lease_free(dfs_container_of(at, struct write_lease, link));
+    dfs_list_each(at, &files->write_leases.all)
+        lease_free(dfs_container_of(at, struct write_lease, link), "session_over");
     dfs_client_timer_stop(&files->write_leases.timer);
     files->write_leases.first_entry = 0;
 }

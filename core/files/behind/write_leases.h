@@ -6,6 +6,7 @@
 #ifndef DFS_CORE_FILES_BEHIND_WRITE_LEASES_H
 #define DFS_CORE_FILES_BEHIND_WRITE_LEASES_H
 
+#include "core/base/gate.h"
 #include "core/files/state/request.h"
 
 void dfs_files_write_leases_init(struct dfs_files *files);
@@ -25,5 +26,7 @@ void dfs_files_write_lease_use(struct dfs_files *files, const struct files_node 
 void dfs_files_write_lease_recall(struct dfs_files *files, uint64_t entry);
 /* Releases those that are recalled or idle. */
 void dfs_files_write_leases_advance(struct dfs_files *files);
+
+extern const struct dfs_gate dfs_files_write_lease_gate;
 
 #endif

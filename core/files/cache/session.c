@@ -1,6 +1,7 @@
 #include "core/files/cache/session.h"
 
 #include "core/base/mem.h"
+#include "core/env/derived.h"
 #include "core/files/dirty/upload.h"
 
 /* The replies tell which open files have changed, and programs must see that within a second. */
@@ -19,6 +20,48 @@
 const char dfs_files_fenced_words[] =
     "this mount has lost its file locks; it rejects all changes that they may have guarded until "
     "programs close the files that they had locked";
+
+enum { SESSION_NONE, SESSION_OPENING, SESSION_OPEN, SESSION_RENEWING, SESSION_LOST, SESSION_STATE_COUNT };
+
+static const char *const state_names[SESSION_STATE_COUNT] = {"NONE", "OPENING", "OPEN", "RENEWING", "LOST"};
+
+#define TO(state) (1u << SESSION_##state)
+static const uint32_t state_edges[SESSION_STATE_COUNT] = {
+    [SESSION_NONE] = TO(OPENING),
+    [SESSION_OPENING] = TO(NONE) | TO(OPEN),
+    [SESSION_OPEN] = TO(NONE) | TO(RENEWING) | TO(LOST),
+    [SESSION_RENEWING] = TO(NONE) | TO(OPEN) | TO(LOST),
+    [SESSION_LOST] = TO(NONE),
+};
+static const struct dfs_path paths[] = {
+    {SESSION_NONE, "request timeout", TO(OPENING)},
+    {SESSION_OPENING, "session_opened", TO(OPEN)},
+    {SESSION_OPENING, "REFUSED error stop", TO(NONE)},
+    {SESSION_OPEN, "request timeout", TO(RENEWING)},
+    {SESSION_OPEN, "SESSION_ENDED uncertain", TO(LOST)},
+    {SESSION_OPEN, "idle stop", TO(NONE)},
+    {SESSION_RENEWING, "renewed", TO(RENEWING) | TO(OPEN)},
+    {SESSION_RENEWING, "failover error", TO(OPEN)},
+    {SESSION_RENEWING, "SESSION_ENDED DENIED uncertain", TO(LOST)},
+    {SESSION_RENEWING, "stop", TO(NONE)},
+    {SESSION_LOST, "discarded", TO(NONE)},
+};
+#undef TO
+const struct dfs_gate dfs_files_session_gate = {
+    "mount_session",      state_names, state_edges, SESSION_STATE_COUNT, "the session of a mount or libdfs",
+    DFS_GATE_PATHS(paths)};
+
+static void trace_state(struct dfs_files *files, const char *event)
+{
+    struct files_session *session = &files->session;
+    const bool asks = dfs_files_call_runs(&session->call);
+    const unsigned state = session->is_lost   ? SESSION_LOST
+                           : session->id == 0 ? (asks ? SESSION_OPENING : SESSION_NONE)
+                                              : (asks ? SESSION_RENEWING : SESSION_OPEN);
+
+    if (!files->is_over)
+        dfs_derived_follow(&files->env, &dfs_files_session_gate, &session->traced, state, event);
+}
 
 static struct dfs_files *files_of(struct files_session *session)
 {
@@ -124,7 +167,7 @@ static void send_page(struct dfs_files *files)
     dfs_files_call_start(&files->adapter, &session->call, DFS_CLIENT_RENEW, &renew, on_renewed);
 }
 
-static void renew(struct dfs_files *files)
+static void renew(struct dfs_files *files, const char *event)
 {
     struct files_session *session = &files->session;
 
@@ -136,6 +179,7 @@ static void renew(struct dfs_files *files)
     session->page = 0;
     session->sent_at = files->clock.now;
     send_page(files);
+    trace_state(files, event);
 }
 
 static void note_changed(struct dfs_files *files, const struct dfs_m_renewed *renewed)
@@ -160,9 +204,11 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
 
     if (result->status == DFS_SESSION_ENDED || result->status == DFS_DENIED) {
         session->is_lost = true;
+        trace_state(files, dfs_status_name(result->status));
         return;
     }
     if (result->status != DFS_OK) {
+        trace_state(files, "error");
         session->retry_at = files->clock.now + RETRY_NS;
         schedule(files);
         wake_waiting(session, result);
@@ -172,8 +218,10 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
     note_changed(files, renewed);
     if (++session->page * DFS_PINS_PAGE_MAX < session->pins_count) {
         send_page(files);
+        DFS_GATE_STAY(&files->env, &dfs_files_session_gate, session->traced, "renewed");
         return;
     }
+    trace_state(files, session->newest.epoch != 0 && session->newest.epoch != renewed->epoch ? "failover" : "renewed");
     if (session->newest.epoch != renewed->epoch) /* it has to learn of their truncations */
         dfs_list_each(at, &files->dirty_files) dfs_files_dirty_due(dfs_container_of(at, struct files_dirty, link));
     session->newest = (struct files_stamp){.epoch = renewed->epoch, .stamp = renewed->stamp, .at = files->clock.now};
@@ -206,10 +254,11 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
         session->retry_at = files->clock.now + (result->status == DFS_REFUSED ? RETRY_REFUSED_NS : RETRY_NS);
         dfs_client_timer_set(&session->timer, session->retry_at);
     }
+    trace_state(files, session->id != 0 ? "session_opened" : session->is_refused ? "REFUSED" : "error");
     wake_waiting(session, result);
 }
 
-static void open_session(struct dfs_files *files)
+static void open_session(struct dfs_files *files, const char *event)
 {
     const struct dfs_m_session_open wanted = {.host = dfs_text_of(files->config.host),
                                               .is_mount = files->config.runs_always};
@@ -217,9 +266,10 @@ static void open_session(struct dfs_files *files)
     dfs_client_timer_stop(&files->session.timer);
     files->session.sent_at = files->clock.now;
     dfs_files_call_start(&files->adapter, &files->session.call, DFS_CLIENT_SESSION_OPEN, &wanted, on_opened);
+    trace_state(files, event);
 }
 
-uint64_t dfs_files_session_leave(struct dfs_files *files)
+uint64_t dfs_files_session_leave(struct dfs_files *files, const char *event)
 {
     struct files_session *session = &files->session;
     const uint64_t id = session->id;
@@ -229,6 +279,7 @@ uint64_t dfs_files_session_leave(struct dfs_files *files)
     session->id = 0;
     session->is_lost = false;
     session->retry_at = 0;
+    trace_state(files, event);
     return id;
 }
 
@@ -240,7 +291,7 @@ static void on_left(struct files_call *call, const struct dfs_client_result *res
 static void leave_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct dfs_files *files = request->files;
-    const struct dfs_m_session_close wanted = {.session = dfs_files_session_leave(files)};
+    const struct dfs_m_session_close wanted = {.session = dfs_files_session_leave(files, "stop")};
 
     if (wanted.session == 0)
         dfs_files_end_status(request, status, words);
@@ -272,12 +323,12 @@ static void on_timer(struct client_timer *timer)
 
     if (files->session.id == 0) {
         if (has_open_files(files))
-            open_session(files);
+            open_session(files, "timeout");
     } else if (is_idle(files)) {
         dfs_files_tell(&files->adapter, DFS_CLIENT_SESSION_CLOSE,
-                       &(struct dfs_m_session_close){.session = dfs_files_session_leave(files)});
+                       &(struct dfs_m_session_close){.session = dfs_files_session_leave(files, "idle")});
     } else {
-        renew(files);
+        renew(files, "timeout");
     }
 }
 
@@ -289,7 +340,7 @@ void dfs_files_session_init(struct dfs_files *files)
 
 void dfs_files_session_free(struct dfs_files *files)
 {
-    (void)dfs_files_session_leave(files);
+    (void)dfs_files_session_leave(files, "stop");
     dfs_files_fences_clear(&files->session.unlocked);
     dfs_free(files->session.pins);
     dfs_free(files->session.watchers);
@@ -305,7 +356,7 @@ void dfs_files_session_touch(struct dfs_files *files)
     if (session->id != 0)
         schedule(files);
     else if (!dfs_files_call_runs(&session->call) && files->clock.now >= session->retry_at && !files->is_stopping)
-        open_session(files);
+        open_session(files, "request");
 }
 
 bool dfs_files_session_is_fresh(const struct dfs_files *files, dfs_duration_ns age_ns)
@@ -341,9 +392,9 @@ void dfs_files_session_await(struct files_request *request)
     if (dfs_files_call_runs(&session->call) || session->is_lost)
         return;
     if (session->id == 0)
-        open_session(files);
+        open_session(files, "request");
     else
-        renew(files);
+        renew(files, "request");
 }
 
 bool dfs_files_session_admits(struct files_request *request)
@@ -365,10 +416,23 @@ bool dfs_files_session_admits(struct files_request *request)
     return false;
 }
 
+static void lose(struct dfs_files *files, uint64_t session, const char *event)
+{
+    if (session == 0 || session != files->session.id)
+        return;
+    files->session.is_lost = true;
+    trace_state(files, event);
+}
+
 void dfs_files_session_check(struct dfs_files *files, uint64_t session, enum dfs_status status)
 {
-    if (status == DFS_SESSION_ENDED && session != 0 && session == files->session.id)
-        files->session.is_lost = true;
+    if (status == DFS_SESSION_ENDED)
+        lose(files, session, "SESSION_ENDED");
+}
+
+void dfs_files_session_abandon(struct dfs_files *files, uint64_t session)
+{
+    lose(files, session, "uncertain");
 }
 
 bool dfs_files_session_repeats(const struct files_request *request, enum dfs_status status)

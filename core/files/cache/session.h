@@ -5,6 +5,7 @@
 #ifndef DFS_CORE_FILES_CACHE_SESSION_H
 #define DFS_CORE_FILES_CACHE_SESSION_H
 
+#include "core/base/gate.h"
 #include "core/files/state/request.h"
 
 void dfs_files_session_init(struct dfs_files *files);
@@ -35,12 +36,17 @@ bool dfs_files_session_repeats(const struct files_request *request, enum dfs_sta
 /* The account may have changed: changes wait for the next RENEW. */
 void dfs_files_session_doubt(struct dfs_files *files);
 
-/* Forgets the session, and returns its ID for a SESSION_CLOSE. */
-uint64_t dfs_files_session_leave(struct dfs_files *files);
+/* Forgets the session, and returns its ID for a SESSION_CLOSE. `event` is the reason, for the trace. */
+uint64_t dfs_files_session_leave(struct dfs_files *files, const char *event);
+
+/* A change may still be applied later, which only the end of this session prevents. */
+void dfs_files_session_abandon(struct dfs_files *files, uint64_t session);
 
 void dfs_files_on_leave(struct dfs_files *files, uint64_t id);
 
 /* For a program whose mount is fenced. */
 extern const char dfs_files_fenced_words[];
+
+extern const struct dfs_gate dfs_files_session_gate;
 
 #endif

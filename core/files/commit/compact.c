@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/derived.h"
 #include "core/files/cache/session.h"
 
 #include <string.h>
@@ -11,11 +12,36 @@
 
 #define STALL_NS (2 * DFS_SECONDS)
 
+enum { REWRITE_IDLE, REWRITE_LISTING, REWRITE_READING, REWRITE_WRITING, REWRITE_STATE_COUNT };
+
+static const char *const state_names[REWRITE_STATE_COUNT] = {"IDLE", "LISTING", "READING", "WRITING"};
+
+#define TO(state) (1u << REWRITE_##state)
+static const uint32_t state_edges[REWRITE_STATE_COUNT] = {
+    [REWRITE_IDLE] = TO(LISTING),
+    [REWRITE_LISTING] = TO(IDLE) | TO(READING),
+    [REWRITE_READING] = TO(IDLE) | TO(WRITING),
+    [REWRITE_WRITING] = TO(IDLE) | TO(LISTING) | TO(READING),
+};
+static const struct dfs_path paths[] = {
+    {REWRITE_IDLE, "begin", TO(LISTING)},
+    {REWRITE_LISTING, "OK", TO(READING) | TO(IDLE)},
+    {REWRITE_LISTING, "error abandoned stop", TO(IDLE)},
+    {REWRITE_READING, "OK", TO(READING) | TO(WRITING)},
+    {REWRITE_READING, "error abandoned stop", TO(IDLE)},
+    {REWRITE_WRITING, "OK", TO(LISTING) | TO(READING) | TO(IDLE)},
+    {REWRITE_WRITING, "error abandoned stop", TO(IDLE)},
+};
+#undef TO
+const struct dfs_gate dfs_files_compaction_gate = {
+    "compaction", state_names, state_edges, REWRITE_STATE_COUNT, "the compaction of a file", DFS_GATE_PATHS(paths)};
+
 struct files_rewrite {
     struct dfs_files *files;
     struct files_node *node;
     struct files_call call;
     struct files_pipe pipe;
+    unsigned state; /* follows from the command of `call` */
 
     /* What is left of the server's page. */
     struct dfs_w_span spans[DFS_SPANS_PAGE_MAX];
@@ -59,10 +85,12 @@ static void note_stored(struct files_compaction *compaction, uint64_t bytes)
         release_closes(compaction);
 }
 
-static void end(struct files_rewrite *rewrite)
+static void end(struct files_rewrite *rewrite, const char *event)
 {
     struct dfs_files *files = rewrite->files;
 
+    if (!files->is_over)
+        dfs_derived_step(&files->env, &dfs_files_compaction_gate, rewrite->state, REWRITE_IDLE, event);
     dfs_files_call_drop(&files->adapter, &rewrite->call);
     dfs_files_pipe_close(&files->adapter, &rewrite->pipe);
     dfs_files_node_leave(&files->nodes, rewrite->node);
@@ -103,7 +131,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
     const struct dfs_m_put_done *done = result->message;
 
     if (result->status != DFS_OK) {
-        end(rewrite);
+        end(rewrite, "error");
         return;
     }
     note_progress(&rewrite->files->compaction);
@@ -128,6 +156,18 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
             dfs_files_compact(rewrite->files, rewrite->node);
     }
     advance(rewrite);
+}
+
+static void start_call(struct files_rewrite *rewrite, enum dfs_client_command code, const void *argument)
+{
+    const unsigned from = rewrite->state;
+
+    rewrite->state = code == DFS_CLIENT_EXTENTS ? REWRITE_LISTING
+                     : code == DFS_CLIENT_GET   ? REWRITE_READING
+                                                : REWRITE_WRITING;
+    dfs_derived_step(&rewrite->files->env, &dfs_files_compaction_gate, from, rewrite->state,
+                     from == REWRITE_IDLE ? "begin" : "OK");
+    dfs_files_call_start(&rewrite->files->adapter, &rewrite->call, code, argument, on_done);
 }
 
 /* The bytes to read next; 0: the batch is complete, or the page is used up. Only a batch's first span is split. */
@@ -157,7 +197,7 @@ static void fetch(struct files_rewrite *rewrite, const char *path, uint64_t byte
 
     if (rewrite->bytes == NULL)
         rewrite->bytes = dfs_alloc(files->config.bounds.compact);
-    dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_GET, &get, on_done);
+    start_call(rewrite, DFS_CLIENT_GET, &get);
 }
 
 static void store(struct files_rewrite *rewrite, const char *path)
@@ -178,7 +218,7 @@ static void store(struct files_rewrite *rewrite, const char *path)
         .patches = rewrite->patches,
         .patches_count = rewrite->patches_count};
 
-    dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_PUT, &put, on_done);
+    start_call(rewrite, DFS_CLIENT_PUT, &put);
 }
 
 static void advance(struct files_rewrite *rewrite)
@@ -195,15 +235,14 @@ static void advance(struct files_rewrite *rewrite)
 
     (void)dfs_files_path_said(&files->nodes, rewrite->node, path);
     if (is_complete || rewrite->node->is_frozen || !dfs_files_session_is_usable(files))
-        end(rewrite);
+        end(rewrite, is_complete ? "OK" : "abandoned");
     else if (bytes > 0)
         fetch(rewrite, path, bytes);
     else if (rewrite->count > 0)
         store(rewrite, path);
     else
-        dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_EXTENTS,
-                             &(struct dfs_m_extents){files->compaction.file, DFS_SPANS_FRAGMENTED, rewrite->next},
-                             on_done);
+        start_call(rewrite, DFS_CLIENT_EXTENTS,
+                   &(struct dfs_m_extents){files->compaction.file, DFS_SPANS_FRAGMENTED, rewrite->next});
 }
 
 static void begin(struct dfs_files *files)
@@ -218,8 +257,7 @@ static void begin(struct dfs_files *files)
     rewrite->node = dfs_container_of(at, struct files_node, compacts);
     files->compaction.rewrite = rewrite;
     dfs_files_pipe_open(&files->adapter, &rewrite->pipe, &pipe_ops);
-    dfs_files_call_start(&files->adapter, &rewrite->call, DFS_CLIENT_EXTENTS,
-                         &(struct dfs_m_extents){rewrite->node->file, DFS_SPANS_FRAGMENTED, 0}, on_done);
+    start_call(rewrite, DFS_CLIENT_EXTENTS, &(struct dfs_m_extents){rewrite->node->file, DFS_SPANS_FRAGMENTED, 0});
 }
 
 void dfs_files_compaction_init(struct dfs_files *files)
@@ -268,5 +306,5 @@ void dfs_files_compaction_stop(struct dfs_files *files)
     while ((at = dfs_list_pop(&files->compaction.queue)) != NULL)
         dfs_files_node_leave(&files->nodes, dfs_container_of(at, struct files_node, compacts));
     if (files->compaction.rewrite != NULL)
-        end(files->compaction.rewrite);
+        end(files->compaction.rewrite, "stop");
 }

@@ -8,6 +8,7 @@
 #ifndef DFS_CORE_FILES_COMMIT_COMPACT_H
 #define DFS_CORE_FILES_COMMIT_COMPACT_H
 
+#include "core/base/gate.h"
 #include "core/files/state/request.h"
 
 void dfs_files_compaction_init(struct dfs_files *files);
@@ -21,5 +22,7 @@ void dfs_files_compaction_charge(struct dfs_files *files, const struct files_nod
 bool dfs_files_compaction_admits_close(struct files_request *request, const struct files_node *node);
 
 void dfs_files_compaction_stop(struct dfs_files *files);
+
+extern const struct dfs_gate dfs_files_compaction_gate;
 
 #endif

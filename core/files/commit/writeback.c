@@ -423,7 +423,8 @@ static void upload_failed(struct files_upload *upload, const struct dfs_client_r
     if (is_unknown) {
         dirty->node->cache = 0;
         /* Only the end of the session keeps the commit from landing after the lock has passed to another host. */
-        files->session.is_lost = files->session.is_lost || (is_locked(dirty->node) && files->session.id != 0);
+        if (is_locked(dirty->node))
+            dfs_files_session_abandon(files, files->session.id);
     }
     /* The file itself may be what is gone. Then there is no point in fetching its old bytes for the retry. */
     dirty->is_behind |= is_again && upload_lacked_file;

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/env/derived.h"
 #include "core/files/state/barrier.h"
 #include "core/files/locks/grants.h"
 #include "core/files/dirty/pages.h"
@@ -20,6 +21,54 @@
 
 /* As in Linux. */
 #define DEADLOCK_DEPTH 10
+
+enum {
+    LOCK_NEW,
+    LOCK_COMMITTING,
+    LOCK_ADMITTING,
+    LOCK_QUEUED,
+    LOCK_ASKING,
+    LOCK_REFRESHING,
+    LOCK_SETTLING,
+    LOCK_ENDED,
+    LOCK_STATE_COUNT
+};
+
+static const char *const state_names[LOCK_STATE_COUNT] = {"NEW",    "COMMITTING", "ADMITTING", "QUEUED",
+                                                          "ASKING", "REFRESHING", "SETTLING",  "ENDED"};
+
+#define TO(state) (1u << LOCK_##state)
+static const uint32_t state_edges[LOCK_STATE_COUNT] = {
+    [LOCK_NEW] = TO(COMMITTING) | TO(ADMITTING) | TO(ENDED),
+    [LOCK_COMMITTING] = TO(ADMITTING) | TO(SETTLING),
+    [LOCK_ADMITTING] = TO(QUEUED) | TO(ENDED),
+    [LOCK_QUEUED] = TO(ADMITTING) | TO(ASKING) | TO(REFRESHING) | TO(ENDED),
+    [LOCK_ASKING] = TO(ADMITTING) | TO(QUEUED) | TO(REFRESHING) | TO(ENDED),
+    [LOCK_REFRESHING] = TO(SETTLING) | TO(ENDED),
+    [LOCK_SETTLING] = TO(ENDED),
+};
+static const struct dfs_path paths[] = {
+    {LOCK_NEW, "command", TO(COMMITTING) | TO(ADMITTING)},
+    {LOCK_NEW, "OK", TO(ENDED)},
+    {LOCK_COMMITTING, "ready", TO(ADMITTING) | TO(SETTLING)},
+    {LOCK_COMMITTING, "error", TO(SETTLING)},
+    {LOCK_ADMITTING, "ready", TO(QUEUED)},
+    {LOCK_ADMITTING, "deadlock ABORTED QUOTA_EXCEEDED error", TO(ENDED)},
+    {LOCK_QUEUED, "turn", TO(ASKING)},
+    {LOCK_QUEUED, "cached", TO(REFRESHING)},
+    {LOCK_QUEUED, "session_over", TO(ADMITTING)},
+    {LOCK_QUEUED, "OK conflict ABORTED QUOTA_EXCEEDED", TO(ENDED)},
+    {LOCK_ASKING, "locked", TO(REFRESHING)},
+    {LOCK_ASKING, "conflict withdrawn SESSION_ENDED", TO(QUEUED)},
+    {LOCK_ASKING, "session_over", TO(ADMITTING)},
+    {LOCK_ASKING, "OK conflict ABORTED QUOTA_EXCEEDED error", TO(ENDED)},
+    {LOCK_REFRESHING, "ready", TO(SETTLING)},
+    {LOCK_REFRESHING, "error", TO(ENDED)},
+    {LOCK_SETTLING, "OK error", TO(ENDED)},
+};
+#undef TO
+const struct dfs_gate dfs_files_lock_gate = {
+    "lock", state_names, state_edges, LOCK_STATE_COUNT, "a lock request in a mount", DFS_GATE_PATHS(paths)};
 
 /* The ranges of one owner in one class. */
 struct owner {
@@ -44,7 +93,10 @@ struct files_lock_request {
     uint64_t ticket;
     dfs_time_ns begun_at;
     dfs_time_ns ask_at; /* not before this; 0: it has never asked */
+    uint8_t traced;
 };
+
+static void trace_state(struct files_lock_request *request, const char *event);
 
 static struct files_lock_request *request_of(struct files_request *base)
 {
@@ -215,10 +267,27 @@ static void dequeue(struct files_lock_request *request)
     dfs_list_remove(&request->base.waits);
 }
 
+static const char *outcome_of(const struct files_lock_request *request, const struct dfs_files_result *result)
+{
+    const enum dfs_status status = result->status;
+
+    if (status == DFS_LOCKED || result->lock.type != DFS_LOCK_NONE)
+        return "conflict";
+    if (status == DFS_OK)
+        return "OK";
+    if (request->traced == LOCK_REFRESHING || request->traced == LOCK_SETTLING)
+        return "error";
+    if (status == DFS_REFUSED && request->traced == LOCK_ADMITTING && would_deadlock(request))
+        return "deadlock";
+    return status == DFS_ABORTED || status == DFS_QUOTA_EXCEEDED ? dfs_status_name(status) : "error";
+}
+
 static void end(struct files_lock_request *request, struct dfs_files_result *result)
 {
     struct files_request *caller = request->caller;
 
+    dfs_derived_step(&request->base.files->env, &dfs_files_lock_gate, request->traced, LOCK_ENDED,
+                     outcome_of(request, result));
     dequeue(request);
     request->locks->uses--;
     dfs_files_locks_due(request->locks);
@@ -257,6 +326,7 @@ static void settle(struct files_request *base, enum dfs_status status, const cha
 
     (void)status, (void)words;
     base->go = settled;
+    trace_state(request_of(base), request_of(base)->status == DFS_OK ? "ready" : "error");
     dfs_list_push(&locks->settling, &base->waits);
     dfs_files_locks_due(locks);
 }
@@ -338,6 +408,7 @@ static void grant(struct files_lock_request *request)
     node->lockers++; /* until it is refreshed: the owner may count for a sibling, through which it locked first */
     request->commit_to = locks->files->change_last;
     request->base.go = commit_twins;
+    trace_state(request, request->traced == LOCK_ASKING ? "locked" : "cached");
     commit_twins(&request->base, DFS_OK, NULL);
 }
 
@@ -347,8 +418,10 @@ static void answered(struct files_lock_request *request, enum dfs_status status,
     const dfs_time_ns now = request->base.files->clock.now;
     const struct dfs_w_range *range;
 
-    if (dfs_files_session_repeats(&request->base, status))
+    if (dfs_files_session_repeats(&request->base, status)) {
+        trace_state(request, "SESSION_ENDED");
         return; /* it stays in the queue, whose requests ask again in the next session */
+    }
     if (locked == NULL) {
         end_status(&request->base, status == DFS_NOT_FOUND ? DFS_PRECONDITION_FAILED : status, words);
     } else if (locked->conflicts_count == 0 && request->base.code == DFS_FILES_TEST_LOCK) {
@@ -356,11 +429,14 @@ static void answered(struct files_lock_request *request, enum dfs_status status,
     } else if (locked->conflicts_count == 0) {
         if (blocker_of(request, &range) == NULL) /* at once, or the range would be released as unused */
             grant(request);
+        else
+            trace_state(request, "conflict");
     } else if (!request->wanted.waits && (locked->is_certain != 0 || now - request->begun_at >= RECALL_WAIT_NS)) {
         end_conflict(request, locked->conflicts, 0);
     } else {
         request->ticket = locked->ticket;
         request->ask_at += POLL_NS; /* which has passed if the server has held the request back */
+        trace_state(request, "conflict");
     }
 }
 
@@ -376,6 +452,7 @@ static void ask(struct files_lock_request *request)
     request->ask_at = files->clock.now;
     request->locks->answered = answered;
     dfs_files_grants_ask(request->locks, request, &message);
+    trace_state(request, "turn");
 }
 
 /* Decides the request if this host can. Returns whether it has to ask the server. */
@@ -384,6 +461,7 @@ static bool must_ask(struct files_lock_request *request)
     const struct dfs_w_range *range;
     const struct owner *blocker = blocker_of(request, &range);
 
+    trace_state(request, "withdrawn"); /* if grants.c has cancelled its message */
     if (blocker != NULL && !request->wanted.waits)
         end_conflict(request, range, blocker->pid);
     else if (blocker != NULL || request->locks->asking == request)
@@ -464,6 +542,9 @@ static void enqueue(struct files_request *base, enum dfs_status status, const ch
 
     base->go = enqueue;
     base->cancel = NULL;
+    trace_state(request, request->traced == LOCK_NEW          ? "command"
+                         : request->traced == LOCK_COMMITTING ? "ready"
+                                                              : "session_over");
     if (status == DFS_OK && base->is_interrupted && (request->wanted.waits || base->is_killed))
         status = DFS_ABORTED;
     if (status != DFS_OK) {
@@ -484,6 +565,7 @@ static void enqueue(struct files_request *base, enum dfs_status status, const ch
         base->files->lock_waits++;
         request->begun_at = base->files->clock.now;
         dfs_list_push(&request->locks->queue, &base->waits);
+        trace_state(request, "ready");
         dfs_files_locks_due(request->locks);
     }
 }
@@ -540,6 +622,7 @@ static void release(struct files_request *base, enum dfs_status status, const ch
     /* After the last close, a delayed commit would publish what other programs write meanwhile. */
     const bool commits_first = dirty != NULL && base->id == 0 && request->caller == NULL;
 
+    trace_state(request, "command");
     /* What was done under the lock must survive a crash once the unlock has returned. */
     if (status == DFS_OK && !commits_first && !dfs_files_barrier(base))
         return;
@@ -569,6 +652,24 @@ static void release(struct files_request *base, enum dfs_status status, const ch
         settle(base, DFS_OK, NULL);
     else
         enqueue(base, DFS_OK, NULL);
+}
+
+/* The state follows from the function with which the request continues. */
+static unsigned state_of(const struct files_lock_request *request)
+{
+    const struct files_request *base = &request->base;
+
+    if (base->cancel == cancel)
+        return request->locks->asking == request ? LOCK_ASKING : LOCK_QUEUED;
+    return base->go == release   ? LOCK_COMMITTING
+           : base->go == enqueue ? LOCK_ADMITTING
+           : base->go == settled ? LOCK_SETTLING
+                                 : LOCK_REFRESHING;
+}
+
+static void trace_state(struct files_lock_request *request, const char *event)
+{
+    dfs_derived_follow(&request->base.files->env, &dfs_files_lock_gate, &request->traced, state_of(request), event);
 }
 
 /* Commands --------------------------------------------------------------------------------------------------------- */

@@ -9,6 +9,7 @@
 #ifndef DFS_CORE_FILES_LOCKS_LOCKS_H
 #define DFS_CORE_FILES_LOCKS_LOCKS_H
 
+#include "core/base/gate.h"
 #include "core/files/state/request.h"
 
 void dfs_files_locks_init(struct dfs_files *files);
@@ -34,5 +35,7 @@ struct files_fence dfs_files_fence_of(const struct dfs_files *files, uint64_t en
 
 /* Adds that for each lock that programs hold on this file. */
 void dfs_files_locks_fences(const struct dfs_files *files, uint64_t entry, struct files_fences *fences);
+
+extern const struct dfs_gate dfs_files_lock_gate;
 
 #endif

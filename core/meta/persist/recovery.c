@@ -1,6 +1,7 @@
 #include "core/meta/persist/recovery.h"
 
 #include "core/base/mem.h"
+#include "core/env/trace.h"
 #include "core/env/trouble.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/servers.h"
@@ -13,12 +14,48 @@
 
 #define FORCE_HINT "or add --force to recover from this server anyway"
 
-struct meta_recovery {
-    bool listens;
-    dfs_time_ns since; /* reports that were already in the journal then may come from a snapshot */
-    bool decided;
-    bool marked;
+enum recovery_state {
+    RECOVERY_IDLE,
+    RECOVERY_COMPARING,
+    RECOVERY_MARKING,
+    RECOVERY_REPLACING,
+    RECOVERY_DONE,
+    RECOVERY_FAILED,
+    RECOVERY_STATE_COUNT
 };
+
+static const char *const state_names[RECOVERY_STATE_COUNT] = {"IDLE",      "COMPARING", "MARKING",
+                                                              "REPLACING", "DONE",      "FAILED"};
+
+#define TO(state) (1u << RECOVERY_##state)
+static const uint32_t state_edges[RECOVERY_STATE_COUNT] = {
+    [RECOVERY_IDLE] = TO(COMPARING),
+    [RECOVERY_COMPARING] = TO(MARKING) | TO(FAILED),
+    [RECOVERY_MARKING] = TO(REPLACING) | TO(FAILED),
+    [RECOVERY_REPLACING] = TO(DONE) | TO(FAILED),
+};
+static const struct dfs_path paths[] = {
+    {RECOVERY_IDLE, "log", TO(COMPARING)},
+    {RECOVERY_COMPARING, "newest forced", TO(MARKING)},
+    {RECOVERY_COMPARING, "OLDER_JOURNAL REFUSED", TO(FAILED)},
+    {RECOVERY_MARKING, "disk", TO(REPLACING) | TO(FAILED)},
+    {RECOVERY_REPLACING, "OK", TO(DONE)},
+    {RECOVERY_REPLACING, "EXISTS", TO(FAILED)},
+};
+#undef TO
+const struct dfs_gate meta_recovery_gate = {
+    "recovery",           state_names, state_edges, RECOVERY_STATE_COUNT, "the recovery of a lost journal",
+    DFS_GATE_PATHS(paths)};
+
+struct meta_recovery {
+    enum recovery_state state;
+    dfs_time_ns since; /* reports that were already in the journal then may come from a snapshot */
+};
+
+static void enter(struct dfs_meta *meta, enum recovery_state state, const char *event)
+{
+    DFS_GATE(&meta->env, &meta_recovery_gate, meta->recovery->state, state, event);
+}
 
 void meta_recovery_init(struct dfs_meta *meta)
 {
@@ -127,8 +164,11 @@ static void decide(struct dfs_meta *meta, const struct meta_recovery_facts *fact
                meta->epoch == 0 ? "this server's directory is empty" : "etcd already has all of this server's changes");
     else if (!is_forced)
         refuse_risks(meta, facts, &others);
-    if (meta->phase == META_FAILED)
+    if (meta->phase == META_FAILED) {
+        enter(meta, RECOVERY_FAILED, dfs_status_name(meta->failure));
         return;
+    }
+    enter(meta, RECOVERY_MARKING, is_forced ? "forced" : "newest");
     report(meta, DFS_OK, "recovering all changes up to journal batch %llu; start dfs-meta after this command exits",
            (unsigned long long)facts->applied);
     /* The checkpoint that follows syncs the directory. */
@@ -142,23 +182,30 @@ bool meta_recovery_may_begin(struct dfs_meta *meta, const struct meta_recovery_f
     struct meta_recovery *recovery = meta->recovery;
 
     meta->servers->is_comparing = true;
-    if (!recovery->listens && meta->servers->count > 0) {
-        recovery->listens = true;
+    if (recovery->state == RECOVERY_IDLE && meta->servers->count > 0) {
+        enter(meta, RECOVERY_COMPARING, "log");
         recovery->since = meta->now;
         report(meta, DFS_OK, "comparing this server's journal with those of etcd and the other metadata servers");
     }
-    if (recovery->listens && !recovery->decided && meta->now - recovery->since >= LISTEN_NS) {
-        recovery->decided = true;
+    if (recovery->state == RECOVERY_COMPARING && meta->now - recovery->since >= LISTEN_NS)
         decide(meta, facts);
-    }
-    return recovery->marked;
+    return recovery->state == RECOVERY_REPLACING;
 }
 
 void meta_recovery_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
 {
-    if (done->status == DFS_OK || done->status == DFS_EXISTS)
-        meta->restored = meta->recovery->marked = true;
+    const bool is_marked = done->status == DFS_OK || done->status == DFS_EXISTS;
+
+    enter(meta, is_marked ? RECOVERY_REPLACING : RECOVERY_FAILED, "disk");
+    if (is_marked)
+        meta->restored = true;
     else
         report(meta, done->status,
                "cannot create the file \"" META_RESTORED_NAME "\" in this server's data directory; check the disk");
+}
+
+void meta_recovery_on_claim(struct dfs_meta *meta, enum dfs_status status)
+{
+    if (meta->recovery->state == RECOVERY_REPLACING)
+        enter(meta, status == DFS_OK ? RECOVERY_DONE : RECOVERY_FAILED, dfs_status_name(status));
 }

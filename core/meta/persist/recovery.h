@@ -9,6 +9,7 @@
 #ifndef DFS_CORE_META_PERSIST_RECOVERY_H
 #define DFS_CORE_META_PERSIST_RECOVERY_H
 
+#include "core/base/gate.h"
 #include "core/meta/server/server.h"
 
 #define META_REMEDY_RECOVER "stop dfs-meta on one metadata host, and run dfs-meta --recover-journal there"
@@ -39,5 +40,10 @@ static inline bool meta_recovery_is_wanted(const struct dfs_meta *meta)
 bool meta_recovery_may_begin(struct dfs_meta *meta, const struct meta_recovery_facts *facts);
 
 void meta_recovery_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
+
+/* This server has become the leader (OK), or another one has rebuilt the journal (EXISTS). Ends a recovery, if any. */
+void meta_recovery_on_claim(struct dfs_meta *meta, enum dfs_status status);
+
+extern const struct dfs_gate meta_recovery_gate;
 
 #endif

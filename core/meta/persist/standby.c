@@ -153,6 +153,7 @@ static void take_over(struct dfs_meta *meta)
     meta_shared_open(meta->journal, meta->epoch, standby->next, meta->mark);
     dfs_buf_unref(standby->buf);
     standby->buf = NULL;
+    meta_recovery_on_claim(meta, DFS_OK);
     meta_enter(meta, META_SERVING, "log");
     meta_epoch_begin(meta); /* before all else that this server appends, so each answer waits for it (server/reply.h) */
     meta_shared_mark(meta->journal, meta->mark);
@@ -319,10 +320,12 @@ static void replace_log(struct dfs_meta *meta, const struct dfs_log_done *done)
         meta_shared_applied(meta->journal, meta->journal->epoch, standby->next, 0);
         meta->lead->replaces = true;
     }
-    if (done->last >= standby->next - 1)
+    if (done->last >= standby->next - 1) {
+        meta_recovery_on_claim(meta, DFS_EXISTS);
         meta_fail(meta, DFS_EXISTS, "another server has already rebuilt the journal; start this server normally");
-    else if (meta_seal_check(meta) && has_checkpoint(meta))
+    } else if (meta_seal_check(meta) && has_checkpoint(meta)) {
         claim(meta);
+    }
 }
 
 /* Notes term and beat. false: the log is not one that this server can use, and the service has failed. */

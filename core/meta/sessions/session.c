@@ -8,7 +8,9 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/lock_states.h"
 #include "core/meta/sessions/reservations.h"
+#include "core/meta/sessions/session_states.h"
 
 #include <string.h>
 
@@ -30,6 +32,18 @@ void meta_clients_close(struct dfs_meta *meta)
     meta->clients = NULL;
 }
 
+static void trace_inherited(const struct dfs_meta *meta, const struct meta_session *session)
+{
+    const struct meta_hold *hold =
+        session->locked_files > 0 ? meta_holds_of_session(meta->sessions, session->id, 0) : NULL;
+
+    meta_session_trace(meta, META_SESSION_JOURNALED, session, "failover");
+    for (; hold != NULL; hold = meta_holds_of_session(meta->sessions, session->id, hold->entry)) {
+        if (hold->locks.count > 0)
+            meta_grant_trace(meta, META_GRANT_JOURNALED, hold, "failover");
+    }
+}
+
 void meta_clients_start(struct dfs_meta *meta)
 {
     meta->clients->begun_at = meta->fair;
@@ -38,10 +52,11 @@ void meta_clients_start(struct dfs_meta *meta)
     for (struct meta_session *session = meta_sessions_after(meta->sessions, 0); session != NULL;) {
         const uint64_t id = session->id;
 
+        trace_inherited(meta, session);
         if (session->is_mount)
             meta->clients->leases_end = meta->now + DFS_LEASE_NS + DFS_LEASE_NS / 10;
         if (meta->restored) /* its locks and open files belong to a state that is gone */
-            meta_session_end(meta, session);
+            meta_session_end(meta, session, "restored");
         session = meta_sessions_after(meta->sessions, id);
     }
     if (meta->records->least_reader >=
@@ -86,16 +101,19 @@ void meta_session_recall(struct dfs_meta *meta, const struct meta_session *sessi
 
 /* The end ------------------------------------------------------------------------------------------------ */
 
-void meta_session_end(struct dfs_meta *meta, struct meta_session *session)
+void meta_session_end(struct dfs_meta *meta, struct meta_session *session, const char *event)
 {
     const struct meta_r_session record = {.id = session->id, .ended = 1};
     uint64_t *entries = dfs_alloc_zero_array((size_t)session->reservations + 1, sizeof *entries);
     uint32_t count = 0;
 
+    meta_session_trace(meta, meta_session_state(session), NULL, event);
     for (const struct meta_hold *hold = meta_holds_of_session(meta->sessions, record.id, 0); hold != NULL;
          hold = meta_holds_of_session(meta->sessions, record.id, hold->entry)) {
         if (hold->reserves)
             entries[count++] = hold->entry;
+        if (hold->locks.count > 0)
+            meta_grant_trace(meta, meta_grant_state(hold), NULL, "session_over");
     }
     /* The end comes first, so that a crash cannot leave the session alive without its reservations. */
     meta_append_group(meta);
@@ -119,12 +137,15 @@ static void time_out(struct dfs_meta *meta, struct meta_session *session)
     if (silent_ns < DFS_SESSION_TIMEOUT_NS)
         return;
     if (!session->has_lapsed) {
+        const enum meta_session_state from = meta_session_state(session);
+
         session->has_lapsed = true;
+        meta_session_trace(meta, from, session, "timeout");
         meta_pins_clear(meta->sessions, &session->pins);
         meta_parked_wake(meta);
     }
     if ((!holds || silent_ns >= LAPSED_NS) && meta_may_append(meta))
-        meta_session_end(meta, session);
+        meta_session_end(meta, session, "timeout");
 }
 
 dfs_time_ns meta_sessions_step(struct dfs_meta *meta)

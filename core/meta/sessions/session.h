@@ -85,8 +85,9 @@ bool meta_session_is_own(const struct meta_session *session, const struct meta_p
 /* Whether the journal accepts changes now. For cleanups that can wait. */
 bool meta_may_append(struct dfs_meta *meta);
 
-/* Appends the end of the session, and of the reservations that nobody else holds (reservations.h). */
-void meta_session_end(struct dfs_meta *meta, struct meta_session *session);
+/* Appends the end of the session, and of the reservations that nobody else holds (reservations.h). `event` is the
+ * reason, for the trace. */
+void meta_session_end(struct dfs_meta *meta, struct meta_session *session, const char *event);
 
 /* Sends a RECALL, if the session has a connection. */
 void meta_session_recall(struct dfs_meta *meta, const struct meta_session *session, uint64_t entry, uint64_t lease);

@@ -7,6 +7,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"
 #include "core/meta/server/parked.h"
+#include "core/meta/sessions/lock_states.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/read.h"
@@ -108,6 +109,7 @@ static void locks_assign(struct dfs_meta *meta, const struct dfs_m_lock *body, c
                                        .reserves = hold != NULL && hold->reserves,
                                        .locks = locks->at,
                                        .locks_count = locks->count};
+    const enum meta_grant_state from = meta_grant_state(hold);
     const bool shrinks = !dfs_ranges_cover_all(locks, &before);
     const bool grows = !dfs_ranges_cover_all(&before, locks);
 
@@ -120,6 +122,7 @@ static void locks_assign(struct dfs_meta *meta, const struct dfs_m_lock *body, c
         meta_parked_wake(meta);
     if (hold != NULL)
         hold->is_exact = body->is_exact != 0;
+    meta_grant_trace(meta, from, hold, "lock");
 }
 
 /* Finds a range of another session that excludes `wanted`, preferring one that is known to be in use. Recalls those
@@ -136,9 +139,11 @@ static void find_conflict(struct dfs_meta *meta, const struct dfs_m_lock *body, 
         if (holder == body->session || conflict == NULL)
             continue;
         if (session->has_lapsed) {
-            meta_session_end(meta, session);
+            meta_session_end(meta, session, "wanted");
             continue;
         }
+        const enum meta_grant_state from = meta_grant_state(hold);
+
         if (locked->is_certain == 0)
             locked->conflicts[0] = *conflict;
         locked->conflicts_count = 1;
@@ -147,6 +152,7 @@ static void find_conflict(struct dfs_meta *meta, const struct dfs_m_lock *body, 
             hold->recalled_at = meta->now;
             meta_session_recall(meta, session, body->entry, 0);
         }
+        meta_grant_trace(meta, from, hold, "wanted");
     }
 }
 

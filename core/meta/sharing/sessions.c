@@ -9,6 +9,7 @@
 #include "core/meta/sessions/features.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/sessions/session_states.h"
 #include "core/meta/tree/scope.h"
 
 #include <string.h>
@@ -54,7 +55,7 @@ struct meta_result meta_on_session_close(struct dfs_meta *meta, struct meta_requ
             session->leases--;
         }
     }
-    meta_session_end(meta, session);
+    meta_session_end(meta, session, "session_close");
     return meta_status(DFS_OK, NULL);
 }
 
@@ -81,7 +82,7 @@ static bool make_room(struct dfs_meta *meta, const struct meta_peer *peer)
     if (!is_account_full && meta->sessions->all.count < META_SESSIONS_MAX)
         return true;
     if (stalest[is_account_full] != NULL)
-        meta_session_end(meta, stalest[is_account_full]);
+        meta_session_end(meta, stalest[is_account_full], "displaced");
     return stalest[is_account_full] != NULL;
 }
 
@@ -101,6 +102,7 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
     if (session != NULL) { /* unless the journal has failed */
         session->renewed_at = meta->fair;
         session->reported_at = meta->now;
+        meta_session_trace(meta, META_SESSION_NONE, session, "session_open");
     }
     meta->clients->reported_at = dfs_time_min(meta->clients->reported_at, meta->now);
     meta->clients->due = dfs_time_min(meta->clients->due, meta->now + META_SESSIONS_EXAMINE_NS);
@@ -209,6 +211,7 @@ struct meta_intent meta_intent_renew(struct dfs_m_renew *body)
 struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_renew *body)
 {
     struct meta_session *session = request->session;
+    const enum meta_session_state from = meta_session_state(session);
     struct dfs_m_renewed renewed = {.epoch = meta->epoch, .stamp = meta->now, .features = meta->records->features};
 
     if (session->is_mount && body->has_acls == 0)
@@ -234,5 +237,6 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
         if (body->last != 0)
             pins_replace(meta, session, body);
     }
+    meta_session_trace(meta, from, session, "renew");
     return meta_answer(meta, request, &renewed);
 }
