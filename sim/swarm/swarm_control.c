@@ -233,6 +233,8 @@ static void hand_auth_over(struct dice *dice)
         return;
     }
     fail_auth(dice, 0, at_ns, MS(roll(dice, 9000, 16000)));
+    sim_swarm_interrupt(&dice->swarm, (struct sim_host_ref){SIM_HOST_AUTH, 1}, "auth_role",
+                        (const char *const[]){"PROMOTING", "PRIMARY", NULL});
     /* The secondary misses the last changes, or fails while it takes over. */
     if (hits(dice, 50))
         fail_auth(dice, 1, at_ns + MS(hits(dice, 60) ? roll(dice, -3500, 0) : roll(dice, 8000, 12000)),

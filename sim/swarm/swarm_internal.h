@@ -162,6 +162,10 @@ void sim_swarm_storm(struct swarm *swarm);
 /* Extends a storm to several metadata servers and their journal. false: the scenario has no storm. */
 bool sim_swarm_storm_metadata(struct swarm *swarm);
 
+/* Sometimes crashes the host for a moment when one of its state machines enters one of `states` (ends with NULL). */
+void sim_swarm_interrupt(const struct swarm *swarm, struct sim_host_ref host, const char *machine,
+                         const char *const *states);
+
 /* swarm_recoveries.c: draws a loss and its recovery as the only faults of a seed. */
 void sim_swarm_recovery(struct swarm *swarm);
 

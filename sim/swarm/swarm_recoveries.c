@@ -158,6 +158,8 @@ static void journal_lost(struct swarm *swarm)
     loss->taken_ns = loss->taken_seen ? MS(number(swarm, 4, 1, loss->at_ns / MS(1) - 1)) : 0;
     if (number(swarm, 5, 0, 3) > 0)
         standby_falls_behind(swarm, loss->at_ns);
+    sim_swarm_interrupt(swarm, (struct sim_host_ref){.kind = SIM_HOST_META}, "recovery",
+                        (const char *const[]){"COMPARING", "MARKING", "REPLACING", "DONE", NULL});
 }
 
 /* One server restarts with damaged checkpoints or a damaged copy of the journal. */

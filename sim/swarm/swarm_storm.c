@@ -14,6 +14,7 @@
 #include "core/wire/message.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* The draws of a storm depend on each other, so they are numbered as they are made. */
 struct storm {
@@ -184,6 +185,26 @@ static struct sim_fault *strike(struct storm *storm, struct sim_host_ref host)
 
 /* When it happens -------------------------------------------------------------------------------------------------- */
 
+/* These run only with mounts, so they have draws of their own. */
+static const char *const mount_machines[] = {"lock",         "mount_session", "compaction",  "write_lease",
+                                             "write_behind", "lock_grant",    "meta_session"};
+
+static bool always_runs(const struct dfs_gate *gate)
+{
+    for (size_t i = 0; i < sizeof mount_machines / sizeof mount_machines[0]; i++) {
+        if (strcmp(gate->machine, mount_machines[i]) == 0)
+            return false;
+    }
+    return strcmp(gate->machine, "recovery") != 0; /* a storm loses no journal */
+}
+
+static const struct dfs_gate *gate_named(const struct dfs_gate *const *gates, const char *machine)
+{
+    while (*gates != NULL && strcmp((*gates)->machine, machine) != 0)
+        gates++;
+    return *gates;
+}
+
 static const struct dfs_gate *gate_of(struct storm *storm, struct sim_host_ref host)
 {
     const bool is_mount = host.kind == SIM_HOST_CLIENT && host.index < storm->swarm->scenario->cluster.mounts;
@@ -191,16 +212,18 @@ static const struct dfs_gate *gate_of(struct storm *storm, struct sim_host_ref h
                                           : host.kind == SIM_HOST_DATA   ? dfs_data_gates
                                           : is_mount && one_in(storm, 2) ? dfs_files_gates
                                                                          : dfs_client_gates;
-    int64_t count = 1;
+    int64_t count = 0;
 
-    while (gates[count] != NULL)
-        count++;
-    return gates[roll(storm, 0, count - 1)];
+    for (size_t i = 0; gates[i] != NULL; i++)
+        count += always_runs(gates[i]);
+    for (int64_t left = roll(storm, 0, count - 1);; gates++) {
+        if (always_runs(*gates) && left-- == 0)
+            return *gates;
+    }
 }
 
-static void on_transition(struct storm *storm, struct sim_host_ref host, struct sim_trigger *on)
+static void on_edge(struct storm *storm, const struct dfs_gate *gate, struct sim_host_ref host, struct sim_trigger *on)
 {
-    const struct dfs_gate *gate = gate_of(storm, host);
     int64_t from;
     int64_t to;
 
@@ -214,6 +237,11 @@ static void on_transition(struct storm *storm, struct sim_host_ref host, struct 
     (void)snprintf(on->enters, sizeof on->enters, "%s", gate->names[to]);
     if (one_in(storm, 2))
         (void)snprintf(on->leaves, sizeof on->leaves, "%s", gate->names[from]);
+}
+
+static void on_transition(struct storm *storm, struct sim_host_ref host, struct sim_trigger *on)
+{
+    on_edge(storm, gate_of(storm, host), host, on);
 }
 
 /* Messages after which one side knows something that the other does not yet. */
@@ -311,6 +339,46 @@ static void strike_background_work(struct storm *storm)
     }
 }
 
+/* A fault at a step of a protocol between a mount and the leader. It hits either of them. */
+static void aim_at_mount(struct storm *storm)
+{
+    const char *machine = ONE_OF(storm, mount_machines);
+    const struct dfs_gate *gate = gate_named(dfs_files_gates, machine);
+    const struct sim_host_ref mount = {SIM_HOST_CLIENT,
+                                       (uint16_t)roll(storm, 0, storm->swarm->scenario->cluster.mounts - 1)};
+    const struct sim_host_ref leader = {.kind = SIM_HOST_LEADER};
+    struct sim_trigger on;
+
+    if (gate != NULL)
+        on_edge(storm, gate, mount, &on);
+    else
+        on_edge(storm, gate_named(dfs_meta_gates, machine), leader, &on);
+    strike_on(storm, one_in(storm, 2) ? mount : leader, &on);
+}
+
+void sim_swarm_interrupt(const struct swarm *swarm, struct sim_host_ref host, const char *machine,
+                         const char *const *states)
+{
+    struct swarm own = {.scenario = swarm->scenario, .key = sim_mix(swarm->key, DRAW_AIMED)};
+    struct storm storm = {.swarm = &own};
+    int64_t count = 1;
+
+    if (one_in(&storm, 2))
+        return;
+    while (states[count] != NULL)
+        count++;
+    struct sim_fault *fault = sim_swarm_fault(&own, SIM_FAULT_CRASH, 0, MS(50) * magnitude(&storm, 5));
+
+    add(&fault->hosts, host);
+    fault->unsynced = (int)roll(&storm, SIM_UNSYNCED_LOSE, SIM_UNSYNCED_CACHED);
+    fault->after_ns = one_in(&storm, 3) ? 0 : 100000 * magnitude(&storm, 8);
+    fault->triggered = true;
+    fault->on = (struct sim_trigger){.event = SIM_EVENT_TRANSITION, .nth = 1};
+    add(&fault->on.host, host);
+    (void)snprintf(fault->on.machine, sizeof fault->on.machine, "%s", machine);
+    (void)snprintf(fault->on.enters, sizeof fault->on.enters, "%s", states[roll(&storm, 0, count - 1)]);
+}
+
 /* The storm -------------------------------------------------------------------------------------------------------- */
 
 /* The storm can kill the steps that the random operations depend on, and a run without a file would be vacuous. */
@@ -342,6 +410,8 @@ void sim_swarm_storm(struct swarm *swarm)
         (void)strike(&storm, any_host(&storm));
     if (!one_in(&storm, 3) && swarm->data > swarm->replication + 1)
         strike_background_work(&storm);
+    for (int64_t left = swarm->scenario->cluster.mounts > 0 ? roll(&storm, 2, 6) : 0; left > 0; left--)
+        aim_at_mount(&storm);
     sim_swarm_outage(swarm);
     last_file(swarm->scenario);
 }
