@@ -130,14 +130,31 @@
       return { title: `block ${index} of ${path || 'a file'}`, rows: [['generation', generation], ...changes.map(([ms, n, hosts, anywhere]) => [said(Math.round(ms * 1000)),
         n < 0 ? 'removed' : anywhere === 0 ? 'no replica' : hosts.map(hostName).join(', ') || 'not on any active server'])] };
     },
-    failure: i => ({ title: failures[i].name, at: failures[i].at, rows: [], near: failures[i].at })
+    failure: i => ({ title: failures[i].name, at: failures[i].at, rows: [], near: failures[i] })
   };
   const table = rows => element('table', {}, element('tbody', {}, ...rows.map(([a, b]) => b === undefined ? element('tr', {}, element('th', { scope: 'rowgroup', colspan: 2 }, a))
     : element('tr', {}, element('th', { scope: 'row' }, String(a)), element('td', {}, String(b))))));
 
-  function before(us) {
-    const near = data.rows.filter(row => row[0] * 1000 <= us && row[0] * 1000 > us - NEAR_US).slice(-NEAR_ROWS).reverse();
-    return [element('p', { class: 'soft' }, near.length ? 'Preceding events, most recent first:' : 'No events in the preceding two seconds.'), table(near.map(row => [said(Math.round(row[0] * 1000)), `${row[1]} ${row[2]} ${row[3]}`]))];
+  // The workload's path that a message names first, or null. A path that could be an English word counts only where messages put a name.
+  function pathIn(words) {
+    let found = null, first = Infinity;
+    for (const path of new Set(data.operations.map(o => o[2]).filter(Boolean))) {
+      if (!words.includes(path)) continue;
+      const start = /^[a-z]+$/i.test(path) ? '(?<=^|[:,] |")' : '(?<=^|[ "])';
+      const at = words.search(new RegExp(`${start}${path.replace(/[^\w]/g, '\\$&')}(?=$|[ /:,;"]|[.](?: |$))`));
+      if (at >= 0 && (at < first || (at === first && path.length > found.length))) [found, first] = [path, at];
+    }
+    return found;
+  }
+  function before(failure) {
+    const path = pathIn(failure.words), earlier = data.rows.filter(row => row[0] * 1000 <= failure.at);
+    const last = wanted => earlier.filter(wanted).slice(-NEAR_ROWS);
+    const shown = new Set(path === null ? last(row => row[0] * 1000 > failure.at - NEAR_US)
+      : [...last(row => row[1] in result.operations && row[3].startsWith(`${path} `)), ...last(row => row[1] === 'fault' || row[1] === 'evicted')]);
+    const near = earlier.filter(row => shown.has(row)).reverse();
+    const title = path !== null ? `Preceding operations on ${path}, faults and evictions, most recent first:`
+      : near.length ? 'Preceding events, most recent first:' : 'No events in the preceding two seconds.';
+    return [element('p', { class: 'soft' }, title), table(near.map(row => [said(Math.round(row[0] * 1000)), `${row[1]} ${row[2]} ${row[3]}`]))];
   }
   function showChosen(item) {
     buttons.forEach((b, i) => b.classList.toggle('chosen', item?.kind === 'failure' && item.index === i));

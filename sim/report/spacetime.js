@@ -50,6 +50,12 @@ function makeMessages(data, flat, text) {
   return m;
 }
 
+// Host numbers from top to bottom: auth servers, metadata servers, data servers and clients.
+function hostOrder(data) {
+  const group = host => [/^auth/, /^meta/, /^d\d/, /^/].findIndex(pattern => pattern.test(data.hosts[host]));
+  return data.hosts.map((_, host) => host).sort((a, b) => group(a) - group(b));
+}
+
 // The rows of the diagram from top to bottom, each with kind, name, top and height. Messages begin and end at the `line` of a host.
 function layRows(data, failures, block, operationLevels) {
   const rows = [], hostHeight = Math.max(9, Math.min(30, 560 / data.hosts.length));
@@ -62,11 +68,12 @@ function layRows(data, failures, block, operationLevels) {
   add('ring', 'members', 22);
   if (data.result.leaders.length) { add('leader', 'leader', 22); add('journal', 'journal', 22); }
   top += 8;
-  data.hosts.forEach((name, host) => {
+  hostOrder(data).forEach((host, lane) => {
     const above = operationLevels[host] * 7;
-    add('host', name, hostHeight + above, { host, line: top + above + hostHeight / 2 });
+    add('host', data.hosts[host], hostHeight + above, { host, lane, line: top + above + hostHeight / 2 });
   });
-  return { rows, height: top + 6, hosts: rows.filter(row => row.kind === 'host'), of: kind => rows.find(row => row.kind === kind) };
+  const lanes = rows.filter(row => row.kind === 'host');
+  return { rows, height: top + 6, lanes, hosts: [...lanes].sort((a, b) => a.host - b.host), of: kind => rows.find(row => row.kind === kind) };
 }
 
 // Gives each interval a level, so that those on one level do not overlap. There are at most `most` levels; the last one takes all that are left.
@@ -387,7 +394,7 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
   function drawField(list) {
     const lanes = data.hosts.length, gaps = lanes - 1, columns = Math.ceil((width - LEFT) / CELL), groups = MESSAGE_GROUPS.length, sums = new Int32Array(columns * lanes * groups), k = scale() / CELL;
     for (const i of list) {
-      const column = Math.min(columns - 1, Math.max(0, ((messages.sent[i] - from) * k) | 0)), a = messages.from[i], b = messages.to[i], base = (column * groups + messages.group[i]) * lanes;
+      const column = Math.min(columns - 1, Math.max(0, ((messages.sent[i] - from) * k) | 0)), a = lay.hosts[messages.from[i]].lane, b = lay.hosts[messages.to[i]].lane, base = (column * groups + messages.group[i]) * lanes;
       sums[base + (a < b ? a : b)]++;
       sums[base + (a < b ? b : a)]--;
     }
@@ -422,7 +429,7 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
     field.getContext('2d').putImageData(image, 0, 0);
     pen.imageSmoothingEnabled = false;
     for (let y = 0; y < gaps; y++) {
-      const clear = Math.min(5, lay.hosts[0].height * 0.25), top = line(y) + clear, below = operationLevels[y + 1] ? lay.hosts[y + 1].top + 2 : line(y + 1) - clear; // leaves room for the operations of a client
+      const next = lay.lanes[y + 1], clear = Math.min(5, lay.hosts[0].height * 0.25), top = lay.lanes[y].line + clear, below = operationLevels[next.host] ? next.top + 2 : next.line - clear; // leaves room for the operations of a client
       pen.drawImage(field, 0, y, columns, 1, LEFT, top, columns * CELL, Math.max(1, below - top));
     }
   }
@@ -458,7 +465,7 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
     pen.setLineDash([2, 4]);
     path(() => vertical(px, line(0) - 12, lay.height), tone('soft'));
     pen.setLineDash([]);
-    text(words, Math.max(LEFT + 2, px - 6 - pen.measureText(words).width), line(0) + (line(1) - line(0)) / 2 + 4, tone('soft'));
+    text(words, Math.max(LEFT + 2, px - 6 - pen.measureText(words).width), (lay.lanes[0].line + lay.lanes[1].line) / 2 + 4, tone('soft'));
   }
   function drawChosen() {
     if (chosen?.kind === 'message') {
