@@ -80,6 +80,8 @@ static void asked(struct sim_run *run, void *state, const struct sim_operation *
     work->last = (int64_t)operation->last * scale;
     work->after_bytes = (int64_t)operation->abort_after_bytes * scale;
     work->after_bytes_seen = operation->kind == SIM_OP_ABORT_PUT;
+    if (work->kind == SIM_OP_UNTAR || work->kind == SIM_OP_RSYNC)
+        work->file_count = source->file_count;
     work->ack = source->ack;
     work->durability = source->durability;
     work->if_absent = source->if_absent && (work->kind == SIM_OP_PUT || work->kind == SIM_OP_ABORT_PUT ||

@@ -88,6 +88,7 @@ struct sim_operation {
     uint64_t first;             /* RANGE_GET, inclusive */
     uint64_t last;              /* of that */
     uint64_t abort_after_bytes; /* ABORT_PUT */
+    uint32_t file_count;        /* UNTAR, RSYNC */
 
     dfs_time_ns asked_at;
     dfs_time_ns answered_at; /* DFS_NEVER until then */

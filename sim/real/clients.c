@@ -473,6 +473,7 @@ static void task_ask(struct sim_real_clients *clients, struct sim_real_task *tas
         mix_ask(clients, task, (uint64_t)(task - clients->tasks));
     else
         step_ask(clients, task);
+    task->operation->file_count = (uint32_t)task->work->file_count;
 }
 
 /* Time -------------------------------------------------------------------------------------------------------------- */

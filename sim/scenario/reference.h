@@ -2,7 +2,7 @@
  * reference.h - the scenario language for people: `dfs-sim schema --text`.
  *
  * Pages are made from the tables that read scenarios, so a new row shows by itself. Examples are written by hand
- * (reference_examples.c); a test reads each of them.
+ * (reference_examples.c); a test runs each of them.
  */
 #ifndef DFS_SIM_SCENARIO_REFERENCE_H
 #define DFS_SIM_SCENARIO_REFERENCE_H

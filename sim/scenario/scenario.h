@@ -62,9 +62,10 @@ struct sim_work {
     int64_t first;                 /* for a range_get; both ends are included */
     int64_t last;
     int64_t after_bytes;
-    int64_t version; /* for a restore or get; 0: the newest */
-    int ack;         /* 0: the cluster's setting, 1: all, 2: quorum */
-    int durability;  /* 0: the cluster's setting, 1: sync, 2: async */
+    int64_t file_count; /* for an untar or rsync */
+    int64_t version;    /* for a restore or get; 0: the newest */
+    int ack;            /* 0: the cluster's setting, 1: all, 2: quorum */
+    int durability;     /* 0: the cluster's setting, 1: sync, 2: async */
     bool if_absent;
     bool stream;
     bool sparse;

@@ -142,6 +142,7 @@ static const struct {
     {"work", IF(HAS("range_get"), HAS("range"))},
     {"work", IF(HAS_NOT("range_get"), HAS_NOT("range"))},
     {"work", IF(HAS_NOT("abort_put"), HAS_NOT("after_bytes"))},
+    {"work", IF(ALL_OF(HAS("at") "," HAS("file_count")), ANY_OF(HAS("untar") "," HAS("rsync")))},
     {"work", IF(HAS("login"), HAS_NOT("token"))},
     {"work", IF(ANY_OF(HAS("from") "," HAS("to") "," HAS("rate") "," HAS("paths") "," HAS("folders") "," HAS("mix")),
                 ALL_OF(HAS_NOT("at") "," HAS_NOT("client") "," HAS_NOT("version") "," HAS_NOT("repeat")))},

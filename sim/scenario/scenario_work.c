@@ -99,8 +99,9 @@ static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs
 #define HELP_READ "A program on a mount opens a file and reads all of it."
 #define HELP_EDIT "An editor on a mount saves a file: it writes a temporary file, syncs it and renames it to this path."
 #define HELP_LOG "A program on a mount opens a log, appends a line of random length up to about `size`, and closes it."
-#define HELP_UNTAR "tar on a mount creates a directory with three files."
-#define HELP_RSYNC "rsync on a mount creates a directory with three files, writing each under a temporary name first."
+#define HELP_UNTAR "tar on a mount creates a directory with `file_count` files."
+#define HELP_RSYNC \
+    "rsync on a mount creates a directory with `file_count` files, writing each under a temporary name first."
 #define HELP_DATABASE "A database on a mount changes pages in the middle of a file and syncs them."
 #define HELP_CALLS \
     "A process makes system calls in this top-level directory. The calls are random unless `script` lists them. " \
@@ -228,6 +229,14 @@ static const struct dfs_conf_key rows[] = {
      SIM_NOT_DRAWN("`mix` gives uploads up"),
      .help = "For the operation `abort_put`: the number of bytes after which the upload is aborted (default: half of "
              "the file)."},
+    {.name = "file_count",
+     .type = DFS_KEY_COUNT,
+     .offset = AT(file_count),
+     .min = 1,
+     .max = 100000,
+     .default_text = "3",
+     SIM_NOT_DRAWN("a mix of many small archives overlaps more operations"),
+     .help = "For the operations `untar` and `rsync`: the number of files, which are named 0, 1 and so on."},
     {.name = "version",
      .type = DFS_KEY_COUNT,
      .offset = AT(version),
@@ -419,6 +428,8 @@ static enum dfs_status check_step(struct dfs_key_reader *reader, const struct df
         return misplaced(reader, object, "to_path", "is only valid for a move, rename or link");
     if (!sim_operation_has_folder(kind) && work->in_folder_seen)
         return misplaced(reader, object, "in_folder", "is only valid for a put, append, mkdir, rmdir, rename or link");
+    if (kind != SIM_OP_UNTAR && kind != SIM_OP_RSYNC && dfs_json_get(reader->doc, object, "file_count") != NULL)
+        return misplaced(reader, object, "file_count", "is only valid for the operations \"untar\" and \"rsync\"");
     if (kind != SIM_OP_RANGE_GET && work->range_seen)
         return misplaced(reader, object, "range", "is only valid for the operation \"range_get\"");
     if (kind != SIM_OP_ABORT_PUT && work->after_bytes_seen)

@@ -177,6 +177,7 @@ uint32_t sim_mix_next(struct sim_mix *mix, struct sim_wish *ret_wish)
                                   .stream = work->stream,
                                   .sparse = work->sparse,
                                   .in_folder = work->in_folder,
+                                  .file_count = (uint32_t)work->file_count,
                                   .ack = (enum dfs_ack)work->ack,
                                   .durability = (enum dfs_durability)work->durability};
     if (sim_operation_has_target(kind)) {

@@ -8,9 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Files of a tar archive, or of a folder that rsync copies. */
-#define FILES 3
-
 /* A database has pages. */
 #define PAGE_BYTES 4096u
 #define DATABASE_PAGES 8u
@@ -290,13 +287,13 @@ static void begin_file(struct program *program)
 static void next_file(struct program *program)
 {
     program->step = 1;
-    if (++program->round < FILES)
+    if (++program->round < program->operation->file_count)
         next(program);
     else
         finish(program);
 }
 
-/* Three files, each written at its place. */
+/* Each file is written at its place. */
 static void untar(struct program *program)
 {
     switch (program->step++) {
@@ -319,7 +316,7 @@ static void untar(struct program *program)
     }
 }
 
-/* Three files, each under another name until it has its mode and time. */
+/* Each file has another name until it has its mode and time. */
 static void rsync(struct program *program)
 {
     switch (program->step++) {

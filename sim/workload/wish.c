@@ -236,6 +236,7 @@ uint64_t sim_wish_send(struct sim_run *run, const struct sim_wish *wish, struct 
     case SIM_OP_DATABASE:
     case SIM_OP_CALLS:
         operation->size_bytes = small.size_bytes;
+        operation->file_count = wish->file_count;
         return run->cluster->command_next++; /* a program makes many calls */
     case SIM_OP_COUNT:
         break;

@@ -19,6 +19,7 @@ struct sim_wish {
     uint64_t last;
     uint64_t after_bytes;
     uint64_t version;
+    uint32_t file_count;
     enum dfs_ack ack;
     enum dfs_durability durability;
     bool if_absent;

@@ -578,6 +578,7 @@ static void wish_of_step(const struct task *task, struct sim_wish *ret_wish)
         .last = (uint64_t)work->last,
         .after_bytes = work->after_bytes_seen ? (uint64_t)work->after_bytes : size / 2,
         .version = (uint64_t)work->version,
+        .file_count = (uint32_t)work->file_count,
         .ack = (enum dfs_ack)work->ack,
         .durability = (enum dfs_durability)work->durability,
         .if_absent = work->if_absent,
