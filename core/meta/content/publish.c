@@ -201,6 +201,14 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
     };
 }
 
+static void stage_content(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
+{
+    blocks_append(meta, upload, commit->composition->own);
+    runs_append(meta, upload, commit->composition);
+    if (commit->body->edit.kind != DFS_EDIT_COMPACT)
+        pages_append(meta, commit->composition->tree);
+}
+
 /* The upload's own version takes the old tree, whose blocks are then freed in the usual way when it expires. */
 static void append_compaction(struct dfs_meta *meta, const struct meta_commit *commit, struct meta_r_file_2 *file)
 {
@@ -217,12 +225,19 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
     const struct dfs_text path = {.at = upload->path, .count = upload->path_bytes};
 
     if (keeps_inode(meta, upload, commit)) {
+        meta_inode_keep_readable(meta, path);
+        meta_append_group(meta);
+        stage_content(meta, upload, commit);
         meta_inode_set_content(meta, commit->request, path, file, how_it_ends(meta, upload, commit));
         return;
     }
     if (commit->previous == NULL)
         file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
-    meta_inode_create(meta, commit->request, path, file);
+    meta_append_group(meta);
+    const struct dfs_id clone = meta_inode_prepare_create(meta, path);
+
+    stage_content(meta, upload, commit);
+    meta_inode_finish_create(meta, commit->request, path, file, &clone);
 }
 
 /* A version may reuse blocks of one that has not been given its choice of replication. */
@@ -248,12 +263,10 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
                                      .blocks = commit->composition->blocks,
                                      .replicas_durable = commit->durable};
 
-    if (!compacts && !is_hidden && keeps_inode(meta, upload, commit))
-        meta_inode_keep_readable(meta, (struct dfs_text){upload->path, upload->path_bytes});
-    meta_append_group(meta);
-    blocks_append(meta, upload, commit->composition->own);
-    runs_append(meta, upload, commit->composition);
-    pages_append(meta, compacts ? NULL : commit->composition->tree);
+    if (compacts || is_hidden) {
+        meta_append_group(meta);
+        stage_content(meta, upload, commit);
+    }
     if (compacts)
         append_compaction(meta, commit, &file);
     else if (is_hidden)

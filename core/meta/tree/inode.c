@@ -70,8 +70,23 @@ static void append_version(struct dfs_meta *meta, struct meta_spot spot, struct 
     meta_append(meta, META_RECORD_FILE_2, content);
 }
 
+struct dfs_id meta_inode_prepare_create(struct dfs_meta *meta, struct dfs_text path)
+{
+    const struct meta_version *replaced = meta_namespace_current(meta->ns, path.at, path.count);
+
+    return replaced != NULL ? meta_name_prepare_removal(meta, replaced, path) : (struct dfs_id){{0}};
+}
+
 void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                        struct meta_r_file_2 *content)
+{
+    const struct dfs_id clone = meta_inode_prepare_create(meta, path);
+
+    meta_inode_finish_create(meta, request, path, content, &clone);
+}
+
+void meta_inode_finish_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
+                              struct meta_r_file_2 *content, const struct dfs_id *clone)
 {
     const struct meta_target *target = meta_request_target(request, path);
     struct meta_version *replaced = meta_namespace_current(meta->ns, path.at, path.count);
@@ -80,12 +95,10 @@ void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request
     DFS_ASSERT(content->is_reserved != 0 ? target != NULL && target->adds_name && replaced == NULL
                                          : meta_request_changes(request, path));
     DFS_ASSERT(content->entry == 0 || meta_namespace_entry(meta->ns, content->entry) == NULL);
-    if (replaced != NULL)
-        meta_name_prefer(meta, replaced, path);
     const struct meta_spot spot = meta_spot_make_for_new(meta, path);
 
     if (replaced != NULL)
-        meta_name_remove(meta, replaced, path, META_ENDS_REPLACED);
+        meta_name_finish_removal(meta, replaced, path, META_ENDS_REPLACED, clone);
     if (content->special != 0)
         meta_append_format(meta, META_FORMAT_SESSIONS);
     if (content->is_reserved != 0)

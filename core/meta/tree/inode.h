@@ -52,6 +52,12 @@ struct meta_r_file_2 meta_content_without_blocks(const struct dfs_meta *meta, co
 void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
                        struct meta_r_file_2 *content);
 
+/* The same in two steps, for content with blocks, runs or pages. Stage those in between: the journal holds the staged
+ * content of only one version, and replacing a file with several names makes another. Pass the result on. */
+struct dfs_id meta_inode_prepare_create(struct dfs_meta *meta, struct dfs_text path);
+void meta_inode_finish_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
+                              struct meta_r_file_2 *content, const struct dfs_id *clone);
+
 /* Creates an inode without names, whose version is hidden in the trash of `path`. */
 void meta_inode_create_unnamed(struct dfs_meta *meta, struct dfs_text path, struct meta_r_file_2 *content);
 

@@ -150,26 +150,42 @@ static const struct meta_version *newest_alias(const struct meta_namespace *ns, 
     return newest;
 }
 
-void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struct dfs_text path, enum meta_ends ends)
+struct dfs_id meta_name_prepare_removal(struct dfs_meta *meta, const struct meta_version *version, struct dfs_text path)
+{
+    struct dfs_id clone = {{0}};
+
+    if (meta_version_aliases(meta->ns, version) == 0)
+        return clone;
+    meta_name_prefer(meta, version, path);
+    /* Without a clone the content is still under the other names, but the caller may need the directory. */
+    if (!meta_clone_to_trash(meta, version, &clone))
+        meta_folder_keep(meta, folder_of(meta->ns, version));
+    return clone;
+}
+
+void meta_name_finish_removal(struct dfs_meta *meta, struct meta_version *version, struct dfs_text path,
+                              enum meta_ends ends, const struct dfs_id *clone)
 {
     const struct meta_version *alias = newest_alias(meta->ns, version->entry);
     char buffer[DFS_PATH_BYTES_MAX];
-    struct dfs_id clone;
 
     if (alias == NULL) {
         meta_version_discard(meta, version, ends);
         return;
     }
-    meta_name_prefer(meta, version, path);
     const struct dfs_text kept = meta_path_text_in(meta, meta_version_path(meta->ns, alias), buffer);
     const uint64_t number = version->version;
     const uint64_t alias_number = alias->version;
 
-    /* Without a clone the content is still under the other names, but the caller may need the directory. */
-    if (!meta_clone_to_trash(meta, version, &clone))
-        meta_folder_keep(meta, folder_of(meta->ns, version));
     meta_name_take(meta, version, alias, meta->ns->sequence + 1);
     meta_append(meta, META_RECORD_EXPIRE, &(struct meta_r_expire){alias->file.id});
     meta_aliases_renumber(meta, version, alias_number);
-    meta_trace_change(meta, DFS_TRACE_UNLINKED, &clone, path, kept, version->size_bytes, number);
+    meta_trace_change(meta, DFS_TRACE_UNLINKED, clone, path, kept, version->size_bytes, number);
+}
+
+void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struct dfs_text path, enum meta_ends ends)
+{
+    const struct dfs_id clone = meta_name_prepare_removal(meta, version, path);
+
+    meta_name_finish_removal(meta, version, path, ends, &clone);
 }

@@ -28,6 +28,13 @@ void meta_name_prefer(struct dfs_meta *meta, const struct meta_version *version,
  * trash gets a clone that shares its blocks; that begins a new group. */
 void meta_name_remove(struct dfs_meta *meta, struct meta_version *version, struct dfs_text path, enum meta_ends ends);
 
+/* The same in two steps, between which the caller may stage content of its own. The first makes the clone, if one is
+ * needed, and returns its ID for the second. */
+struct dfs_id meta_name_prepare_removal(struct dfs_meta *meta, const struct meta_version *version,
+                                        struct dfs_text path);
+void meta_name_finish_removal(struct dfs_meta *meta, struct meta_version *version, struct dfs_text path,
+                              enum meta_ends ends, const struct dfs_id *clone);
+
 /* Appends: the current version lies at the place of `other`, which may be itself, with this number and a new ctime. */
 void meta_name_take(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *other,
                     uint64_t number);
