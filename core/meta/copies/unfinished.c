@@ -8,6 +8,9 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/outcomes.h"
 
+/* Bounds the work of a commit, since a client chooses the generation. Older attempts wait for an inventory. */
+#define ATTEMPTS_MAX 16
+
 struct noted_copy {
     uint64_t incarnation; /* of its data server, which said so */
     uint16_t node;
@@ -163,6 +166,34 @@ static void enter_others(struct dfs_meta *meta, const struct noted *noted)
     }
 }
 
+/* No file will have this block, so its replicas are counted until they may be deleted. */
+static void give_up(struct dfs_meta *meta, struct noted *noted)
+{
+    uint64_t mark;
+    const bool is_due = meta_deletion_unowned(meta, &noted->id.file, &mark, NULL) == META_UNOWNED_GOES;
+
+    for (const struct noted_copy *copy = noted->copies; copy < noted->copies + noted->count; copy++) {
+        if (copy->counted || !meta_nodes_is_present(meta, copy->node, copy->incarnation))
+            continue;
+        if (is_due)
+            meta_removal_add(meta, meta_node_at(meta, copy->node), &noted->id, DFS_REMOVE_ORPHAN);
+        else
+            meta_lost_add(meta_node_at(meta, copy->node), mark, noted->length_bytes);
+    }
+    noted_free(meta, noted);
+}
+
+static void give_up_earlier_attempts(struct dfs_meta *meta, struct dfs_block_id id)
+{
+    for (uint32_t tries = 0; id.generation > 1 && tries < ATTEMPTS_MAX; tries++) {
+        id.generation--;
+        struct noted *noted = dfs_map_find(&meta->unfinished->by_id, &id);
+
+        if (noted != NULL)
+            give_up(meta, noted);
+    }
+}
+
 void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks)
 {
     DFS_ASSERT(blocks <= upload->placed_count);
@@ -171,6 +202,7 @@ void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *
         struct noted *noted = dfs_map_find(&meta->unfinished->by_id, &id);
         uint64_t mark;
 
+        give_up_earlier_attempts(meta, id);
         if (noted == NULL)
             continue;
         (void)meta_deletion_unowned(meta, &id.file, &mark, NULL);
@@ -191,20 +223,12 @@ void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *
     dfs_list_each(at, &meta->unfinished->all)
     {
         struct noted *noted = dfs_container_of(at, struct noted, link);
+        const bool is_placed = noted->id.index < upload->placed_count &&
+                               upload->placed[noted->id.index].generation == noted->id.generation;
 
-        if (!dfs_id_equal(&noted->id.file, &upload->file) ||
-            (noted->id.index < upload->placed_count &&
-             upload->placed[noted->id.index].generation == noted->id.generation))
-            continue;
-        for (const struct noted_copy *copy = noted->copies; copy < noted->copies + noted->count; copy++) {
-            if (copy->counted || !meta_nodes_is_present(meta, copy->node, copy->incarnation))
-                continue;
-            if (is_due)
-                meta_removal_add(meta, meta_node_at(meta, copy->node), &noted->id, DFS_REMOVE_ORPHAN);
-            else
-                meta_lost_add(meta_node_at(meta, copy->node), mark, noted->length_bytes);
-        }
-        noted_free(meta, noted);
+        /* The caller has ordered the placed ones deleted, but that order is dropped until it is due. */
+        if (dfs_id_equal(&noted->id.file, &upload->file) && !(is_placed && is_due))
+            give_up(meta, noted);
     }
 }
 

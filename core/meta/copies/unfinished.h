@@ -35,10 +35,11 @@ bool meta_unfinished_may_go_on(const struct dfs_meta *meta, const struct dfs_id 
 /* A receipt names a block that was placed before this epoch: places it where data servers have it now. The caller knows that all of them have reported. */
 void meta_unfinished_recall(struct dfs_meta *meta, struct meta_upload *upload, const struct dfs_w_block *block);
 
-/* A file has got the first `blocks` blocks of the upload: they are unfinished no more. */
+/* A file has got the first `blocks` blocks of the upload: they are unfinished no more. Earlier attempts to store them
+ * now count as orphans. */
 void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks);
 
-/* A resumed upload ends without a commit. Its blocks that no receipt has named now count as orphans. */
+/* A resumed upload ends without a commit. Its blocks now count as orphans. */
 void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *upload);
 
 /* Forgets all when no client can come back for them. To be called now and then. */
