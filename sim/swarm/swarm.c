@@ -34,7 +34,7 @@
 /* With fewer writes at a time, data servers can refuse an upload without any fault. An operator's must succeed. */
 #define WRITES_FEW 16
 
-/* A delayed duplicate of a request can hold the place of an upload until its lease ends. */
+/* With fewer uploads at a time, a backlog builds up, and a delayed duplicate request can block all for a lease. */
 #define UPLOADS_FEW 4
 
 /* Percentage of seeds with uploads beside the random mix. */
@@ -145,7 +145,8 @@ static void cluster(struct swarm *swarm)
     if (words->bounds.meta_strays < REMOVALS_FEW || words->bounds.meta_removals_per_node < REMOVALS_FEW ||
         settings->remove_page < REMOVALS_FEW || words->bounds.data_peers_out < STREAMS_FEW ||
         words->bounds.client_streams < STREAMS_FEW || settings->parallel < STREAMS_FEW ||
-        words->bounds.meta_answers_per_peer < ANSWERS_FEW || words->bounds.client_nodes < STREAMS_FEW)
+        words->bounds.meta_answers_per_peer < ANSWERS_FEW || words->bounds.client_nodes < STREAMS_FEW ||
+        words->bounds.meta_uploads < UPLOADS_FEW)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
     if (words->bounds.data_writes < WRITES_FEW || words->bounds.meta_uploads < UPLOADS_FEW)
         swarm->scenario->admin.commands = swarm->scenario->admin.quotas = swarm->scenario->admin.lifecycle = 0;
