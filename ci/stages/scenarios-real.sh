@@ -5,16 +5,16 @@ scenarios=(crash partition lost-heartbeats metadata-paused one-lost-heartbeat op
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 
-printf '%s\n' "${scenarios[@]}" all-replicas-lost |
+printf '%s\n' "${scenarios[@]}" unmet |
     xargs -P 9 -I{} sh -c '"$0" run tests/real/scenarios/{}.json --seed 1 --real >"$1/{}.log" 2>&1; echo $? >"$1/{}.rc"' "$BUILD_RELEASE/bin/dfs-sim" "$logs"
 bad=0
 for scenario in "${scenarios[@]}"; do
     cat "$logs/$scenario.log"
     [ "$(cat "$logs/$scenario.rc" 2>/dev/null)" = 0 ] || bad=1
 done
-"$BUILD_RELEASE/bin/dfs-sim" run tests/real/scenarios/all-replicas-lost.json >"$logs/simulated.log"
-for log in "$logs/simulated.log" "$logs/all-replicas-lost.log"; do
-    grep -q 'expectations 0 of 7 met' "$log" || { cat "$log"; bad=1; }
+"$BUILD_RELEASE/bin/dfs-sim" run tests/real/scenarios/unmet.json >"$logs/simulated.log"
+for log in "$logs/simulated.log" "$logs/unmet.log"; do
+    grep -q 'expectations 0 of 9 met' "$log" || { cat "$log"; bad=1; }
 done
 
 # Killed in the middle, it leaves no daemon and no file behind.
