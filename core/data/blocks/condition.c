@@ -4,7 +4,8 @@
 #define UNREADABLE_CHECKS 2
 
 #define MANY_READERS 4
-#define STUCK_NS (2 * DFS_SECONDS)         /* readers also pile up at a disk that answers nothing */
+#define BUSY_BYTES 262144                  /* a second; readers also pile up at a slow disk, but get less */
+#define STUCK_NS (2 * DFS_SECONDS)         /* the disk answers nothing */
 #define STARVED_NS (30 * DFS_SECONDS)      /* no load explains that writes wait so long */
 #define READERS_KEPT_NS (15 * DFS_SECONDS) /* about as long as the figure for syncs remembers them */
 
@@ -12,6 +13,17 @@ static bool is_equal(const struct dfs_m_condition *a, const struct dfs_m_conditi
 {
     return a->inodes == b->inodes && a->sync_ms == b->sync_ms && a->has_read_errors == b->has_read_errors &&
            a->wants_scrub == b->wants_scrub && a->has_many_readers == b->has_many_readers;
+}
+
+static bool serves_much(struct data_condition *condition)
+{
+    const struct data_server *server = condition->control->server;
+
+    if (server->now_fair - condition->second_from >= DFS_SECONDS) {
+        condition->second_from = server->now_fair;
+        condition->bytes_before = server->counters.reads_bytes;
+    }
+    return server->counters.reads_bytes - condition->bytes_before >= BUSY_BYTES;
 }
 
 void data_condition_step(struct data_condition *condition)
@@ -22,7 +34,7 @@ void data_condition_step(struct data_condition *condition)
     if (control->peers->closed)
         return;
     data_speed_step(&condition->speed, &store->probe);
-    if (store->work.reads_count >= MANY_READERS)
+    if (serves_much(condition) && store->work.reads_count >= MANY_READERS)
         condition->readers_until = control->server->now_fair + READERS_KEPT_NS;
     if (data_io_silence(control->server, DATA_IO_ANY) >= STUCK_NS || data_io_hang(control->server) >= STARVED_NS)
         condition->readers_until = 0;

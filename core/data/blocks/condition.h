@@ -16,6 +16,8 @@ struct data_condition {
     struct data_scrub *scrub;
     struct data_speed speed;
     dfs_time_ns readers_until; /* fair: it counts as having many readers until then */
+    dfs_time_ns second_from;   /* fair: the bytes that readers get are counted for a second at a time */
+    uint64_t bytes_before;
     struct dfs_m_condition told;
     uint64_t told_on; /* control->connection at that time */
 };
