@@ -22,7 +22,8 @@
 #define BOUND_ONE_IN 8
 
 /* Few removals at a time slow the cluster down: each join removes that many blocks of a server, and the next one finds
- * the rest. With hundreds of blocks and a slow link, that takes longer than the usual time to settle. */
+ * the rest. With hundreds of blocks and a slow link, that takes longer than the usual time to settle, and
+ * longer than the operator's commands wait for a server. */
 #define REMOVALS_FEW 8
 
 /* With one stream, a client or a data server transfers one block at a time, and the workload builds up a backlog. */
@@ -148,7 +149,8 @@ static void cluster(struct swarm *swarm)
         words->bounds.meta_answers_per_peer < ANSWERS_FEW || words->bounds.client_nodes < STREAMS_FEW ||
         words->bounds.meta_uploads < UPLOADS_FEW)
         swarm->scenario->settle_ns = SLOW_SETTLE_NS;
-    if (words->bounds.data_writes < WRITES_FEW || words->bounds.meta_uploads < UPLOADS_FEW)
+    if (words->bounds.data_writes < WRITES_FEW || words->bounds.meta_uploads < UPLOADS_FEW ||
+        words->bounds.meta_removals_per_node < REMOVALS_FEW)
         swarm->scenario->admin.commands = swarm->scenario->admin.quotas = swarm->scenario->admin.lifecycle = 0;
     if (swarm->scenario->admin.lifecycle == 0)
         swarm->scenario->admin.lifecycle_acls = 0;

@@ -30,6 +30,9 @@ struct task {
     char *password;                  /* of a login as the user that the step names */
 };
 
+/* The auth server writes its new keys within this time. */
+#define REVOKING_NS (1 * DFS_SECONDS)
+
 /* The password of every user is this text and the user's name (sim/world/cluster.c). */
 #define PASSWORD_OF "password-"
 
@@ -39,6 +42,7 @@ struct client {
     char token[DFS_TOKEN_BYTES_MAX + 1]; /* the last valid token from auth */
     uint64_t token_expires_s;            /* when it ends, by auth's clock */
     struct sim_operation *spoiled;       /* the running operation that uses a bad token */
+    dfs_time_ns token_at;                /* of the scenario */
     bool token_is_bad;                   /* set until a login was answered */
     uint32_t steps_running;
     uint64_t login_command;            /* the number of a login that no step began; 0: none */
@@ -307,6 +311,7 @@ static void on_token(struct sim_run *run, void *state, const struct sim_seen *se
     memcpy(client->token, m->token.at, m->token.count);
     client->token[m->token.count] = '\0';
     client->token_expires_s = m->expires_s;
+    client->token_at = sim_run_time(run);
 }
 
 static void question_end(struct sim_workload *workload, const struct dfs_client_result *result)
@@ -855,13 +860,29 @@ void sim_workload_read_closed(struct sim_workload *workload, uint32_t client)
     sim_calls_directories(workload->calls, read_closed, &reader);
 }
 
+static void note_revocation(void *arg, const struct sim_begun_fault *begun)
+{
+    if (begun->fault->kind == SIM_FAULT_ROTATE_KEYS && begun->fault->now)
+        *(dfs_time_ns *)arg = dfs_time_max(*(dfs_time_ns *)arg, begun->at + REVOKING_NS);
+}
+
+/* The operator has revoked the signing keys since the client received its token. */
+static bool may_be_revoked(const struct client *client)
+{
+    const struct sim_run *run = client->workload->run;
+    dfs_time_ns revoked_at = 0;
+
+    sim_nemesis_each(run->nemesis, note_revocation, &revoked_at);
+    return client->token_at < revoked_at;
+}
+
 bool sim_workload_login(struct sim_workload *workload, uint32_t client)
 {
     const dfs_wall_ns now = sim_host_wall(sim_cluster_meta_host(workload->run->cluster));
     struct client *asked = &workload->clients[client];
     const bool is_up = sim_host_is_up(workload->run->cluster->clients[client].host);
 
-    if (is_up && (dfs_wall_ns)asked->token_expires_s * DFS_SECONDS <= now)
+    if (is_up && ((dfs_wall_ns)asked->token_expires_s * DFS_SECONDS <= now || may_be_revoked(asked)))
         login_again(asked);
     return is_up && (asked->login_due || asked->login_command != 0);
 }
