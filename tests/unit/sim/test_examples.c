@@ -36,6 +36,7 @@ static const struct context {
     {"faults", "", "'cluster':{'metadata':2,'auth':2},'workload':[" BUSY "],'faults':[%s]", NULL},
     {"expect", "\"balanced\"",
      "'workload':[{'from':'0s','to':'45s','rate':20,'paths':1000,'size':'2KB','mix':{'put':1}}],'expect':[%s]", NULL},
+    {"expect", "\"drained\"", "'workload':[" BUSY "],'faults':[{'at':'5s','drain':'d2'}],'expect':[%s]", NULL},
     {"expect", "", "'workload':[" BUSY "],'faults':[{'at':'5s','crash':'d3','for':'20s'}],'expect':[%s]", NULL},
     {"cluster", "\"upgraded\"", "'workload':[" PUT "],'faults':[{'at':'20s','leave':'d1','for':'1s'}],'cluster':%s",
      NULL},
