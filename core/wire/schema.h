@@ -314,7 +314,14 @@
     MESSAGE(228, SCRUB, scrub, V7, "The metadata server lets a data server verify all blocks after read errors.") \
     REQUEST(229, REPLICATION, replication, V7, "A client inspects, or an operator changes, the replication of existing files.", \
             REPLICATION_PAGE, INTENT, 0, "replication of") \
-    REPLY(230, REPLICATION_PAGE, replication_page, V7, "Paginated figures on the replication of files.")
+    REPLY(230, REPLICATION_PAGE, replication_page, V7, "Paginated figures on the replication of files.") \
+    /* Version 7: dfs cluster scenario */ \
+    REQUEST(231, CENSUS, census, V7, "An operator counts the stored files by size and replication.", \
+            CENSUS_PAGE, ADMIN, DFS_QUIET, "count files") \
+    REPLY(232, CENSUS_PAGE, census_page, V7, "Paginated counts of files, and the settings of the leader's file.") \
+    REQUEST(233, DOMAINS, domains, V7, "An operator asks which data servers share a host or a file system.", \
+            DOMAINS_PAGE, ADMIN, DFS_QUIET, "list hosts") \
+    REPLY(234, DOMAINS_PAGE, domains_page, V7, "A paginated list of the hosts and file systems of data servers.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -1184,6 +1191,19 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
     LIST(S, files_with, number, DFS_REPLICAS_MAX) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, short_blocks) \
     DFS_U64(NUM, S, surplus_blocks) DFS_U64(NUM, S, shared_blocks) LIST(S, low, fsck_path, DFS_LIST_PAGE_MAX) \
     DFS_U8(NUM, S, setting) DFS_U64(NUM, S, cluster_low)
+
+/* Version 7: dfs cluster scenario ----------------------------------------------------------------------------------- */
+
+/* In all four, `next` is 0 for the first page, and in the reply of the last one. */
+#define DFS_FIELDS_M_CENSUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)
+/* classes: of the blocks of this page, including the trash. settings: those that shape failure handling and placement,
+ * but cannot be stored in the cluster. */
+#define DFS_FIELDS_M_CENSUS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, next) LIST(S, classes, file_class, DFS_CENSUS_CLASSES) \
+    LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX)
+#define DFS_FIELDS_M_DOMAINS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)
+#define DFS_FIELDS_M_DOMAINS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U32(NUM, S, next) LIST(S, servers, domain, DFS_SERVERS_PAGE_MAX)
 
 /* clang-format on */
 

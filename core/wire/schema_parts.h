@@ -183,7 +183,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
-    X(RELEASE_COUNT, release_count) X(LINKS, links)
+    X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -428,6 +428,17 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_LINKS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, count) DFS_BOOL(NUM, S, is_limited) DFS_U64(NUM, S, max)
 
+/* Files with the same replication and a similar size. size: 0 is below 10 KB, and each next one ten times as large; the
+ * last has no limit. bytes: of one replica of each block. */
+#define DFS_CENSUS_SIZES 8
+#define DFS_CENSUS_CLASSES 72
+#define DFS_FIELDS_FILE_CLASS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, replicas, uint8_t, 1, 1, DFS_REPLICAS_MAX) NUM(S, size, uint8_t, 1, 0, DFS_CENSUS_SIZES - 1) \
+    DFS_U64(NUM, S, files) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, bytes)
+/* Where a data server runs. host: empty if its IP address names the host. filesystem: equal for servers that share
+ * their free space; 0: it has its own. */
+#define DFS_FIELDS_DOMAIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, node) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem)
 /* The disk of a metadata server. state: enum dfs_disk_state; newer servers may report others. */
 #define DFS_FIELDS_DISK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U8(NUM, S, state) DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes)
