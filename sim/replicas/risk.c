@@ -56,9 +56,9 @@ static void count(struct sim_risks *risks, struct sim_block *block, dfs_time_ns 
     struct sim_risk_figures *figures = &risks->figures;
     const uint32_t wanted = risk->wanted != 0 ? risk->wanted : risks->wanted;
 
-    if (!risk->is_over && risk->copies > risks->wanted)
+    if (!risk->is_over && risk->copies > wanted)
         risk->over_since = now;
-    risk->is_over = risk->copies > risks->wanted;
+    risk->is_over = risk->copies > wanted;
     span(risk->live && risk->copies < wanted, &risk->is_under, &risk->under_since, now, &figures->under_ns,
          &figures->under_longest_ns);
     span(risk->live && risk->copies <= 1 && wanted > 1, &risk->is_one, &risk->one_since, now, &figures->one_ns,

@@ -24,7 +24,7 @@ struct sim_risk {
     uint8_t wanted;        /* its own replication; 0: that of sim_risks_new */
     dfs_time_ns under_since;
     dfs_time_ns one_since;
-    bool is_over;           /* more copies than the replication of sim_risks_new */
+    bool is_over;           /* more copies than it needs */
     dfs_time_ns over_since; /* since when, or when that last began */
 };
 

@@ -110,14 +110,28 @@ static void removed_files_are_not_at_risk(void **state)
     assert_int_equal(sim_risk_figures(f->risks).under_ns, 5);
 }
 
+static void surplus_follows_the_replication_of_the_block(void **state)
+{
+    struct fixture *f = *state;
+
+    sim_risk_wanted(f->risks, &f->block, 4, 1);
+    for (uint32_t i = 0; i < 4; i++)
+        copy(f, i, 10);
+    assert_false(f->block.risk.is_over);
+    assert_int_equal(f->block.risk.over_since, 0);
+    sim_risk_wanted(f->risks, &f->block, 2, 20);
+    sim_risk_copy_gone(f->risks, &f->block, 0, 30);
+    assert_true(f->block.risk.is_over);
+    assert_int_equal(f->block.risk.over_since, 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-        TEST(a_lost_copy_counts_until_it_is_replaced),
-        TEST(time_with_one_copy_left_is_measured),
-        TEST(a_copy_that_comes_back_is_counted_once),
-        TEST(removed_files_are_not_at_risk),
+        TEST(a_lost_copy_counts_until_it_is_replaced),      TEST(time_with_one_copy_left_is_measured),
+        TEST(a_copy_that_comes_back_is_counted_once),       TEST(removed_files_are_not_at_risk),
+        TEST(surplus_follows_the_replication_of_the_block),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
