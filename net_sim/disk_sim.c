@@ -26,7 +26,7 @@ struct sim_disk *sim_disk_new(struct sim_world *world, const char *name, const s
     disk->options = options != NULL ? *options : sim_disk_options_default();
     if (disk->options.scale == 0)
         disk->options.scale = 1;
-    disk->unit_bytes = disk->options.scale < SIM_PAGE_BYTES ? SIM_PAGE_BYTES / disk->options.scale : 1;
+    disk->unit_bytes = sim_disk_unit_bytes(disk->options.scale);
     disk->slow_factor = 1;
     disk->sync_factor = 1;
     sim_names_init(&disk->names);
@@ -162,6 +162,11 @@ void sim_disk_delete(struct sim_disk *disk, const char *name)
     sim_file_rename(disk, file, NULL);
     sim_file_settle(disk, file);
     sim_name_unref(text);
+}
+
+uint32_t sim_disk_unit_bytes(uint32_t scale)
+{
+    return scale < SIM_PAGE_BYTES ? SIM_PAGE_BYTES / scale : 1;
 }
 
 uint64_t sim_disk_charge(const struct sim_disk *disk, uint64_t bytes)

@@ -62,6 +62,9 @@ void sim_disk_put(struct sim_disk *disk, const char *name, const void *bytes, si
 /* Deletes an existing file, as an operator might. */
 void sim_disk_delete(struct sim_disk *disk, const char *name);
 
+/* A disk with this scale (at least 1) allocates space in multiples of this. */
+uint32_t sim_disk_unit_bytes(uint32_t scale);
+
 /* What a file of this size takes of the capacity. */
 uint64_t sim_disk_charge(const struct sim_disk *disk, uint64_t bytes);
 

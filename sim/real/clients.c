@@ -644,7 +644,7 @@ bool sim_real_clients_all_answered(const struct sim_real_clients *clients)
 
 enum dfs_status sim_real_clients_preload(struct sim_real_clients *clients, struct dfs_why *ret_why)
 {
-    const struct sim_holds_plan plan = sim_holds_plan(clients->scenario);
+    const struct sim_holds_plan plan = sim_holds_plan(clients->scenario, 0);
     const dfs_time_ns end = sim_real_now(clients->site) + SIM_REAL_COMMAND_LIMIT_NS;
     const size_t first = clients->tasks_count;
     char path[32];

@@ -230,7 +230,11 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         dfs_why_set(ret_why, "--real does not support the key \"one_address\"");
         return DFS_BAD_CONFIG;
     }
-    const struct sim_holds_plan held = sim_holds_plan(scenario);
+    if (scenario->cluster.holds.groups_count > 0) {
+        dfs_why_set(ret_why, "--real does not support \"groups\" in \"holds\"; use \"files\" and \"file\"");
+        return DFS_BAD_CONFIG;
+    }
+    const struct sim_holds_plan held = sim_holds_plan(scenario, 0);
 
     if (scenario->cluster.scale > 1 || scenario->cluster.holds.full_ppb > 0 || held.files > SIM_REAL_HELD_FILES_MAX ||
         (held.files > 0 &&

@@ -125,8 +125,8 @@ void sim_commits_on_plan(struct sim_run *run, void *state, const struct sim_seen
 
 static uint32_t planned(const struct sim_run *run, const struct dfs_block_id *block)
 {
-    const struct sim_version *version =
-        run->cluster->values_count > 0 ? sim_copies_version_of(run->copies, &block->file) : NULL;
+    const bool may_differ = run->cluster->values_count > 0 || run->scenario->cluster.holds.groups_count > 0;
+    const struct sim_version *version = may_differ ? sim_copies_version_of(run->copies, &block->file) : NULL;
 
     return version != NULL && version->replication != 0 ? version->replication
                                                         : (uint32_t)run->scenario->cluster.settings.replication;

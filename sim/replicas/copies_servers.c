@@ -55,6 +55,8 @@ void sim_copies_hold(struct sim_copies *copies, const struct dfs_id *file, const
         version->size_bytes += blocks[i].length_bytes;
         for (uint32_t k = 0; k < blocks[i].holders_count; k++)
             holder_add(copies, &blocks[i].id, blocks[i].holders[k]);
+        version->replication = blocks[i].holders_count;
+        sim_risk_wanted(copies->risks, block, version->replication, sim_world_now(copies->run->world));
     }
 }
 

@@ -120,14 +120,13 @@ static uint32_t block_look(struct sim_exposures *exposures, const struct sim_blo
 
 struct sim_exposure sim_exposures_look(struct sim_exposures *exposures)
 {
-    const uint32_t wanted = (uint32_t)exposures->run->cluster->options.settings.replication;
     struct sim_exposure exposure = {.is_whole = true};
 
     units_reset(exposures);
     for (size_t i = 0; i < exposures->blocks_count; i++) {
         const uint32_t replicas = block_look(exposures, exposures->blocks[i]);
 
-        if (replicas > 0 && replicas < wanted) {
+        if (replicas > 0 && replicas < exposures->blocks[i]->risk.wanted) {
             exposure.is_whole = false;
             exposure.degraded[replicas]++;
         }

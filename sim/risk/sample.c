@@ -1,10 +1,20 @@
 #include "sim/risk/sample.h"
 
+#include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/data/store/block_file.h"
+#include "sim/scenario/scale.h"
+
 #include <inttypes.h>
+#include <math.h>
+#include <string.h>
 
 /* Each arc of the placement ring is one set of servers. The sample must have blocks on nearly all of them. */
 #define BLOCKS_PER_ARC 16
 #define BLOCKS_LEAST 4000
+
+/* Even a rare replication must appear on every server. */
+#define LEVEL_BLOCKS_PER_SERVER 16
 
 #define SIMULATED_BLOCK_BYTES 1000
 
@@ -20,20 +30,122 @@ static uint64_t blocks_needed(const struct sim_cluster_words *cluster)
     return blocks < BLOCKS_LEAST ? BLOCKS_LEAST : blocks;
 }
 
-static void shrink_disks(struct sim_cluster_words *cluster, double stretch)
+static int64_t shrunk(int64_t bytes, double factor)
 {
-    cluster->capacity_bytes = (int64_t)((double)cluster->capacity_bytes / stretch);
-    for (size_t i = 0; i < cluster->owns_count; i++)
-        cluster->owns[i].capacity_bytes = (int64_t)((double)cluster->owns[i].capacity_bytes / stretch);
+    return (int64_t)fmin((double)bytes / factor, (double)(INT64_MAX / 2));
 }
 
-static void hold_blocks(struct sim_cluster_words *cluster, uint64_t blocks, int64_t block_bytes)
+/* What a block takes of a simulated disk, at full scale. */
+static int64_t charge_of(int64_t block_bytes, int64_t scale)
 {
-    const int64_t scale = block_bytes / SIMULATED_BLOCK_BYTES;
+    const uint32_t scaled = (uint32_t)sim_scaled(block_bytes, scale);
+    const uint32_t unit = sim_disk_unit_bytes((uint32_t)scale);
 
-    cluster->scale = scale < 1 ? 1 : scale > SIM_SCALE_MAX ? SIM_SCALE_MAX : scale;
-    cluster->holds =
-        (struct sim_holds_words){.files = (int64_t)blocks, .file_bytes = block_bytes, .block_bytes = block_bytes};
+    return (int64_t)((scaled + data_footer_bytes(scaled) + unit - 1) / unit * unit) * scale;
+}
+
+/*
+ * A full disk is left with half a block of free space. The leader keeps offering blocks to a disk that lacks space only
+ * for their footer, and that is far more likely with a sample's tiny blocks than with real ones.
+ */
+static int64_t with_half_a_block(const struct sim_cluster_words *cluster, int64_t capacity_bytes)
+{
+    const double usable = 1 - (double)cluster->settings.reserve_ppb / (double)DFS_SHARE_ONE;
+    const struct sim_holds_group *most = &cluster->holds.groups[0];
+
+    for (size_t i = 1; i < cluster->holds.groups_count; i++)
+        most = cluster->holds.groups[i].files > most->files ? &cluster->holds.groups[i] : most;
+    const double charge = (double)charge_of(most->block_bytes, cluster->scale);
+
+    return (int64_t)((floor((double)capacity_bytes * usable / charge) * charge + (double)most->block_bytes / 2) /
+                     usable);
+}
+
+/* The entries that it adds override all others. A disk keeps its free space for blocks, but "other" is gone. */
+static void shrink_disks(struct sim_scenario *scenario, double factor)
+{
+    struct sim_cluster_words *cluster = &scenario->cluster;
+    const size_t count = (size_t)cluster->data;
+    struct sim_own *added = dfs_alloc_zero_array(count, sizeof *added);
+
+    for (uint32_t i = 0; i < count; i++) {
+        sim_host_refs_add(&added[i].hosts, SIM_HOST_DATA, i);
+        added[i].capacity_seen = true;
+        added[i].capacity_bytes =
+            with_half_a_block(cluster, shrunk(sim_scenario_has(scenario, 2 + i).capacity_bytes, factor));
+    }
+    for (size_t i = 0; i < cluster->owns_count; i++) {
+        cluster->owns[i].stored_bytes = shrunk(cluster->owns[i].stored_bytes, factor);
+        cluster->owns[i].other_bytes = 0;
+    }
+    cluster->owns = dfs_realloc_array(cluster->owns, cluster->owns_count + count, sizeof *cluster->owns);
+    memcpy(cluster->owns + cluster->owns_count, added, count * sizeof *added);
+    cluster->owns_count += count;
+    dfs_free(added);
+}
+
+static void count_levels(const struct sim_scenario *scenario, struct sim_sample *sample)
+{
+    for (size_t i = 0; i < sim_holds_plans(scenario); i++) {
+        const struct sim_holds_plan plan = sim_holds_plan(scenario, i);
+        const uint64_t bytes = plan.files * plan.file_bytes * (uint64_t)scenario->cluster.scale;
+
+        sample->levels[plan.replication].data_bytes += (double)bytes;
+        sample->levels[plan.replication].real_blocks += plan.files * plan.blocks;
+        sample->data_bytes += bytes;
+        sample->real_blocks += plan.files * plan.blocks;
+    }
+}
+
+/* Divides about `wanted` blocks among the levels. Returns the number of replicas. */
+static uint64_t divide_blocks(struct sim_sample *sample, uint64_t wanted, uint64_t servers)
+{
+    uint64_t replicas = 0;
+
+    sample->stretch = fmax(1, (double)sample->real_blocks / (double)wanted);
+    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++) {
+        struct sim_sample_level *level = &sample->levels[i];
+        const uint64_t least = dfs_min(dfs_min(LEVEL_BLOCKS_PER_SERVER * servers, wanted), level->real_blocks);
+
+        level->blocks = dfs_max((uint64_t)llround((double)level->real_blocks / sample->stretch), least);
+        sample->blocks += level->blocks;
+        replicas += level->blocks * i;
+    }
+    return replicas;
+}
+
+/* A level with more than its share of the blocks gets smaller ones. */
+static int64_t block_bytes_of(const struct sim_sample *sample, const struct sim_sample_level *level)
+{
+    return level->blocks == 0 ? 0 : llround(fmax(1, level->data_bytes / sample->stretch / (double)level->blocks));
+}
+
+/* Returns how many times smaller than the real replicas those of the sample are in total, with the overhead that tiny
+ * block files have on a simulated disk. */
+static double hold_blocks(const struct sim_sample *sample, struct sim_holds_words *ret_holds, int64_t *ret_scale)
+{
+    uint64_t largest = SIMULATED_BLOCK_BYTES;
+    double real_bytes = 0;
+    double charged_bytes = 0;
+
+    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++)
+        largest = dfs_max(largest, (uint64_t)block_bytes_of(sample, &sample->levels[i]));
+    const int64_t scale = (int64_t)dfs_min(largest / SIMULATED_BLOCK_BYTES, SIM_SCALE_MAX);
+
+    *ret_scale = scale;
+    *ret_holds = (struct sim_holds_words){.groups_count = 0};
+    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++) {
+        const struct sim_sample_level *level = &sample->levels[i];
+        const int64_t bytes = block_bytes_of(sample, level);
+
+        if (level->blocks == 0)
+            continue;
+        ret_holds->groups[ret_holds->groups_count++] = (struct sim_holds_group){
+            .files = (int64_t)level->blocks, .file_bytes = bytes, .block_bytes = bytes, .replication = i};
+        real_bytes += level->data_bytes * i;
+        charged_bytes += (double)level->blocks * (double)charge_of(bytes, scale) * i;
+    }
+    return real_bytes / charged_bytes;
 }
 
 /* Returns the seconds that were cut off. */
@@ -52,11 +164,9 @@ bool sim_sample_make(struct sim_scenario *scenario, uint64_t blocks, struct sim_
                      struct dfs_why *ret_why)
 {
     struct sim_cluster_words *cluster = &scenario->cluster;
-    const struct sim_holds_plan plan = sim_holds_plan(scenario);
-    const uint64_t file_bytes = plan.file_bytes * (uint64_t)cluster->scale;
-    const uint64_t wanted = blocks != 0 ? blocks : blocks_needed(cluster);
-    struct sim_sample sample = {.data_bytes = plan.files * file_bytes, .real_blocks = plan.files * plan.blocks};
+    struct sim_sample sample = {.blocks = 0};
 
+    count_levels(scenario, &sample);
     if (sample.real_blocks == 0) {
         dfs_why_set(ret_why, "the cluster stores no data; add \"holds\": {\"data\": \"10TB\"} to \"cluster\"");
         return false;
@@ -67,17 +177,17 @@ bool sim_sample_make(struct sim_scenario *scenario, uint64_t blocks, struct sim_
             return false;
         }
     }
-    sample.blocks = wanted < sample.real_blocks ? wanted : sample.real_blocks;
-    if (sample.blocks > SIM_SAMPLE_REPLICAS_MAX / (uint64_t)cluster->replication) {
+    const uint64_t replicas =
+        divide_blocks(&sample, blocks != 0 ? blocks : blocks_needed(cluster), (uint64_t)cluster->data);
+
+    if (replicas > SIM_SAMPLE_REPLICAS_MAX) {
         dfs_why_set(ret_why,
                     "the cluster is too large: its sample needs %" PRIu64 " blocks, and the limit is %" PRIu64
                     "; you can set a smaller --sample, but the result will underestimate the risk",
-                    sample.blocks, SIM_SAMPLE_REPLICAS_MAX / (uint64_t)cluster->replication);
+                    sample.blocks, SIM_SAMPLE_REPLICAS_MAX * sample.blocks / replicas);
         return false;
     }
-    sample.stretch = (double)sample.real_blocks / (double)sample.blocks;
-    shrink_disks(cluster, sample.stretch);
-    hold_blocks(cluster, sample.blocks, (int64_t)((file_bytes + plan.blocks - 1) / plan.blocks));
+    shrink_disks(scenario, hold_blocks(&sample, &cluster->holds, &cluster->scale));
     sample.grace_cut_s = cut_grace(&cluster->settings);
     scenario->works_count = 0;
     scenario->faults_count = 0;

@@ -1,7 +1,7 @@
 /*
  * sample.h - a cluster that is small enough to simulate, and stands for one that holds much more data.
  *
- * The sample has the same servers, settings, block size and fullness, but fewer blocks. Its repairs therefore move
+ * The sample has the same servers, settings, mean block size and fullness, but fewer blocks. Its repairs therefore move
  * blocks at the same rate, and the real ones take `stretch` times as long.
  */
 #ifndef DFS_SIM_RISK_SAMPLE_H
@@ -13,8 +13,16 @@
 /* A run holds a million replicas. */
 #define SIM_SAMPLE_REPLICAS_MAX 1000000
 
+/* The blocks with one replication. In the sample they all have the same size. */
+struct sim_sample_level {
+    double data_bytes; /* of the real cluster, as is the next */
+    uint64_t real_blocks;
+    uint64_t blocks;
+};
+
 struct sim_sample {
-    uint64_t data_bytes; /* of the real cluster, as is the next */
+    struct sim_sample_level levels[DFS_REPLICAS_MAX + 1]; /* by replication */
+    uint64_t data_bytes;                                  /* of the real cluster, as is the next */
     uint64_t real_blocks;
     uint64_t blocks;
     double stretch;     /* real_blocks / blocks; 1: the whole cluster is simulated */

@@ -18,6 +18,9 @@
 /* Different contents of files: a block in the wrong file is noticed, most often. */
 #define CONTENTS 4
 
+/* How far a server may be ahead of its share. With less, the same few servers would always be chosen together. */
+#define SHARE_SLACK_BLOCKS 4
+
 struct build {
     struct sim_run *run;
     struct sim_holds_plan plan;
@@ -25,6 +28,10 @@ struct build {
     struct dfs_keyring ring;
     uint64_t *free_bytes;  /* of each data server, without the reserve */
     uint64_t needed_bytes; /* by the block that is being placed */
+    /* With "stored": each data server's share of all replicas, and its bytes so far. Otherwise NULL. */
+    double *shares;
+    double *placed_bytes;
+    double all_placed_bytes;
     struct sim_image *image;
     uint8_t *bytes; /* a block file */
     struct sim_held_block *blocks;
@@ -89,17 +96,91 @@ static bool has_room(void *ctx, uint16_t index)
     return build->free_bytes[index] >= build->needed_bytes;
 }
 
+/* Servers without "stored" divide the rest by their capacity. */
+static void shares_fill(struct build *build)
+{
+    const struct sim_scenario *scenario = build->run->scenario;
+    const uint32_t count = (uint32_t)scenario->cluster.data;
+    double rest = 0;
+    double given = 0;
+    double capacity = 0;
+    bool is_given = false;
+
+    for (size_t i = 0; i < sim_holds_plans(scenario); i++) {
+        const struct sim_holds_plan plan = sim_holds_plan(scenario, i);
+
+        rest += (double)plan.files * (double)plan.file_bytes * plan.replication * (double)scenario->cluster.scale;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sim_has has = sim_scenario_has(scenario, 2 + i);
+
+        is_given |= has.stored_bytes >= 0;
+        given += has.stored_bytes >= 0 ? (double)has.stored_bytes : 0;
+        capacity += has.stored_bytes < 0 && has.joins_ns == 0 ? (double)has.capacity_bytes : 0;
+    }
+    rest = capacity > 0 && rest > given ? rest - given : 0;
+    if (!is_given || given + rest == 0)
+        return;
+    build->shares = dfs_alloc_zero_array(count, sizeof *build->shares);
+    build->placed_bytes = dfs_alloc_zero_array(count, sizeof *build->placed_bytes);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sim_has has = sim_scenario_has(scenario, 2 + i);
+
+        if (has.stored_bytes >= 0)
+            build->shares[i] = (double)has.stored_bytes / (given + rest);
+        else if (rest > 0)
+            build->shares[i] = rest * (double)has.capacity_bytes / capacity / (given + rest);
+    }
+}
+
+static bool is_within_share(void *ctx, uint16_t index)
+{
+    const struct build *build = ctx;
+
+    return has_room(ctx, index) && build->shares[index] > 0 &&
+           build->placed_bytes[index] <
+               build->shares[index] * build->all_placed_bytes + SHARE_SLACK_BLOCKS * (double)build->needed_bytes;
+}
+
+/* Replaces each holder that is beyond its share, unless that would cost a failure domain. */
+static void follow_shares(struct build *build, uint64_t hash, struct sim_held_block *block)
+{
+    const struct dfs_keyring *ring = &build->ring;
+
+    for (uint32_t i = 0; i < block->holders_count; i++) {
+        uint16_t others[DFS_REPLICAS_MAX];
+        uint16_t chosen[DFS_REPLICAS_MAX];
+        const uint32_t count = block->holders_count - 1;
+        const struct dfs_placement_rule rule = {
+            .ctx = build, .eligible = is_within_share, .holders = others, .holders_count = count};
+
+        memcpy(others, block->holders, sizeof others);
+        others[i] = others[count];
+        if (!is_within_share(build, block->holders[i]) && dfs_placement_choose(ring, hash, 1, &rule, chosen) == 1 &&
+            dfs_placement_gain(ring, others, count, chosen[0]) >=
+                dfs_placement_gain(ring, others, count, block->holders[i]))
+            block->holders[i] = chosen[0];
+    }
+    for (uint32_t i = 0; i < block->holders_count; i++) {
+        build->placed_bytes[block->holders[i]] += (double)build->needed_bytes;
+        build->all_placed_bytes += (double)build->needed_bytes;
+    }
+}
+
 /* false: too few data servers have room. */
 static bool place(struct build *build, struct sim_held_block *block)
 {
-    const uint32_t wanted = (uint32_t)build->run->cluster->options.settings.replication;
     const struct dfs_placement_rule rule = {.ctx = build, .eligible = has_room};
     const uint64_t hash = dfs_placement_hash(&block->id.file, block->id.index, block->id.generation);
 
-    block->holders_count = dfs_placement_choose(&build->ring, hash, wanted, &rule, block->holders);
+    block->holders_count = dfs_placement_choose(&build->ring, hash, build->plan.replication, &rule, block->holders);
+    if (block->holders_count < build->plan.replication)
+        return false;
+    if (build->shares != NULL)
+        follow_shares(build, hash, block);
     for (uint32_t i = 0; i < block->holders_count; i++)
         build->free_bytes[block->holders[i]] -= build->needed_bytes;
-    return block->holders_count == wanted;
+    return true;
 }
 
 /* Files ------------------------------------------------------------------------------------------------------------------- */
@@ -144,7 +225,7 @@ static void file_record(struct build *build, uint64_t number, const struct dfs_i
         .block_size_bytes = (uint32_t)((build->plan.file_bytes + build->plan.blocks - 1) / build->plan.blocks),
         .even = 1,
         .blocks = build->plan.blocks,
-        .copies_wanted = (uint8_t)settings->replication,
+        .copies_wanted = (uint8_t)build->plan.replication,
         .ack = settings->ack == DFS_SETTING_ACK_QUORUM ? DFS_ACK_QUORUM : DFS_ACK_ALL,
         .durability = settings->durability == DFS_SETTING_DURABILITY_ASYNC ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC,
     };
@@ -223,24 +304,40 @@ static void nodes_record(const struct build *build)
     }
 }
 
-bool sim_holds_build(struct sim_run *run)
+/* false: there is no room for all of them. */
+static bool group_build(struct build *build, size_t index)
 {
-    const struct sim_cluster_words *words = &run->scenario->cluster;
-    struct build build = {.run = run, .mark = mark_of(run)};
+    struct sim_run *run = build->run;
     bool fits = true;
 
-    if (words->holds.data_bytes == 0 && words->holds.full_ppb == 0 && words->holds.files == 0)
-        return true;
-    build.plan = sim_holds_plan(run->scenario);
-    build.blocks = dfs_alloc_zero_array(build.plan.blocks, sizeof *build.blocks);
-    build.bytes = dfs_alloc(DFS_BLOCK_BYTES_MAX + DATA_FOOTER_BYTES_MAX);
-    build.image = sim_image_new(&run->cluster->id, build.mark, build.plan.files);
-    ring_fill(&build);
-    nodes_record(&build);
-    while (fits && run->files_held < build.plan.files) {
-        fits = file_build(&build, run->files_held + 1);
+    build->plan = sim_holds_plan(run->scenario, index);
+    build->blocks = dfs_alloc_zero_array(build->plan.blocks, sizeof *build->blocks);
+    for (uint64_t i = 0; fits && i < build->plan.files; i++) {
+        fits = file_build(build, run->files_held + 1);
         run->files_held += fits;
     }
+    dfs_free(build->blocks);
+    return fits;
+}
+
+bool sim_holds_build(struct sim_run *run)
+{
+    const size_t plans = sim_holds_plans(run->scenario);
+    struct build build = {.run = run, .mark = mark_of(run)};
+    uint64_t files = 0;
+    bool fits = true;
+
+    if (plans == 0)
+        return true;
+    for (size_t i = 0; i < plans; i++)
+        files += sim_holds_plan(run->scenario, i).files;
+    build.bytes = dfs_alloc(DFS_BLOCK_BYTES_MAX + DATA_FOOTER_BYTES_MAX);
+    build.image = sim_image_new(&run->cluster->id, build.mark, files);
+    ring_fill(&build);
+    shares_fill(&build);
+    nodes_record(&build);
+    for (size_t i = 0; fits && i < plans; i++)
+        fits = group_build(&build, i);
     if (run->cluster->options.features != 0)
         sim_image_put(build.image, META_RECORD_FEATURES, &(struct meta_r_features){run->cluster->options.features});
     sim_image_end(build.image, run->cluster->meta.disk);
@@ -248,11 +345,12 @@ bool sim_holds_build(struct sim_run *run)
         sim_run_verdict(run, SIM_STUCK,
                         "the preloaded files (\"holds\") exceed the cluster's capacity: "
                         "only %llu of %llu fit with all their replicas",
-                        (unsigned long long)run->files_held, (unsigned long long)build.plan.files);
+                        (unsigned long long)run->files_held, (unsigned long long)files);
     dfs_keyring_close(&build.ring);
     dfs_free(build.free_bytes);
     dfs_free(build.bytes);
-    dfs_free(build.blocks);
+    dfs_free(build.shares);
+    dfs_free(build.placed_bytes);
     return fits;
 }
 
@@ -283,8 +381,12 @@ static void tell(struct sim_run *run, uint64_t number, uint64_t size_bytes)
 
 void sim_holds_tell(struct sim_run *run)
 {
-    const uint64_t size_bytes = run->files_held > 0 ? sim_holds_plan(run->scenario).file_bytes : 0;
+    uint64_t number = 0;
 
-    for (uint64_t number = 1; number <= run->files_held; number++)
-        tell(run, number, size_bytes);
+    for (size_t i = 0; i < sim_holds_plans(run->scenario); i++) {
+        const struct sim_holds_plan plan = sim_holds_plan(run->scenario, i);
+
+        for (uint64_t k = 0; k < plan.files; k++)
+            tell(run, ++number, plan.file_bytes);
+    }
 }

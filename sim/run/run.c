@@ -338,8 +338,7 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
     }
     host.zone = sim_host_zone(sim_scenario_hosts(scenario), number);
     host.site = sim_host_site(sim_scenario_hosts(scenario), number);
-    host.slot =
-        sim_host_slot(sim_scenario_hosts(scenario), (uint32_t)scenario->cluster.servers_per_host, number, &host.first);
+    host.slot = sim_scenario_slot(scenario, number, &host.first);
     host.port_bytes_per_second = (uint64_t)has.bandwidth_bytes_per_s;
     /* Version 1 knows neither standbys nor encryption. */
     const bool needs_5 = scenario->cluster.metadata > 1 || sim_scenario_may_seal(scenario);

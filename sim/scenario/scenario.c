@@ -282,7 +282,31 @@ static const struct dfs_keytable mount_table = {
 
 #define WITH_METADATA "drawn only with --metadata"
 
+static void *grow_machine(struct dfs_key_reader *reader, void *field, size_t index)
+{
+    struct sim_journal_words *journal = dfs_container_of(field, struct sim_journal_words, machines);
+
+    (void)reader;
+    if (index >= DFS_METADATA_MAX)
+        return NULL;
+    journal->machines_count = index + 1;
+    return journal->machines[index];
+}
+
+static const struct dfs_conf_key machine_item = {
+    .name = "machine", .type = DFS_KEY_TEXT, .flags = DFS_KEY_FIXED, .min = 1, .size = SIM_LABEL_BYTES};
+
 static const struct dfs_conf_key shared_journal_rows[] = {
+    {.name = "machines",
+     .type = DFS_KEY_LIST,
+     .flags = DFS_KEY_FIXED,
+     .offset = offsetof(struct sim_journal_words, machines),
+     .max = DFS_METADATA_MAX,
+     .items = &machine_item,
+     .grow = grow_machine,
+     SIM_NOT_DRAWN("only drills use it"),
+     .help = "For `dfs-sim drill`: the machine of each etcd member, named as in `hosts`. A drill stops etcd if it "
+             "loses half of them or more."},
     {.name = "quota",
      .type = DFS_KEY_SIZE,
      .offset = offsetof(struct sim_journal_words, quota_bytes),

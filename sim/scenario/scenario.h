@@ -147,6 +147,9 @@ struct sim_disk_words {
     bool latency_seen, sync_latency_seen, throughput_seen;
 };
 
+/* A name from a real cluster, of at most 64 bytes. It may contain anything, so quote it for display. */
+#define SIM_LABEL_BYTES 68
+
 /* What some hosts have for themselves: an entry of "hosts". */
 struct sim_own {
     struct sim_host_refs hosts;
@@ -157,7 +160,21 @@ struct sim_own {
     int64_t bandwidth_bytes_per_s; /* 0: as the others */
     int64_t protocol;              /* 0: the newest */
     int64_t upgraded_ns;           /* 0: never */
-    bool zone_seen, capacity_seen, joins_seen;
+    int64_t stored_bytes;
+    int64_t other_bytes;
+    char label[SIM_LABEL_BYTES];
+    char machine[SIM_LABEL_BYTES];
+    char zone_label[SIM_LABEL_BYTES];
+    bool zone_seen, capacity_seen, joins_seen, stored_seen;
+};
+
+/* Preloaded files of one size and replication. */
+#define SIM_HOLDS_GROUPS_MAX 100
+struct sim_holds_group {
+    int64_t files;
+    int64_t file_bytes;
+    int64_t block_bytes; /* 0: as the cluster cuts files */
+    int64_t replication; /* 0: the cluster's */
 };
 
 /* Files that are there at time 0 (run/holds.h). */
@@ -166,7 +183,9 @@ struct sim_holds_words {
     int64_t files;      /* 0: data_bytes or `full` says it */
     int64_t full_ppb;   /* 0 too: there are none */
     int64_t file_bytes;
-    int64_t block_bytes; /* 0: as the cluster cuts files */
+    int64_t block_bytes;                                 /* 0: as the cluster cuts files */
+    struct sim_holds_group groups[SIM_HOLDS_GROUPS_MAX]; /* instead of all the above */
+    size_t groups_count;
 };
 
 /* What a mount keeps. */
@@ -191,7 +210,9 @@ struct sim_mount_words {
 
 struct sim_journal_words {
     int64_t quota_bytes;
-    int compaction; /* enum sim_log_compaction */
+    int compaction;                                   /* enum sim_log_compaction */
+    char machines[DFS_METADATA_MAX][SIM_LABEL_BYTES]; /* of the members of etcd */
+    size_t machines_count;
 };
 
 struct sim_cluster_words {
@@ -328,7 +349,13 @@ void sim_scenario_part_cluster(struct sim_scenario *copy);
 
 /* What the server with this number has, for itself or as all others. Pointers are into the scenario. */
 struct sim_has {
-    int64_t capacity_bytes;
+    int64_t capacity_bytes; /* of the simulated disk: it has as much free space as the disk with `other_bytes` would */
+    int64_t disk_bytes;     /* "capacity" */
+    int64_t other_bytes;
+    int64_t stored_bytes; /* -1: not given */
+    const char *label;    /* this and the next two are "" if not given */
+    const char *machine;
+    const char *zone_label;
     int64_t joins_ns; /* 0: it is there from the beginning */
     const struct dfs_spread *latency;
     const struct dfs_spread *sync_latency; /* NULL: as latency */
@@ -338,6 +365,9 @@ struct sim_has {
     int64_t upgraded_ns;           /* 0: never */
 };
 struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t number);
+
+/* As sim_host_slot, but data servers with a "machine" share the address of the first one on that machine. */
+uint32_t sim_scenario_slot(const struct sim_scenario *scenario, uint32_t number, uint32_t *ret_first);
 
 /* Each adds one entry with the defaults of its table and `line` 0. For the reader and for code that makes scenarios. */
 struct sim_work *sim_scenario_work(struct sim_scenario *scenario);
@@ -399,8 +429,11 @@ struct sim_holds_plan {
     uint64_t files;
     uint64_t file_bytes;
     uint32_t blocks; /* of each file */
+    uint32_t replication;
 };
-struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario);
+/* The number of plans: 0 without "holds", and 1 without "groups". */
+size_t sim_holds_plans(const struct sim_scenario *scenario);
+struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario, size_t index);
 
 /* The largest preloaded block, at full scale, that the slowest disk or link transfers without spurious timeouts. */
 int64_t sim_holds_block_max(const struct sim_scenario *scenario);

@@ -1,6 +1,7 @@
 /* "cluster": {"holds": {...}}: files that are there at time 0. */
 #include "sim/scenario/scenario_internal.h"
 
+#include "core/base/list.h"
 #include "core/wire/grant.h"
 #include "net_sim/prf.h"
 
@@ -8,6 +9,36 @@
 
 /* Far more than a run can hold, and times the largest file still a number. */
 #define FILES_MAX 1000000000
+
+#define GROUP_ROW(word, key_type, key_flags, member, low, high, what) \
+    { \
+        .name = (word), .type = (key_type), .flags = (key_flags), .offset = offsetof(struct sim_holds_group, member), \
+        .min = (low), .max = (high), SIM_NOT_DRAWN("it describes a real cluster"), .help = (what) \
+    }
+
+static const struct dfs_conf_key group_rows[] = {
+    GROUP_ROW("files", DFS_KEY_COUNT, DFS_KEY_REQUIRED, files, 1, FILES_MAX, "The number of files in this group."),
+    GROUP_ROW("file", DFS_KEY_SIZE, DFS_KEY_REQUIRED, file_bytes, 1, 0, "Size of each file."),
+    GROUP_ROW("block", DFS_KEY_SIZE, 0, block_bytes, 0, 0, "Block size of these files (default: as in `config`)."),
+    GROUP_ROW("replication", DFS_KEY_COUNT, 0, replication, 1, DFS_REPLICAS_MAX,
+              "Number of replicas of these files (default: the cluster's)."),
+};
+const struct dfs_keytable sim_holds_group_table = {
+    .name = "group", SIM_ROWS(group_rows), .help = "Preloaded files of one size and replication."};
+static const struct dfs_conf_key group_item = {
+    .name = "group", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .table = &sim_holds_group_table};
+
+static void *grow_group(struct dfs_key_reader *reader, void *field, size_t index)
+{
+    struct sim_holds_words *holds = dfs_container_of(field, struct sim_holds_words, groups);
+
+    (void)reader;
+    if (index >= SIM_HOLDS_GROUPS_MAX)
+        return NULL;
+    holds->groups_count = index + 1;
+    holds->groups[index] = (struct sim_holds_group){.files = 0};
+    return &holds->groups[index];
+}
 
 static const struct dfs_conf_key holds_rows[] = {
     {.name = "data",
@@ -40,6 +71,15 @@ static const struct dfs_conf_key holds_rows[] = {
      .help = "Block size of the preloaded files (default: as in `config`). The limit is 10MB multiplied by the "
              "cluster's `scale`. Larger blocks simulate faster, but inflate latencies, and time out if one "
              "takes more than about 4 s to transfer."},
+    {.name = "groups",
+     .type = DFS_KEY_LIST,
+     .flags = DFS_KEY_FIXED,
+     .offset = AT(groups),
+     .max = SIM_HOLDS_GROUPS_MAX,
+     .items = &group_item,
+     .grow = grow_group,
+     SIM_NOT_DRAWN("it describes a real cluster"),
+     .help = "Files of several sizes or replications; an alternative to all other keys."},
 };
 
 static const struct dfs_key_synonym holds_synonyms[] = {
@@ -79,25 +119,42 @@ static uint64_t capacity_of_all(const struct sim_scenario *scenario)
     return bytes;
 }
 
-struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario)
+size_t sim_holds_plans(const struct sim_scenario *scenario)
+{
+    const struct sim_holds_words *holds = &scenario->cluster.holds;
+
+    return holds->data_bytes > 0 || holds->full_ppb > 0 || holds->files > 0 ? 1 : holds->groups_count;
+}
+
+static struct sim_holds_group group_at(const struct sim_holds_words *holds, size_t index)
+{
+    if (holds->groups_count > 0)
+        return holds->groups[index];
+    return (struct sim_holds_group){
+        .files = holds->files, .file_bytes = holds->file_bytes, .block_bytes = holds->block_bytes};
+}
+
+struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario, size_t index)
 {
     const struct sim_cluster_words *cluster = &scenario->cluster;
     const struct dfs_settings *settings = &cluster->settings;
-    const uint64_t file = at_scale(cluster, cluster->holds.file_bytes);
+    const struct sim_holds_group group = group_at(&cluster->holds, index);
+    const uint64_t file = at_scale(cluster, group.file_bytes);
     uint64_t data = at_scale(cluster, cluster->holds.data_bytes);
 
-    if (data == 0)
+    if (cluster->holds.full_ppb > 0)
         data = (uint64_t)((sim_u128)capacity_of_all(scenario) / (uint64_t)cluster->scale *
                           (uint64_t)cluster->holds.full_ppb / SIM_PPB_ONE / (uint64_t)cluster->replication);
-    const uint64_t block = at_scale(cluster, cluster->holds.block_bytes);
+    const uint64_t block = at_scale(cluster, group.block_bytes);
 
     return (struct sim_holds_plan){
-        .files = cluster->holds.files > 0 ? (uint64_t)cluster->holds.files : (data + file / 2) / file,
+        .files = group.files > 0 ? (uint64_t)group.files : (data + file / 2) / file,
         .file_bytes = file,
         .blocks = block != 0 ? (uint32_t)((file + block - 1) / block)
                              : dfs_blocks_count(file, (uint32_t)at_scale(cluster, settings->block_min_bytes),
                                                 (uint32_t)at_scale(cluster, settings->block_max_bytes),
                                                 (uint32_t)settings->blocks_spread, 0),
+        .replication = (uint32_t)(group.replication > 0 ? group.replication : cluster->replication),
     };
 }
 
@@ -128,16 +185,18 @@ int64_t sim_holds_block_max(const struct sim_scenario *scenario)
 
 /* Refuses more copies than a run can hold, and says what to write. */
 static enum dfs_status refuse_copies(struct dfs_key_reader *reader, const struct dfs_json_node *node,
-                                     const struct sim_scenario *scenario, const struct sim_holds_plan *plan)
+                                     const struct sim_scenario *scenario, sim_u128 copies, sim_u128 bytes)
 {
     const struct sim_cluster_words *cluster = &scenario->cluster;
     const int64_t block_max = sim_holds_block_max(scenario);
-    const sim_u128 copies = (sim_u128)plan->files * plan->blocks * (uint64_t)cluster->replication;
-    const sim_u128 bytes =
-        (sim_u128)plan->files * plan->file_bytes * (uint64_t)cluster->scale * (uint64_t)cluster->replication;
     int64_t block = BLOCK_GOOD_BYTES;
     int64_t scale = cluster->scale;
 
+    if (cluster->holds.groups_count > 0)
+        return dfs_key_refuse(reader, node,
+                              "creates %llu block replicas, but the limit of a run is %d; preload fewer files, or use "
+                              "`dfs-sim drill` or `dfs-sim risk`, which accept any amount",
+                              (unsigned long long)copies, HOLDS_COPIES_MAX);
     while (bytes / (uint64_t)block > HOLDS_COPIES_GOOD && block < block_max)
         block *= 5;
     if (block > block_max)
@@ -166,26 +225,36 @@ enum dfs_status sim_holds_check(struct dfs_key_reader *reader, const struct dfs_
     const struct sim_holds_words *holds = &cluster->holds;
     const sim_u128 room =
         (sim_u128)capacity_of_all(scenario) * (SIM_PPB_ONE - (uint64_t)cluster->settings.reserve_ppb) / SIM_PPB_ONE;
+    sim_u128 copies = 0;
+    sim_u128 bytes = 0;
 
     if (node == NULL)
         return DFS_OK;
-    if ((holds->data_bytes > 0) + (holds->full_ppb > 0) + (holds->files > 0) != 1)
-        return dfs_key_refuse(
-            reader, node,
-            "requires one of \"data\" (such as \"10TB\"), \"full\" (such as 0.85) or \"files\" (such as 500)");
-    if (holds->block_bytes > DFS_BLOCK_BYTES_MAX * cluster->scale)
+    if ((holds->data_bytes > 0) + (holds->full_ppb > 0) + (holds->files > 0) + (holds->groups_count > 0) != 1)
         return dfs_key_refuse(reader, node,
-                              "the block size (\"block\") must not exceed 10MB multiplied by the cluster's \"scale\"");
-    if (holds->file_bytes / cluster->scale / DFS_BLOCKS_PER_FILE_MAX >= DFS_BLOCK_BYTES_MAX)
-        return dfs_key_refuse(reader, node, "the file size (\"file\") is too large");
-    const struct sim_holds_plan plan = sim_holds_plan(scenario);
-    const sim_u128 copies = (sim_u128)plan.files * plan.blocks * (uint64_t)cluster->replication;
+                              "requires one of \"data\" (such as \"10TB\"), \"full\" (such as 0.85) or \"files\" "
+                              "(such as 500), or a list of \"groups\"");
+    if (holds->groups_count > 0 && json_object_size(node->value) > 1)
+        return dfs_key_refuse(reader, node, "\"groups\" allows no other key; set the sizes in each group");
+    for (size_t i = 0; i < sim_holds_plans(scenario); i++) {
+        const struct sim_holds_group group = group_at(holds, i);
 
-    if (plan.files == 0)
-        return dfs_key_refuse(reader, node, "the total size to preload is less than the size of one file (\"file\")");
+        if (group.block_bytes > DFS_BLOCK_BYTES_MAX * cluster->scale)
+            return dfs_key_refuse(
+                reader, node, "the block size (\"block\") must not exceed 10MB multiplied by the cluster's \"scale\"");
+        if (group.file_bytes / cluster->scale / DFS_BLOCKS_PER_FILE_MAX >= DFS_BLOCK_BYTES_MAX)
+            return dfs_key_refuse(reader, node, "the file size (\"file\") is too large");
+        const struct sim_holds_plan plan = sim_holds_plan(scenario, i);
+
+        if (plan.files == 0)
+            return dfs_key_refuse(reader, node,
+                                  "the total size to preload is less than the size of one file (\"file\")");
+        copies += (sim_u128)plan.files * plan.blocks * plan.replication;
+        bytes += (sim_u128)plan.files * plan.file_bytes * plan.replication * (uint64_t)cluster->scale;
+    }
     if (copies > HOLDS_COPIES_MAX && !((const struct sim_reading *)reader->draw_context)->is_sampled)
-        return refuse_copies(reader, node, scenario, &plan);
-    if ((sim_u128)plan.files * plan.file_bytes * (uint64_t)cluster->replication * (uint64_t)cluster->scale > room)
+        return refuse_copies(reader, node, scenario, copies, bytes);
+    if (bytes > room)
         return dfs_key_refuse(reader, node,
                               "with all replicas, the preloaded data exceeds the disk capacity of the cluster (%llu "
                               "GB after subtracting \"reserve\")",

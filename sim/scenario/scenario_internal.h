@@ -79,6 +79,7 @@ extern const struct dfs_keytable sim_fault_table;
 extern const struct dfs_keytable sim_expect_table;
 extern const struct dfs_keytable sim_own_table;
 extern const struct dfs_keytable sim_holds_table;
+extern const struct dfs_keytable sim_holds_group_table;
 extern const struct dfs_keytable sim_without_table;
 
 #define SIM_CAPACITY_MIN 1000000

@@ -3,8 +3,17 @@
 
 #include "core/base/mem.h"
 
+#include <string.h>
+
 #define AT(member) offsetof(struct sim_own, member)
 #define SEEN(member) DFS_KEY_SEEN_AT(struct sim_own, member)
+
+#define OF_REAL_CLUSTERS "it describes a real cluster"
+#define LABEL_ROW(word, member, what) \
+    { \
+        .name = (word), .type = DFS_KEY_TEXT, .flags = DFS_KEY_FIXED, .offset = AT(member), .size = SIM_LABEL_BYTES, \
+        SIM_NOT_DRAWN(OF_REAL_CLUSTERS), .help = (what) \
+    }
 
 static const struct dfs_conf_key disk_rows[] = {SIM_DISK_ROWS(struct sim_disk_words, NULL, NULL)};
 static const struct dfs_keytable disk_table = {
@@ -36,6 +45,23 @@ static const struct dfs_conf_key rows[] = {
      .min = SIM_CAPACITY_MIN,
      SIM_DRAWN(50, 100 * SIM_MB, 4000 * SIM_MB),
      .help = "Disk capacity of each of these data servers."},
+    {.name = "stored",
+     .type = DFS_KEY_SIZE,
+     .offset = AT(stored_bytes),
+     .seen = SEEN(stored_seen),
+     SIM_NOT_DRAWN(OF_REAL_CLUSTERS),
+     .help = "How much of the preloaded replicas (`holds`) each of these data servers stores, as far as the failure "
+             "domains allow (default: a share in proportion to its capacity)."},
+    {.name = "other",
+     .type = DFS_KEY_SIZE,
+     .offset = AT(other_bytes),
+     SIM_NOT_DRAWN(OF_REAL_CLUSTERS),
+     .help = "Disk space of each of these data servers that is used by anything but replicas."},
+    LABEL_ROW("machine", machine,
+              "The machine on which these servers run. Data servers on one machine count as one host when replicas "
+              "are placed, and a drill loses a machine with all its servers."),
+    LABEL_ROW("label", label, "The name of this server in the report of a drill."),
+    LABEL_ROW("zone_label", zone_label, "The name of these servers' zone in the report of a drill."),
     {.name = "disk", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(disk), .table = &disk_table},
     {.name = "joins",
      .type = DFS_KEY_DURATION,
@@ -60,6 +86,7 @@ static const struct dfs_conf_key rows[] = {
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
 {
+    static const char *const of_data[] = {"capacity", "stored", "other"};
     struct sim_own *own = base;
 
     if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_PROTOCOL_5)
@@ -77,9 +104,13 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
             dfs_json_get(reader->doc, object, "disk") != NULL)
             return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "disk"), reader->error,
                                        "is only valid for servers; clients have no disk");
-        if (own->capacity_seen && !is_data)
-            return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "capacity"), reader->error,
-                                       "is only valid for data servers, such as \"d1\"");
+        for (size_t k = 0; k < sizeof of_data / sizeof of_data[0] && !is_data; k++) {
+            const struct dfs_json_node *node = dfs_json_get(reader->doc, object, of_data[k]);
+
+            if (node != NULL)
+                return dfs_json_refuse_key(reader->doc, node, reader->error,
+                                           "is only valid for data servers, such as \"d1\"");
+        }
         if (own->joins_seen && !is_data && (kind != SIM_HOST_META || own->hosts.refs[i].index == 0))
             return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "joins"), reader->error,
                                        "is only valid for data servers and standbys, such as \"d1\" or \"meta2\"");
@@ -120,6 +151,9 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
         if (own->joins_seen && own->joins_ns >= scenario->duration_ns)
             return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, node, "joins"), reader->error,
                                        "must be before the end of the scenario (\"duration\")");
+        if (own->machine[0] != '\0' && scenario->cluster.servers_per_host > 1)
+            return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, node, "machine"), reader->error,
+                                       "cannot be combined with \"servers_per_host\"; remove one of them");
         if (!own->zone_seen)
             continue;
         if (zones == NULL) {
@@ -137,11 +171,26 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
     return DFS_OK;
 }
 
+/* The reserve is a share of the whole disk, so space that others use costs more than its size. */
+static int64_t capacity_without_other(const struct sim_has *has, int64_t reserve_ppb)
+{
+    const double usable = 1 - (double)reserve_ppb / (double)DFS_SHARE_ONE;
+    const double left = (double)has->disk_bytes - (double)has->other_bytes / usable;
+    const double least = (double)(has->stored_bytes > SIM_CAPACITY_MIN ? has->stored_bytes : SIM_CAPACITY_MIN) / usable;
+    const double bytes = left > least ? left : least;
+
+    return bytes < (double)has->disk_bytes ? (int64_t)bytes : has->disk_bytes;
+}
+
 struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t number)
 {
     const struct sim_host_counts counts = sim_scenario_hosts(scenario);
     const struct sim_disk_words *disk = &scenario->disk;
-    struct sim_has has = {.capacity_bytes = scenario->cluster.capacity_bytes,
+    struct sim_has has = {.disk_bytes = scenario->cluster.capacity_bytes,
+                          .stored_bytes = -1,
+                          .label = "",
+                          .machine = "",
+                          .zone_label = "",
                           .latency = &disk->latency,
                           .sync_latency = disk->sync_latency_seen ? &disk->sync_latency : NULL,
                           .throughput_bytes_per_s = disk->throughput_bytes_per_s};
@@ -151,7 +200,12 @@ struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t nu
 
         if (!is_about(own, counts, number))
             continue;
-        has.capacity_bytes = own->capacity_seen ? own->capacity_bytes : has.capacity_bytes;
+        has.disk_bytes = own->capacity_seen ? own->capacity_bytes : has.disk_bytes;
+        has.stored_bytes = own->stored_seen ? own->stored_bytes : has.stored_bytes;
+        has.other_bytes = own->other_bytes != 0 ? own->other_bytes : has.other_bytes;
+        has.label = own->label[0] != '\0' ? own->label : has.label;
+        has.machine = own->machine[0] != '\0' ? own->machine : has.machine;
+        has.zone_label = own->zone_label[0] != '\0' ? own->zone_label : has.zone_label;
         if (own->bandwidth_bytes_per_s != 0)
             has.bandwidth_bytes_per_s = own->bandwidth_bytes_per_s;
         if (own->protocol != 0) {
@@ -164,5 +218,36 @@ struct sim_has sim_scenario_has(const struct sim_scenario *scenario, uint32_t nu
         if (own->disk.throughput_seen)
             has.throughput_bytes_per_s = own->disk.throughput_bytes_per_s;
     }
+    has.capacity_bytes = capacity_without_other(&has, scenario->cluster.settings.reserve_ppb);
     return has;
+}
+
+uint32_t sim_scenario_slot(const struct sim_scenario *scenario, uint32_t number, uint32_t *ret_first)
+{
+    const struct sim_host_counts counts = sim_scenario_hosts(scenario);
+    struct sim_host_set named = {{0}};
+    struct sim_host_set same = {{0}};
+    const char *machine = sim_scenario_has(scenario, number).machine;
+    uint32_t slot = 0;
+
+    if (number < 2 || number >= 2 + counts.data)
+        return sim_host_slot(counts, 1, number, ret_first);
+    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
+        const struct sim_own *own = &scenario->cluster.owns[i];
+
+        if (own->machine[0] != '\0')
+            sim_host_refs_expand(&own->hosts, counts, strcmp(own->machine, machine) == 0 ? &same : &named);
+    }
+    if (machine[0] == '\0')
+        return sim_host_slot(counts, (uint32_t)scenario->cluster.servers_per_host, number, ret_first);
+    *ret_first = number;
+    for (uint32_t other = number - 1; other >= 2; other--) {
+        /* A later entry overrides an earlier one. */
+        if (!sim_host_set_has(&same, other) ||
+            (sim_host_set_has(&named, other) && strcmp(sim_scenario_has(scenario, other).machine, machine) != 0))
+            continue;
+        *ret_first = other;
+        slot++;
+    }
+    return slot;
 }

@@ -369,6 +369,30 @@ static json_t *expect_json(const struct sim_expect *expect)
 
 /* The file ---------------------------------------------------------------------------------------------------------------- */
 
+/* Adds the list to a part of the cluster, unless it is empty. */
+static void put_list(json_t *cluster, const char *part, const char *key, json_t *take_list)
+{
+    if (json_array_size(take_list) > 0 && json_object_get(cluster, part) == NULL)
+        put(cluster, part, json_object());
+    if (json_array_size(take_list) > 0)
+        put(json_object_get(cluster, part), key, json_incref(take_list));
+    json_decref(take_list);
+}
+
+static void put_lists(json_t *object, const struct sim_cluster_words *cluster)
+{
+    const struct sim_holds_group none = {.files = 0};
+    json_t *groups = json_array();
+    json_t *machines = json_array();
+
+    for (size_t i = 0; i < cluster->holds.groups_count; i++)
+        (void)json_array_append_new(groups, table_json(&sim_holds_group_table, &cluster->holds.groups[i], &none));
+    for (size_t i = 0; i < cluster->journal.machines_count; i++)
+        (void)json_array_append_new(machines, json_string(cluster->journal.machines[i]));
+    put_list(object, "holds", "groups", groups);
+    put_list(object, "journal", "machines", machines);
+}
+
 static json_t *cluster_json(const struct sim_scenario *scenario, const struct sim_scenario *defaults)
 {
     static const char *const always[] = {"data", "clients", "zones", "capacity", "replication"};
@@ -383,6 +407,7 @@ static json_t *cluster_json(const struct sim_scenario *scenario, const struct si
     (void)json_object_del(config, "replication"); /* the cluster's word says it */
     put(object, "config", config);
     put_rows(object, table, &scenario->cluster, &defaults->cluster);
+    put_lists(object, &scenario->cluster);
     if (json_object_size(config) == 0)
         (void)json_object_del(object, "config");
     for (size_t i = 0; i < scenario->cluster.owns_count; i++)
