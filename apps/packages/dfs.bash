@@ -16,7 +16,7 @@ _dfs() {
     elif [ "$command" = control ] && [ "$COMP_CWORD" -eq 2 ]; then
         COMPREPLY=($(compgen -W "token join list remove recover" -- "$word"))
     elif [ "$command" = cluster ] && [ "$COMP_CWORD" -eq 2 ]; then
-        COMPREPLY=($(compgen -W "init token secret metadata auth backup verify restore" -- "$word"))
+        COMPREPLY=($(compgen -W "init token secret metadata auth backup verify restore scenario" -- "$word"))
     elif [ "$command" = features ]; then
         COMPREPLY=($(compgen -W enable -- "$word"))
     elif [ "$command" = quota ] && [ "$COMP_CWORD" -eq 2 ]; then

@@ -1,6 +1,7 @@
 /* dfs cluster: sets up the first host of a cluster, makes join tokens for the others, and new data secrets. */
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
+#include "apps/cli/admin/survey.h"
 #include "apps/cli/backup/commands.h"
 #include "apps/cli/cli.h"
 #include "apps/cli/setup/cluster_auth.h"
@@ -534,9 +535,21 @@ static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
     return rc;
 }
 
+static int scenario(const struct plan *plan)
+{
+    const int rc = check_options(plan, "scenario", 0);
+
+    if (rc >= 0)
+        return rc;
+    if (plan->cli->options.arguments_count > 1)
+        return cli_bad_usage(plan->cli, "scenario prints to standard output; run: dfs cluster scenario > FILE");
+    return cli_cluster_scenario(plan->cli);
+}
+
 int cli_cluster(int argc, char **argv)
 {
-    static const char *const verbs[] = {"init", "token", "secret", "metadata", "auth", "backup", "verify", "restore"};
+    static const char *const verbs[] = {"init",   "token",  "secret",  "metadata", "auth",
+                                        "backup", "verify", "restore", "scenario"};
     struct plan plan = {.port = 0};
     struct cli_options cli;
     const char *verb;
@@ -548,7 +561,8 @@ int cli_cluster(int argc, char **argv)
         plan.given[at] = option_or(cli.options.value, "");
     if (at == DFS_OPTIONS_BAD)
         return dfs_status_exit_code(DFS_BAD_USAGE);
-    rc = cli_check_arguments(&cli, 1, 2, "subcommand (init, token, secret, metadata, auth, backup, verify or restore)");
+    rc = cli_check_arguments(&cli, 1, 2,
+                             "subcommand (init, token, secret, metadata, auth, backup, verify, restore or scenario)");
     if (rc >= 0)
         return rc;
     plan.cli = &cli;
@@ -557,6 +571,8 @@ int cli_cluster(int argc, char **argv)
     for (size_t i = 0; i < sizeof archive_verbs / sizeof archive_verbs[0]; i++)
         if (strcmp(verb, archive_verbs[i].name) == 0)
             return run_archive_verb(&plan, &archive_verbs[i]);
+    if (strcmp(verb, "scenario") == 0)
+        return scenario(&plan);
     rc = check_options(&plan, verb, ~(KEY_OPTIONS | BIT(KEEP) | BIT(FILES)));
     if (rc >= 0)
         return rc;

@@ -1,0 +1,191 @@
+#include "apps/cli/admin/survey.h"
+
+#include "apps/cli/admin/servers.h"
+#include "apps/common/address.h"
+#include "core/conf/keytable.h"
+#include "core/conf/words.h"
+
+#include <string.h>
+
+struct reading {
+    struct cli_survey *survey;
+    uint32_t next; /* of a paginated request */
+};
+
+static json_t *place_json(struct dfs_text name, const struct dfs_addr *addr)
+{
+    char address[DFS_ADDRESS_TEXT_BYTES];
+
+    dfs_address_print(addr, address);
+    return json_pack("{s:o, s:s}", "name", name.count > 0 ? cli_json_text(&name) : json_string(""), "address", address);
+}
+
+static void take_metadata(struct cli_survey *survey, const struct dfs_m_health_done *done)
+{
+    for (uint32_t i = 0; i < done->metadata_count; i++) {
+        json_t *place = place_json(i < done->metadata_names_count ? done->metadata_names[i].words : dfs_text_of(""),
+                                   &done->metadata[i].addr);
+
+        (void)json_array_insert_new(survey->metadata, done->metadata[i].leads ? 0 : i, place);
+    }
+    /* Until the journal is shared, only the first control host's metadata server has the metadata. */
+    if (done->metadata_count == 0 && done->control_hosts_count > 0)
+        (void)json_array_append_new(survey->metadata,
+                                    place_json(done->control_hosts[0].name, &done->control_hosts[0].meta));
+    for (uint32_t i = 0; i < done->control_hosts_count && done->metadata_count > 0; i++) {
+        if (done->control_hosts[i].etcd.port != 0)
+            (void)json_array_append_new(survey->etcd,
+                                        place_json(done->control_hosts[i].name, &done->control_hosts[i].etcd));
+    }
+}
+
+static void take_health(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_health_done *done = result->message;
+    struct cli_survey *survey = ((struct reading *)ctx)->survey;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
+        return;
+    survey->auth_servers = done->auth_count;
+    survey->unsafe_blocks = done->under + done->misplaced;
+    take_metadata(survey, done);
+}
+
+/* Skips the settings and values of newer releases. */
+static void add_settings(json_t *object, const struct dfs_w_setting *settings, uint32_t count)
+{
+    struct dfs_settings values;
+
+    dfs_settings_init(&values);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct dfs_conf_key *row =
+            dfs_keytable_find(&dfs_settings_table, dfs_quote(settings[i].name.at, settings[i].name.count).text);
+
+        if (row == NULL || !dfs_key_is_number(row) ||
+            (row->type == DFS_KEY_CHOICE && settings[i].value >= dfs_words_count(row->words)))
+            continue;
+        dfs_key_put(row, &values, (int64_t)settings[i].value);
+        (void)json_object_update_new(
+            object, dfs_keytable_export(&(struct dfs_keytable){.name = "one", .rows = row, .count = 1}, &values));
+    }
+}
+
+static void take_settings(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_settings_done *done = result->message;
+
+    if (result->status == DFS_OK && result->number == DFS_MSG_SETTINGS_DONE)
+        add_settings(((struct reading *)ctx)->survey->settings, done->settings, done->settings_count);
+}
+
+static void take_features(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_features_done *done = result->message;
+
+    if (result->status == DFS_OK && result->number == DFS_MSG_FEATURES_DONE)
+        ((struct reading *)ctx)->survey->has_features = (done->features & DFS_FEATURE_EXTENTS) != 0;
+}
+
+static void take_census(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_census_page *page = result->message;
+    struct reading *reading = ctx;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_CENSUS_PAGE)
+        return;
+    for (uint32_t i = 0; i < page->classes_count; i++) {
+        const struct dfs_w_file_class *more = &page->classes[i];
+        struct dfs_w_file_class *sum = &reading->survey->classes[(more->replicas - 1) * DFS_CENSUS_SIZES + more->size];
+
+        sum->replicas = more->replicas;
+        sum->files += more->files;
+        sum->blocks += more->blocks;
+        sum->bytes += more->bytes;
+    }
+    add_settings(reading->survey->settings, page->settings, page->settings_count);
+    reading->survey->has_census = true;
+    reading->next = page->next;
+}
+
+static void take_domains(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_domains_page *page = result->message;
+    struct reading *reading = ctx;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_DOMAINS_PAGE)
+        return;
+    for (uint32_t i = 0; i < page->servers_count; i++) {
+        const struct dfs_w_domain *domain = &page->servers[i];
+        char id[DFS_ID_TEXT_BYTES];
+
+        dfs_id_print(&domain->node, id);
+        for (size_t k = 0; k < json_array_size(reading->survey->servers); k++) {
+            json_t *server = json_array_get(reading->survey->servers, k);
+
+            if (strcmp(cli_text_of(server, "node"), id) != 0)
+                continue;
+            if (domain->host.count > 0)
+                (void)json_object_set_new(server, "host", cli_json_text(&domain->host));
+            (void)json_object_set_new(server, "filesystem", cli_json_number(domain->filesystem));
+        }
+    }
+    reading->next = page->next;
+}
+
+/* An older metadata server refuses the request, which is no failure. */
+static int ask_if_known(struct cli_session *session, const char *what, enum dfs_client_command command,
+                        const void *argument, void (*take)(void *ctx, const struct dfs_client_result *result),
+                        struct reading *reading)
+{
+    struct cli_job job = {.is_done = false};
+
+    reading->next = 0;
+    cli_session_start(session, &job, command, argument, take, reading);
+    cli_session_wait(session, &job);
+    return job.result.fault.status == DFS_REFUSED ? 0 : cli_session_end(session, &job, what);
+}
+
+static int ask_pages(struct cli_session *session, const char *what, struct reading *reading)
+{
+    int rc;
+
+    do {
+        const struct dfs_m_domains from = {.next = reading->next};
+
+        rc = ask_if_known(session, what, DFS_CLIENT_DOMAINS, &from, take_domains, reading);
+    } while (rc == 0 && reading->next != 0);
+    if (rc != 0)
+        return rc;
+    do {
+        const struct dfs_m_census from = {.next = reading->next};
+
+        rc = ask_if_known(session, what, DFS_CLIENT_CENSUS, &from, take_census, reading);
+    } while (rc == 0 && reading->next != 0 && session->interrupts == 0);
+    return rc == 0 && session->interrupts > 0 ? cli_fail(what, DFS_ABORTED, "interrupted; nothing was written") : rc;
+}
+
+int cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey)
+{
+    struct reading reading = {.survey = survey};
+
+    survey->settings = json_object();
+    survey->metadata = json_array();
+    survey->etcd = json_array();
+    int rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_health, &reading);
+
+    if (rc == 0)
+        rc = cli_servers_read(session, what, &survey->servers);
+    if (rc == 0)
+        rc = ask_if_known(session, what, DFS_CLIENT_SETTINGS, NULL, take_settings, &reading);
+    if (rc == 0)
+        rc = ask_if_known(session, what, DFS_CLIENT_FEATURES, &(struct dfs_m_features){0}, take_features, &reading);
+    return rc != 0 ? rc : ask_pages(session, what, &reading);
+}
+
+void cli_survey_close(struct cli_survey *survey)
+{
+    json_decref(survey->servers);
+    json_decref(survey->settings);
+    json_decref(survey->metadata);
+    json_decref(survey->etcd);
+}

@@ -1,0 +1,29 @@
+/*
+ * survey.h - what `dfs cluster scenario` reads from a running cluster. It holds no secret, account or file name.
+ */
+#ifndef DFS_APPS_CLI_ADMIN_SURVEY_H
+#define DFS_APPS_CLI_ADMIN_SURVEY_H
+
+#include "apps/cli/cli.h"
+
+/* Zeroed before use. An older metadata server leaves the parts empty that it cannot report. */
+struct cli_survey {
+    json_t *servers;  /* as cli_servers_read, with "host" and "filesystem" where known */
+    json_t *settings; /* an object, as in a configuration file */
+    json_t *metadata; /* objects with "name" and "address", the leader first; empty: the only one has neither */
+    json_t *etcd;     /* the same for the members that control hosts run */
+    struct dfs_w_file_class classes[DFS_CENSUS_CLASSES];
+    uint32_t auth_servers;
+    uint64_t unsafe_blocks; /* that are under-replicated or misplaced */
+    bool has_features;
+    bool has_census;
+};
+
+/* Returns 0, or the exit code after printing a failure. Close the survey in either case. */
+int cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey);
+void cli_survey_close(struct cli_survey *survey);
+
+/* The subcommand of `dfs cluster`, whose options have been read. */
+int cli_cluster_scenario(const struct cli_options *cli);
+
+#endif
