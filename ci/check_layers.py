@@ -26,7 +26,7 @@ DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: e
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",
        "run", "report", "swarm", "job",
-       "search", "risk", "real", "bench", "commands")  # directories of sim: each uses those before it
+       "search", "risk", "drill", "real", "bench", "commands")  # directories of sim: each uses those before it
 APPS = {"common": (), "lib": ("common",), "mount": ("common", "lib"), "cli": ("common", "lib"), "control": ("common",),
         "reference": ("common", "lib")}  # directories of apps, and those that each uses
 

@@ -220,12 +220,14 @@ def simulator(base: str) -> list[Test]:
         stage("language", 20),
         stage("why", 20),
         Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
+        Test("sim/drill", f"tests/drill/run.py {SIM}", RELEASE, 40),
         stage("junit", 2, tools=("xmllint",)),
         stage("exemptions", 2),
         stage("outputs", 30),
         stage("pcap", 50, tools=("tshark",)),
         stage("perfetto", 3),
         Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30, tools=("chromium",)),
+        Test("sim/drill-page", f"tests/page/drill {SIM}", RELEASE, 10, tools=("chromium",)),
         Test("mutants", "tests/mutants/run --most 20" + (f" --changed {base} --sample 4" if base else ""), RELEASE,
              80))
 

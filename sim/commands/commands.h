@@ -76,6 +76,7 @@ extern const struct sim_command sim_command_run;
 extern const struct sim_command sim_command_sweep;
 extern const struct sim_command sim_command_compare;
 extern const struct sim_command sim_command_risk;
+extern const struct sim_command sim_command_drill;
 extern const struct sim_command sim_command_check;
 extern const struct sim_command sim_command_schema;
 extern const struct sim_command sim_command_bench;

@@ -78,11 +78,9 @@ static void print_part(FILE *out, const char *label, const struct sim_risk_estim
                       cause_words(&causes->list[i]).text);
 }
 
-static void print_estimate(FILE *out, const struct sim_risk_estimate *estimate)
+void sim_risk_print_causes(FILE *out, const struct sim_risk_estimate *estimate)
 {
-    const char *label = "repair";
-
-    (void)fprintf(out, "%s: the chance of losing data in a year is %s (95%% interval: %s to %s)\n", estimate->name.text,
+    (void)fprintf(out, "the chance of losing data in a year is %s (95%% interval: %s to %s)\n",
                   chance_words(estimate->total.mean).text, chance_words(estimate->total.least).text,
                   chance_words(estimate->total.most).text);
     print_part(out, "causes", estimate, SIM_RISK_FAILURES, "failures destroy all replicas of a block");
@@ -90,6 +88,14 @@ static void print_estimate(FILE *out, const struct sim_risk_estimate *estimate)
     (void)fprintf(out, "  %-12s %-8s the metadata is lost (%u metadata server%s)\n", "",
                   chance_words(estimate->parts[SIM_RISK_METADATA].mean).text, estimate->metadata_servers,
                   estimate->metadata_servers == 1 ? "" : "s");
+}
+
+static void print_estimate(FILE *out, const struct sim_risk_estimate *estimate)
+{
+    const char *label = "repair";
+
+    (void)fprintf(out, "%s: ", estimate->name.text);
+    sim_risk_print_causes(out, estimate);
     for (enum sim_unit_kind kind = 0; kind < SIM_UNIT_KINDS; kind++) {
         if (estimate->repair_s[kind] <= 0)
             continue;
@@ -185,7 +191,7 @@ static json_t *part_json(const struct sim_risk_estimate *estimate, enum sim_risk
 }
 
 /* The figures at the top level are those of failures alone, as in earlier releases. */
-static json_t *estimate_json(const struct sim_risk_estimate *estimate)
+json_t *sim_risk_estimate_json(const struct sim_risk_estimate *estimate)
 {
     json_t *json = json_pack("{s:s}", "name", estimate->name.text);
 
@@ -203,7 +209,7 @@ json_t *sim_risk_json(const struct sim_risk_report *report)
     json_t *clusters = json_array();
 
     for (size_t i = 0; i < report->count; i++)
-        (void)json_array_append_new(clusters, estimate_json(&report->estimates[i]));
+        (void)json_array_append_new(clusters, sim_risk_estimate_json(&report->estimates[i]));
     return json_pack("{s:o, s:f, s:f, s:f, s:o}", "failures", by_kind(report->options->failures), "replace_s",
                      report->options->replace_s, "replace_control_s", report->options->replace_control_s,
                      "sector_errors", report->options->sector_errors, "clusters", clusters);

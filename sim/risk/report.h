@@ -17,8 +17,12 @@ struct sim_risk_report {
 
 void sim_risk_print(FILE *out, const struct sim_risk_report *report);
 
-/* A new reference. */
+/* The total and its causes, beginning in the middle of a sentence. */
+void sim_risk_print_causes(FILE *out, const struct sim_risk_estimate *estimate);
+
+/* Both return a new reference. */
 json_t *sim_risk_json(const struct sim_risk_report *report);
+json_t *sim_risk_estimate_json(const struct sim_risk_estimate *estimate);
 
 /* The text, and a plot of the chance against the failure rate of disks. The caller checks the stream for errors. */
 void sim_risk_page(FILE *out, const struct sim_risk_report *report);

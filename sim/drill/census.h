@@ -1,0 +1,23 @@
+/*
+ * census.h - counts the replicas on a sample's simulated disks, in bytes of the real cluster. It never asks the
+ * metadata server.
+ */
+#ifndef DFS_SIM_DRILL_CENSUS_H
+#define DFS_SIM_DRILL_CENSUS_H
+
+#include "sim/risk/sample.h"
+#include "sim/world/state.h"
+
+struct sim_census {
+    double lost_bytes;        /* of blocks without a replica */
+    double lost_single_bytes; /* of those, with replication 1 */
+    double missing_bytes;     /* of replicas that the other blocks lack */
+    uint32_t replication;     /* the highest of a block that lacks one */
+};
+
+/* Ignores the replicas on the servers that are `absent`. If those are only being drained, no block counts as lost.
+ * ret_stored_bytes, unless NULL, gets one figure for each data server. O(blocks). */
+struct sim_census sim_census_take(const struct sim_run *run, const struct sim_sample *sample,
+                                  const struct sim_host_set *absent, bool is_drain, double *ret_stored_bytes);
+
+#endif

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""dfs cluster scenario, and dfs-sim drill on what it writes."""
+
+from __future__ import annotations
+
+import json
+import pathlib
+import sys
+from typing import Any
+
+import harness
+from harness import NEVER_EVICTS, Cluster, Skipped, expect, program, run, wait_until
+from releases import NUMBERS, old_programs
+
+COVERS = ["apps/cli/admin/cmd_scenario.c", "apps/cli/admin/survey.*", "core/meta/admin/census.c"]
+
+PLACES = {"d1": ("<script>", "left", "rack \"1\""), "d2": ("zone-0", "left", "rack \"1\""),
+          "d3": ("é" * 32, "right", "\\"), "d4": ("d1", "right", "\\")}
+
+
+def export(cluster: Cluster) -> tuple[dict[str, Any], str]:
+    """The scenario, which is also in the file scenario.json, and the notes."""
+    code, out, err = cluster.dfs("cluster", "scenario")
+    expect(code == 0, err)
+    pathlib.Path(cluster.file("scenario.json")).write_bytes(out)
+    code, said, refused = run(program("dfs-sim"), "check", cluster.file("scenario.json"))
+    expect(code == 0, said + refused)
+    return json.loads(out), err.decode()
+
+
+def drill(cluster: Cluster) -> dict[str, Any]:
+    code, out, err = run(program("dfs-sim"), "drill", cluster.file("scenario.json"), "--json", "--runs", "2", "-j", "1")
+    expect(code == 1, out + err)
+    return dict(json.loads(out))
+
+
+def test_export_and_drill() -> None:
+    with Cluster(data=4, config=("heartbeat_interval=5s", "replication=2", "capacity=1GB")) as cluster:
+        expect("stores no data" in export(cluster)[1], "an empty cluster gets a note")
+        for name, place in PLACES.items():
+            cluster.stop(name)
+            for key, value in zip(("name", "host", "zone"), place):
+                cluster.set(name, key, value)
+        cluster.up()
+        cluster.good("config", "set", "repair_bandwidth", "3MB/s")
+        cluster.good("put", cluster.random_file("large", 2_000_000), "private-directory/private-large")
+        for number in range(3):
+            cluster.good("put", "-", f"private-small-{number}", stdin=b"private content")
+        cluster.good("replication", "set", "3", "private-small-0", "--wait")
+        wait_until(lambda: export(cluster)[1] == "", 60, "a healthy cluster needs no note")
+        scenario = export(cluster)[0]
+        words = scenario["cluster"]
+        servers = [host for host in words["hosts"] if "stored" in host]
+        expect({(one["label"], one["machine"], one["zone_label"]) for one in servers} == set(PLACES.values()), servers)
+        expect((words["data"], words["zones"], words["metadata"], words["features"]) == (4, 2, 1, True), words)
+        expect([words["config"][key] for key in ("repair_bandwidth", "heartbeat_interval", "replication")]
+               == ["3MB/s", "5s", 2], words["config"])
+        expect(words["holds"]["groups"] == [{"files": 2, "file": "15B", "block": "15B", "replication": 2},
+                                            {"files": 1, "file": "2MB", "block": "500KB", "replication": 2},
+                                            {"files": 1, "file": "15B", "block": "15B", "replication": 3}], words["holds"])
+
+        text = json.dumps(scenario)
+        secrets = [word for name in ("root.secret", "data.secrets", "admin.password", "ca.key")
+                   for word in pathlib.Path(cluster.path(name)).read_text(encoding="utf-8").split() if len(word) > 11]
+        expect(len(secrets) > 3, "the secrets were found")
+        for word in (*secrets, "private", "admin", cluster.top):
+            expect(word not in text, f"the scenario contains {word[:4]}...")
+
+        report = drill(cluster)
+        verdicts = {one["drill"]: one["verdict"] for one in report["drills"]}
+        expect([verdicts[name] for name in ("disk", "leader", "drain", "restart")] == ["pass", "fail", "pass", "pass"], report)
+        expect("one_control_host" in [one["id"] for one in report["problems"]], report["problems"])
+        expect(report["drills"][1]["target"] in ("left", "right"), report["drills"][1])
+        cluster.bad(2, "> FILE", "cluster", "scenario", "out.json")
+        cluster.bad(2, "does not apply", "cluster", "scenario", "--keep", "1")
+
+
+def test_older_servers() -> None:
+    for commit in NUMBERS:
+        release = old_programs(commit)
+        if release is None:
+            raise Skipped(f"this clone lacks the commit {commit[:7]}")
+        with Cluster(data=3, config=(NEVER_EVICTS,), folder=release) as cluster:
+            cluster.good("put", cluster.random_file("large", 2_000_000), "large")
+            scenario, notes = export(cluster)
+            expect("older than 0.4" in notes and "older than 0.4" in scenario["description"], notes)
+            expect(scenario["cluster"]["holds"]["groups"][0]["files"] == 4, scenario)
+            assumed = {figure["name"]: figure["assumed"] for figure in drill(cluster)["figures"]}
+            expect(assumed["heartbeat_interval"], assumed)
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
