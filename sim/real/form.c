@@ -217,6 +217,11 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
             dfs_why_set(ret_why, "--real does not support the key \"protocol\"");
             return DFS_BAD_CONFIG;
         }
+        if (scenario->cluster.owns[i].machine[0] != '\0' || scenario->cluster.owns[i].stored_seen ||
+            scenario->cluster.owns[i].other_bytes > 0) {
+            dfs_why_set(ret_why, "--real does not support the keys \"machine\", \"stored\" and \"other\"");
+            return DFS_BAD_CONFIG;
+        }
         if (scenario->cluster.owns[i].joins_seen) {
             dfs_why_set(ret_why, "--real does not support data servers that start later (the key \"joins\")");
             return DFS_BAD_CONFIG;
