@@ -1,8 +1,8 @@
 /*
  * drill.h - rehearses six failures and operations on a simulated copy of a cluster.
  *
- * Each drill runs twice. A sample of the blocks (risk/sample.h) without clients gives the repair time, the space and the
- * losses. A cluster with a few small files and busy clients gives the outage, because a sample distorts latencies.
+ * Each drill runs twice. A sample of the blocks (risk/sample.h) without clients gives the repair time, the space and
+ * the losses. A cluster with a few small files and busy clients gives the outage, because a sample distorts latencies.
  */
 #ifndef DFS_SIM_DRILL_DRILL_H
 #define DFS_SIM_DRILL_DRILL_H

@@ -1,7 +1,7 @@
 /*
  * repair.h - runs a drill on the sample until its repair has finished or stalled.
  *
- * Time in which blocks are being copied is stretched to the real amount of data. Time in which the cluster waits is not.
+ * Time in which blocks are being copied is stretched to the real amount of data. Time spent waiting is not.
  */
 #ifndef DFS_SIM_DRILL_REPAIR_H
 #define DFS_SIM_DRILL_REPAIR_H

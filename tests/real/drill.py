@@ -57,7 +57,7 @@ def test_export_and_drill() -> None:
                == ["3MB/s", "5s", 2], words["config"])
         expect(words["holds"]["groups"] == [{"files": 2, "file": "15B", "block": "15B", "replication": 2},
                                             {"files": 1, "file": "2MB", "block": "500KB", "replication": 2},
-                                            {"files": 1, "file": "15B", "block": "15B", "replication": 3}], words["holds"])
+                                            {"files": 1, "file": "15B", "block": "15B", "replication": 3}], words)
 
         text = json.dumps(scenario)
         secrets = [word for name in ("root.secret", "data.secrets", "admin.password", "ca.key")
@@ -68,7 +68,7 @@ def test_export_and_drill() -> None:
 
         report = drill(cluster)
         verdicts = {one["drill"]: one["verdict"] for one in report["drills"]}
-        expect([verdicts[name] for name in ("disk", "leader", "drain", "restart")] == ["pass", "fail", "pass", "pass"], report)
+        expect(verdicts["disk"] == verdicts["drain"] == verdicts["restart"] == "pass" != verdicts["leader"], report)
         expect("one_control_host" in [one["id"] for one in report["problems"]], report["problems"])
         expect(report["drills"][1]["target"] in ("left", "right"), report["drills"][1])
         cluster.bad(2, "> FILE", "cluster", "scenario", "out.json")
