@@ -159,7 +159,8 @@ def main() -> None:
             measure_large(options.bin, pathlib.Path(scratch))
         if options.only == "large":
             return
-        with DrilledCluster(options.bin, pathlib.Path(scratch), 2) as cluster:
+        cluster = DrilledCluster(options.bin, pathlib.Path(scratch), 2)
+        with cluster:
             cluster.fill()
             for kind in ("disk", "host", "leader"):
                 compare(cluster, kind)
