@@ -126,8 +126,10 @@ static bool has_left_trash(const struct sim_run *run, const struct sim_audit_fil
 static void judge_error(const struct judging *judging, const struct sim_audit_file *file, enum sim_loss loss)
 {
     struct sim_run *run = judging->run;
+
+    DFS_ASSERT(file->get != NULL || run->auditor != NULL);
     const struct sim_host *host =
-        file->get != NULL ? run->cluster->clients[file->get->client].host : judging->readers->console->node.host;
+        file->get != NULL ? run->cluster->clients[file->get->client].host : run->auditor->node.host;
     const bool claims_loss = file->status == DFS_NOT_FOUND || file->status == DFS_DATA_LOST;
     char name[DFS_PATH_BYTES_MAX + 64];
 

@@ -322,7 +322,7 @@ static void read_text(const char *text, const char *path, struct sim_scenario *s
         if (*from == '@')
             at += (size_t)snprintf(json + at, sizeof json - at, "%s", path);
         else
-            json[at++] = *from == '\'' ? '"' : *from;
+            json[at++] = (char)(*from == '\'' ? '"' : *from);
     }
     if (sim_scenario_read(scenario, "cell", json, at, 1, &error) != DFS_OK)
         fail_msg("%s: %s", text, error.text);
