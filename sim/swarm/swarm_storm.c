@@ -217,6 +217,7 @@ static const struct dfs_gate *gate_of(struct storm *storm, struct sim_host_ref h
     for (size_t i = 0; gates[i] != NULL; i++)
         count += always_runs(gates[i]);
     for (int64_t left = roll(storm, 0, count - 1);; gates++) {
+        DFS_ASSERT(*gates != NULL);
         if (always_runs(*gates) && left-- == 0)
             return *gates;
     }
@@ -227,6 +228,7 @@ static void on_edge(struct storm *storm, const struct dfs_gate *gate, struct sim
     int64_t from;
     int64_t to;
 
+    DFS_ASSERT(gate != NULL);
     do {
         from = roll(storm, 0, gate->count - 1);
         to = roll(storm, 0, gate->count - 1);
