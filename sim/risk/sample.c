@@ -13,8 +13,9 @@
 #define BLOCKS_PER_ARC 16
 #define BLOCKS_LEAST 4000
 
-/* Even a rare replication must appear on every server. */
+/* Even a rare replication must appear on every server, and one with few blocks but many bytes must fill them evenly. */
 #define LEVEL_BLOCKS_PER_SERVER 16
+#define LEVEL_SHARE_BY_BYTES 0.1
 
 #define SIMULATED_BLOCK_BYTES 1000
 
@@ -105,7 +106,9 @@ static uint64_t divide_blocks(struct sim_sample *sample, uint64_t wanted, uint64
     sample->stretch = fmax(1, (double)sample->real_blocks / (double)wanted);
     for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++) {
         struct sim_sample_level *level = &sample->levels[i];
-        const uint64_t least = dfs_min(dfs_min(LEVEL_BLOCKS_PER_SERVER * servers, wanted), level->real_blocks);
+        const double by_bytes = LEVEL_SHARE_BY_BYTES * (double)wanted * level->data_bytes / (double)sample->data_bytes;
+        const uint64_t least = dfs_min(dfs_max(dfs_min(LEVEL_BLOCKS_PER_SERVER * servers, wanted), (uint64_t)by_bytes),
+                                       level->real_blocks);
 
         level->blocks = dfs_max((uint64_t)llround((double)level->real_blocks / sample->stretch), least);
         sample->blocks += level->blocks;
