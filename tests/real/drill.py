@@ -5,10 +5,14 @@ from __future__ import annotations
 
 import json
 import pathlib
+import subprocess
 import sys
 from typing import Any
 
 import harness
+import ports
+from control import Site
+from etcd_rig import is_installed
 from harness import NEVER_EVICTS, Cluster, Skipped, expect, program, run, wait_until
 from releases import NUMBERS, old_programs
 
@@ -73,6 +77,36 @@ def test_export_and_drill() -> None:
         expect(report["drills"][1]["target"] in ("left", "right"), report["drills"][1])
         cluster.bad(2, "> FILE", "cluster", "scenario", "out.json")
         cluster.bad(2, "does not apply", "cluster", "scenario", "--keep", "1")
+
+
+def test_control_hosts() -> None:
+    """Two control hosts and a witness, all on the data server's machine."""
+    if not is_installed():
+        raise Skipped("etcd is not installed")
+    with Site() as site:
+        h1, data = site.start(), site.host("data")
+        data.good("node", "join", h1.address, "--token", site.made["token"], "--disk", data.top / "disk",
+                  "--name", "data", "--host", "box", "--port", ports.reserve()[0])
+        data.processes["data"] = subprocess.Popen([program("dfs-data"), "--config", data.etc / "data.json"],
+                                                  stderr=subprocess.DEVNULL)
+        wait_until(lambda: "ACTIVE" in site.client("node", "list"), 30, "the data server joins")
+
+        def exported() -> Any:
+            return json.loads(site.client("cluster", "scenario"))["cluster"]
+
+        def machines() -> dict[str, str]:
+            return {host["host"]: host["machine"] for host in exported()["hosts"]}
+
+        site.host("h2").join(h1)
+        expect(exported()["metadata"] == 1 and "journal" not in exported(), "two hosts cannot fail over")
+        expect(machines() == dict.fromkeys(("d1", "meta", "auth"), "box"), machines())
+        site.host("w").join(h1, "--witness")
+        h1.wait_for_voters(3)
+        wait_until(lambda: (exported()["metadata"], exported()["auth"]) == (2, 2), 30, "the standby is listed")
+        expect(exported()["journal"] == {"machines": ["box"] * 3}, exported())
+        expect(machines() == dict.fromkeys(("d1", "meta", "meta2", "auth", "auth2"), "box"), machines())
+        (site.top / "scenario.json").write_text(site.client("cluster", "scenario"))
+        expect(run(program("dfs-sim"), "check", site.top / "scenario.json")[0] == 0, "the scenario is valid")
 
 
 def test_older_servers() -> None:
