@@ -568,11 +568,15 @@ static void dirty_read(struct read *read, struct files_dirty *dirty)
 static void start(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct read *read = dfs_container_of(request, struct read, base);
-    const struct files_node *node = request->handle->node;
+    struct files_node *node = request->handle->node;
     const uint64_t size_bytes = dfs_files_visible_size(node);
 
     if (status != DFS_OK && (status != DFS_NO_SPACE || read->retries++ == NO_SPACE_RETRIES)) {
         dfs_files_end_status(request, status, words);
+        return;
+    }
+    if (read->offset < node->held.to && node->held.from < read->wanted_end) {
+        dfs_list_push(&node->held.reads, &request->waits);
         return;
     }
     read->end = read->wanted_end < size_bytes ? read->wanted_end : size_bytes;

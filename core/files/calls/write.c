@@ -37,6 +37,7 @@ struct write {
     uint64_t offset;
     uint64_t content; /* of the node, when the write arrived */
     bool may_lose_pages;
+    bool holds_reads;
     struct files_dirty *dirty; /* pinned while the stage is written */
 };
 
@@ -227,7 +228,21 @@ static bool is_refused_by_quota(const struct write *write, struct files_dirty *d
     return true;
 }
 
-static void write_go(struct files_request *request, enum dfs_status status, const char *words)
+static void note_waiting_for_room(struct write *write)
+{
+    struct dfs_files *files = write->base.files;
+    struct files_node *node = write->base.node;
+
+    write->may_lose_pages = write->may_lose_pages || node->invalidating != 0;
+    if (!files->config.has_kernel || write->wanted.appends || dfs_files_is_direct(files, write->base.handle) ||
+        dfs_files_is_writeback(files, &write->wanted))
+        return;
+    write->holds_reads = true;
+    node->held.from = write->wanted.offset;
+    node->held.to = write->wanted.offset + write->wanted.bytes;
+}
+
+static void try_write(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct write *write = dfs_container_of(request, struct write, base);
     struct dfs_files *files = request->files;
@@ -270,7 +285,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
         return;
     }
     if (!write->wanted.appends && !dfs_files_writeback_admits(dirty, request)) {
-        write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
+        note_waiting_for_room(write);
         return;
     }
     const bool overwrites = placed.offset < dirty->base_bytes;
@@ -282,7 +297,7 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     dfs_files_writeback_before_change(dirty, placed.offset);
     dfs_files_writeback_before_hole(dirty, placed.offset);
     if (dfs_files_dirty_write(dirty, &placed, &write->join) != DFS_OK) {
-        write->may_lose_pages = write->may_lose_pages || request->node->invalidating != 0;
+        note_waiting_for_room(write);
         dfs_files_backpressure_wait(request);
         return;
     }
@@ -292,6 +307,24 @@ static void write_go(struct files_request *request, enum dfs_status status, cons
     dirty->pins++;
     note_written(write, overwrites, extends);
     dfs_files_joined(&write->join, DFS_OK);
+}
+
+static void write_go(struct files_request *request, enum dfs_status status, const char *words)
+{
+    struct write *write = dfs_container_of(request, struct write, base);
+    struct dfs_files *files = request->files;
+
+    if (!write->holds_reads) {
+        try_write(request, status, words);
+        return;
+    }
+    struct files_node *node = dfs_files_node_use(request->node); /* the write may end */
+
+    write->holds_reads = false;
+    node->held.from = node->held.to = 0;
+    try_write(request, status, words);
+    dfs_files_wake(&node->held.reads, DFS_OK, NULL);
+    dfs_files_node_leave(&files->nodes, node);
 }
 
 void dfs_files_on_write(struct dfs_files *files, uint64_t id, const struct dfs_files_write *wanted)

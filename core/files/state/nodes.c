@@ -137,6 +137,7 @@ struct files_node *dfs_files_node_new(struct files_nodes *nodes, enum dfs_kind k
     dfs_list_init(&node->lease.link);
     nodes->excess += nodes->by_number.count >= nodes->wanted;
     dfs_list_init(&node->awaiting_pages);
+    dfs_list_init(&node->held.reads);
     dfs_map_insert(&nodes->by_number, node);
     dfs_list_push(&nodes->all, &node->link);
     return node;

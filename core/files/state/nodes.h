@@ -128,9 +128,14 @@ struct files_node {
     uint64_t pages;        /* its pages are valid for this value of `content` */
     uint64_t touched;      /* the value at which it last read or wrote any; 0: it has none */
     uint64_t invalidating; /* the value for which an invalidation is in progress; 0: none is */
-    bool has_grown;        /* without the kernel's knowledge, so the next invalidation carries the size */
-    bool wants_writes;     /* the next invalidation collects the pages that programs have modified */
-    uint32_t discards;     /* in progress; the kernel's writeback is refused meanwhile */
+    /* A write that waits for room is in the kernel's pages already. If they are dropped, reading them again waits. */
+    struct {
+        uint64_t from, to; /* equal: no write waits */
+        struct dfs_list reads;
+    } held;
+    bool has_grown;    /* without the kernel's knowledge, so the next invalidation carries the size */
+    bool wants_writes; /* the next invalidation collects the pages that programs have modified */
+    uint32_t discards; /* in progress; the kernel's writeback is refused meanwhile */
     struct dfs_list awaiting_pages;
 
     /* Of a directory. */
