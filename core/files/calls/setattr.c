@@ -206,6 +206,8 @@ static void appends_committed(struct files_request *request, enum dfs_status sta
     request->go = refreshed;
     if (status == DFS_OK && request->files->config.runs_always && !is_private && needs_size)
         dfs_files_refresh(request, FILES_REFRESH_CONTENT);
+    else if (status == DFS_OK && set->wanted.zeros.to > 0 && dfs_files_changes_elsewhere(request->files, node))
+        dfs_files_refresh(request, FILES_REFRESH_PRIMARY); /* the hole ends where that inode does */
     else
         refreshed(request, status, words);
 }
