@@ -58,6 +58,7 @@ static const struct sim_message_hook message_hooks[] = {
     {DFS_MSG_PUT_COMMIT, SIM_DELIVERED, sim_commits_on_commit},
     {DFS_MSG_PUT_DONE, SIM_SENT, sim_versions_on_done},
     {DFS_MSG_PURGE, SIM_DELIVERED, sim_versions_on_purge},
+    {DFS_MSG_CHANGED, SIM_SENT | SIM_BLIND, sim_versions_on_changed},
     {DFS_MSG_JOINED, SIM_DELIVERED, sim_servers_on_joined},
     {DFS_MSG_DRAIN, SIM_DELIVERED, sim_servers_on_drain},
     {DFS_MSG_STATUS, SIM_SENT, sim_servers_on_status},

@@ -141,7 +141,9 @@ uint32_t sim_copies_least(const struct sim_run *run, const struct dfs_block_id *
 
 uint32_t sim_copies_wanted(const struct sim_run *run, const struct dfs_block_id *block)
 {
-    const struct dfs_meta *meta = run->cluster->replicated.least != 0 ? sim_cluster_meta(run->cluster) : NULL;
+    /* A rewrite inherits a higher replication, even if too few servers are left for its plan to show that. */
+    const bool may_be_higher = run->cluster->replicated.least != 0 || run->cluster->values_count > 0;
+    const struct dfs_meta *meta = may_be_higher ? sim_cluster_meta(run->cluster) : NULL;
     const struct meta_version *origin = meta != NULL ? meta_namespace_file(meta->ns, &block->file) : NULL;
     const uint32_t least = sim_copies_least(run, block);
 

@@ -42,7 +42,15 @@ struct sim_missing {
     uint64_t step;
 };
 
+/* The newest requests to purge. */
+#define SIM_PURGES_KEPT 16
+
 struct sim_copies {
+    struct {
+        uint64_t conn;
+        uint32_t request;
+    } purges[SIM_PURGES_KEPT];
+    size_t purges_count;
     struct sim_run *run;
     struct sim_files *files;
     size_t part; /* struct sim_copies_about */
@@ -103,6 +111,7 @@ bool sim_versions_is_current(const struct sim_run *run, const struct dfs_id *fil
 void sim_versions_on_trace(struct sim_copies *copies, const struct dfs_trace *trace);
 void sim_versions_on_done(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_versions_on_purge(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
+void sim_versions_on_changed(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when);
 void sim_versions_on_asked(struct sim_run *run, void *state, const struct sim_operation *operation);
 void sim_versions_on_answered(struct sim_run *run, void *state, const struct sim_operation *operation,
                               const struct dfs_client_result *result);

@@ -290,15 +290,37 @@ void sim_versions_on_purge(struct sim_run *run, void *state, const struct sim_se
         seen->message->to != sim_cluster_meta_host(run->cluster))
         return;
     const struct meta_version *purged = meta_version_removed(meta, purge->path, purge->version);
+    struct sim_copies *copies = *(struct sim_copies **)state;
+    const size_t slot = copies->purges_count++ % SIM_PURGES_KEPT;
 
+    copies->purges[slot].conn = seen->message->conn;
+    copies->purges[slot].request = seen->request;
     if (purged == NULL || purged->trash == 0)
         return;
-    struct sim_copies *copies = *(struct sim_copies **)state;
     struct sim_version *version = sim_version_of(copies, &purged->file.id);
 
     version->is_purged = true;
     if (version->committed && !version->removed) /* a crash has swallowed the trace of its replacement */
         removed_set(copies, version);
+}
+
+/* A purge that was parked takes the version that is the newest in the trash by then. */
+void sim_versions_on_changed(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    struct sim_copies *copies = *(struct sim_copies **)state;
+    const struct dfs_m_changed *changed = NULL;
+
+    (void)when;
+    for (size_t i = 0; i < SIM_PURGES_KEPT && i < copies->purges_count; i++) {
+        if (copies->purges[i].conn == seen->message->conn && copies->purges[i].request == seen->request)
+            changed = sim_seen_body(run, seen);
+    }
+    if (changed == NULL || changed->status != DFS_OK)
+        return;
+    for (const struct sim_version *at = NULL; (at = sim_copies_version_next(copies, at)) != NULL;) {
+        if (at->removed && at->number == changed->version)
+            sim_version_of(copies, &at->file)->is_purged = true;
+    }
 }
 
 /* Whether another change may have replaced the version of this PUT in a crash that left no trace of either. */

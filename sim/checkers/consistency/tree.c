@@ -567,18 +567,36 @@ static void on_truncating(struct sim_run *run, void *arg, const struct sim_seen 
         (struct truncation){m->entry, dfs_generation_truncated(m->generation)};
 }
 
+/* The empty version that a truncation has made. A parked commit may have replaced it in the same step. */
+static const struct meta_version *truncated_version(const struct dfs_meta *meta, const struct meta_version *newest)
+{
+    const struct meta_version *version;
+
+    if (newest->size_bytes == 0)
+        return newest;
+    for (meta_version_no number = 1; (version = meta_namespace_each(meta->ns, &number)) != NULL;) {
+        if (version->entry == newest->entry && version->generation == newest->generation && version->size_bytes == 0 &&
+            version->path != 0 && (version->file.flags & META_FILE_ALIAS) == 0)
+            return version;
+    }
+    return NULL;
+}
+
 /* The checkers of programs judge whether it was right to commit one. */
 static void find_truncations(struct sim_run *run, struct state *state, const struct dfs_meta *meta)
 {
     for (size_t i = state->truncations_count; i-- > 0;) {
         const struct truncation truncation = state->truncations[i];
         const struct meta_version *newest = meta_namespace_entry(meta->ns, truncation.entry);
+        const struct meta_version *empty =
+            newest != NULL && newest->generation == truncation.generation && newest->trash == 0
+                ? truncated_version(meta, newest)
+                : NULL;
 
-        if (newest != NULL && newest->generation == truncation.generation && newest->size_bytes == 0 &&
-            newest->trash == 0)
-            on_left(&(struct leaving){run, state}, &(struct sim_tree_request){.verb = SIM_TREE_EDIT,
-                                                                              .at = truncation.entry,
-                                                                              .operation = newest->file.id});
+        if (empty != NULL)
+            on_left(
+                &(struct leaving){run, state},
+                &(struct sim_tree_request){.verb = SIM_TREE_EDIT, .at = truncation.entry, .operation = empty->file.id});
         if (newest == NULL || newest->generation == truncation.generation)
             state->truncations[i] = state->truncations[--state->truncations_count];
     }
@@ -937,6 +955,8 @@ static void ended(const struct sim_run *run, struct state *state)
     sim_trees_note(&state->trees, sim_world_now(run->world), sim_world_now(run->world));
     dfs_free(open);
     sim_watch_restart(&state->watch);
+    /* The next leader looks up the directory of a resumed upload again. */
+    dfs_list_each(at, &state->operations) dfs_container_of(at, struct operation, link)->has_folder = false;
     for (struct dfs_list *at; (at = dfs_list_pop(&state->asked)) != NULL;)
         dfs_list_push(&state->unanswered, at);
 }

@@ -11,6 +11,7 @@
 #include "sim/nemesis/loss.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/exemptions.h"
+#include "sim/world/settings.h"
 
 static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
@@ -124,6 +125,10 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
 static void check_replicated(struct sim_run *run, const struct sim_version *version)
 {
     const uint32_t replicas = run->cluster->replicated.last;
+    const dfs_time_ns began_at = sim_run_world_time(run, run->cluster->replicated.began_at);
+    const struct sim_range setting = sim_setting_range(run->cluster, DFS_SETTING_AT_replication, began_at);
+    /* A file that was not set below the cluster's replication is not lowered below a later, higher one. */
+    const uint64_t most = setting.max > setting.min && setting.max > replicas ? setting.max : replicas;
 
     if (!sim_version_is_live(version) || version->committed_at >= run->cluster->replicated.began_at ||
         version->stays != NULL || version->removed_at != 0)
@@ -134,7 +139,7 @@ static void check_replicated(struct sim_run *run, const struct sim_version *vers
         const bool may_keep_more =
             version->is_edit || version->own != NULL || (block != NULL && block->sharers != NULL);
 
-        if (wanted < replicas || (wanted > replicas && !may_keep_more))
+        if (wanted < replicas || (wanted > most && !may_keep_more))
             sim_run_violation(run, "copies", NULL, "block %u of \"%s\" is kept with %u replicas, but was set to %u", i,
                               version->path, wanted, replicas);
     }

@@ -88,9 +88,9 @@ static void copies_count_on_disks_of_members(void **state)
         play(&story, "", cases[i].faults);
         const struct sim_copies_left left = left_by_d3(&story);
 
-        if (left.members != cases[i].members || left.anywhere != cases[i].anywhere ||
+        if (left.members + left.just_lost != cases[i].members || left.anywhere != cases[i].anywhere ||
             left.was_good != cases[i].was_good)
-            fail_msg("%s: %u on members, %u anywhere, %s", cases[i].what, left.members, left.anywhere,
+            fail_msg("%s: %u on members, %u anywhere, %s", cases[i].what, left.members + left.just_lost, left.anywhere,
                      left.was_good ? "good" : "bad");
         end(&story);
     }
