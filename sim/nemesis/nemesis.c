@@ -607,6 +607,12 @@ static void say_never_triggered(const struct sim_planned *plan, size_t index)
     const struct sim_trigger *on = &plan->fault->on;
     char which[3 * SIM_STATE_NAME_BYTES + 16] = "";
 
+    if (plan->trigger_seen > 0 && plan->trigger_seen >= (uint64_t)on->nth) {
+        sim_run_verdict(plan->nemesis->run, SIM_VACUOUS,
+                        "fault %zu (line %u, %s) was triggered, but \"after\" delays it beyond \"duration\"", index,
+                        plan->fault->line, sim_fault_name(plan->fault->kind));
+        return;
+    }
     if (on->event == SIM_EVENT_TRANSITION)
         (void)snprintf(which, sizeof which, " of %s%s%s%s%s", on->machine, on->leaves[0] != '\0' ? " from " : "",
                        on->leaves, on->enters[0] != '\0' ? " to " : "", on->enters);

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
+#include "sim/nemesis/lasting.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
 #include "sim/operator/lifecycle.h"
@@ -119,7 +120,8 @@ static bool is_predictable(const struct sim_run *run)
     }
     /* After a failed load, the auth server waits for a reload. */
     return dfs_auth_serves(sim_host_machine(cluster->auth_primary->host)) &&
-           !sim_nemesis_touches_metadata(run->nemesis, 0) && !sim_nemesis_was_outdated(run->nemesis, 0);
+           !sim_nemesis_touches_metadata(run->nemesis, 0) && !sim_nemesis_was_outdated(run->nemesis, 0) &&
+           !sim_lasting_has_quota(run, "admin");
 }
 
 static bool has_enough_servers(struct sim_run *run)
@@ -154,7 +156,9 @@ bool sim_operator_finish(struct sim_operator *admin)
     (void)sim_console_call(console, DFS_CLIENT_SET_TOKEN, &credentials, sizeof credentials);
     if (words->status_ns > 0)
         sim_reports_check(console);
-    if (words->quotas > 0 && has_enough_servers(run)) {
+    if (words->quotas > 0 && SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, sim_lasting_has_quota(run, NULL))) {
+        sim_run_unchecked(run, "operator", "the operator's \"quotas\" were skipped, because of a lasting quota");
+    } else if (words->quotas > 0 && has_enough_servers(run)) {
         sim_quotas_check(console, (uint32_t)words->quotas);
         admin->race = sim_quota_race_run(console);
     }
@@ -176,4 +180,9 @@ void sim_operator_shut_down(struct sim_operator *admin)
 {
     if (admin->has_finished && admin->console.run->scenario->admin.shutdown)
         sim_shutdown_check(&admin->console);
+}
+
+bool sim_operator_has_finished(const struct sim_operator *admin)
+{
+    return admin->has_finished;
 }

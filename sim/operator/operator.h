@@ -19,4 +19,7 @@ bool sim_operator_finish(struct sim_operator *admin);
 /* The last of these steps, if the others have run. Nothing can be read afterward. */
 void sim_operator_shut_down(struct sim_operator *admin);
 
+/* Whether the final checks have run. They begin only while all metadata servers are up. */
+bool sim_operator_has_finished(const struct sim_operator *admin);
+
 #endif

@@ -369,7 +369,7 @@ static void task_end(struct sim_real_clients *clients, struct sim_real_task *tas
     /* A loss may be expected, and the audit judges a failure to read the trash. */
     if (!sim_ledger_answer(&clients->ledger, operation, sim_real_now(clients->site), status, version,
                            dfs_id_is_zero(&file) ? NULL : &file, &broken) &&
-        !(status == DFS_DATA_LOST && sim_expect_means_loss(clients->scenario, operation->path->name)) &&
+        !(status == DFS_DATA_LOST && sim_expect_means_loss(clients->scenario, NULL, operation->path->name)) &&
         !(task->audit && operation->wanted_version != 0 && status != DFS_OK))
         sim_real_clients_violation(clients, broken.checker, broken.text);
     for (size_t i = 0; i < sizeof file_kinds / sizeof file_kinds[0]; i++) {
@@ -756,7 +756,7 @@ void sim_real_clients_audit_end(struct sim_real_clients *clients)
             continue;                     /* close_told has judged whether the file may be missing */
         if (operation->path->unread == 0) /* each name counts once */
             operation->path->unread = (uint32_t)++clients->unread;
-        if (sim_expect_means_loss(clients->scenario, operation->path->name))
+        if (sim_expect_means_loss(clients->scenario, &clients->ledger, operation->path->name))
             continue;
         (void)snprintf(text, sizeof text, "\"%s\"%s cannot be read back: %s", operation->path->name,
                        operation->wanted_version != 0 ? " in the trash" : "",

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define UNAUDITED "no file was read back, because no metadata server was running"
+
 /* Tells whether the logs have the event for each of these data servers within the limits, or with `wanted` false for
  * none of them at any time. */
 static bool each_host(const struct sim_real_course *course, const struct sim_expect *expect, enum sim_event event,
@@ -213,7 +215,7 @@ static void why_vacuous(const struct sim_real_course *course, const struct sim_e
         dfs_why_set(ret_why, "the run ended before this expectation was due to be checked");
     else if ((expect->kind == SIM_EXPECT_REPLICATED || expect->kind == SIM_EXPECT_LOST) &&
              course->clients->audited + course->clients->unread == 0)
-        dfs_why_set(ret_why, "no file was stored");
+        dfs_why_set(ret_why, "%s", course->is_metadata_down ? UNAUDITED : "no file was stored");
 }
 
 static bool expected(const struct sim_real_course *course, const struct sim_expect *expect,
@@ -311,6 +313,10 @@ static bool is_vacuous(const struct sim_real_course *course, char *reason, size_
                        sim_fault_name(fault->kind));
         return true;
     }
+    if (course->is_metadata_down) {
+        (void)snprintf(reason, room, UNAUDITED);
+        return true;
+    }
     uint64_t writers = 0;
     uint64_t succeeded = 0;
 
@@ -355,6 +361,8 @@ json_t *sim_real_judge(const struct sim_real_course *course)
                               json_integer((json_int_t)course->clients->unread));
     (void)json_object_set(result, "leaders", events->leaders);
     (void)json_object_set_new(result, "without", sim_scenario_without_json(course->scenario));
+    if (course->is_metadata_down)
+        (void)json_object_set_new(result, "unchecked", json_pack("{s:s}", "files", UNAUDITED));
     if (reason[0] != '\0')
         (void)json_object_set_new(result, "reason", json_string(reason));
     return result;

@@ -24,7 +24,8 @@ struct sim_real_course {
     /* when the last operation was answered and all blocks had their copies, after the last fault; DFS_NEVER: not within
      * `settle` */
     dfs_time_ns replicated_at;
-    const char *stuck; /* what the run was waiting for at the end of `settle`; NULL: nothing */
+    const char *stuck;     /* what the run was waiting for at the end of `settle`; NULL: nothing */
+    bool is_metadata_down; /* so there was no audit */
     dfs_time_ns end;
 };
 

@@ -78,7 +78,7 @@ static bool is_loss_allowed(const struct sim_scenario *scenario, const char *pat
         if (scenario->expects[i].kind == SIM_EXPECT_REPLICATED)
             return false;
     }
-    return sim_expect_means_loss(scenario, path);
+    return sim_expect_means_loss(scenario, NULL, path);
 }
 
 static bool file_is_whole(const struct real *real, const char *path, int64_t wanted, bool must_exist)
@@ -119,7 +119,8 @@ static bool all_whole(const struct real *real)
     const int64_t replication = real->scenario->cluster.settings.replication;
     json_t *nodes = facts_of(real, "nodes", NULL);
     const int64_t active = active_count(nodes);
-    struct census census = {real, active < replication ? active : replication, active > 0};
+    const int64_t possible = active < replication ? active : replication;
+    struct census census = {real, possible > 0 ? possible : 1, nodes != NULL};
 
     json_decref(nodes);
     for (size_t i = 0; census.is_whole && i < ledger->paths_count; i++) {
@@ -132,14 +133,28 @@ static bool all_whole(const struct real *real)
     return census.is_whole;
 }
 
+/* Whether faults have stopped all metadata servers. */
+static bool is_metadata_down(const struct real *real)
+{
+    const struct sim_host_counts counts = sim_scenario_hosts(real->scenario);
+
+    for (uint32_t i = 0; i < sim_metas_count(counts); i++) {
+        if (real->daemons.list[sim_host_meta(counts, i)].up)
+            return false;
+    }
+    return real->faults.moments_done == real->faults.moments_count;
+}
+
 /* Waits until all operations are answered and all blocks have their copies. Returns the time; DFS_NEVER: not within the
- * scenario's time, and *ret_stuck says what was missing. */
+ * scenario's time, and *ret_stuck says what was missing, unless no metadata server is left to ask. */
 static dfs_time_ns settle(struct real *real, const char **ret_stuck)
 {
     const dfs_time_ns end = sim_real_now(&real->site) + (dfs_duration_ns)real->scenario->settle_ns;
 
     while (sim_real_now(&real->site) < end) {
         step(real);
+        if (sim_real_clients_all_answered(&real->clients) && is_metadata_down(real))
+            return DFS_NEVER;
         if (sim_real_clients_all_answered(&real->clients) && all_whole(real))
             return sim_real_now(&real->site);
     }
@@ -263,7 +278,9 @@ static json_t *play(struct real *real, uint64_t seed)
     while (sim_real_judge_waits(&course, sim_real_now(&real->site)))
         step(real);
     course.replicated_at = settle(real, &course.stuck);
-    audit(real);
+    course.is_metadata_down = is_metadata_down(real);
+    if (!course.is_metadata_down)
+        audit(real);
     course.end = sim_real_now(&real->site);
     json_t *result = sim_real_judge(&course);
 

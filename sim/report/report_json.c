@@ -1,6 +1,7 @@
 /* Makes the object of `run --json` from the result of a run. */
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/operator/operator.h"
 #include "sim/report/report.h"
 #include "sim/run/expect.h"
 #include "sim/run/run.h"
@@ -209,7 +210,8 @@ static json_t *stats_json(const struct sim_run *run)
         (void)json_object_set_new(stats, "files_held", json_integer((json_int_t)run->files_held));
     (void)json_object_set_new(stats, "start_ms", milliseconds(run->zero));
     (void)json_object_set_new(stats, "settled_at_ms", run->settled ? milliseconds(run->settled_at) : json_null());
-    if (run->settled && !sim_cluster_any_meta_is_up(run->cluster) && sim_nemesis_touches_metadata(run->nemesis, 0))
+    if (run->settled && !sim_operator_has_finished(run->admin) && !sim_cluster_any_meta_is_up(run->cluster) &&
+        sim_nemesis_touches_metadata(run->nemesis, 0))
         (void)json_object_set_new(stats, "metadata_down", json_true());
     const struct sim_risk_figures risk = sim_copies_risk(run->copies);
 

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/meta/state/namespace.h"
+#include "sim/nemesis/lasting.h"
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/nemesis/serving.h"
@@ -30,6 +31,8 @@ struct judging {
 
 static void gap_add(struct gap *gap, const struct sim_audit_file *file)
 {
+    if (file->trashed == 0 && (file->path->is_rolled_back || file->path->finding == SIM_FINDING_LOST))
+        return; /* it counts as lost */
     if (gap->count++ == 0)
         gap->example = file->path->name;
 }
@@ -76,6 +79,14 @@ static void verify(struct sim_run *run, const struct sim_audit_file *file)
     }
 }
 
+static bool has_other_content(const struct sim_run *run, const struct sim_audit_file *file)
+{
+    const struct meta_namespace *ns = sim_audit_namespace(run);
+
+    return file->trashed == 0 && ns != NULL &&
+           meta_version_is_public(meta_namespace_current(ns, file->path->name, strlen(file->path->name)));
+}
+
 /* Each name counts once. Its current version is reported rather than one in the trash. */
 static void lose(struct sim_run *run, const struct sim_audit_file *file, enum dfs_status status)
 {
@@ -97,6 +108,8 @@ static void lose(struct sim_run *run, const struct sim_audit_file *file, enum df
     struct sim_unread *unread = &run->unread[path->unread - 1];
 
     *unread = (struct sim_unread){.path = path->name, .trashed = file->trashed, .status = status};
+    if (status == DFS_NOT_FOUND && has_other_content(run, file))
+        unread->status = DFS_DATA_LOST;
     if (path->unread <= SIM_UNREAD_SHOWN_MAX)
         sim_audit_cause(run, version_of(run, file), status == DFS_NOT_FOUND, unread->cause, sizeof unread->cause);
 }
@@ -160,6 +173,8 @@ static void judge_failure(struct judging *judging, const struct sim_audit_file *
     if (!file->is_asked || needs_upgrade(run, file)) {
         if (loss == SIM_LOSS_GONE)
             lose(run, file, DFS_DATA_LOST);
+        else if (sim_audit_namespace(run) == NULL && run->cluster->log == NULL && sim_lasting_is_wiped(run, 1))
+            lose(run, file, DFS_NOT_FOUND);
         else
             gap_add(file->is_asked ? &judging->too_old : &judging->cut_off, file);
         return;
@@ -233,10 +248,14 @@ static void judge_unsampled(struct judging *judging, const struct sim_audit_file
 
     DFS_ASSERT(version != NULL);
     for (uint32_t i = 0; i < version->blocks_count; i++) {
-        if (version->blocks[i] != NULL && !is_served(judging, version->blocks[i])) {
+        if (version->blocks[i] == NULL || is_served(judging, version->blocks[i]))
+            continue;
+        /* As for a failed read: the servers are sound, and the clients are at fault. */
+        if (!judging->readers->untouched && loss_of(judging->run, file) == SIM_LOSS_NONE)
+            gap_add(&judging->cut_off, file);
+        else
             lose(judging->run, file, DFS_DATA_LOST);
-            return;
-        }
+        return;
     }
     gap_add(&judging->unsampled, file);
 }
@@ -303,5 +322,8 @@ void sim_audit_judge(struct sim_run *run, enum sim_audit_pass pass, const struct
         if (run->ledger.paths[i]->is_misread)
             lose(run, &(struct sim_audit_file){.path = run->ledger.paths[i]}, DFS_NOT_FOUND);
     }
+    if (list->count > 0 && sim_lasting_metadata_is_damaged(run))
+        sim_run_unchecked(run, "metadata",
+                          "the disk of the only metadata server is damaged, so files may not survive its restart");
     report_gaps(&judging, pass);
 }

@@ -2,6 +2,7 @@
 #include "sim/run/audit_internal.h"
 
 #include "core/base/mem.h"
+#include "sim/nemesis/lasting.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/console.h"
 #include "sim/workload/workload.h"
@@ -48,8 +49,9 @@ static bool reaches_metadata(struct sim_run *run, uint32_t client)
 void sim_audit_readers_choose(struct sim_run *run, struct sim_audit_readers *readers)
 {
     const uint32_t first = 2 + run->cluster->options.data;
+    const bool has_lost_accounts = sim_lasting_is_wiped(run, sim_host_index(run->cluster->auth_primary->host));
 
-    *readers = (struct sim_audit_readers){.untouched = run->settled};
+    *readers = (struct sim_audit_readers){.untouched = run->settled && !has_lost_accounts};
     for (uint32_t i = 0; i < run->cluster->options.clients && !sim_nemesis_touches_metadata(run->nemesis, 0); i++) {
         if (!sim_nemesis_touches(run->nemesis, first + i, 0))
             readers->clients[readers->count++] = i;

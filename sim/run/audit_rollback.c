@@ -11,6 +11,8 @@
 struct mark {
     struct sim_path *path;
     struct dfs_id found; /* the older file at the path; zeros: none */
+    uint64_t entry;      /* its inode, which an edit keeps; 0: none */
+    bool is_dormant;     /* `found` was replaced or removed, but may be restored */
 };
 
 struct state {
@@ -22,6 +24,10 @@ struct state {
     dfs_time_ns lacks_from;        /* the new disk lacks the changes since then; DFS_NEVER: none */
     bool has_new_disk;             /* its namespace has not been compared yet */
     bool has_changed;
+    struct dfs_id *edits; /* the files of commits that keep a part of the previous content */
+    size_t edits_count;
+    dfs_time_ns other_change_at; /* the last request for a change that stores no content; 0: none */
+    bool lacks_other_changes;
 };
 
 static const struct meta_version *version_at(const struct meta_namespace *ns, const char *name)
@@ -41,13 +47,22 @@ static struct dfs_id file_at(const struct meta_namespace *ns, const char *name)
 
 /* Marking ---------------------------------------------------------------------------------------------------------- */
 
+static void follow(struct mark *mark, const struct meta_version *version)
+{
+    if (version == NULL)
+        return;
+    mark->found = version->file.id;
+    mark->entry = version->entry;
+}
+
 static void mark(struct state *state, const struct meta_namespace *ns, struct sim_path *path)
 {
     if (state->count == state->room) {
         state->room = 2 * state->room + 16;
         state->marks = dfs_realloc_array(state->marks, state->room, sizeof *state->marks);
     }
-    state->marks[state->count++] = (struct mark){.path = path, .found = file_at(ns, path->name)};
+    state->marks[state->count] = (struct mark){.path = path};
+    follow(&state->marks[state->count++], version_at(ns, path->name));
 }
 
 static void mark_by_ledger(struct sim_run *run, struct state *state, const struct meta_namespace *ns)
@@ -116,19 +131,43 @@ static bool has_name(const struct meta_namespace *ns, const struct dfs_id *file)
     return version != NULL && version->path != 0 && version->trash == 0;
 }
 
+/* A new file is committed as an edit too, but has another inode. `version` may be NULL. */
+static bool is_edit_of(const struct state *state, const struct meta_version *version, const struct mark *mark)
+{
+    if (version == NULL || version->entry != mark->entry)
+        return false;
+    for (size_t i = state->edits_count; i-- > 0;) {
+        if (dfs_id_equal(&state->edits[i], &version->file.id))
+            return true;
+    }
+    return false;
+}
+
+/* Follows the older content. Returns false if it cannot come back. */
 static bool stays(const struct sim_run *run, const struct state *state, const struct meta_namespace *ns,
                   struct mark *mark)
 {
+    const struct meta_version *current = version_at(ns, mark->path->name);
     const struct dfs_id now = file_at(ns, mark->path->name);
 
-    if (dfs_id_equal(&now, &mark->found))
+    if (dfs_id_equal(&now, &mark->found)) {
+        mark->is_dormant = false;
         return true;
+    }
     if (state->has_new_disk)
         return false;
+    const struct meta_version *renamed =
+        dfs_id_is_zero(&now) && mark->entry != 0 ? meta_namespace_entry(ns, mark->entry) : NULL;
+
+    if (!mark->is_dormant && is_edit_of(state, renamed, mark))
+        follow(mark, renamed);
     if (dfs_id_is_zero(&now))
-        return has_name(ns, &mark->found); /* the older content was only renamed */
-    mark->found = now;
-    return is_only_appended(&run->ledger, mark->path);
+        mark->is_dormant |= !has_name(ns, &mark->found); /* otherwise it was only renamed */
+    else if (!mark->is_dormant && (is_edit_of(state, current, mark) || is_only_appended(&run->ledger, mark->path)))
+        follow(mark, current);
+    else
+        mark->is_dormant = true;
+    return !mark->is_dormant || meta_namespace_file(ns, &mark->found) != NULL;
 }
 
 static void review(struct sim_run *run, struct state *state, const struct meta_namespace *ns)
@@ -165,6 +204,7 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
         state->backup = run->cluster->meta.disk;
         state->restored_at = sim_world_now(run->world);
         state->lacks_from = dfs_time_min(state->lacks_from, sim_nemesis_taken_at(run->nemesis, index));
+        state->lacks_other_changes |= state->other_change_at > state->lacks_from;
         state->has_new_disk = true;
         run->rolled_back_at = sim_world_now(run->world);
     } else if (!begins && state->backup != NULL && state->backup != run->cluster->meta.disk) {
@@ -172,9 +212,34 @@ static void on_fault(struct sim_run *run, void *arg, size_t index, const struct 
         state->backup = NULL;
         state->count = 0;
         state->lacks_from = fault->restored ? state->restored_at : DFS_NEVER;
+        state->lacks_other_changes = state->other_change_at > state->lacks_from;
         state->has_new_disk = true;
         run->rolled_back_at = sim_world_now(run->world);
     }
+}
+
+/* libdfs commits its edits as replacements. */
+static void on_commit(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    struct state *state = arg;
+    const struct dfs_m_put_commit *commit = state->count > 0 ? sim_seen_body(run, seen) : NULL;
+    bool is_of_mount = false;
+
+    (void)when;
+    if (commit == NULL || commit->edit.kind == DFS_EDIT_NONE)
+        return;
+    for (uint32_t i = 0; i < run->cluster->options.mounts; i++)
+        is_of_mount |= run->cluster->clients[i].host == seen->message->from;
+    if (commit->edit.kind == DFS_EDIT_REPLACE && (is_of_mount || commit->edit.merges != 0))
+        return;
+    state->edits = dfs_realloc_array(state->edits, state->edits_count + 1, sizeof *state->edits);
+    state->edits[state->edits_count++] = commit->file;
+}
+
+static void on_other_change(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    (void)seen, (void)when;
+    ((struct state *)arg)->other_change_at = sim_world_now(run->world);
 }
 
 static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
@@ -200,11 +265,14 @@ static void end(struct sim_run *run, void *arg, bool settled)
     const struct meta_namespace *ns = sim_audit_namespace(run);
 
     (void)settled;
+    if (state->lacks_other_changes)
+        sim_run_unchecked(run, "rollback",
+                          "the backup may lack changes of directories, attributes or names; only files were compared");
     if (ns == NULL)
         return;
     review(run, state, ns);
     for (size_t i = 0; i < state->count; i++)
-        state->marks[i].path->is_rolled_back = true;
+        state->marks[i].path->is_rolled_back |= !state->marks[i].is_dormant;
 }
 
 static void init(struct sim_run *run, void *arg)
@@ -217,7 +285,19 @@ static void close_state(struct sim_run *run, void *arg)
 {
     (void)run;
     dfs_free(((struct state *)arg)->marks);
+    dfs_free(((struct state *)arg)->edits);
 }
+
+static const struct sim_message_hook messages[] = {
+    {DFS_MSG_PUT_COMMIT, SIM_DELIVERED | SIM_BLIND, on_commit},
+    {DFS_MSG_MAKE, SIM_DELIVERED | SIM_BLIND, on_other_change},
+    {DFS_MSG_MAKE_SPECIAL, SIM_DELIVERED | SIM_BLIND, on_other_change},
+    {DFS_MSG_SET_ATTRIBUTES, SIM_DELIVERED | SIM_BLIND, on_other_change},
+    {DFS_MSG_SET_XATTR, SIM_DELIVERED | SIM_BLIND, on_other_change},
+    {DFS_MSG_RENAME, SIM_DELIVERED | SIM_BLIND, on_other_change},
+    {DFS_MSG_REMOVE, SIM_DELIVERED | SIM_BLIND, on_other_change},
+    {DFS_MSG_UNLINK, SIM_DELIVERED | SIM_BLIND, on_other_change},
+};
 
 static const struct sim_hooks hooks = {
     .init = init,
@@ -225,6 +305,8 @@ static const struct sim_hooks hooks = {
     .traces = 1u << DFS_TRACE_COMMITTED | 1u << DFS_TRACE_REMOVED | 1u << DFS_TRACE_MOVED | 1u << DFS_TRACE_LINKED |
               1u << DFS_TRACE_UNLINKED | 1u << DFS_TRACE_EXCHANGED,
     .trace = on_trace,
+    .messages = messages,
+    .messages_count = sizeof messages / sizeof messages[0],
     .steps = 1u << DFS_ROLE_META,
     .after_step = after_step,
     .fault = on_fault,

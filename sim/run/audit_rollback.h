@@ -2,8 +2,8 @@
  * audit_rollback.h - finds the acknowledged names that a metadata backup has taken back.
  *
  * When the metadata server is ready on an older copy of its disk, each name that is missing or has older content is
- * marked. The mark stays until the name is written again or its older content is removed. A refused change or an APPEND
- * does neither.
+ * marked. The mark stays until the whole content is replaced or removed, and returns if that content is restored. A
+ * refused change, an APPEND or an edit in place keeps it. Other changes that the backup lacks are listed as unchecked.
  */
 #ifndef DFS_SIM_RUN_AUDIT_ROLLBACK_H
 #define DFS_SIM_RUN_AUDIT_ROLLBACK_H

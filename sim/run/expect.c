@@ -2,7 +2,9 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/meta/state/namespace.h"
 #include "sim/replicas/copies.h"
+#include "sim/run/audit_internal.h"
 #include "sim/run/balance.h"
 #include "sim/run/drain.h"
 #include "sim/world/listen.h"
@@ -51,6 +53,7 @@ struct state {
     char message[MESSAGE_BYTES];
     struct sim_copies_count copies; /* REPLICATED: the last count */
     dfs_time_ns looked_at;          /* and its time */
+    const char *obstacle;           /* why that count proves nothing; NULL: it does */
     struct reading *readings;       /* READABLE */
     size_t readings_count;
     size_t readings_next;
@@ -246,6 +249,37 @@ static bool are_servers_missing(const struct sim_run *run, uint32_t active)
     return active < running && active < (uint32_t)run->cluster->options.settings.replication;
 }
 
+static void note_unfinished_replication(void *arg, const struct sim_begun_fault *begun)
+{
+    *(bool *)arg |= begun->fault->kind == SIM_FAULT_REPLICATION && begun->effect == 0;
+}
+
+/* The model keeps the versions that a rollback has taken, and their replicas stay on the disks for a while. */
+static bool is_forgotten(const struct sim_run *run, const char *path)
+{
+    const struct meta_namespace *ns = sim_audit_namespace(run);
+
+    if (ns == NULL || !sim_nemesis_may_have_lost_changes(run->nemesis))
+        return false;
+    const struct meta_version *stored = meta_namespace_current(ns, path, strlen(path));
+    const struct sim_version *version = stored == NULL ? NULL : sim_copies_version_of(run->copies, &stored->file.id);
+
+    return stored == NULL || (version != NULL && version->removed);
+}
+
+static const char *obstacle_of(const struct sim_run *run, const struct sim_expect *expect)
+{
+    bool is_unfinished = false;
+
+    if (sim_nemesis_is_commanding(run->nemesis))
+        sim_nemesis_each(run->nemesis, note_unfinished_replication, &is_unfinished);
+    if (is_unfinished)
+        return "the command of a \"replication\" fault had not finished by the deadline; choose a later \"by\"";
+    if (!expect->all && is_forgotten(run, expect->path))
+        return "the metadata server does not have the acknowledged version of this file";
+    return NULL;
+}
+
 /* Counts the replicas on servers that can serve them. Keeps `at` at the time since which there have been enough. */
 static void count_replicas(struct state *state, bool is_final)
 {
@@ -255,7 +289,8 @@ static void count_replicas(struct state *state, bool is_final)
 
     state->looked_at = sim_run_time(run);
     state->ok = false;
-    if (is_final || !state->expect->all || !sim_copies_still_miss(run)) {
+    state->obstacle = obstacle_of(run, state->expect);
+    if (state->obstacle == NULL && (is_final || !state->expect->all || !sim_copies_still_miss(run))) {
         (void)sim_serving_members(run, &serving);
         sim_copies_look_on(run, path_of(state->expect), &serving, &state->copies);
         state->ok = state->copies.under == 0 && (is_final || !are_servers_missing(run, state->copies.active)) &&
@@ -662,7 +697,7 @@ static void decide_replicated(struct state *state)
     if (state->ok && state->looked_at < by)
         count_replicas(state, true);
     /* Without any block it could not fail (why_vacuous). */
-    state->ok = state->ok || (state->expect->all && state->copies.blocks == 0);
+    state->ok = state->ok || (state->expect->all && state->copies.blocks == 0 && state->obstacle == NULL);
     state->ok = state->ok && is_after_faults(run, state->at) && state->at <= by;
     if (state->ok)
         return;
@@ -671,6 +706,14 @@ static void decide_replicated(struct state *state)
                        "the last fault starts or ends at %.3f s, so replication cannot be checked by %.3f s; choose a "
                        "later \"by\"",
                        (double)run->fault_last / 1e9, (double)by / 1e9);
+        return;
+    }
+    if (state->obstacle != NULL) {
+        (void)snprintf(state->message, sizeof state->message, "%s", state->obstacle);
+        return;
+    }
+    if (!state->expect->all && count->blocks == 0 && !sim_copies_knows(run, state->expect->path)) {
+        (void)snprintf(state->message, sizeof state->message, "no acknowledged file existed at this path");
         return;
     }
     if (count->under == 0) {
@@ -762,13 +805,29 @@ static void decide_event(struct state *state)
                           expect->line);
 }
 
+/* NULL: the run has left nothing of this kind unchecked. */
+static const char *unchecked_text(const struct sim_run *run, const char *what)
+{
+    for (size_t i = 0; i < run->unchecked_count; i++) {
+        if (strcmp(run->unchecked[i].what, what) == 0)
+            return run->unchecked[i].text;
+    }
+    return NULL;
+}
+
 static void decide_lost(struct state *state)
 {
     const struct sim_run *run = state->expects->run;
     const char *path = state->expect->path;
+    const char *doubt = unchecked_text(run, "metadata");
 
     if (path[0] == '\0') {
         decide_count(state, run->unread_count, "acknowledged files could not be read at the end");
+        if (state->ok && doubt != NULL && state->expect->line > 0 &&
+            (uint64_t)state->expect->at_most < run->ledger.paths_count) {
+            state->ok = false;
+            (void)snprintf(state->message, sizeof state->message, "the losses cannot be counted: %s", doubt);
+        }
         return;
     }
     for (size_t i = 0; i < run->unread_count; i++)
@@ -858,14 +917,27 @@ static bool has_status(const struct sim_expect *expect, enum dfs_status status)
     return false;
 }
 
-bool sim_expect_means_loss(const struct sim_scenario *scenario, const char *path)
+static bool has_found_loss(const struct sim_scenario *scenario, const struct sim_ledger *ledger, const char *id)
+{
+    for (uint64_t i = 1; i <= ledger->operations_count; i++) {
+        const struct sim_operation *operation = sim_ledger_operation(ledger, i);
+
+        if (operation != NULL && operation->step < scenario->works_count && operation->status == DFS_DATA_LOST &&
+            strcmp(scenario->works[operation->step].id, id) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool sim_expect_means_loss(const struct sim_scenario *scenario, const struct sim_ledger *ledger, const char *path)
 {
     for (size_t i = 0; i < scenario->expects_count; i++) {
         const struct sim_expect *expect = &scenario->expects[i];
 
         if ((expect->kind == SIM_EXPECT_LOST && (expect->path[0] == '\0' || strcmp(expect->path, path) == 0)) ||
             (expect->kind == SIM_EXPECT_OPERATION && has_status(expect, DFS_DATA_LOST) &&
-             is_step_of(scenario, expect->id, path)))
+             is_step_of(scenario, expect->id, path) &&
+             (ledger == NULL || has_found_loss(scenario, ledger, expect->id))))
             return true;
     }
     return false;
@@ -874,7 +946,7 @@ bool sim_expect_means_loss(const struct sim_scenario *scenario, const char *path
 bool sim_expects_miss_a_loss(const struct sim_run *run)
 {
     for (size_t i = 0; i < run->unread_count; i++) {
-        if (!sim_expect_means_loss(run->scenario, run->unread[i].path))
+        if (!sim_expect_means_loss(run->scenario, &run->ledger, run->unread[i].path))
             return true;
     }
     return false;
@@ -903,7 +975,7 @@ static void judge_unread(struct sim_run *run)
         const struct sim_unread *unread = &run->unread[i];
         const char *status = dfs_status_name(unread->status);
 
-        if (sim_expect_means_loss(run->scenario, unread->path))
+        if (sim_expect_means_loss(run->scenario, &run->ledger, unread->path))
             continue;
         if (count++ < NAMED_MAX &&
             used + strlen(unread->path) + strlen(status) + sizeof ",  ( in the trash)" < sizeof names)
@@ -966,7 +1038,10 @@ static void why_vacuous(struct state *state, char *text, size_t room)
         return;
     case SIM_EXPECT_LOST:
         if (run->settled && run->audited + run->audited_trash + run->unread_count == 0 && !run->options.no_audit)
-            (void)snprintf(text, room, "no file was stored successfully, so none could be lost");
+            (void)snprintf(text, room, "%s",
+                           unchecked_text(run, "files") != NULL
+                               ? "no file could be read back"
+                               : "no file was stored successfully, so none could be lost");
         return;
     case SIM_EXPECT_OPERATIONS:
         sim_expect_operations_vacuity(expect, &state->service, run->scenario->duration_ns, text, room);

@@ -29,9 +29,9 @@ bool sim_expect_wants_all_verified(const struct sim_scenario *scenario);
 /* Whether the result of an `event` expectation can still change within its window, after `count` events. */
 bool sim_expect_awaits_events(const struct sim_expect *expect, uint64_t count, dfs_time_ns now);
 
-/* Whether the scenario allows the loss of the file at this path. It does so by "lost", or by a step that should end
- * with DATA_LOST. */
-bool sim_expect_means_loss(const struct sim_scenario *scenario, const char *path);
+/* Whether the scenario allows the loss of the file at this path. It does so by "lost", or by a step that may end with
+ * DATA_LOST and has done so in `ledger`. With NULL for `ledger`, the outcome of the step is still open. */
+bool sim_expect_means_loss(const struct sim_scenario *scenario, const struct sim_ledger *ledger, const char *path);
 
 /* For expectations about all operations of a kind (`operations`): whether this one counts, the time within which its answer
  * must come, and whether clients were served as expected. If not, `text` says why. */

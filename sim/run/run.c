@@ -555,6 +555,39 @@ static void upgrades_vacuity(struct sim_run *run)
                         "no host was upgraded: an upgrade needs a restart after the time given in \"upgraded\"");
 }
 
+static bool is_within(const char *path, const char *directory)
+{
+    const size_t bytes = strlen(directory);
+
+    return strncmp(path, directory, bytes) == 0 && (path[bytes] == '/' || path[bytes] == '\0');
+}
+
+/* Programs such as `untar` write below the path that the ledger has for them. */
+static bool is_quota_used(const struct sim_run *run, const struct sim_quota *quota)
+{
+    bool is_used = strcmp(quota->account, "admin") == 0;
+
+    for (uint32_t i = 0; i < run->cluster->options.clients; i++)
+        is_used |= strcmp(quota->account, sim_host_name(run->cluster->clients[i].host)) == 0;
+    for (size_t i = 0; i < run->ledger.paths_count && quota->directory[0] != '\0'; i++) {
+        const char *path = run->ledger.paths[i]->name;
+
+        is_used |= is_within(path, quota->directory) || is_within(quota->directory, path);
+    }
+    return is_used;
+}
+
+static void quotas_vacuity(struct sim_run *run)
+{
+    for (size_t i = 0; i < run->scenario->faults_count && !is_generated(run->scenario); i++) {
+        const struct sim_fault *fault = &run->scenario->faults[i];
+
+        if (fault->kind == SIM_FAULT_QUOTA && fault->line > 0 && !fault->is_again && !is_quota_used(run, &fault->quota))
+            sim_run_verdict(run, SIM_VACUOUS, "fault %zu (line %u, quota) limits nothing: no client uses this %s", i,
+                            fault->line, fault->quota.account[0] != '\0' ? "account" : "directory");
+    }
+}
+
 /* These steps predict exact replies, so they run only if nothing has gone wrong. */
 static void run_final_steps(struct sim_run *run, bool audits)
 {
@@ -592,6 +625,7 @@ static void conclude(struct sim_run *run, bool is_stuck)
     sim_nemesis_vacuity(run->nemesis);
     sim_workload_vacuity(run->workload);
     upgrades_vacuity(run);
+    quotas_vacuity(run);
     if (audits)
         sim_audit(run, SIM_AUDIT_TRASH);
     run_final_steps(run, audits);

@@ -751,13 +751,43 @@ static enum dfs_status check_mounts(struct dfs_key_reader *reader, const struct 
     return DFS_OK;
 }
 
-/* Refuses faults and triggers of a journal that is not there. */
+static bool rolls_back_all_metadata(const struct sim_scenario *scenario, const struct sim_fault *fault)
+{
+    const struct sim_host_counts counts = sim_scenario_hosts(scenario);
+    struct sim_host_set hosts = {{0}};
+    bool has_all = fault->kind == SIM_FAULT_START_ON && fault->disk == SIM_START_OLDER;
+
+    if (has_all)
+        sim_host_refs_expand(&fault->hosts, counts, &hosts);
+    for (uint32_t i = 0; i < sim_metas_count(counts); i++)
+        has_all = has_all && sim_host_set_has(&hosts, sim_host_meta(counts, i));
+    return has_all;
+}
+
+/* The checkers assume that etcd or a metadata server keeps what was acknowledged. */
+static bool loses_all_journals(const struct sim_scenario *scenario)
+{
+    bool loses_etcd = false;
+    bool loses_disks = false;
+
+    for (const struct sim_fault *fault = scenario->faults; fault < scenario->faults + scenario->faults_count; fault++) {
+        loses_etcd |= fault->kind == SIM_FAULT_JOURNAL && fault->journal == SIM_JOURNAL_RECOVERED;
+        loses_disks |= rolls_back_all_metadata(scenario, fault);
+    }
+    return loses_etcd && loses_disks;
+}
+
+/* Refuses faults and triggers of a journal that is not there, and faults of it that cannot be judged. */
 static enum dfs_status check_journal(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                      const struct sim_scenario *scenario)
 {
     const struct dfs_json_node *list = dfs_json_get(reader->doc, object, "faults");
     const struct dfs_json_node *node = list != NULL ? dfs_json_first(reader->doc, list) : NULL;
 
+    if (node != NULL && scenario->faults_count > 0 && scenario->cluster.metadata > 1 && loses_all_journals(scenario))
+        return dfs_key_refuse(reader, list,
+                              "cannot both lose etcd and give all metadata servers older disks; to test a backup, use "
+                              "one metadata server and \"restored\"");
     for (size_t i = 0; i < scenario->faults_count && node != NULL && scenario->cluster.metadata == 1;
          i++, node = dfs_json_next(reader->doc, node)) {
         const struct sim_fault *fault = &scenario->faults[i];

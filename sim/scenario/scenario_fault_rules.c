@@ -1,6 +1,7 @@
 /* scenario_fault_rules.c - checks that the keys of a fault (scenario_faults.c) are consistent, and sets defaults. */
 #include "sim/scenario/scenario_internal.h"
 
+#include "core/meta/state/namespace.h"
 #include "core/wire/message.h"
 
 #include <string.h>
@@ -282,6 +283,8 @@ static enum dfs_status check_quota(struct dfs_key_reader *reader, const struct d
 {
     if ((quota->directory[0] == '\0') == (quota->account[0] == '\0'))
         return dfs_key_refuse(reader, value, "requires either \"directory\" or \"account\"");
+    if (quota->directory[0] != '\0' && !meta_path_is_valid(quota->directory, strlen(quota->directory)))
+        return dfs_key_refuse(reader, value, "\"directory\" must be a path such as \"a/b\", without a leading slash");
     if (!quota->bytes_seen && !quota->files_seen)
         return dfs_key_refuse(reader, value, "requires \"size\" or \"files\"; use \"for\" to remove a quota again");
     return DFS_OK;

@@ -54,6 +54,7 @@ struct state {
     struct totals totals;
     struct sim_causes causes;
     struct sim_exemption_counts exemptions;
+    json_t *unchecked; /* for each key of a result's `unchecked`, the number of passes that have it */
     struct sim_coverage *coverage;
     FILE *coverage_file;    /* opened at the start, because a mistake in its name should not show after an hour */
     struct sim_junit junit; /* used when the sweep writes a report */
@@ -107,10 +108,16 @@ static char *facts_of(const json_t *result)
     char *text = NULL;
     size_t count = 0;
     FILE *lines = open_memstream(&text, &count);
+    const char *what;
+    json_t *words;
 
     DFS_ASSERT(lines != NULL);
     sim_report_times(lines, "", json_object_get(result, "operations"));
     sim_report_without(lines, "without ", json_object_get(result, "without"));
+    json_object_foreach(json_object_get(result, "unchecked"), what, words)
+    {
+        (void)fprintf(lines, "unchecked %s\n", json_is_string(words) ? json_string_value(words) : what);
+    }
     sim_report_notes(lines, "note ", result);
     (void)fclose(lines);
     return text;
@@ -186,6 +193,32 @@ static void add_up(struct totals *totals, const json_t *result, enum sim_verdict
     totals->seen[verdict] = true;
 }
 
+static void count_unchecked(json_t *counts, const json_t *result)
+{
+    json_t *unchecked = json_object_get(result, "unchecked");
+
+    for (void *at = json_object_iter(unchecked); at != NULL; at = json_object_iter_next(unchecked, at)) {
+        const char *what = json_object_iter_key(at);
+
+        (void)json_object_set_new(counts, what, json_integer((json_int_t)figure(counts, what) + 1));
+    }
+}
+
+static void print_unchecked(json_t *counts, FILE *out)
+{
+    const char *separator = "passes that left something unchecked: ";
+    const char *what;
+    json_t *count;
+
+    json_object_foreach(counts, what, count)
+    {
+        (void)fprintf(out, "%s%s %lld", separator, what, (long long)json_integer_value(count));
+        separator = ", ";
+    }
+    if (json_object_size(counts) > 0)
+        (void)fputc('\n', out);
+}
+
 static void annotate(const struct state *state, const struct sim_cause *cause)
 {
     const struct sim_source *source = state->sweep->sources;
@@ -254,8 +287,10 @@ static void take_outcome(struct state *state, struct worker *worker, json_t *out
     sim_exemption_counts_add(&state->exemptions, result, repeat);
     if (state->coverage != NULL)
         (void)sim_coverage_merge(state->coverage, json_object_get(outcome, "coverage"), job->seed, repeat);
-    if (cause == NULL)
+    if (cause == NULL) {
+        count_unchecked(state->unchecked, result);
         return;
+    }
     tell_failure(state, job, result, cause->count == 1);
     if (state->sweep->stop_at_first)
         state->stopped = true;
@@ -458,6 +493,7 @@ static void summarise(const struct state *state)
 
         (void)json_object_set_new(summary, "causes", causes_json(state));
         (void)json_object_set_new(summary, "exemptions", sim_exemption_counts_json(&state->exemptions));
+        (void)json_object_set(summary, "unchecked", state->unchecked);
         (void)json_object_set_new(summary, "mistakes", mistakes_json(state->sweep));
         (void)json_dumpf(summary, stdout, JSON_COMPACT);
         (void)putchar('\n');
@@ -465,6 +501,7 @@ static void summarise(const struct state *state)
         return;
     }
     sim_exemption_counts_print(&state->exemptions, stdout);
+    print_unchecked(state->unchecked, stdout);
     if (state->causes.count < totals->failed)
         print_causes(state, stdout);
     if (sim_annotate_wanted())
@@ -493,6 +530,7 @@ static bool open_outputs(struct state *state)
     }
     if (sweep->coverage_file != NULL)
         state->coverage = sim_coverage_new();
+    state->unchecked = json_object();
     return true;
 }
 
@@ -506,6 +544,7 @@ static int close_outputs(struct state *state)
     int code = 0;
 
     DFS_ASSERT(lines != NULL);
+    print_unchecked(state->unchecked, lines);
     print_causes(state, lines);
     (void)fclose(lines);
     if (sweep->junit_file != NULL &&
@@ -523,6 +562,7 @@ static int close_outputs(struct state *state)
         }
         sim_coverage_free(state->coverage);
     }
+    json_decref(state->unchecked);
     return code;
 }
 

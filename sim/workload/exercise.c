@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/files/files_internal.h"
+#include "sim/nemesis/lasting.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/exemptions.h"
 
@@ -39,7 +40,8 @@ static bool is_healthy(const struct sim_run *run)
             return false;
     }
     return is_reachable(run, 0) && is_reachable(run, 1) && !sim_nemesis_was_outdated(run->nemesis, 0) &&
-           !sim_nemesis_destroyed_metadata(run->nemesis);
+           !sim_nemesis_destroyed_metadata(run->nemesis) && !sim_lasting_has_quota(run, "c1") &&
+           !sim_lasting_has_quota(run, "c2");
 }
 
 /* Leaks ------------------------------------------------------------------------------------------------------------ */

@@ -292,6 +292,8 @@ static void drop_calls(struct sim_kernel *kernel)
 void sim_kernel_down(struct sim_kernel *kernel)
 {
     kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
+    kernel->dropped += kernel->queued;
+    kernel->queued = 0;
     dfs_list_each(at, &kernel->timers) dfs_container_of(at, struct timer, link)->fire = NULL;
     dfs_list_each(at, &kernel->calls)
     {

@@ -51,6 +51,8 @@ struct sim_kernel {
     dfs_time_ns queued_since; /* DFS_NEVER: the write-behind queue is empty */
     dfs_time_ns lost_since;
     uint64_t queue_errors;
+    uint64_t queued;  /* changes in the write-behind queue */
+    uint64_t dropped; /* those that have failed, or were queued when the mount went down */
     uint64_t clock;   /* orders requests and changes of the caches */
     bool is_running;  /* calls are being advanced further up the stack */
     bool has_garbage; /* an inode may have lost its last user */

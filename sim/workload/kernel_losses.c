@@ -25,17 +25,34 @@ static void after_step(struct sim_run *run, void *state, struct sim_host *host, 
     /* The exerciser judges the losses that it causes. */
     if (files->queue.errors > kernel->queue_errors && kernel->take == NULL) {
         kernel->lost_since = dfs_time_min(kernel->lost_since, kernel->queued_since);
+        kernel->dropped += files->queue.errors - kernel->queue_errors;
         sim_nemesis_each(run->nemesis, note_fault, &has_fault);
         if (!has_fault && files->queue.error == DFS_IO && !run->options.no_checkers)
             sim_run_violation(run, "close_told", host, "write-behind lost a change, although no fault was injected");
     }
     kernel->queue_errors = files->queue.errors;
+    kernel->queued = files->queue.count;
     kernel->queued_since = files->queue.count == 0 ? DFS_NEVER : dfs_time_min(kernel->queued_since, now_of(kernel));
+}
+
+/* These changes were not acknowledged, so they are no loss. But their programs have seen them succeed. */
+static void end(struct sim_run *run, void *state, bool settled)
+{
+    struct sim_kernel *const *kernels = state;
+    uint64_t count = 0;
+
+    (void)settled;
+    for (uint32_t i = 0; i < run->cluster->options.mounts; i++)
+        count += kernels[i] == NULL ? 0 : kernels[i]->dropped + kernels[i]->queued;
+    if (count > 0)
+        sim_run_unchecked(run, "write_behind",
+                          "write-behind has dropped or not confirmed %llu change%s that programs saw succeed",
+                          (unsigned long long)count, count == 1 ? "" : "s");
 }
 
 void sim_kernels_watch(struct sim_run *run, struct sim_kernel **kernels)
 {
-    static const struct sim_hooks hooks = {.steps = 1u << DFS_ROLE_CLIENT, .after_step = after_step};
+    static const struct sim_hooks hooks = {.steps = 1u << DFS_ROLE_CLIENT, .after_step = after_step, .end = end};
 
     if (run->scenario->cluster.mount.write_behind && sim_scenario_mounts(run->scenario) > 0)
         sim_run_listen(run, "write-behind", &hooks, kernels);

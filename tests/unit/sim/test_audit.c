@@ -167,7 +167,7 @@ static void a_backup_loses_newer_content_unless_it_is_written_again(void **state
     const struct writer editor = {"", TWICE("edit"), "f", 1};
     const struct writer again = {"", TWICE("edit") "," STEP("19s", "'edit':'f'"), "f", 1};
     const struct writer logger = {"", TWICE("log") "," STEP("19s", "'log':'f'"), "f", 1};
-    const struct outcome lost = {SIM_FAIL, 0, 1, DFS_NOT_FOUND};
+    const struct outcome lost = {SIM_FAIL, 0, 1, DFS_DATA_LOST};
 
     (void)state;
     assert_false(differs(&editor, BACKUP("3s"), "", lost));
@@ -187,20 +187,24 @@ static void a_backup_loses_newer_content_unless_it_is_written_again(void **state
 #define FEATURES ",'features':true"
 
 /* The backup is taken at 2 s, so it lacks the change at 3 s. `files` counts those that are still read back. */
-static const struct writer rolled_back[] = {
+static const struct writer older[] = {
     {"", BEFORE(PUT) WRITE(PUT), "f", 0},
     {"", BEFORE(PUT) WRITE(PUT) THEN("'get':'f'"), "f", 0},
     {"", BEFORE(APPEND) WRITE(APPEND), "f", 0},
     {"", BEFORE(APPEND) WRITE(APPEND) THEN(APPEND), "f", 0},
     {",'holds':{'files':3,'file':'1KB'}", WRITE("'put':'mix/1'"), "mix/1", 2},
+    {FEATURES,
+     BEFORE(SCRIPT("open b wc; write 0 64; close; open a wc; write 0 128; close")) WRITE(SCRIPT("rename b a")), "s/a",
+     1},
+};
+
+/* The same, but the name is missing at the end. */
+static const struct writer missing[] = {
     {"", BEFORE(PUT) WRITE(MOVE), "g", 1},
     {"", BEFORE(PUT) WRITE(RENAME), "g", 1},
     {"", BEFORE("'put':'d/f'") WRITE("'rename':'d','to_path':'e'"), "e/f", 1},
     {"", BEFORE(PUT) WRITE(PUT) THEN(RENAME), "f", 1},
     {FEATURES, BEFORE(SCRIPT("open a wc; write 0 64; close")) WRITE(SCRIPT("link a b")), "s/b", 1},
-    {FEATURES,
-     BEFORE(SCRIPT("open b wc; write 0 64; close; open a wc; write 0 128; close")) WRITE(SCRIPT("rename b a")), "s/a",
-     1},
     {"", BEFORE(PUT) WRITE(PUT) THEN(REMOVE), "f", 0}, /* it removes only the older version */
     /* The removal is refused with NOT_FOUND. */
     {"", BEFORE("'put':'x'") WRITE(PUT) THEN(REMOVE), "f", 1},
@@ -212,7 +216,9 @@ static void changes_that_a_backup_rolls_back_are_lost(void **state)
     unsigned wrong = 0;
 
     (void)state;
-    for (const struct writer *writer = rolled_back; writer < rolled_back + COUNT(rolled_back); writer++)
+    for (const struct writer *writer = older; writer < older + COUNT(older); writer++)
+        wrong += differs(writer, BACKUP("2s"), "", (struct outcome){SIM_FAIL, writer->files, 1, DFS_DATA_LOST});
+    for (const struct writer *writer = missing; writer < missing + COUNT(missing); writer++)
         wrong += differs(writer, BACKUP("2s"), "", (struct outcome){SIM_FAIL, writer->files, 1, DFS_NOT_FOUND});
     assert_int_equal(wrong, 0);
 }

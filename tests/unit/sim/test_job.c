@@ -197,6 +197,20 @@ static const char *written(const char *name)
 
 /* A client that is cut off from metadata waits in vain. Each form of the result says how long, and with which status it
  * ended. */
+static void a_sweep_counts_what_its_passes_left_unchecked(void **state)
+{
+    (void)state;
+    (void)file_with(
+        "gap.json",
+        "{\"dfs_scenario\":1,\"duration\":\"1s\",\"cluster\":{\"holds\":{\"files\":150,\"file\":\"1KB\"}}}");
+    assert_int_equal(command("sweep gap.json --seeds 1..2 --json --junit gaps"), 0);
+    json_t *summary = printed();
+
+    assert_int_equal(json_integer_value(json_object_get(json_object_get(summary, "unchecked"), "sample")), 2);
+    json_decref(summary);
+    assert_non_null(strstr(written("gaps"), "unchecked: sample 2"));
+}
+
 static void results_have_times_and_causes(void **state)
 {
     (void)state;
@@ -390,6 +404,7 @@ int main(void)
         cmocka_unit_test(two_runs_are_compared),
         cmocka_unit_test(exit_codes),
         cmocka_unit_test(a_sweep_sums_up),
+        cmocka_unit_test(a_sweep_counts_what_its_passes_left_unchecked),
         cmocka_unit_test(results_have_times_and_causes),
         cmocka_unit_test(a_failure_names_its_line),
         cmocka_unit_test(a_failure_that_needs_a_mode_shrinks_as_the_sweep_advises),

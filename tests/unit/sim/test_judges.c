@@ -563,6 +563,91 @@ static void a_loss_names_its_fault(void **state)
 #undef AFTER
 }
 
+#define SCENARIO(cluster, workload, faults, rest) \
+    "{'dfs_scenario':1,'duration':'20s','cluster':{'data':3,'clients':2" cluster "},'workload':[" workload \
+    "],'faults':[" faults "]" rest "}"
+#define EXPECT(list) ",'expect':[" list "]"
+#define VERIFIED EXPECT("{'verified':'all'}")
+#define PUT_F STEP("0s", "'put':'f'")
+#define LATER(words) "," STEP("16s", words)
+#define LAST(words) "," STEP("18s", words)
+
+static void only_new_content_cancels_a_rollback(void **state)
+{
+#define EDITED(cluster, later) \
+    SCENARIO(cluster, \
+             STEP("0s", CALLS("open a wc; write 0 4096; close")) THEN(CALLS("open a w; write 0 64; close")) later, \
+             ROLL_BACK, "")
+#define REPLACED(later) SCENARIO("", PUT_F THEN("'put':'f'") later, ROLL_BACK, "")
+#define OLDER(path) "{\"path\":\"" path "\",\"status\":\"DATA_LOST\""
+    (void)state;
+    shows(EDITED(FEATURES, LATER(CALLS("open a w; write 1024 8; close"))), SIM_FAIL, OLDER("s/a"));
+    shows(EDITED("", LATER(CALLS("open a w; write 1024 8; close"))), SIM_FAIL, OLDER("s/a"));
+    shows(EDITED(FEATURES, LATER(CALLS("open a w; truncate 2048; close"))), SIM_FAIL, OLDER("s/a"));
+    shows(EDITED(FEATURES, LATER(CALLS("rename a b; open b w; write 1024 8; close"))), SIM_FAIL, "\"path\":\"s/a\"");
+    shows(EDITED(FEATURES ",'mounts':1,'libdfs':true",
+                 ",{'at':'16s','client':'c2'," CALLS("open a w; write 1024 8; close") "}"),
+          SIM_FAIL, OLDER("s/a"));
+    shows(EDITED(FEATURES, LATER(CALLS("open a wt; write 0 8; close"))), SIM_PASS, "\"lost\":[]");
+    shows(REPLACED(LATER("'remove':'f'") LAST("'restore':'f'")), SIM_FAIL, OLDER("f"));
+    shows(REPLACED(LATER("'put':'f'")), SIM_PASS, "\"lost\":[]");
+    shows(REPLACED("," STEP("5s", "'stat':'f'")), SIM_FAIL, OLDER("f"));
+    shows(SCENARIO("", PUT_F THEN("'put':'f'"), ROLL_BACK ",{'at':'15s','crash':'clients'}", ""), SIM_FAIL,
+          "\"unchecked\":{}");
+#undef EDITED
+#undef REPLACED
+#undef OLDER
+}
+
+static void a_pass_hides_no_doubt(void **state)
+{
+#define NONE_LOST EXPECT("{'lost':{'at_most':0}}")
+    (void)state;
+    shows(SCENARIO("", PUT_F THEN("'mkdir':'d'"), ROLL_BACK, ""), SIM_PASS, "\"rollback\":");
+    shows(SCENARIO("", STEP("0s", "'mkdir':'d'"), ROLL_BACK, VERIFIED), SIM_PASS, "\"unchecked\":{}");
+    shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'2s','disk_full':'data'}", VERIFIED), SIM_FAIL,
+          "not confirmed 3 changes");
+    shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'2s','crash':'data','for':'9s'},{'at':'5s','crash':'c1'}",
+                   VERIFIED),
+          SIM_FAIL, "not confirmed 3 changes");
+    shows(SCENARIO("", PUT_F, AT("'disk_vanish':'meta'"), NONE_LOST), SIM_FAIL, "cannot be counted");
+    shows(SCENARIO("", PUT_F, AT("'disk_error':{'host':'meta'}"), VERIFIED), SIM_FAIL, "\"metadata\":");
+    shows(SCENARIO("", PUT_F, AT("'start_on':{'host':'meta','disk':'empty'}"), NONE_LOST), SIM_FAIL, "at most 0");
+    shows(
+        SCENARIO("", PUT_F THEN("'get':'f','id':'x'"), NEW_DISKS, EXPECT("{'operation':'x','is':['OK','DATA_LOST']}")),
+        SIM_FAIL, "cannot be read at the end");
+    shows(SCENARIO(FEATURES, PUT_F, AT("'replication':2"), EXPECT("{'replicated':'all','by':'10001ms'}")), SIM_FAIL,
+          "had not finished");
+    shows(SCENARIO(FEATURES, PUT_F, AT("'replication':2"), EXPECT("{'replicated':'all','by':'15s'}")), SIM_PASS, "");
+    shows(SCENARIO("", WRITE("'put':'f'"), ROLL_BACK, EXPECT("{'replicated':'f','by':'19s'},{'lost':'f'}")), SIM_FAIL,
+          "does not have the acknowledged version");
+    shows(SCENARIO("", PUT_F, AT("'quota':{'directory':'other','files':1}"), ""), SIM_VACUOUS, "limits nothing");
+    shows(SCENARIO("", PUT_F, AT("'quota':{'account':'nobody','files':1}"), ""), SIM_VACUOUS, "limits nothing");
+#undef NONE_LOST
+}
+
+static void a_lasting_fault_is_not_blamed_on_dfs(void **state)
+{
+#define QUOTA AT("'quota':{'account':'c1','files':1}")
+    (void)state;
+    shows(SCENARIO(FEATURES, PUT_F, QUOTA, ",'operator':{'quotas':5}"), SIM_PASS, "lasting quota");
+    shows(SCENARIO(FEATURES ",'mounts':2,'mount':{'exercise':2}", PUT_F, QUOTA, ""), SIM_PASS, "\"exercise\":");
+    shows(SCENARIO(",'holds':{'files':150,'file':'1KB'}", "", AT("'partition':['clients','data']"), ""), SIM_VACUOUS,
+          "\"lost\":[]");
+    shows(SCENARIO("", PUT_F, AT("'start_on':{'host':'auth','disk':'empty'}"), ""), SIM_VACUOUS, "\"lost\":[]");
+#undef QUOTA
+}
+
+static void a_reason_names_the_cause(void **state)
+{
+    (void)state;
+    shows(SCENARIO("", PUT_F, "", EXPECT("{'replicated':'g','by':'19s'}")), SIM_FAIL, "no acknowledged file existed");
+    shows(SCENARIO("", PUT_F, AT("'crash':'meta'"), EXPECT("{'lost':{'at_most':0}}")), SIM_VACUOUS,
+          "no file could be read back");
+    shows(SCENARIO("", PUT_F, "{'on':{'event':'put_acknowledged'},'after':'25s','crash':'d1'}", ""), SIM_VACUOUS,
+          "was triggered, but");
+}
+
 /* The repair of the other blocks cannot end within `settle`. */
 static void a_run_that_is_stuck_counts_its_losses(void **state)
 {
@@ -583,6 +668,10 @@ int main(void)
         cmocka_unit_test(files_of_scripts_are_audited),
         cmocka_unit_test(a_result_says_what_was_not_checked),
         cmocka_unit_test(a_loss_names_its_fault),
+        cmocka_unit_test(only_new_content_cancels_a_rollback),
+        cmocka_unit_test(a_pass_hides_no_doubt),
+        cmocka_unit_test(a_lasting_fault_is_not_blamed_on_dfs),
+        cmocka_unit_test(a_reason_names_the_cause),
         cmocka_unit_test(a_run_that_is_stuck_counts_its_losses),
     };
 

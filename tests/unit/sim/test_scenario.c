@@ -243,6 +243,17 @@ static void keys_are_rotated_by_auth(void **state)
     sim_scenario_close(&scenario);
 }
 
+static void faults_that_cannot_be_judged_are_refused(void **state)
+{
+    (void)state;
+    REFUSED("{\"dfs_scenario\":1,\"faults\":[{\"at\":\"2s\",\"quota\":{\"directory\":\"/q\",\"files\":1}}]}",
+            "leading slash");
+    REFUSED("{\"dfs_scenario\":1,\"cluster\":{\"metadata\":3},\"faults\":["
+            "{\"at\":\"9s\",\"start_on\":{\"host\":\"metadata\",\"disk\":\"older\",\"taken\":\"4s\"}},"
+            "{\"at\":\"9s\",\"journal\":{\"is\":\"lost and recovered\",\"taken\":\"4s\"},\"for\":\"2s\"}]}",
+            "cannot both lose etcd");
+}
+
 static void triggers(void **state)
 {
     struct sim_scenario scenario;
@@ -640,6 +651,7 @@ int main(void)
         cmocka_unit_test(workload),
         cmocka_unit_test(faults),
         cmocka_unit_test(keys_are_rotated_by_auth),
+        cmocka_unit_test(faults_that_cannot_be_judged_are_refused),
         cmocka_unit_test(triggers),
         cmocka_unit_test(hosts_unlike_each_other),
         cmocka_unit_test(zones_and_sites_of_all_hosts),
