@@ -48,8 +48,10 @@ static void mark_handles(struct dfs_files *files)
         struct files_handle *handle = dfs_container_of(at, struct files_handle, link);
         struct files_node *node = handle->node;
         const bool has_lost_lock = node->lockers > 0 || (is_reserved(node) && node->is_exclusive);
+        /* A later write would go to the older version in the trash, and hide the loss. */
+        const bool has_lost_content = handle->target != NULL && handle->target->is_transient;
 
-        if (has_lost_lock || is_reserved(node)) {
+        if (has_lost_lock || has_lost_content || is_reserved(node)) {
             handle->error = DFS_SESSION_ENDED;
             handle->is_broken = true;
         }

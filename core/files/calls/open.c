@@ -156,7 +156,9 @@ static bool may_truncate(struct open *open)
     struct files_request *request = &open->base;
     const struct files_node *node = request->node;
 
-    if (!dfs_files_barrier_for_content(request, node))
+    /* The queue may hold the only copy of what is truncated. */
+    if (open->access.truncates && node->state.is_reserved == 0 ? !dfs_files_barrier(request)
+                                                               : !dfs_files_barrier_for_content(request, node))
         return false;
     if (!open->access.truncates || open->has_committed_others || !dfs_files_has_changes(node) ||
         !dfs_files_mode_shows_at_once(request->files, node))

@@ -325,6 +325,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
         dirty->node->is_synced = is_durable;
         dirty->node->is_unsynced = !is_durable;
     }
+    node->is_transient = done->state.is_removed != 0;
     if (done->may_compact != 0)
         dfs_files_compact(files, dirty->node);
     dfs_files_compaction_charge(files, dirty->node, sent_bytes);

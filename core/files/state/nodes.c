@@ -428,6 +428,7 @@ void dfs_files_node_take(struct files_node *node, const struct dfs_w_item *item,
         node->xattrs->tag = 0; /* this host's own commit removes it, and recalls no lease */
     node->is_synced = node->is_synced && dfs_id_equal(&node->file, &item->file);
     node->is_unsynced = node->is_unsynced && dfs_id_equal(&node->file, &item->file);
+    node->is_transient = node->is_transient && state->is_removed != 0;
     node->file = item->file;
     node->version = item->version;
     node->size_bytes = item->size_bytes;

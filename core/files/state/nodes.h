@@ -113,6 +113,7 @@ struct files_node {
     bool is_unnamed;    /* it was created without a name, and is a scratch file until it gets one */
     bool is_synced;     /* this version is on stable storage for certain */
     bool is_unsynced;   /* this host has committed it without a sync */
+    bool is_transient;  /* this host has committed to it after its removal, so only sessions keep that content */
     uint64_t pin_round;
     struct files_dirty *dirty; /* NULL: nothing is being written */
 

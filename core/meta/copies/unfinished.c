@@ -8,9 +8,6 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/outcomes.h"
 
-/* Bounds the work of a commit, since a client chooses the generation. Older attempts wait for an inventory. */
-#define ATTEMPTS_MAX 16
-
 struct noted_copy {
     uint64_t incarnation; /* of its data server, which said so */
     uint16_t node;
@@ -183,26 +180,29 @@ static void give_up(struct dfs_meta *meta, struct noted *noted)
     noted_free(meta, noted);
 }
 
-static void give_up_earlier_attempts(struct dfs_meta *meta, struct dfs_block_id id)
+static void give_up_earlier_attempts(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks)
 {
-    for (uint32_t tries = 0; id.generation > 1 && tries < ATTEMPTS_MAX; tries++) {
-        id.generation--;
-        struct noted *noted = dfs_map_find(&meta->unfinished->by_id, &id);
+    dfs_list_each(at, &meta->unfinished->all)
+    {
+        struct noted *noted = dfs_container_of(at, struct noted, link);
 
-        if (noted != NULL)
+        if (dfs_id_equal(&noted->id.file, &upload->file) && noted->id.index < blocks &&
+            noted->id.generation < upload->placed[noted->id.index].generation)
             give_up(meta, noted);
     }
 }
 
 void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t blocks)
 {
+    bool was_retried = false;
+
     DFS_ASSERT(blocks <= upload->placed_count);
     for (uint32_t i = 0; i < blocks; i++) {
         const struct dfs_block_id id = {.file = upload->file, .index = i, .generation = upload->placed[i].generation};
         struct noted *noted = dfs_map_find(&meta->unfinished->by_id, &id);
         uint64_t mark;
 
-        give_up_earlier_attempts(meta, id);
+        was_retried |= id.generation > 1;
         if (noted == NULL)
             continue;
         (void)meta_deletion_unowned(meta, &id.file, &mark, NULL);
@@ -213,6 +213,8 @@ void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *
         enter_others(meta, noted);
         noted_free(meta, noted);
     }
+    if (was_retried)
+        give_up_earlier_attempts(meta, upload, blocks);
 }
 
 void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *upload)
