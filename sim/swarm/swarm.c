@@ -169,6 +169,18 @@ static void cluster(struct swarm *swarm)
     swarm->replication = (uint32_t)words->replication;
 }
 
+/* An upload that is acknowledged by a quorum may have no other replicas yet. */
+static void keep_quorums_alive(const struct swarm *swarm)
+{
+    struct sim_scenario *scenario = swarm->scenario;
+
+    if (swarm->beyond || swarm->gone <= swarm->replication / 2)
+        return;
+    scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
+    for (size_t i = 0; i < scenario->works_count; i++)
+        scenario->works[i].ack = 0;
+}
+
 /* Uploads of one or all clients that may come again and again. */
 static void steps(struct swarm *swarm)
 {
@@ -351,6 +363,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
         sim_swarm_faults_beyond(&swarm);
     else if (!sim_swarm_forged(&swarm) && !sim_swarm_partial(&swarm))
         sim_swarm_faults(&swarm);
+    keep_quorums_alive(&swarm);
     unlike_hosts(&swarm);
     sim_swarm_auth(&swarm);
     sim_swarm_releases(&swarm);

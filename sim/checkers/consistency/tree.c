@@ -557,11 +557,17 @@ static void on_left(void *arg, const struct sim_tree_request *leave)
 static void on_truncating(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct dfs_m_truncating *m = sim_seen_body(run, seen);
+    const struct dfs_meta *meta = sim_host_machine(seen->message->to);
     struct state *state = arg;
 
     (void)when;
     if (m == NULL || m->withdraws != 0)
         return;
+    const struct meta_version *newest =
+        meta != NULL && dfs_meta_is_ready(meta) ? meta_namespace_entry(meta->ns, m->entry) : NULL;
+
+    if (newest != NULL && newest->generation == dfs_generation_truncated(m->generation))
+        return; /* it repeats one that has been committed */
     state->truncations = dfs_grow_array(state->truncations, state->truncations_count, sizeof *state->truncations);
     state->truncations[state->truncations_count++] =
         (struct truncation){m->entry, dfs_generation_truncated(m->generation)};

@@ -307,7 +307,8 @@ static void check_copy_on(struct sim_run *run, const struct state *state, enum l
         const uint32_t holder = block->holders[i].data;
 
         beside = beside || (holder != target && domain_bit(run, level, holder) == domain_bit(run, level, target) &&
-                            is_certain(run, state, holder) && sim_copies_has(run, holder, block));
+                            is_certain(run, state, holder) && sim_copies_has(run, holder, block) &&
+                            (block->corrupt >> i & 1) == 0);
     }
     if (!beside)
         return;
