@@ -222,7 +222,7 @@ def simulator(base: str) -> list[Test]:
         Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
         Test("sim/drill", f"tests/drill/run.py {SIM}", RELEASE, 40),
         stage("junit", 2, tools=("xmllint",)),
-        stage("exemptions", 2),
+        stage("exemptions", 6),
         stage("outputs", 30),
         stage("pcap", 50, tools=("tshark",)),
         stage("perfetto", 3),

@@ -30,4 +30,9 @@ echo '{"dfs_scenario": 1, "duration": "20s", "cluster": {"data": 3, "replication
 grep -q '"name":"acked_data.destroyed","runs":1,"repeat":"[^"]* --seed 2"' "$work/summary" ||
     fail "the summary lacks the run"
 [ "$(grep -o '"runs":' "$work/summary" | wc -l)" -eq "$(wc -l <"$work/names")" ] || fail "the summary lacks some rows"
+for file in tests/exemptions/*.json; do
+    "$sim" run "$file" --json >"$work/result" || fail "$file does not pass"
+    grep -qF "\"$(basename "$file" .json)\"" <(sed 's/.*"exemptions"//' "$work/result") ||
+        fail "$file does not use its exemption"
+done
 echo "$(wc -l <"$work/names") exemptions"

@@ -61,6 +61,7 @@ struct files_session {
 
     /* The RENEW in progress. */
     struct dfs_w_pin *pins;
+    struct dfs_w_inode *entries;
     uint64_t *watchers; /* for each pin the node to refresh if it has changed, or 0 */
     uint32_t pins_count;
     uint32_t pins_room;

@@ -962,10 +962,11 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* Lists all versions that the client needs, in pages 0, 1, ...; the list replaces the previous one when its last page
  * arrives. A pin keeps that version and the newest one of its entry. epoch and stamp repeat a RENEWED that the client
  * received before it made the list: it will not open a version that was replaced before then, unless it is listed.
- * Nothing is journaled. has_acls: the mount enforces ACLs. */
+ * Nothing is journaled. has_acls: the mount enforces ACLs. entries: of the open file of each pin, or 0. A version that
+ * is restored from the trash may get another entry. */
 #define DFS_FIELDS_M_RENEW(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) DFS_U32(NUM, S, page) DFS_BOOL(NUM, S, last) \
-    LIST(S, pins, pin, DFS_PINS_PAGE_MAX) DFS_BOOL(NUM, S, has_acls)
+    LIST(S, pins, pin, DFS_PINS_PAGE_MAX) DFS_BOOL(NUM, S, has_acls) LIST(S, entries, inode, DFS_PINS_PAGE_MAX)
 
 /* changed: the indexes of this page's pins that are no longer the newest version of their entry. */
 #define DFS_FIELDS_M_RENEWED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -238,12 +238,9 @@ static bool is_excused(const struct sim_workload *workload, const struct sim_ope
     if (operation->audit && operation->wanted_version != 0 && operation->status != DFS_OK &&
         !sim_copies_are_kept(run, sim_copies_version_of(run->copies, &operation->listed)))
         return true;
-    if (operation->status == DFS_NOT_FOUND)
-        return SIM_EXEMPT(run, READ_NO_METADATA, sim_nemesis_destroyed_metadata(run->nemesis));
     if (operation->status != DFS_DATA_LOST)
         return false;
-    if (SIM_EXEMPT(run, READ_NO_METADATA, sim_nemesis_destroyed_metadata(run->nemesis)) ||
-        SIM_EXEMPT(run, READ_CLIENT_FAULT, sim_nemesis_touches(run->nemesis, client, lately)))
+    if (SIM_EXEMPT(run, READ_CLIENT_FAULT, sim_nemesis_touches(run->nemesis, client, lately)))
         return true;
     if (!dfs_id_is_zero(&operation->listed)) { /* the model may know it under another path */
         const struct sim_version *version = sim_copies_version_of(run->copies, &operation->listed);

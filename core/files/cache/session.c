@@ -103,16 +103,18 @@ static void wake_waiting(struct files_session *session, const struct dfs_client_
 
 /* Pins ------------------------------------------------------------------------------------------------------------- */
 
-static void pin(struct files_session *session, const struct dfs_id *file, uint64_t watcher)
+static void pin(struct files_session *session, const struct dfs_id *file, uint64_t entry, uint64_t watcher)
 {
     if (dfs_id_is_zero(file))
         return;
     if (session->pins_count == session->pins_room) {
         session->pins_room = session->pins_room == 0 ? 16 : 2 * session->pins_room;
         session->pins = dfs_realloc_array(session->pins, session->pins_room, sizeof *session->pins);
+        session->entries = dfs_realloc_array(session->entries, session->pins_room, sizeof *session->entries);
         session->watchers = dfs_realloc_array(session->watchers, session->pins_room, sizeof *session->watchers);
     }
     session->pins[session->pins_count].file = *file;
+    session->entries[session->pins_count].entry = entry;
     session->watchers[session->pins_count++] = watcher;
 }
 
@@ -125,22 +127,22 @@ static void pin_node(struct dfs_files *files, struct files_node *node)
     if (node->pin_round == session->round)
         return;
     node->pin_round = session->round;
-    pin(session, &node->file, files->config.runs_always && !node->is_frozen ? node->number : 0);
+    pin(session, &node->file, node->entry, files->config.runs_always && !node->is_frozen ? node->number : 0);
     if (dirty != NULL && dirty->is_spilled)
-        pin(session, &dirty->base, 0);
+        pin(session, &dirty->base, 0, 0);
     if (dirty != NULL)
-        pin(session, &dirty->rebased, 0);
+        pin(session, &dirty->rebased, 0, 0);
     /* If the reply to a commit is lost, its version proves to a late retry that it was applied. */
     if (dirty != NULL && dirty->upload != NULL &&
         dfs_client_put_file(files->adapter.client, dirty->upload->call.number, &file))
-        pin(session, &file, 0);
+        pin(session, &file, 0, 0);
 }
 
 static void pins_collect(struct dfs_files *files)
 {
     files->session.pins_count = 0;
     files->session.round++;
-    pin(&files->session, &files->compaction.file, 0);
+    pin(&files->session, &files->compaction.file, 0, 0);
     dfs_list_each(at, &files->handles_all) pin_node(files, dfs_container_of(at, struct files_handle, link)->node);
     dfs_list_each(at, &files->dirty_files) pin_node(files, dfs_container_of(at, struct files_dirty, link)->node);
     dfs_list_each(at, &files->compaction.queue) pin_node(files, dfs_container_of(at, struct files_node, compacts));
@@ -155,6 +157,7 @@ static void send_page(struct dfs_files *files)
     struct files_session *session = &files->session;
     const uint32_t first = session->page * DFS_PINS_PAGE_MAX;
     const uint32_t left = session->pins_count - first;
+    const uint32_t count = left < DFS_PINS_PAGE_MAX ? left : DFS_PINS_PAGE_MAX;
     const struct dfs_m_renew renew = {.session = session->id,
                                       .epoch = session->echoed.epoch,
                                       .stamp = session->echoed.stamp,
@@ -162,7 +165,9 @@ static void send_page(struct dfs_files *files)
                                       .has_acls = files->config.has_acls,
                                       .last = left <= DFS_PINS_PAGE_MAX,
                                       .pins = left > 0 ? session->pins + first : NULL,
-                                      .pins_count = left < DFS_PINS_PAGE_MAX ? left : DFS_PINS_PAGE_MAX};
+                                      .pins_count = count,
+                                      .entries = left > 0 ? session->entries + first : NULL,
+                                      .entries_count = count};
 
     dfs_files_call_start(&files->adapter, &session->call, DFS_CLIENT_RENEW, &renew, on_renewed);
 }
@@ -343,6 +348,7 @@ void dfs_files_session_free(struct dfs_files *files)
     (void)dfs_files_session_leave(files, "stop");
     dfs_files_fences_clear(&files->session.unlocked);
     dfs_free(files->session.pins);
+    dfs_free(files->session.entries);
     dfs_free(files->session.watchers);
 }
 

@@ -161,6 +161,21 @@ static bool pin(struct dfs_meta *meta, const struct meta_peer *peer, struct meta
     return (version->marks & META_VERSION_NEWEST) == 0;
 }
 
+/* Pins the entry of an open file whose version has left it. Returns whether it has. */
+static bool pin_former_entry(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_session *session,
+                             const struct dfs_id *file, uint64_t entry)
+{
+    const struct meta_version *version = entry == 0 ? NULL : meta_namespace_file(meta->ns, file);
+    const struct meta_version *newest =
+        version == NULL || version->entry == entry ? NULL : meta_namespace_entry(meta->ns, entry);
+
+    if (newest == NULL || newest->path == 0 ||
+        (!meta_claims_cover(meta, peer, 'r', newest) && !meta_claims_cover(meta, peer, 'w', newest)))
+        return false;
+    meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = entry});
+    return true;
+}
+
 /* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
 static void revive(const struct dfs_meta *meta, struct meta_session *session)
 {
@@ -228,7 +243,11 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
     renewed.changed = dfs_arena_take(&meta->scratch, (size_t)body->pins_count + 1, sizeof *renewed.changed);
     DFS_ASSERT(renewed.changed != NULL);
     for (uint32_t i = 0; i < body->pins_count; i++) {
-        if (pin(meta, request->peer, session, &body->pins[i].file))
+        const struct dfs_id *file = &body->pins[i].file;
+        const bool has_left =
+            i < body->entries_count && pin_former_entry(meta, request->peer, session, file, body->entries[i].entry);
+
+        if (pin(meta, request->peer, session, file) || has_left)
             renewed.changed[renewed.changed_count++].value = i;
     }
     /* A list whose first pages went to an earlier leader is incomplete, and replaces nothing. */

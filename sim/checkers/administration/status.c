@@ -79,7 +79,7 @@ static void on_health(struct sim_run *run, void *state, const struct sim_seen *s
         return;
     const char *wrong = contradiction(run, health);
 
-    if (wrong != NULL && !SIM_EXEMPT(run, STATUS_MANY_FINDINGS, health->checks_count == FINDINGS_MAX))
+    if (wrong != NULL)
         sim_run_violation(run, "status", seen->message->from, "sent an inconsistent status: %s", wrong);
 }
 

@@ -99,7 +99,6 @@ static bool standbys_follow(const struct sim_run *run, struct quiet *quiet, char
         const enum dfs_status status = machine != NULL ? dfs_meta_failure(machine, &words) : DFS_OK;
 
         if (status == DFS_OK || status == DFS_SUPERSEDED ||
-            SIM_EXEMPT(run, PROGRESS_OLDER_JOURNAL, status == DFS_OLDER_JOURNAL) ||
             (status == DFS_BAD_CONFIG && sim_cluster_meta_node(run->cluster, i)->may_be_revoked))
             continue;
         (void)snprintf(why, room, "%s exited with an error: %s", sim_host_name(host), words);
@@ -514,7 +513,7 @@ static void orphans_end(struct sim_run *run, void *arg, bool settled)
         return;
     const uint64_t count = orphans_count(run, state, false, &scan);
 
-    if (count == 0 || SIM_EXEMPT(run, ORPHANS_OUTDATED, sim_nemesis_was_outdated(run->nemesis, 0)))
+    if (count == 0)
         return;
     dfs_id_print(&scan.first.file, text);
     sim_run_violation(run, "orphans", scan.host,

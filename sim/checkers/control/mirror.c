@@ -6,11 +6,6 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/checkpoint_inside.h"
 #include "sim/checkers/checkers.h"
-#include "sim/world/exemptions.h"
-
-struct state {
-    struct sim_host_set damaged; /* a fault may have damaged or replaced their files */
-};
 
 /* Files come in ascending order, so this advances `*next` past all consecutive batches. */
 static bool read_file(void *next, const char *name, const struct sim_file *file)
@@ -34,36 +29,20 @@ static bool read_file(void *next, const char *name, const struct sim_file *file)
 
 static void on_checkpoint(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
 {
-    const struct state *state = arg;
-
+    (void)arg;
     if (run->cluster->log == NULL || trace->kind != DFS_TRACE_CHECKPOINT)
         return;
     const struct meta_checkpoint *checkpoint = ((const struct dfs_meta *)sim_host_machine(host))->checkpoint;
     uint64_t next = checkpoint->batch;
 
     sim_disk_each(sim_host_disk(host), SIM_DURABLE, read_file, &next);
-    if (next <= checkpoint->seen &&
-        !SIM_EXEMPT(run, MIRROR_DAMAGED, sim_host_set_has(&state->damaged, sim_run_host_number(run, host))))
+    if (next <= checkpoint->seen)
         sim_run_violation(run, "mirror", host,
                           "the server wrote a metadata snapshot that depends on the journal up to batch %llu, but "
                           "batch %llu is missing from this server's disk",
                           (unsigned long long)checkpoint->seen, (unsigned long long)next);
 }
 
-static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
-                     bool begins)
-{
-    struct state *state = arg;
-
-    (void)index, (void)begins;
-    if (sim_checker_role(run, host) == DFS_ROLE_META &&
-        (fault->kind == SIM_FAULT_BIT_ROT || fault->kind == SIM_FAULT_DISK_VANISH))
-        sim_host_set_add(&state->damaged, sim_run_host_number(run, host));
-}
-
-const struct sim_checker sim_checker_mirror = {.name = "mirror",
-                                               .state_bytes = sizeof(struct state),
-                                               .hooks = {.traces = 1u << DFS_TRACE_CHECKPOINT,
-                                                         .traces_of = 1u << DFS_ROLE_META,
-                                                         .trace = on_checkpoint,
-                                                         .fault = on_fault}};
+const struct sim_checker sim_checker_mirror = {
+    .name = "mirror",
+    .hooks = {.traces = 1u << DFS_TRACE_CHECKPOINT, .traces_of = 1u << DFS_ROLE_META, .trace = on_checkpoint}};

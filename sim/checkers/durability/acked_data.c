@@ -365,14 +365,6 @@ static bool counts(struct sim_run *run, const struct state *state, const struct 
             SIM_EXEMPT(run, ACKED_DISK_SWAPPED, is_listed(upload, &block, stored->nodes[which], member->incarnation)));
 }
 
-/* Another client may have removed the file before the answer came: metadata that was replaced or died had stored it. */
-static bool is_removed(const struct sim_run *run, const struct dfs_id *file)
-{
-    const struct sim_version *version = sim_copies_version_of(run->copies, file);
-
-    return version != NULL && version->removed;
-}
-
 static void check_rule(struct sim_run *run, const struct state *state, const struct upload *upload,
                        const struct dfs_m_put_done *done)
 {
@@ -388,8 +380,7 @@ static void check_rule(struct sim_run *run, const struct state *state, const str
             made += stored->durable[k] || !sync;
             copies += (stored->durable[k] || !sync) && counts(run, state, upload, i, k);
         }
-        if (copies < wanted && !SIM_EXEMPT(run, ACKED_STREAM, upload->once && made >= wanted && copies > 0) &&
-            !SIM_EXEMPT(run, ACKED_REMOVED, is_removed(run, &done->file))) {
+        if (copies < wanted && !SIM_EXEMPT(run, ACKED_STREAM, upload->once && made >= wanted && copies > 0)) {
             sim_run_violation(run, "acked_data", sim_cluster_meta_host(run->cluster),
                               "a PUT was acknowledged with %u %sreplicas of block %u on cluster members, but its "
                               "\"ack\" setting requires %u",

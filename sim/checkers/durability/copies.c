@@ -96,7 +96,7 @@ static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, cons
     char name[DFS_FILE_NAME_BYTES_MAX];
 
     (void)arg;
-    if (disk == NULL || SIM_EXEMPT(run, COPIES_DISK_VANISHED, sim_disk_vanished_at(disk) != DFS_NEVER))
+    if (disk == NULL)
         return;
     dfs_block_name(&trace->block, name);
     const struct sim_file *file = sim_disk_find(disk, SIM_NOW, name);

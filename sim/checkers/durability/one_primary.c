@@ -52,7 +52,6 @@ struct state {
     struct lease *leases; /* indexed by data server */
     struct late late[LATE_MAX];
     size_t late_next;
-    bool shared_identity; /* two hosts share an identity, so heartbeats cannot be assigned to one of them */
 };
 
 static void init(struct sim_run *run, void *arg)
@@ -287,22 +286,13 @@ static void on_write(struct sim_run *run, void *arg, const struct sim_seen *seen
         return;
     const struct dfs_m_block_write *write = sim_seen_body(run, seen);
 
-    if (write == NULL || write->hop != 0 || SIM_EXEMPT(run, PRIMARY_SHARED_IDENTITY, state->shared_identity))
+    if (write == NULL || write->hop != 0)
         return;
     state->late[state->late_next++ % LATE_MAX] =
         (struct late){.block = {write->grant.block.file, write->grant.block.index, write->grant.block.generation},
                       .attempt = write->attempt,
                       .node = node,
                       .after_ns = now - lease->from - 2 * interval};
-}
-
-static void on_fault(struct sim_run *run, void *arg, size_t index, const struct sim_fault *fault, struct sim_host *host,
-                     bool begins)
-{
-    struct state *state = arg;
-
-    (void)run, (void)index, (void)host, (void)begins;
-    state->shared_identity = state->shared_identity || fault->kind == SIM_FAULT_IMPERSONATE;
 }
 
 static const struct sim_message_hook one_primary_messages[] = {
@@ -322,6 +312,5 @@ const struct sim_checker sim_checker_one_primary = {
     .state_bytes = sizeof(struct state),
     .hooks = {.init = init,
               .close = close_state,
-              .fault = on_fault,
               .messages = one_primary_messages,
               .messages_count = sizeof one_primary_messages / sizeof one_primary_messages[0]}};

@@ -31,6 +31,7 @@ struct left {
 static dfs_duration_ns patience(const struct sim_run *run)
 {
     const struct dfs_settings *settings = &run->cluster->options.settings;
+    const dfs_duration_ns keep_ns = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, 0).max;
     dfs_duration_ns pinned_ns = 0;
 
     /* Nothing is freed until the session of a mount that has crashed or is cut off times out. */
@@ -38,8 +39,8 @@ static dfs_duration_ns patience(const struct sim_run *run)
         if (sim_nemesis_touches(run->nemesis, 2 + run->cluster->options.data + i, sim_run_time(run)))
             pinned_ns = DFS_SESSION_TIMEOUT_NS;
     }
-    return (dfs_duration_ns)settings->trash_keep_ns + (dfs_duration_ns)settings->trash_keep_ns / 100 + SLACK_NS +
-           pinned_ns + SLACK_INTERVALS * (dfs_duration_ns)settings->heartbeat_interval_ns;
+    return keep_ns + keep_ns / 100 + SLACK_NS + pinned_ns +
+           SLACK_INTERVALS * (dfs_duration_ns)settings->heartbeat_interval_ns;
 }
 
 /* The earliest time at which a removed version can leave the trash. */
@@ -106,7 +107,6 @@ static void on_shared(void *arg, const struct sim_block *block)
 
 static struct left leftovers(struct sim_run *run)
 {
-    const dfs_time_ns now = sim_world_now(run->world);
     struct left left = {.run = run, .may_keep = dfs_alloc_zero_array(run->cluster->options.data + 1, sizeof(uint64_t))};
 
     for (uint32_t i = 0; i < run->cluster->options.data; i++)
@@ -114,14 +114,6 @@ static struct left leftovers(struct sim_run *run)
     sim_copies_shared_each(run, on_shared, &left);
     dfs_free(left.may_keep);
     left.may_keep = NULL;
-    if (left.count == 0)
-        return left;
-    const struct sim_range keep = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, now - patience(run));
-
-    if (SIM_EXEMPT(run, REFERENCES_OUTDATED, sim_nemesis_was_outdated(run->nemesis, 0)) ||
-        SIM_EXEMPT(run, REFERENCES_TOO_EARLY,
-                   now - sim_copies_metadata_since(run) < patience(run) || keep.min != keep.max))
-        left.count = 0;
     return left;
 }
 

@@ -366,8 +366,7 @@ static void check_trim_on(struct sim_run *run, enum level level, const struct si
             others++;
         }
     }
-    if (others < wanted || count_of(left) >= wanted || (left & domain_bit(run, level, victim)) != 0 ||
-        SIM_EXEMPT(run, ZONES_DAMAGED_BLOCK, block->found_bad || sim_copies_was_taken(run, block)))
+    if (others < wanted || count_of(left) >= wanted || (left & domain_bit(run, level, victim)) != 0)
         return;
     sim_run_violation(run, "zones", sim_cluster_meta_host(run->cluster),
                       "the wrong surplus replica of block %u is being deleted: it is the only replica in the %s of "

@@ -35,7 +35,6 @@ struct beat {
     dfs_duration_ns waited;  /* by that JOIN for the journal, before JOINED was sent; 0: h is that of a heartbeat */
     uint64_t arrived;        /* newest heartbeat that reached metadata */
     dfs_time_ns arrived_at;
-    bool joined; /* JOINED has reached the server */
     bool exempt;
 };
 
@@ -122,17 +121,6 @@ static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *see
     *beat = (struct beat){.incarnation = joined->incarnation, .arrived_at = before.arrived_at};
     heard(run, state, beat);
     beat->waited = before.asked_at != 0 ? beat->heard_at - before.asked_at : 0;
-}
-
-static void on_joined_arrived(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
-{
-    const struct dfs_m_joined *joined = seen->body;
-    const struct sim_node *node = seen->message->to == NULL ? NULL : sim_cluster_node(run->cluster, seen->message->to);
-    struct beat *beat = joined == NULL || node == NULL ? NULL : beat_of(run, arg, &node->id);
-
-    (void)when;
-    if (beat != NULL && beat->incarnation == joined->incarnation)
-        beat->joined = true;
 }
 
 static void on_join(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -255,8 +243,7 @@ static void check_calm(struct sim_run *run, struct sim_host *host, const struct 
     if (run->zero == DFS_NEVER || sim_run_time(run) < calm || sim_world_now(run->world) - state->started_at < calm ||
         sim_nemesis_touches(run->nemesis, 2 + data, calm) || sim_nemesis_touches_metadata(run->nemesis, calm))
         return;
-    if (SIM_EXEMPT(run, FALSE_EVICTION_NOT_JOINED, !state->beats[data].joined) ||
-        SIM_EXEMPT(run, FALSE_EVICTION_LOSSY, run->scenario->network.loss_ppb > LOSS_PPB_MAX))
+    if (SIM_EXEMPT(run, FALSE_EVICTION_LOSSY, run->scenario->network.loss_ppb > LOSS_PPB_MAX))
         return;
     sim_run_violation(run, "no_false_eviction", host, "%s was evicted although it is running and no fault affected it",
                       sim_host_name(run->cluster->data[data].host));
@@ -335,7 +322,6 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_JOIN, .when = SIM_DELIVERED, .seen = on_join},
     {.number = DFS_MSG_LEAVE, .when = SIM_DELIVERED, .seen = on_leave},
     {.number = DFS_MSG_HEARTBEAT, .when = SIM_DELIVERED, .seen = on_heartbeat},
-    {.number = DFS_MSG_JOINED, .when = SIM_DELIVERED, .seen = on_joined_arrived},
 };
 
 const struct sim_checker sim_checker_eviction_time = {.name = "eviction_time",
@@ -357,5 +343,5 @@ const struct sim_checker sim_checker_no_false_eviction = {.name = "no_false_evic
                                                                     .traces = 1u << DFS_TRACE_EVICTED,
                                                                     .trace = false_trace,
                                                                     .messages = messages,
-                                                                    .messages_count = 6,
+                                                                    .messages_count = 5,
                                                                     .metadata_changed = on_metadata}};
