@@ -106,10 +106,13 @@ static bool end_round(struct sim_nemesis *nemesis)
 {
     struct sim_recovery *recovery = &nemesis->recovery;
     const uint32_t lost = count_down(nemesis, true);
+    /* A server with a damaged checkpoint reports nothing to the others, but its own attempt shows that it is behind. */
+    const bool is_one_left =
+        (uint32_t)__builtin_popcount(recovery->outdated) + 1 == sim_cluster_metas(nemesis->run->cluster);
 
     if (count_down(nemesis, false) > 0 || lost == sim_cluster_metas(nemesis->run->cluster))
         return false;
-    if (!recovery->has_missed && (lost == 0 || recovery->forces))
+    if (!recovery->has_missed && ((lost == 0 && !is_one_left) || recovery->forces))
         return true;
     /* --force on an outdated server would discard changes that another one has. */
     *recovery = (struct sim_recovery){.pending = recovery->pending,
