@@ -10,7 +10,6 @@
 #define EXIT_USAGE 2
 #define EXIT_NOT_JUDGED 3
 
-#define RESTART_DEFAULT_NS (10 * DFS_SECONDS)
 #define RESTART_MAX_NS (3600 * DFS_SECONDS)
 
 struct drill_options {
@@ -127,7 +126,7 @@ static int drill(const struct drill_options *wanted, const char *file, struct si
 
 static int command_drill(const struct sim_command *command, const char *program, int argc, char **argv)
 {
-    struct drill_options wanted = {.common = sim_risk_wanted_default(), .restart_ns = RESTART_DEFAULT_NS};
+    struct drill_options wanted = {.common = sim_risk_wanted_default(), .restart_ns = SIM_DRILL_RESTART_DEFAULT_NS};
     struct sim_scenario scenario;
     struct dfs_json_doc *doc = NULL;
     int first = 0;

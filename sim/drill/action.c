@@ -28,12 +28,10 @@ static dfs_duration_ns intervals(const struct sim_action *action, int64_t count)
     return (dfs_duration_ns)(count * action->run->cluster->options.settings.heartbeat_interval_ns);
 }
 
-dfs_duration_ns sim_action_patience(const struct sim_action *action)
+dfs_duration_ns sim_action_patience(const struct dfs_settings *settings)
 {
-    const struct dfs_settings *settings = &action->run->cluster->options.settings;
-
-    return (dfs_duration_ns)(2 * settings->request_timeout_ns + 4 * settings->lead_timeout_ns) +
-           intervals(action, WARM_UP_INTERVALS + settings->warmup_intervals);
+    return (dfs_duration_ns)(2 * settings->request_timeout_ns + 4 * settings->lead_timeout_ns +
+                             (WARM_UP_INTERVALS + settings->warmup_intervals) * settings->heartbeat_interval_ns);
 }
 
 bool sim_action_wait(const struct sim_action *action, dfs_duration_ns ns, struct dfs_why *ret_why)

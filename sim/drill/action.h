@@ -41,6 +41,6 @@ bool sim_action_wait(const struct sim_action *action, dfs_duration_ns ns, struct
 const struct dfs_meta *sim_action_leader(const struct sim_action *action);
 
 /* Longer than the cluster waits for any failure, retry or failover. */
-dfs_duration_ns sim_action_patience(const struct sim_action *action);
+dfs_duration_ns sim_action_patience(const struct dfs_settings *settings);
 
 #endif

@@ -1,11 +1,20 @@
 #include "sim/drill/drill.h"
 
+#include "core/base/minmax.h"
+#include "core/conf/units.h"
+#include "sim/drill/action.h"
 #include "sim/drill/outage.h"
 #include "sim/drill/repair.h"
 #include "sim/job/process.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <sys/mman.h>
+
+/* Waiting costs CPU time, for heartbeats and for the requests that measure an outage. */
+#define PATIENCE_MAX_NS (600 * DFS_SECONDS)
+#define RESTART_HEARTBEATS_MAX 2e6
+#define SAFE_MODE_INTERVALS_MAX 300
 
 static const struct {
     const char *name;
@@ -49,6 +58,50 @@ static void add_second_client(struct sim_scenario *scenario)
         cluster->zone_of[sim_host_place(sim_scenario_hosts(scenario), 3 + (uint32_t)cluster->data)] = SIM_ZONE_NONE;
 }
 
+/* A real cluster that has lost servers stores as many replicas as it can. Returns the highest replication before. */
+static uint32_t limit_replication(struct sim_scenario *scenario)
+{
+    struct sim_cluster_words *cluster = &scenario->cluster;
+    struct sim_holds_words *holds = &cluster->holds;
+    uint32_t highest = (uint32_t)cluster->replication;
+
+    if (holds->groups_count == 0 && sim_holds_plans(scenario) > 0 && cluster->replication > cluster->data) {
+        const struct sim_holds_group group = {.files = (int64_t)sim_holds_plan(scenario, 0).files,
+                                              .file_bytes = holds->file_bytes,
+                                              .block_bytes = holds->block_bytes};
+
+        *holds = (struct sim_holds_words){.groups = {group}, .groups_count = 1};
+    }
+    for (size_t i = 0; i < holds->groups_count; i++) {
+        const uint32_t replication = sim_holds_plan(scenario, i).replication;
+
+        highest = (uint32_t)dfs_max(highest, replication);
+        if (replication > cluster->data)
+            holds->groups[i].replication = cluster->data;
+    }
+    return highest;
+}
+
+static bool waits_are_bounded(const struct sim_cluster_words *cluster, uint64_t restart_ns, struct dfs_why *ret_why)
+{
+    const double servers = (double)(cluster->data + cluster->metadata + cluster->auth);
+    const double most_s =
+        RESTART_HEARTBEATS_MAX / (servers * servers) * (double)cluster->settings.heartbeat_interval_ns / 1e9;
+    const int64_t most_ns = (int64_t)fmin(most_s, 1e6) * (int64_t)DFS_SECONDS;
+
+    if (sim_action_patience(&cluster->settings) > PATIENCE_MAX_NS) {
+        dfs_why_set(ret_why, "the timeouts are too long to simulate: 2 x request_timeout + 4 x lead_timeout + "
+                             "(20 + warmup) x heartbeat_interval must be at most 10m");
+        return false;
+    }
+    if (restart_ns > SIM_DRILL_RESTART_DEFAULT_NS && restart_ns > (uint64_t)most_ns) {
+        dfs_why_set(ret_why, "--restart: must be at most %s for so many servers",
+                    dfs_duration_text((int64_t)dfs_max((uint64_t)most_ns, SIM_DRILL_RESTART_DEFAULT_NS)).text);
+        return false;
+    }
+    return true;
+}
+
 bool sim_drill_plan_open(struct sim_drill_plan *plan, struct sim_scenario *scenario,
                          const struct sim_drill_options *options, struct dfs_why *ret_why)
 {
@@ -56,14 +109,17 @@ bool sim_drill_plan_open(struct sim_drill_plan *plan, struct sim_scenario *scena
 
     if (scenario->cluster.clients == 1)
         add_second_client(scenario);
+    plan->replication = limit_replication(scenario);
     plan->real = scenario;
     plan->options = *options;
     sim_drill_scenario_copy(scenario, &plan->sampled);
-    if (!sim_sample_make(&plan->sampled, options->sample_blocks, &plan->sample, ret_why))
+    if (!waits_are_bounded(&scenario->cluster, options->restart_ns, ret_why) ||
+        !sim_sample_make(&plan->sampled, options->sample_blocks, &plan->sample, ret_why))
         return false;
     /* Otherwise these waits would throttle most of a sample's repair, but only the start of the real one. */
-    settings->repair_grace_ns = (int64_t)((double)settings->repair_grace_ns / plan->sample.stretch);
-    settings->brake_release_intervals = (int64_t)((double)settings->brake_release_intervals / plan->sample.stretch);
+    settings->repair_grace_ns = (int64_t)((double)settings->repair_grace_ns / plan->sample.time_stretch);
+    settings->brake_release_intervals =
+        (int64_t)fmin((double)settings->brake_release_intervals / plan->sample.time_stretch, SAFE_MODE_INTERVALS_MAX);
     return true;
 }
 
@@ -87,7 +143,7 @@ static int job_run(void *arg)
         return 0;
     /* The cluster that measures the outage has empty disks, and may lack the few files that are lost. */
     result->writes.is_endless |= (result->problems & 1u << SIM_PROBLEM_NO_SPACE) != 0;
-    result->reads.is_endless |= result->lost_bytes > 0;
+    result->reads.is_endless |= result->lost_bytes > 0 || (result->problems & 1u << SIM_PROBLEM_NEW_FILES) != 0;
     if (result->problems == 0 && (!result->is_repaired || result->reads.is_endless || result->writes.is_endless))
         result->problems = 1u << SIM_PROBLEM_STALLED;
     result->is_judged = true;

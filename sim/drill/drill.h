@@ -9,6 +9,8 @@
 
 #include "sim/risk/sample.h"
 
+#define SIM_DRILL_RESTART_DEFAULT_NS (10 * DFS_SECONDS)
+
 enum sim_drill_kind {
     SIM_DRILL_DISK,
     SIM_DRILL_HOST,
@@ -22,9 +24,11 @@ enum sim_drill_kind {
 /* Why a drill has failed. */
 enum sim_drill_problem {
     SIM_PROBLEM_ONE_ZONE,
+    SIM_PROBLEM_SPLIT_HOST, /* a machine has servers in several zones */
     SIM_PROBLEM_ONE_CONTROL_HOST,
     SIM_PROBLEM_CONTROL_HOSTS, /* the target has all metadata servers, or half of etcd */
     SIM_PROBLEM_ONE_REPLICA,
+    SIM_PROBLEM_NEW_FILES,   /* get only one replica */
     SIM_PROBLEM_SHARED_HOST, /* the target has all of a block's several replicas */
     SIM_PROBLEM_FEW_SERVERS,
     SIM_PROBLEM_NO_SPACE,
@@ -67,6 +71,7 @@ struct sim_drill_result {
     bool is_repaired;
     double repair_s;           /* from the start until every remaining block has all its replicas; 0: none lacked one */
     double missing_bytes;      /* of replicas that repair could not make */
+    uint32_t most_missing;     /* the most replicas that one block still lacks */
     double lost_bytes;         /* of files */
     struct dfs_quoted fullest; /* the data server with the fullest disk afterward; "": none is left */
     double fullest_share;
@@ -78,6 +83,7 @@ struct sim_drill_plan {
     struct sim_scenario sampled;
     struct sim_sample sample;
     struct sim_drill_options options;
+    uint32_t replication; /* the highest of new or stored files; it may exceed the number of data servers */
 };
 
 const char *sim_drill_name(enum sim_drill_kind kind);  /* "disk" */
@@ -86,8 +92,8 @@ const char *sim_drill_title(enum sim_drill_kind kind); /* "lose a disk" */
 /* A copy without workload, faults and expectations. Close it with sim_scenario_close. */
 void sim_drill_scenario_copy(const struct sim_scenario *scenario, struct sim_scenario *ret_copy);
 
-/* The scenario must outlive the plan, and gets a second client if it has only one. false: *ret_why says what to change.
- * Close the plan in either case. */
+/* The scenario must outlive the plan. It gets a second client if it has only one, and its stored files keep at most one
+ * replica for each data server. false: *ret_why says what to change. Close the plan in either case. */
 bool sim_drill_plan_open(struct sim_drill_plan *plan, struct sim_scenario *scenario,
                          const struct sim_drill_options *options, struct dfs_why *ret_why);
 void sim_drill_plan_close(struct sim_drill_plan *plan);

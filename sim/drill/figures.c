@@ -54,8 +54,9 @@ static void add_hardware(struct sim_figures *figures, const struct sim_scenario 
     if (sim_drill_domains(scenario).has_unplaced_control)
         add(figures, "zone of the control hosts", "\"zone\" in cluster.hosts", false, "not the lost one");
     if (scenario->cluster.metadata > 1 && scenario->cluster.journal.machines_count == 0)
-        add(figures, "hosts of etcd", "cluster.journal.machines", false, "%s",
-            scenario->cluster.metadata > 2 ? "the control hosts" : "never lost");
+        add(figures, "hosts of etcd", "cluster.journal.machines", false, "the control hosts");
+    if (sim_drill_domains(scenario).has_unplaced_auth)
+        add(figures, "hosts of the auth servers", "\"machine\" in cluster.hosts", false, "their own");
 }
 
 static void add_settings(struct sim_figures *figures, const struct sim_scenario *scenario,
@@ -73,6 +74,8 @@ static void add_settings(struct sim_figures *figures, const struct sim_scenario 
         add(figures, names[i], "cluster.config", has(doc, pointer) || (i == 0 && scenario->cluster.replication_seen),
             "%s", row->type == DFS_KEY_RATE && value == 0 ? "unlimited" : dfs_key_value_text(row, value).text);
     }
+    /* Unlike the other settings, a data server applies this one too, and it does not report its value. */
+    add(figures, "each data server's own reserve", "\"other\" in cluster.hosts", false, "no larger");
 }
 
 void sim_figures_list(const struct sim_scenario *scenario, const struct dfs_json_doc *doc,

@@ -4,6 +4,8 @@
 #include "sim/drill/action.h"
 #include "sim/workload/workload.h"
 
+#include <math.h>
+
 #define FILE_BYTES 1000
 #define FILES_PER_SERVER 20 /* of each replication */
 #define DISK_BYTES INT64_C(100000000000)
@@ -15,6 +17,9 @@
 
 /* Failures that are closer together belong to one outage. */
 #define STREAK_GAP_NS (2 * DFS_SECONDS)
+
+/* An outage of this part of a downtime has lasted throughout it. */
+#define THROUGHOUT_SHARE 0.75
 
 /* How one kind of request has fared. Times are the world's. */
 struct service {
@@ -102,6 +107,8 @@ static void scenario_make(const struct sim_drill_plan *plan, enum sim_drill_kind
     }
     *holds = (struct sim_holds_words){.groups_count = 1};
     holds->groups[0] = (struct sim_holds_group){.files = files, .file_bytes = FILE_BYTES};
+    if (cluster->replication > cluster->data)
+        holds->groups[0].replication = cluster->data;
     for (int64_t replicas = 1; replicas <= DFS_REPLICAS_MAX; replicas++) {
         if (plan->sample.levels[replicas].blocks > 0)
             holds->groups[holds->groups_count++] =
@@ -118,6 +125,16 @@ static struct sim_drill_outage outage_of(const struct service *service, dfs_time
                                      .is_endless = service->running > 0 || service->failed_asked_at >= recovered_by};
 }
 
+/* One outage may span the restarts of several servers. */
+static void add_skipped(struct sim_drill_outage *outage, dfs_duration_ns simulated_ns, dfs_duration_ns real_ns)
+{
+    if (real_ns == simulated_ns)
+        return;
+    const double downtimes = floor(outage->seconds * 1e9 / (double)simulated_ns + 1 - THROUGHOUT_SHARE);
+
+    outage->seconds += downtimes * (double)(real_ns - simulated_ns) / 1e9;
+}
+
 static bool is_healthy(const struct service *service)
 {
     return service->succeeded > 0 && service->failed_asked_at == 0;
@@ -127,13 +144,16 @@ static bool measure(const struct sim_drill_plan *plan, enum sim_drill_kind kind,
                     struct probes *probes, struct sim_drill_result *result)
 {
     struct sim_world *world = action->run->world;
-    const dfs_duration_ns patience = sim_action_patience(action);
+    const dfs_duration_ns patience = sim_action_patience(&plan->real->cluster.settings);
+    const bool has_few_servers = plan->real->cluster.replication > plan->real->cluster.data;
 
-    if (!is_healthy(&probes->reads) || !is_healthy(&probes->writes)) {
+    if (!is_healthy(&probes->reads) || (!is_healthy(&probes->writes) && !has_few_servers)) {
         dfs_why_set(&result->why, "clients failed before the drill began; check the scenario with dfs-sim run");
         return false;
     }
     probes->reads.longest = probes->writes.longest = 0;
+    /* By then every timeout has expired, so a longer downtime changes only an outage that lasts throughout. */
+    action->down_ns = dfs_min(action->down_ns, patience);
     sim_action_begin(action, kind, &result->target);
     while (!sim_action_advance(action) && sim_world_now(world) - action->since < patience + action->down_ns) {
         if (!sim_action_wait(action, SIM_ACTION_STEP_NS, &result->why))
@@ -150,6 +170,10 @@ static bool measure(const struct sim_drill_plan *plan, enum sim_drill_kind kind,
     result->is_repaired = result->is_repaired && action->turn == action->turns_count;
     result->reads = outage_of(&probes->reads, recovered_by);
     result->writes = outage_of(&probes->writes, recovered_by);
+    if (kind == SIM_DRILL_RESTART) {
+        add_skipped(&result->reads, action->down_ns, plan->options.restart_ns);
+        add_skipped(&result->writes, action->down_ns, plan->options.restart_ns);
+    }
     return true;
 }
 

@@ -69,7 +69,7 @@ static void add_step(struct repair *repair, dfs_time_ns from)
     if (was_copying && repair->kind != SIM_DRILL_RESTART) {
         const dfs_time_ns until = repair->is_copying ? now : dfs_time_max(from, run->repair_last_at);
 
-        repair->real_s += (double)(until - from) / 1e9 * (repair->plan->sample.stretch - 1);
+        repair->real_s += (double)(until - from) / 1e9 * (repair->plan->sample.time_stretch - 1);
     }
     if (repair->evicted_s < 0 && run->evictions_count > 0)
         repair->evicted_s = repair->real_s;
@@ -97,7 +97,7 @@ static dfs_duration_ns stall_ns(const struct repair *repair)
     const dfs_duration_ns backoff_ns = sim_action_leader(&repair->action)->repair->policy.backoff_ns;
     const double block_s = bandwidth > 0 ? (double)largest_block_bytes(repair) / (double)bandwidth : 0;
 
-    return sim_action_patience(&repair->action) + repair->action.down_ns + (backoff_ns << META_BACKOFF_STEPS) +
+    return sim_action_patience(settings) + repair->action.down_ns + (backoff_ns << META_BACKOFF_STEPS) +
            (dfs_duration_ns)(settings->repair_grace_ns +
                              settings->brake_release_intervals * settings->heartbeat_interval_ns) +
            (dfs_duration_ns)(STALL_BLOCKS * block_s * 1e9);
@@ -181,11 +181,14 @@ static uint32_t problems_of(const struct repair *repair)
     const struct sim_cluster_words *cluster = &repair->plan->real->cluster;
     const struct sim_drill_target *target = &repair->result->target;
     const struct sim_census *census = &repair->census;
+    const struct sim_drill_domains domains = sim_drill_domains(repair->plan->real);
     uint32_t servers = 0;
     uint32_t problems = 0;
 
-    if (repair->kind == SIM_DRILL_ZONE && sim_drill_domains(repair->plan->real).zones == 1)
+    if (repair->kind == SIM_DRILL_ZONE && domains.zones == 1)
         return 1u << SIM_PROBLEM_ONE_ZONE;
+    if (repair->kind == SIM_DRILL_ZONE && domains.split_host.text[0] != '\0')
+        problems |= 1u << SIM_PROBLEM_SPLIT_HOST;
     for (uint32_t i = 0; i < (uint32_t)cluster->data; i++)
         servers += !sim_host_set_has(&target->servers, 2 + i);
     if (target->has_metadata || target->has_etcd)
@@ -194,6 +197,8 @@ static uint32_t problems_of(const struct repair *repair)
         problems |= 1u << SIM_PROBLEM_NO_AUTH;
     if (census->lost_single_bytes > 0)
         problems |= 1u << SIM_PROBLEM_ONE_REPLICA;
+    if (cluster->replication == 1 && servers < cluster->data && repair->kind != SIM_DRILL_DRAIN)
+        problems |= 1u << SIM_PROBLEM_NEW_FILES;
     if (census->lost_bytes > census->lost_single_bytes)
         problems |= 1u << SIM_PROBLEM_SHARED_HOST;
     else if (servers < census->replication || servers < cluster->replication)
@@ -218,6 +223,7 @@ static bool measure(struct repair *repair)
     note_space(repair);
     result->repair_s = repair->at_first_bytes > 0 || repair->kind == SIM_DRILL_RESTART ? repair->real_s : 0;
     result->missing_bytes = repair->census.missing_bytes;
+    result->most_missing = repair->census.most_missing;
     result->lost_bytes =
         result->target.has_metadata ? (double)repair->plan->sample.data_bytes : repair->census.lost_bytes;
     result->problems = problems_of(repair);

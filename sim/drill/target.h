@@ -18,7 +18,9 @@ struct dfs_quoted sim_drill_server_name(const struct sim_scenario *scenario, uin
 struct sim_drill_domains {
     uint32_t hosts;
     uint32_t zones;
-    bool has_unplaced_control; /* there are several zones, and that of a metadata server is unknown */
+    bool has_unplaced_control;    /* there are several zones, and that of a metadata server is unknown */
+    bool has_unplaced_auth;       /* the machine of an auth server is unknown */
+    struct dfs_quoted split_host; /* a machine with servers in several zones; "": none */
 };
 struct sim_drill_domains sim_drill_domains(const struct sim_scenario *scenario);
 

@@ -7,6 +7,9 @@
 /* A request that takes less time is merely slow. */
 #define OUTAGE_LEAST_S 0.1
 
+/* Repair cannot fill all disks to the last byte, so the advice leaves this share of the replicas' size free. */
+#define SPACE_MARGIN 0.1
+
 __attribute__((format(printf, 1, 2))) static struct sim_words words(const char *format, ...)
 {
     struct sim_words made;
@@ -113,7 +116,7 @@ struct sim_words sim_words_method(const struct sim_drill_plan *plan)
     const struct sim_words scope =
         sample->stretch > 1
             ? words("Simulated a sample of %llu of the %llu blocks, and multiplied copying times by %.4g",
-                    (unsigned long long)sample->blocks, (unsigned long long)sample->real_blocks, sample->stretch)
+                    (unsigned long long)sample->blocks, (unsigned long long)sample->real_blocks, sample->time_stretch)
             : words("Simulated all %llu blocks", (unsigned long long)sample->blocks);
 
     return words(
@@ -133,10 +136,43 @@ static struct sim_words without_words(enum sim_drill_kind kind, const struct sim
                  result->target.name.text);
 }
 
+static struct sim_words control_advice(const struct sim_cluster_words *cluster)
+{
+    if (cluster->journal.down > 0)
+        return words("Restart or replace the control hosts that are down (dfs control list).");
+    if (cluster->metadata == 2 && cluster->journal.machines_count == 0)
+        return words("Two control hosts tolerate no failure; add a third or a witness. If etcd already has a third "
+                     "host, list all in cluster.journal.machines.");
+    return words("Run three control hosts on different machines, each in another zone.");
+}
+
+static struct sim_words few_servers_words(const struct sim_drill_plan *plan, const struct sim_words *without)
+{
+    const uint32_t servers = (uint32_t)plan->real->cluster.data;
+
+    if (plan->replication > servers)
+        return words("There are too few data servers: some files need %u replicas, but the cluster has only %u "
+                     "server%s. The drills give those files one replica on each.",
+                     plan->replication, servers, plural(servers));
+    return words("%s, fewer data servers are left than a block needs replicas.", without->text);
+}
+
+static struct sim_words space_advice(const struct sim_drill_plan *plan, const struct sim_drill_result *result)
+{
+    const double usable = 1 - (double)plan->real->cluster.settings.reserve_ppb / (double)DFS_SHARE_ONE;
+    const uint32_t servers = result->most_missing > 1 ? result->most_missing : 1;
+    double bytes = result->missing_bytes;
+
+    for (uint32_t i = 1; i <= DFS_REPLICAS_MAX; i++)
+        bytes += SPACE_MARGIN * plan->sample.levels[i].data_bytes * i;
+    /* A server stores only one replica of a block. */
+    return words("Add %u data server%s with at least %s%s in another host and zone, or delete data.", servers,
+                 plural(servers), size_words(bytes / usable / servers).text, servers > 1 ? " each" : "");
+}
+
 static struct sim_finding_words finding_of(const struct sim_drill_plan *plan, enum sim_drill_problem problem,
                                            enum sim_drill_kind kind, const struct sim_drill_result *result)
 {
-    const double usable = 1 - (double)plan->real->cluster.settings.reserve_ppb / (double)DFS_SHARE_ONE;
     const struct sim_words without = without_words(kind, result);
 
     switch (problem) {
@@ -145,6 +181,12 @@ static struct sim_finding_words finding_of(const struct sim_drill_plan *plan, en
             "one_zone", words("Everything is in one zone, so losing that rack or room loses all data."),
             words("Spread the servers over three zones, and give each data server its zone (dfs node join --zone, or "
                   "the setting \"zone\").")};
+    case SIM_PROBLEM_SPLIT_HOST:
+        return (struct sim_finding_words){
+            "host_in_several_zones",
+            words("Host %s has servers in several zones, so these zones do not fail independently.",
+                  sim_drill_domains(plan->real).split_host.text),
+            words("Give all servers of a host the same zone.")};
     case SIM_PROBLEM_ONE_CONTROL_HOST:
         return (struct sim_finding_words){
             "one_control_host",
@@ -153,37 +195,42 @@ static struct sim_finding_words finding_of(const struct sim_drill_plan *plan, en
             words("Add two control hosts (dfs control token, then dfs control join), and run dfs cluster backup "
                   "regularly.")};
     case SIM_PROBLEM_CONTROL_HOSTS:
-        return (struct sim_finding_words){
-            "control_hosts_together",
-            words("%s, %s.", without.text,
-                  result->target.has_metadata ? "no metadata server is left"
-                                              : "etcd has no majority and the cluster stops"),
-            words("Run three control hosts on different machines, each in another zone.")};
+        return (struct sim_finding_words){"control_hosts_together",
+                                          words("%s, %s.", without.text,
+                                                result->target.has_metadata
+                                                    ? "no metadata server is left"
+                                                    : "etcd has no majority and the cluster stops"),
+                                          control_advice(&plan->real->cluster)};
     case SIM_PROBLEM_ONE_REPLICA:
         return (struct sim_finding_words){"one_replica",
                                           words("%s, files that have only one replica are lost.", without.text),
                                           words("Give them more replicas: dfs replication set 3 PATH --recursive.")};
+    case SIM_PROBLEM_NEW_FILES:
+        return (struct sim_finding_words){
+            "new_files_one_replica",
+            words("New files get only one replica. They cannot be read while their server restarts, and are lost with "
+                  "its disk."),
+            words("Raise the default: dfs config set replication 3.")};
     case SIM_PROBLEM_SHARED_HOST:
         return (struct sim_finding_words){
             "replicas_together", words("%s, some blocks lose all their replicas at once.", without.text),
             words("Add data servers in other hosts and zones, with enough space for a replica of every block.")};
     case SIM_PROBLEM_FEW_SERVERS:
-        return (struct sim_finding_words){
-            "too_few_servers", words("%s, fewer data servers are left than a block needs replicas.", without.text),
-            words("Add data servers on other hosts and in other zones (dfs node join).")};
+        return (struct sim_finding_words){"too_few_servers", few_servers_words(plan, &without),
+                                          words("Add data servers on other hosts and in other zones (dfs node join).")};
     case SIM_PROBLEM_NO_SPACE:
         return (struct sim_finding_words){
             "no_space",
             words("There is too little free space for repair. %s, the other disks fill up, writes fail, and %s of "
                   "replicas cannot be restored.",
                   without.text, size_words(result->missing_bytes).text),
-            words("Add at least %s of disks elsewhere, or delete data.",
-                  size_words(result->missing_bytes / usable).text)};
+            space_advice(plan, result)};
     case SIM_PROBLEM_NO_AUTH:
         return (struct sim_finding_words){
             "no_auth_server",
             words("%s, no auth server is left, so clients stop when their tokens expire.", without.text),
-            words("Add an auth server on another host and in another zone (dfs cluster auth).")};
+            words("Add an auth server on another host and in another zone (dfs cluster auth). "
+                  "If there is one, set \"auth\": 2 in \"cluster\".")};
     case SIM_PROBLEM_STALLED:
     case SIM_PROBLEMS:
         break;

@@ -167,8 +167,8 @@ static void simulate(struct sim_episode *episode, struct sim_episode_step *step)
     /* A repair that has ended did so in the middle of the step, on average. */
     const double busy_share = !was_repairing ? 0 : episode->is_repairing ? 1 : 0.5;
 
-    step->is_stretched = was_repairing && episode->sample.stretch > 1;
-    step_end(episode, &before, (double)(now - step->from) / 1e9 * (1 + busy_share * (episode->sample.stretch - 1)),
+    step->is_stretched = was_repairing && episode->sample.time_stretch > 1;
+    step_end(episode, &before, (double)(now - step->from) / 1e9 * (1 + busy_share * (episode->sample.time_stretch - 1)),
              step);
 }
 

@@ -153,8 +153,7 @@ static void sum_up(struct sim_risk_estimate *estimate, const struct sim_risk_tre
         part_sum_up(estimate, part, trees, count, healthy, options);
         estimate->blocks = losses_sum(estimate->blocks, estimate->parts[part]);
     }
-    const double metadata =
-        sim_risk_metadata_losses(estimate->metadata_servers, estimate->units[SIM_UNIT_ZONE], options);
+    const double metadata = sim_risk_metadata_losses(&estimate->control, options);
 
     estimate->parts[SIM_RISK_METADATA] =
         (struct sim_risk_losses){.mean = metadata, .least = metadata, .most = metadata};
@@ -200,7 +199,8 @@ enum dfs_status sim_risk_estimate(struct sim_scenario *scenario, const struct si
     enum dfs_status status = DFS_BAD_CONFIG;
 
     *ret_estimate = (struct sim_risk_estimate){.replication = (uint32_t)scenario->cluster.replication,
-                                               .metadata_servers = (uint32_t)scenario->cluster.metadata};
+                                               .metadata_servers = (uint32_t)scenario->cluster.metadata,
+                                               .control = sim_risk_control_of(scenario)};
     if (!sim_sample_make(scenario, options->sample_blocks, &ret_estimate->sample, ret_why))
         return DFS_BAD_CONFIG;
     if (sim_episode_open(&episode, scenario, &ret_estimate->sample, options->replace_s, options->seed, ret_why))

@@ -54,11 +54,22 @@ struct sim_risk_losses {
     double most;
 };
 
+/* Where the metadata servers run. */
+struct sim_risk_control {
+    struct {
+        uint32_t zone;
+        uint32_t servers;
+    } hosts[DFS_METADATA_MAX];
+    uint32_t hosts_count;
+    uint32_t only_zone; /* of all data servers; SIM_ZONE_NONE: they have several */
+};
+
 struct sim_risk_estimate {
     struct dfs_quoted name; /* for the caller to set */
     struct sim_sample sample;
     uint32_t replication;
     uint32_t metadata_servers;
+    struct sim_risk_control control;
     uint32_t units[SIM_UNIT_KINDS];
     struct sim_risk_losses parts[SIM_RISK_PARTS];
     struct sim_risk_losses blocks; /* the sum without the metadata */

@@ -46,7 +46,7 @@ static double part_at(const struct sim_risk_report *report, size_t index, enum s
 
     options.failures[SIM_UNIT_DISK] *= factor;
     if (part == SIM_RISK_METADATA)
-        return sim_risk_metadata_losses(estimate->metadata_servers, estimate->units[SIM_UNIT_ZONE], &options);
+        return sim_risk_metadata_losses(&estimate->control, &options);
     for (uint32_t i = 0; i < estimate->causes[part].count; i++) {
         const struct sim_risk_cause *cause = &estimate->causes[part].list[i];
 

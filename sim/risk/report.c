@@ -63,7 +63,7 @@ static void print_cluster(FILE *out, const struct sim_risk_estimate *estimate)
         (void)fprintf(out,
                       "  simulated    %" PRIu64
                       " blocks as a sample; the measured repair times are scaled up by a factor of %.4g\n",
-                      sample->blocks, sample->stretch);
+                      sample->blocks, sample->time_stretch);
 }
 
 static void print_part(FILE *out, const char *label, const struct sim_risk_estimate *estimate, enum sim_risk_part part,

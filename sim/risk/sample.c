@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/conf/units.h"
 #include "core/data/store/block_file.h"
 #include "sim/scenario/scale.h"
 
@@ -23,6 +24,9 @@
  * outlast the detection of further failures. */
 #define GRACE_MAX_NS (10 * (int64_t)DFS_SECONDS)
 #define GRACE_MAX_INTERVALS 10
+
+/* A lower repair_bandwidth would be rounded when it is scaled, and the simulation would only wait. */
+#define BLOCK_SECONDS_MAX 10
 
 static uint64_t blocks_needed(const struct sim_cluster_words *cluster)
 {
@@ -163,6 +167,55 @@ static double cut_grace(struct dfs_settings *settings)
     return (double)cut_ns / 1e9;
 }
 
+/* Returns the factor by which repair_bandwidth was raised. */
+static double raise_bandwidth(struct sim_cluster_words *cluster)
+{
+    int64_t *bandwidth = &cluster->settings.repair_bandwidth_bytes_per_s;
+    const int64_t least = cluster->scale * (SIMULATED_BLOCK_BYTES / BLOCK_SECONDS_MAX);
+    const int64_t real = *bandwidth;
+
+    if (real == 0 || real >= least)
+        return 1;
+    *bandwidth = least;
+    return (double)least / (double)real;
+}
+
+static bool servers_are_valid(const struct sim_scenario *scenario, struct dfs_why *ret_why)
+{
+    for (uint32_t i = 0; i < (uint32_t)scenario->cluster.data; i++) {
+        const struct sim_has has = sim_scenario_has(scenario, 2 + i);
+
+        if (has.joins_ns > 0) {
+            dfs_why_set(ret_why, "all data servers must be present from the start; remove \"joins\" from \"hosts\"");
+            return false;
+        }
+        if (has.other_bytes > has.disk_bytes || has.stored_bytes > has.disk_bytes - has.other_bytes) {
+            dfs_why_set(ret_why, "d%u: \"stored\" and \"other\" together exceed its \"capacity\" of %s", i + 1,
+                        dfs_size_text(has.disk_bytes).text);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool levels_are_valid(const struct sim_scenario *scenario, const struct sim_sample *sample,
+                             struct dfs_why *ret_why)
+{
+    if (sample->real_blocks == 0) {
+        dfs_why_set(ret_why, "the cluster stores no data; to fill half of it, add \"holds\": {\"full\": 0.5, \"file\": "
+                             "\"10MB\"} to \"cluster\"");
+        return false;
+    }
+    for (int64_t replicas = DFS_REPLICAS_MAX; replicas > scenario->cluster.data; replicas--) {
+        if (sample->levels[replicas].real_blocks > 0) {
+            dfs_why_set(ret_why, "too few data servers: some files need %d replicas, but \"data\" is %d", (int)replicas,
+                        (int)scenario->cluster.data);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool sim_sample_make(struct sim_scenario *scenario, uint64_t blocks, struct sim_sample *ret_sample,
                      struct dfs_why *ret_why)
 {
@@ -170,16 +223,8 @@ bool sim_sample_make(struct sim_scenario *scenario, uint64_t blocks, struct sim_
     struct sim_sample sample = {.blocks = 0};
 
     count_levels(scenario, &sample);
-    if (sample.real_blocks == 0) {
-        dfs_why_set(ret_why, "the cluster stores no data; add \"holds\": {\"data\": \"10TB\"} to \"cluster\"");
+    if (!servers_are_valid(scenario, ret_why) || !levels_are_valid(scenario, &sample, ret_why))
         return false;
-    }
-    for (size_t i = 0; i < cluster->owns_count; i++) {
-        if (cluster->owns[i].joins_ns > 0) {
-            dfs_why_set(ret_why, "all data servers must be present from the start; remove \"joins\" from \"hosts\"");
-            return false;
-        }
-    }
     const uint64_t replicas =
         divide_blocks(&sample, blocks != 0 ? blocks : blocks_needed(cluster), (uint64_t)cluster->data);
 
@@ -191,6 +236,7 @@ bool sim_sample_make(struct sim_scenario *scenario, uint64_t blocks, struct sim_
         return false;
     }
     shrink_disks(scenario, hold_blocks(&sample, &cluster->holds, &cluster->scale));
+    sample.time_stretch = sample.stretch * raise_bandwidth(cluster);
     sample.grace_cut_s = cut_grace(&cluster->settings);
     scenario->works_count = 0;
     scenario->faults_count = 0;

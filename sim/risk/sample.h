@@ -2,7 +2,7 @@
  * sample.h - a cluster that is small enough to simulate, and stands for one that holds much more data.
  *
  * The sample has the same servers, settings, mean block size and fullness, but fewer blocks. Its repairs therefore move
- * blocks at the same rate, and the real ones take `stretch` times as long.
+ * blocks at the same rate, and the real ones take `time_stretch` times as long.
  */
 #ifndef DFS_SIM_RISK_SAMPLE_H
 #define DFS_SIM_RISK_SAMPLE_H
@@ -25,8 +25,9 @@ struct sim_sample {
     uint64_t data_bytes;                                  /* of the real cluster, as is the next */
     uint64_t real_blocks;
     uint64_t blocks;
-    double stretch;     /* real_blocks / blocks; 1: the whole cluster is simulated */
-    double grace_cut_s; /* by which repair_grace was shortened */
+    double stretch;      /* real_blocks / blocks; 1: the whole cluster is simulated */
+    double time_stretch; /* of copying: `stretch`, or more if the sample has a higher repair_bandwidth */
+    double grace_cut_s;  /* by which repair_grace was shortened */
 };
 
 /* Turns the scenario into its sample, without workload, faults and expectations. `blocks` 0: as many as the placement

@@ -101,7 +101,7 @@ static int probe(void *arg)
         timeline->is_stuck =
             timeline->count == STEPS_MAX || !sim_episode_step(node->episode, &timeline->steps[timeline->count++]);
         /* In a sample, the eviction stands for the moment of the failure: see place_in. */
-        if (was_undetected && node->episode->sample.stretch > 1)
+        if (was_undetected && node->episode->sample.time_stretch > 1)
             timeline->left = node->episode->exposure;
     }
     timeline->detection = node->episode->detection;

@@ -25,10 +25,9 @@ const struct sim_example sim_examples[] = {
      "\"block\": \"500MB\"}}"},
     {"cluster", "{\"data\": 5, \"holds\": {\"groups\": [{\"files\": 90, \"file\": \"20KB\"}, {\"files\": 4, \"file\": "
                 "\"2MB\", \"block\": \"1MB\", \"replication\": 2}]}}"},
-    {"cluster",
-     "{\"data\": 5, \"metadata\": 2, \"journal\": {\"machines\": [\"a\", \"b\", \"c\"]}, \"hosts\": [{\"host\": "
-     "\"d1\", \"label\": \"a-disk1\", \"machine\": \"a\", \"zone_label\": \"rack1\", \"stored\": \"1MB\", "
-     "\"other\": \"100MB\"}]}"},
+    {"cluster", "{\"data\": 5, \"metadata\": 2, \"journal\": {\"machines\": [\"a\", \"b\", \"c\"], \"down\": 1}, "
+                "\"hosts\": [{\"host\": \"d1\", \"label\": \"a-disk1\", \"machine\": \"a\", \"zone_label\": \"rack1\", "
+                "\"stored\": \"1MB\", \"other\": \"100MB\"}]}"},
     {"network", "{\"latency\": {\"between\": [\"0.2ms\", \"2ms\"]}, \"loss\": 0.001, \"bandwidth\": \"1Gbps\"}"},
     {"network", "{\"duplicate\": 0.001, \"reorder\": 0.01, \"reorder_by\": \"20ms\", \"queue\": \"100ms\"}"},
     {"network", "{\"between_sites\": {\"latency\": \"30ms\", \"loss\": 0.0001, \"bandwidth\": \"1Gbps\"}}"},

@@ -307,6 +307,12 @@ static const struct dfs_conf_key shared_journal_rows[] = {
      SIM_NOT_DRAWN("only drills use it"),
      .help = "For `dfs-sim drill`: the machine of each etcd member, named as in `hosts`. A drill stops etcd if it "
              "loses half of them or more."},
+    {.name = "down",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_journal_words, down),
+     .max = DFS_METADATA_MAX,
+     SIM_NOT_DRAWN("only drills use it"),
+     .help = "For `dfs-sim drill`: the number of etcd members that are already down, and are not in `machines`."},
     {.name = "quota",
      .type = DFS_KEY_SIZE,
      .offset = offsetof(struct sim_journal_words, quota_bytes),

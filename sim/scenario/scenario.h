@@ -213,6 +213,7 @@ struct sim_journal_words {
     int compaction;                                   /* enum sim_log_compaction */
     char machines[DFS_METADATA_MAX][SIM_LABEL_BYTES]; /* of the members of etcd */
     size_t machines_count;
+    int64_t down; /* further members, which have already failed */
 };
 
 struct sim_cluster_words {

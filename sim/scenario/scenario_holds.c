@@ -257,8 +257,9 @@ enum dfs_status sim_holds_check(struct dfs_key_reader *reader, const struct dfs_
     if (bytes > room)
         return dfs_key_refuse(reader, node,
                               "with all replicas, the preloaded data exceeds the disk capacity of the cluster (%llu "
-                              "GB after subtracting \"reserve\")",
-                              (unsigned long long)(room / 1000000000));
+                              "%s after subtracting \"reserve\")",
+                              (unsigned long long)(room / (room < 1000000000 ? 1000000 : 1000000000)),
+                              room < 1000000000 ? "MB" : "GB");
     return DFS_OK;
 }
 

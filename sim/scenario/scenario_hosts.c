@@ -43,12 +43,20 @@ static bool is_in_faults(const struct dfs_json_doc *doc, const struct dfs_json_n
     return strcmp(node->key, "faults") == 0;
 }
 
-/* Custom keys do not use `size` of their row. Here, bit 0 says that "rest" is allowed, and bit 1 that "journal" is. */
+/* Custom keys do not use `size` of their row. Here, bit 0 says that "rest" is allowed, and bit 1 that "journal" is.
+ * Bit 2 marks the zone of an entry in "hosts", which sim_own_settle checks. */
 static enum dfs_status plain_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
                                   const struct dfs_json_node *node, struct sim_host_ref *ret_ref)
 {
-    if (!json_is_string(node->value) || !sim_host_ref_parse(json_string_value(node->value), ret_ref))
+    const bool is_host = json_is_string(node->value) && sim_host_ref_parse(json_string_value(node->value), ret_ref);
+    const bool is_own_zone = (row->size & 4) != 0;
+
+    if (!is_host && is_own_zone)
+        return dfs_key_refuse(reader, node, "expected a zone such as \"zone-1\"; its name belongs in \"zone_label\"");
+    if (!is_host)
         return refuse_host(reader, node);
+    if (is_own_zone && ret_ref->kind == SIM_HOST_ZONE && ret_ref->index < DFS_ZONES_MAX)
+        return DFS_OK;
     if (sim_host_ref_is_role(*ret_ref) && !is_in_faults(reader->doc, node))
         return dfs_key_refuse(reader, node, "\"%s\" is only valid in \"faults\"; name a host such as \"meta\"",
                               json_string_value(node->value));

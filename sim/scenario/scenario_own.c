@@ -28,10 +28,12 @@ static const struct dfs_conf_key rows[] = {
      .flags = DFS_KEY_FIXED,
      .offset = AT(zone),
      .read = sim_host_read,
+     .size = 4,
      .seen = SEEN(zone_seen),
      .schema = "{\"allOf\":[" SIM_HOST_SCHEMA ",{\"not\":{\"type\":\"string\",\"not\":{\"pattern\":\"^zone-\"}}}]}",
      .words = "a zone such as \"zone-1\"",
-     .help = "The zone of these hosts (default: data servers are spread over `zones`; other hosts have none)."},
+     .help = "The zone of these hosts (default: data servers are spread over `zones`; other hosts have none). "
+             "Only data servers are limited to the first `zones` zones."},
     {.name = "bandwidth",
      .type = DFS_KEY_RATE,
      .offset = AT(bandwidth_bytes_per_s),
@@ -164,8 +166,13 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
                 zones[sim_host_place(plain, number)] = (uint16_t)sim_host_zone(plain, number);
         }
         for (uint32_t number = 0; number < sim_hosts_count(plain); number++) {
-            if (is_about(own, plain, number))
-                zones[sim_host_place(plain, number)] = own->zone.index;
+            if (!is_about(own, plain, number))
+                continue;
+            if (number >= 2 && number < 2 + plain.data && !sim_host_ref_is_there(own->zone, plain))
+                return dfs_key_refuse(reader, dfs_json_get(reader->doc, node, "zone"),
+                                      "zone-%u does not exist: the cluster has \"zone-0\" to \"zone-%u\"",
+                                      (unsigned)own->zone.index, plain.zones - 1);
+            zones[sim_host_place(plain, number)] = own->zone.index;
         }
     }
     return DFS_OK;

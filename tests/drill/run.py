@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -62,6 +63,7 @@ def test_sound_cluster() -> None:
     expect(max(report["restart"]["outage_s"].values()) < 2 and max(report["drain"]["outage_s"].values()) < 0.5, report)
     assumed = {figure["name"]: figure["assumed"] for figure in report["figures"]}
     expect(assumed["link speed of each server"] and assumed["disks that fail in a year"], assumed)
+    expect(assumed["each data server's own reserve"], assumed)
     expect(not (assumed["disk speed"] or assumed["repair_bandwidth"] or assumed["downtime of a restart"]), assumed)
     expect(all(report["risk"][part]["chance"] > 0 for part in ("total", "sectors", "metadata")), report["risk"])
 
@@ -79,7 +81,29 @@ def test_too_little_space() -> None:
     zone = report["zone"]
     expect(zone["repair_s"] is None and zone["outage_s"]["writes"] is None and zone["lost_bytes"] == 0, zone)
     expect(abs(zone["unrepaired_bytes"] / 2.8e12 - 1) < 0.1 and zone["fullest_disk"]["used"] > 0.94, zone)
-    expect(" TB of disks" in report["problems"]["no_space"]["fix"], report["problems"])
+
+
+def test_space_advice_suffices() -> None:
+    full = {"data": 4, "zones": 4, "capacity": "1TB", "holds": {"data": "1TB"}}
+    fix = drill(1, full)["problems"]["no_space"]["fix"]
+    size = "".join(re.findall(r"Add 1 data server with at least ([\d.]+) (GB)", fix)[0])
+    drill(0, {**full, "data": 5, "zones": 5, "hosts": [{"host": "d5", "capacity": size, "stored": "0B"}]})
+
+
+def test_worst_host_is_not_the_largest() -> None:
+    """The large disks have space, but already hold a replica of every block."""
+    hosts = [{"host": ["d1", "d2"], "capacity": "10TB"}, {"host": ["d3", "d4"], "machine": "x", "zone": "zone-2"},
+             {"host": "d5", "capacity": "100GB", "zone": "zone-3"},
+             {"host": "d6", "capacity": "100GB", "zone": "zone-4"}]
+    report = drill(1, {"zones": 5, "capacity": "1TB", "hosts": hosts, "holds": {"data": "900GB"}})
+    expect(report["failed"] == ["host", "zone"] and list(report["problems"]) == ["no_space"], report)
+    expect((report["host"]["target"], report["zone"]["target"]) == ("x", "zone-2"), report)
+
+
+def test_few_blocks_follow_stored() -> None:
+    hosts = [{"host": "data", "stored": "14MB"}, {"host": "d6", "stored": "15MB"}]
+    report = drill(0, {"hosts": hosts, "holds": {"groups": [{"files": 1, "file": "30MB", "block": "7500KB"}]}})
+    expect(report["disk"]["target"] == "d6", report["disk"])
 
 
 def test_space_that_others_use() -> None:
@@ -113,6 +137,59 @@ def test_shared_machines() -> None:
     report = drill(1, {"hosts": hosts, "journal": {"machines": ["a", "b", "b"]}})
     expect(report["failed"] == ["host", "zone"] and list(report["problems"]) == ["control_hosts_together"], report)
     expect(report["host"]["target"] == "b" and report["host"]["outage_s"]["writes"] is None, report["host"])
+
+
+def test_control_hosts_that_are_down() -> None:
+    hosts = [{"host": name, "machine": name} for name in ("meta", "meta2", "meta3")]
+    report = drill(1, {"hosts": hosts, "journal": {"machines": ["meta", "meta2", "meta3"], "down": 2}})
+    expect(report["failed"] == ["host"] and "down" in report["problems"]["control_hosts_together"]["fix"], report)
+
+
+def test_two_control_hosts() -> None:
+    report = drill(1, {"metadata": 2})
+    expect("host" in report["failed"] and "witness" in report["problems"]["control_hosts_together"]["fix"], report)
+    drill(0, {"metadata": 2, "journal": {"machines": ["a", "b", "c"]}})
+    expect(drill(1, {"metadata": 2, "journal": {"machines": ["a", "b", "b"]}})["host"]["target"] == "b", "etcd's host")
+
+
+def test_risk_follows_the_control_hosts() -> None:
+    for place, option in (({"machine": "c"}, "--host-failures"), ({"zone": "zone-3"}, "--zone-failures")):
+        report = drill(1, {"hosts": [{"host": "metadata", **place}]}, option, "5%")
+        expect(abs(report["risk"]["metadata"]["losses"] - 0.05) < 1e-4, report["risk"])
+
+
+def test_one_auth_server() -> None:
+    report = drill(1, {"auth": 1})
+    expect(report["failed"] == ["host"] and list(report["problems"]) == ["no_auth_server"], report)
+    expect(any(one["name"] == "hosts of the auth servers" and one["assumed"] for one in report["figures"]), report)
+
+
+def test_new_files_with_one_replica() -> None:
+    changes = {"replication": 1, "holds": {"groups": [{"files": 3000, "file": "100MB", "replication": 3}]}}
+    report = drill(1, changes, "--restart", "5m")
+    expect(report["failed"] == ["disk", "host", "zone"], report)
+    expect(list(report["problems"]) == ["new_files_one_replica"], report)
+    # Only a part of the downtime is simulated with clients.
+    expect(290 < report["restart"]["outage_s"]["reads"] < 6 * 310, report["restart"])
+
+
+def test_host_in_two_zones() -> None:
+    report = drill(1, {"hosts": [{"host": ["d1", "d2"], "machine": "a"}]})
+    expect(report["failed"] == ["zone"] and list(report["problems"]) == ["host_in_several_zones"], report)
+
+
+def test_fewer_servers_than_replicas() -> None:
+    groups = [{"files": 3000, "file": "100MB"}, {"files": 1, "file": "2KB", "replication": 7}]
+    for changes in ({"holds": {"groups": groups}}, {"data": 2, "zones": 2, "holds": {"data": "1GB"}}):
+        report = drill(1, changes)
+        expect("disk" in report["failed"] and all(one["verdict"] != "not judged" for one in report["drills"]), report)
+        expect("too few data servers" in report["problems"]["too_few_servers"]["problem"], report["problems"])
+
+
+def test_very_slow_repair() -> None:
+    hosts = [{"host": "d5", "stored": "2TB"}, {"host": "d2", "stored": "1TB"}]
+    report = drill(0, {"hosts": hosts, "config": {**CONFIG, "repair_bandwidth": "1KB/s"}}, "--sample", "200")
+    expect(abs(report["disk"]["repair_s"] / (2e12 / 1e3) - 1) < 0.1, report["disk"])
 
 
 def test_too_few_servers() -> None:
@@ -155,9 +232,16 @@ def test_bad_input() -> None:
                            ({"holds": {"groups": [group], "file": "1MB"}}, "no other key"),
                            ({"hosts": [{"host": "meta", "stored": "1GB"}]}, "only valid for data servers"),
                            ({"hosts": [{"host": "d1", "machine": "a"}], "servers_per_host": 2}, "servers_per_host"),
+                           ({"hosts": [{"host": "meta", "zone": "rack1"}]}, "zone_label"),
+                           ({"hosts": [{"host": "d1", "zone": "zone-3"}]}, "zone-3 does not exist"),
+                           ({"hosts": [{"host": "d1", "stored": "5TB"}]}, 'exceed its "capacity"'),
+                           ({"hosts": [{"host": "d1", "other": "5TB"}]}, 'exceed its "capacity"'),
+                           ({"config": {"heartbeat_interval": "1m"}}, "at most 10m"),
                            ({"hosts": [{"host": "d1", "joins": "1s"}]}, "joins")):
         done = run("drill", write(changes))
         expect(done.returncode == 2 and words in done.stderr and done.stdout == "", done)
+    done = run("drill", write({"data": 64}), "--restart", "1h")
+    expect(done.returncode == 2 and "for so many servers" in done.stderr, done)
     with open("empty.json", "w", encoding="utf-8") as file:
         json.dump({"dfs_scenario": 1}, file)
     for arguments, code, words in (((), 2, "dfs cluster scenario"), (("empty.json",), 2, "stores no data"),

@@ -97,7 +97,7 @@ def test_control_hosts() -> None:
         def machines() -> dict[str, str]:
             return {host["host"]: host["machine"] for host in exported()["hosts"]}
 
-        site.host("h2").join(h1)
+        h2 = site.host("h2").join(h1)
         expect(exported()["metadata"] == 1 and "journal" not in exported(), "two hosts cannot fail over")
         expect(machines() == dict.fromkeys(("d1", "meta", "auth"), "box"), machines())
         site.host("w").join(h1, "--witness")
@@ -107,6 +107,12 @@ def test_control_hosts() -> None:
         expect(machines() == dict.fromkeys(("d1", "meta", "meta2", "auth", "auth2"), "box"), machines())
         (site.top / "scenario.json").write_text(site.client("cluster", "scenario"))
         expect(run(program("dfs-sim"), "check", site.top / "scenario.json")[0] == 0, "the scenario is valid")
+
+        h2.kill()
+        journal = {"machines": ["box"] * 2, "down": 1}
+        wait_until(lambda: exported()["metadata"] == 1 and exported()["journal"] == journal,
+                   60, "a control host that is down is left out")
+        expect("are down" in json.loads(site.client("cluster", "scenario"))["description"], "a note says so")
 
 
 def test_older_servers() -> None:

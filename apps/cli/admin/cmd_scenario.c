@@ -58,7 +58,7 @@ static const char *ip_of(json_t *server, char ret_text[NAME_BYTES])
 }
 
 /* That of the data servers with the same IP address, if they agree, or with its name as their host. Otherwise the
- * address names it. A new reference. */
+ * address names it, or the name if it has no address. A new reference. */
 static json_t *control_machine(const struct export *export, json_t *server)
 {
     char ip[NAME_BYTES];
@@ -66,6 +66,8 @@ static json_t *control_machine(const struct export *export, json_t *server)
     json_t *found = NULL;
     bool agree = true;
 
+    if (json_object_get(server, "address") == NULL)
+        return json_incref(json_object_get(server, "name"));
     (void)ip_of(server, ip);
     for (size_t i = 0; i < json_array_size(export->servers); i++) {
         json_t *data = json_array_get(export->servers, i);
@@ -137,7 +139,10 @@ static void add_disk(const struct export *export, json_t *server, json_t *entry)
     DFS_ASSERT(sharers > 0);
     const uint64_t used = cli_number_of(server, "used_bytes");
     const uint64_t other = (used - dfs_min(used, all_stored)) / sharers;
-    const uint64_t capacity = stored_bytes(server) + other + cli_number_of(server, "free_bytes") / sharers;
+    const uint64_t taken = stored_bytes(server) + other;
+    /* The free space is as old as the last heartbeat, and may still include that of the newest replicas. */
+    const uint64_t capacity = dfs_max(
+        taken, dfs_min(taken + cli_number_of(server, "free_bytes") / sharers, cli_number_of(server, "capacity_bytes")));
 
     (void)json_object_set_new(entry, "capacity", size_json(dfs_max(capacity, CAPACITY_MIN)));
     (void)json_object_set_new(entry, "stored", size_json(stored_bytes(server)));
@@ -175,8 +180,11 @@ static void add_control_hosts(struct export *export, json_t *cluster)
 {
     const struct cli_survey *survey = &export->survey;
     const size_t count = dfs_min(json_array_size(survey->metadata), METADATA_MAX);
-    json_t *members = json_array();
+    const bool runs_auth = survey->has_control_hosts && json_array_size(survey->etcd) > 0;
 
+    if (survey->metadata_down + survey->etcd_down + survey->auth_down > 0)
+        note(export, "left out control servers that are down (metadata: %u, etcd: %u, auth: %u)", survey->metadata_down,
+             survey->etcd_down, survey->auth_down);
     if (json_array_size(survey->metadata) > count)
         note(export, "a scenario has at most %d metadata servers", METADATA_MAX);
     (void)json_object_set_new(cluster, "metadata", cli_json_number(dfs_max(count, 1)));
@@ -190,16 +198,26 @@ static void add_control_hosts(struct export *export, json_t *cluster)
                                               i == 0 ? json_string("meta") : json_sprintf("meta%zu", i + 1), "label",
                                               cli_text_of(server, "name"), "machine", machine));
         /* Only control hosts are known to run an auth server. */
-        if (i == 0 ? count == 1 || json_array_size(survey->etcd) > 0
-                   : i == 1 && survey->auth_servers > 1 && json_array_size(survey->etcd) > 0)
+        if (i == 0 ? count == 1 || runs_auth : i == 1 && survey->auth_servers > 1 && runs_auth)
             (void)json_array_append_new(export->hosts,
                                         json_pack("{s:s, s:O}", "host", i == 0 ? "auth" : "auth2", "machine", machine));
         json_decref(machine);
     }
+}
+
+static void add_etcd(struct export *export, json_t *cluster)
+{
+    const struct cli_survey *survey = &export->survey;
+    json_t *members = json_array();
+
     for (size_t i = 0; i < json_array_size(survey->etcd); i++)
         (void)json_array_append_new(members, control_machine(export, json_array_get(survey->etcd, i)));
     if (json_array_size(members) > 0)
         (void)json_object_set_new(cluster, "journal", json_pack("{s:O}", "machines", members));
+    if (json_array_size(members) > 0 && survey->etcd_down > 0)
+        (void)json_object_set_new(json_object_get(cluster, "journal"), "down", cli_json_number(survey->etcd_down));
+    if (json_array_size(members) > 0 && !survey->has_control_hosts)
+        note(export, "each member of etcd is assumed to have its own host; see cluster.journal.machines");
     json_decref(members);
 }
 
@@ -253,7 +271,8 @@ static void add_files(struct export *export, json_t *cluster)
     if (json_array_size(groups) > 0)
         (void)json_object_set_new(cluster, "holds", json_pack("{s:O}", "groups", groups));
     else
-        note(export, "the cluster stores no data; for a drill, add \"holds\": {\"data\": \"10TB\"} to \"cluster\"");
+        note(export, "the cluster stores no data; for a drill, add \"holds\": {\"full\": 0.5, \"file\": \"10MB\"} to "
+                     "\"cluster\"");
     if (export->survey.unsafe_blocks > 0)
         note(export, "blocks are under-replicated or misplaced (see dfs status), but the scenario has none of these, "
                      "so the cluster is less safe than its drills");
@@ -269,6 +288,7 @@ static json_t *scenario_json(struct export *export)
 
     (void)json_object_set_new(cluster, "zones", cli_json_number(add_data_servers(export)));
     add_control_hosts(export, cluster);
+    add_etcd(export, cluster);
     (void)json_object_set(cluster, "hosts", export->hosts);
     (void)json_object_set(cluster, "config", export->survey.settings);
     add_files(export, cluster);

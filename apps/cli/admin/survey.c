@@ -4,7 +4,9 @@
 #include "apps/common/address.h"
 #include "core/conf/keytable.h"
 #include "core/conf/words.h"
+#include "core/meta/persist/servers.h"
 
+#include <stdio.h>
 #include <string.h>
 
 struct reading {
@@ -20,22 +22,73 @@ static json_t *place_json(struct dfs_text name, const struct dfs_addr *addr)
     return json_pack("{s:o, s:s}", "name", name.count > 0 ? cli_json_text(&name) : json_string(""), "address", address);
 }
 
+static bool is_silent(const struct dfs_w_metadata_server *server)
+{
+    return server->silent_ms >= META_SERVER_SILENCE_NS / DFS_MILLISECONDS;
+}
+
 static void take_metadata(struct cli_survey *survey, const struct dfs_m_health_done *done)
 {
     for (uint32_t i = 0; i < done->metadata_count; i++) {
+        if (is_silent(&done->metadata[i])) {
+            survey->metadata_down++;
+            continue;
+        }
         json_t *place = place_json(i < done->metadata_names_count ? done->metadata_names[i].words : dfs_text_of(""),
                                    &done->metadata[i].addr);
 
-        (void)json_array_insert_new(survey->metadata, done->metadata[i].leads ? 0 : i, place);
+        (void)json_array_insert_new(survey->metadata, done->metadata[i].leads ? 0 : json_array_size(survey->metadata),
+                                    place);
     }
     /* Until the journal is shared, only the first control host's metadata server has the metadata. */
     if (done->metadata_count == 0 && done->control_hosts_count > 0)
         (void)json_array_append_new(survey->metadata,
                                     place_json(done->control_hosts[0].name, &done->control_hosts[0].meta));
-    for (uint32_t i = 0; i < done->control_hosts_count && done->metadata_count > 0; i++) {
-        if (done->control_hosts[i].etcd.port != 0)
-            (void)json_array_append_new(survey->etcd,
-                                        place_json(done->control_hosts[i].name, &done->control_hosts[i].etcd));
+}
+
+static bool is_same_name(struct dfs_text a, struct dfs_text b)
+{
+    return a.count > 0 && a.count == b.count && memcmp(a.at, b.at, a.count) == 0;
+}
+
+static bool is_silent_host(const struct dfs_m_health_done *done, struct dfs_text name)
+{
+    for (uint32_t i = 0; i < done->metadata_count && i < done->metadata_names_count; i++) {
+        if (is_same_name(done->metadata_names[i].words, name))
+            return is_silent(&done->metadata[i]);
+    }
+    return false;
+}
+
+static json_t *member_json(const struct dfs_m_health_done *done, struct dfs_text name)
+{
+    for (uint32_t i = 0; i < done->control_hosts_count; i++) {
+        const struct dfs_w_host *host = &done->control_hosts[i];
+
+        if (is_same_name(host->name, name))
+            return place_json(host->name, &host->etcd);
+    }
+    return json_pack("{s:o}", "name", name.count > 0 ? cli_json_text(&name) : json_string("etcd"));
+}
+
+static void take_etcd(struct cli_survey *survey, const struct dfs_m_health_done *done)
+{
+    for (uint32_t i = 0; i < done->engine_count; i++) {
+        if (done->engine[i].failure.count > 0)
+            survey->etcd_down++;
+        else
+            (void)json_array_append_new(survey->etcd, member_json(done, done->engine[i].name));
+    }
+    if (done->engine_count > 0)
+        return;
+    /* The leader has not probed etcd, so a member is taken to be down with its host's metadata server. */
+    for (uint32_t i = 0; i < done->control_hosts_count; i++) {
+        const struct dfs_w_host *host = &done->control_hosts[i];
+
+        if (host->etcd.port != 0 && is_silent_host(done, host->name))
+            survey->etcd_down++;
+        else if (host->etcd.port != 0)
+            (void)json_array_append_new(survey->etcd, place_json(host->name, &host->etcd));
     }
 }
 
@@ -46,9 +99,14 @@ static void take_health(void *ctx, const struct dfs_client_result *result)
 
     if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
         return;
-    survey->auth_servers = done->auth_count;
+    for (uint32_t i = 0; i < done->auth_count; i++)
+        survey->auth_down += done->auth[i].failure.count > 0;
+    survey->auth_servers = done->auth_count - survey->auth_down;
+    survey->has_control_hosts = done->control_hosts_count > 0;
     survey->unsafe_blocks = done->under + done->misplaced;
     take_metadata(survey, done);
+    if (done->metadata_count > 0)
+        take_etcd(survey, done);
 }
 
 /* Skips the settings and values of newer releases. */
@@ -179,7 +237,11 @@ int cli_survey_take(struct cli_session *session, const char *what, struct cli_su
         rc = ask_if_known(session, what, DFS_CLIENT_SETTINGS, NULL, take_settings, &reading);
     if (rc == 0)
         rc = ask_if_known(session, what, DFS_CLIENT_FEATURES, &(struct dfs_m_features){0}, take_features, &reading);
-    return rc != 0 ? rc : ask_pages(session, what, &reading);
+    if (rc == 0)
+        rc = ask_pages(session, what, &reading);
+    if (rc == dfs_status_exit_code(DFS_DENIED))
+        (void)fputs("dfs: cluster: only an administrator can write a scenario; log in as admin (dfs login)\n", stderr);
+    return rc;
 }
 
 void cli_survey_close(struct cli_survey *survey)

@@ -11,9 +11,13 @@ struct cli_survey {
     json_t *servers;  /* as cli_servers_read, with "host" and "filesystem" where known */
     json_t *settings; /* an object, as in a configuration file */
     json_t *metadata; /* objects with "name" and "address", the leader first; empty: the only one has neither */
-    json_t *etcd;     /* the same for the members that control hosts run */
+    json_t *etcd;     /* the same for the members of etcd; those of an external one have no address */
     struct dfs_w_file_class classes[DFS_CENSUS_CLASSES];
     uint32_t auth_servers;
+    uint32_t metadata_down; /* servers that do not respond are only counted, and appear in nothing above */
+    uint32_t etcd_down;
+    uint32_t auth_down;
+    bool has_control_hosts;
     uint64_t unsafe_blocks; /* that are under-replicated or misplaced */
     bool has_features;
     bool has_census;
