@@ -152,6 +152,8 @@ static void cluster(struct swarm *swarm)
     if (words->bounds.data_writes < WRITES_FEW || words->bounds.meta_uploads < UPLOADS_FEW ||
         words->bounds.meta_removals_per_node < REMOVALS_FEW)
         swarm->scenario->admin.commands = swarm->scenario->admin.quotas = swarm->scenario->admin.lifecycle = 0;
+    if (words->bounds.meta_removals_per_node < REMOVALS_FEW) /* servers keep rejoining until all blocks are deleted */
+        swarm->scenario->admin.status_ns = 0;
     if (swarm->scenario->admin.lifecycle == 0)
         swarm->scenario->admin.lifecycle_acls = 0;
     words->replication = between(swarm, DRAW_CLUSTER, 3, 2, 3);

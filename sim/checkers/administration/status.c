@@ -4,10 +4,6 @@
  */
 #include "sim/checkers/checkers.h"
 #include "sim/world/figures.h"
-#include "sim/world/exemptions.h"
-
-/* A status with this many findings may have left some out. */
-#define FINDINGS_MAX 48
 
 static bool has(const struct dfs_m_health_done *health, const char *name)
 {

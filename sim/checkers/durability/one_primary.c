@@ -9,7 +9,6 @@
 #include "core/wire/grant.h"
 #include "sim/checkers/checkers.h"
 #include "sim/replicas/copies.h"
-#include "sim/world/exemptions.h"
 
 #include <string.h>
 
