@@ -119,12 +119,14 @@ static void write_head(struct dfs_meta *meta)
                                            .position = meta_journal_position(meta->journal)};
     struct dfs_w_value values[DFS_META_SETTING_COUNT];
     const struct meta_r_settings settings = meta_settings_record(meta->settings, values);
+    /* The next leader counts on from the journal's figure. A higher one here would age the versions that it removes. */
+    const uint64_t served_ms = meta_lead_is_alone(meta->lead) ? meta_served_ms(meta) : meta->served_ms;
 
     piece_put(meta, META_RECORD_CHECKPOINT, &head);
     piece_put(meta, META_RECORD_FORMAT,
               &(struct meta_r_format){.format = META_FORMAT, .least_reader = meta_seal_format(meta)});
     piece_put(meta, META_RECORD_SERVED,
-              &(struct meta_r_served){.served_ms = meta_served_ms(meta), .numbers_reserved = meta->numbers.reserved});
+              &(struct meta_r_served){.served_ms = served_ms, .numbers_reserved = meta->numbers.reserved});
     piece_put(meta, META_RECORD_BACKUP, &meta->records->backup);
     piece_put(meta, META_RECORD_REBALANCE, &meta->records->rebalance);
     if (meta->records->features != 0)
