@@ -69,6 +69,7 @@ struct upload {
 struct truncation {
     uint64_t entry;
     uint32_t generation; /* that the file then has */
+    bool has_name;       /* the file had one before this step */
 };
 
 struct state {
@@ -570,7 +571,7 @@ static void on_truncating(struct sim_run *run, void *arg, const struct sim_seen 
         return; /* it repeats one that has been committed */
     state->truncations = dfs_grow_array(state->truncations, state->truncations_count, sizeof *state->truncations);
     state->truncations[state->truncations_count++] =
-        (struct truncation){m->entry, dfs_generation_truncated(m->generation)};
+        (struct truncation){m->entry, dfs_generation_truncated(m->generation), newest != NULL && newest->trash == 0};
 }
 
 /* The empty version that a truncation has made. A parked commit may have replaced it in the same step. */
@@ -595,10 +596,11 @@ static void find_truncations(struct sim_run *run, struct state *state, const str
         const struct truncation truncation = state->truncations[i];
         const struct meta_version *newest = meta_namespace_entry(meta->ns, truncation.entry);
         const struct meta_version *empty =
-            newest != NULL && newest->generation == truncation.generation && newest->trash == 0
+            newest != NULL && newest->generation == truncation.generation && (newest->trash == 0 || truncation.has_name)
                 ? truncated_version(meta, newest)
                 : NULL;
 
+        state->truncations[i].has_name = newest != NULL && newest->trash == 0;
         if (empty != NULL)
             on_left(
                 &(struct leaving){run, state},
