@@ -16,7 +16,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The draws of a storm depend on each other, so they are numbered as they are made. */
+/* The draws of a storm depend on each other, so they are numbered as they are made. No call may have two
+ * arguments that draw, because compilers evaluate them in different orders. */
 struct storm {
     struct swarm *swarm;
     uint64_t draws;
@@ -306,9 +307,9 @@ static void aim(struct storm *storm, struct sim_host_ref host)
 static uint32_t start_drain(struct storm *storm, int64_t at_ns)
 {
     static const uint32_t steps[] = {DFS_MSG_COPY, DFS_MSG_COPY_DONE, DFS_MSG_VERIFY_DONE, DFS_MSG_REMOVE_BLOCK};
+    const struct sim_host_ref host = host_of(storm, SIM_HOST_DATA);
 
-    add(&sim_swarm_fault(storm->swarm, SIM_FAULT_DRAIN, at_ns, MS(roll(storm, 500, 9000)))->hosts,
-        host_of(storm, SIM_HOST_DATA));
+    add(&sim_swarm_fault(storm->swarm, SIM_FAULT_DRAIN, at_ns, MS(roll(storm, 500, 9000)))->hosts, host);
     return ONE_OF(storm, steps);
 }
 
@@ -332,7 +333,8 @@ static uint32_t start_expiry(struct storm *storm, int64_t at_ns)
 static void strike_background_work(struct storm *storm)
 {
     static uint32_t (*const starts[])(struct storm *, int64_t) = {start_drain, start_replication, start_expiry};
-    const uint32_t message = ONE_OF(storm, starts)(storm, MS(roll(storm, 2000, 8000)));
+    uint32_t (*const start)(struct storm *, int64_t) = ONE_OF(storm, starts);
+    const uint32_t message = start(storm, MS(roll(storm, 2000, 8000)));
 
     for (int64_t left = roll(storm, 1, 3); left > 0; left--) {
         const struct sim_trigger on = {.event = SIM_EVENT_MESSAGE, .message = message, .nth = magnitude(storm, 4)};
