@@ -558,8 +558,9 @@ void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_re
         else
             task_add(clients, (dfs_time_ns)work->at_ns)->work = work;
     }
-    for (const struct sim_expect *expect = scenario->expects; expect < scenario->expects + scenario->expects_count;
-         expect++) {
+    for (size_t n = 0; n < scenario->expects_count; n++) {
+        const struct sim_expect *expect = &scenario->expects[n];
+
         if (expect->kind != SIM_EXPECT_READABLE)
             continue;
         struct sim_real_task *task = task_add(clients, (dfs_time_ns)expect->at_ns);
@@ -679,7 +680,9 @@ bool sim_real_clients_have_read(const struct sim_real_clients *clients, const st
                                 dfs_duration_ns within, uint64_t *ret_reads, struct dfs_why *ret_why)
 {
     *ret_reads = 0;
-    for (const struct sim_real_task *task = clients->tasks; task < clients->tasks + clients->tasks_count; task++) {
+    for (size_t n = 0; n < clients->tasks_count; n++) {
+        const struct sim_real_task *task = &clients->tasks[n];
+
         const struct sim_operation *get = task->operation;
 
         if (task->expect != expect || (task->plans_reads && task->has_started))

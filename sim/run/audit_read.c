@@ -136,7 +136,9 @@ static bool needs_read(const struct sim_audit_file *file)
 /* The client verifies the checksums. The writers' own models have compared the bytes. */
 static void read_by_console(struct sim_console *console, struct sim_audit_list *list)
 {
-    for (struct sim_audit_file *file = list->at; file < list->at + list->count; file++) {
+    for (size_t n = 0; n < list->count; n++) {
+        struct sim_audit_file *file = &list->at[n];
+
         const struct dfs_client_get get = {.path = file->path->name,
                                            .version = file->trashed,
                                            .sink = console->commands + 1,

@@ -776,7 +776,9 @@ static bool loses_all_journals(const struct sim_scenario *scenario)
     bool loses_etcd = false;
     bool loses_disks = false;
 
-    for (const struct sim_fault *fault = scenario->faults; fault < scenario->faults + scenario->faults_count; fault++) {
+    for (size_t n = 0; n < scenario->faults_count; n++) {
+        const struct sim_fault *fault = &scenario->faults[n];
+
         loses_etcd |= fault->kind == SIM_FAULT_JOURNAL && fault->journal == SIM_JOURNAL_RECOVERED;
         loses_disks |= rolls_back_all_metadata(scenario, fault);
     }
