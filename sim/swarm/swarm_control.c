@@ -18,7 +18,7 @@
 #define AUTH_HANDOVER_PERCENT 25
 #define AUTH_DISK_PERCENT 25 /* of those */
 
-/* A stream of random values of its own. */
+/* A stream of random values of its own. Compilers evaluate arguments in different orders, so only one may roll. */
 struct dice {
     struct swarm swarm;
     uint64_t rolls;
@@ -131,8 +131,8 @@ static void change_replication(struct dice *dice)
 /* About as much as the workload stores, so that programs meet refusals and successes, and continue after both. */
 static void set_quota(struct dice *dice)
 {
-    struct sim_fault *fault =
-        sim_swarm_fault(&dice->swarm, SIM_FAULT_QUOTA, MS(roll(dice, 1000, 8000)), MS(roll(dice, 1000, 9000)));
+    const int64_t for_ns = MS(roll(dice, 1000, 9000));
+    struct sim_fault *fault = sim_swarm_fault(&dice->swarm, SIM_FAULT_QUOTA, MS(roll(dice, 1000, 8000)), for_ns);
     struct sim_quota *quota = &fault->quota;
 
     if (hits(dice, 60))

@@ -97,7 +97,9 @@ static bool take_pieces(struct sim_library *library, const struct dfs_files_resu
     struct sim_call *call = library->call;
     const size_t before = library->content_bytes;
 
-    for (const struct dfs_files_piece *at = result->pieces; at < result->pieces + result->pieces_count; at++) {
+    for (size_t i = 0; i < result->pieces_count; i++) {
+        const struct dfs_files_piece *at = &result->pieces[i];
+
         library->content = dfs_realloc_array(library->content, library->content_bytes + at->bytes + 1, 1);
         memcpy(library->content + library->content_bytes, at->buf->bytes + at->offset, at->bytes);
         library->content_bytes += at->bytes;
