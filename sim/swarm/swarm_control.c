@@ -236,9 +236,11 @@ static void hand_auth_over(struct dice *dice)
     sim_swarm_interrupt(&dice->swarm, (struct sim_host_ref){SIM_HOST_AUTH, 1}, "auth_role",
                         (const char *const[]){"PROMOTING", "PRIMARY", NULL});
     /* The secondary misses the last changes, or fails while it takes over. */
-    if (hits(dice, 50))
-        fail_auth(dice, 1, at_ns + MS(hits(dice, 60) ? roll(dice, -3500, 0) : roll(dice, 8000, 12000)),
-                  MS(roll(dice, 500, 5000)));
+    if (!hits(dice, 50))
+        return;
+    const int64_t for_ns = MS(roll(dice, 500, 5000));
+
+    fail_auth(dice, 1, at_ns + MS(hits(dice, 60) ? roll(dice, -3500, 0) : roll(dice, 8000, 12000)), for_ns);
 }
 
 /* For long enough that the leader hands over, unless the standbys have the same fault. */
