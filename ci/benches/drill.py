@@ -100,6 +100,7 @@ class DrilledCluster(Cluster):
         scenario = json.loads(self.run("cluster", "scenario"))
         # The metadata servers and etcd share this machine, but are not lost with a data server.
         scenario["cluster"]["hosts"] = [host for host in scenario["cluster"]["hosts"] if "stored" in host]
+        scenario["cluster"]["auth"] = 2  # or the host drill would choose the only auth server
         file = self.dir.parent / "scenario.json"
         file.write_text(json.dumps(scenario))
         done = subprocess.run([self.programs / "dfs-sim", "drill", file, "--json", "--runs", "2", "-j", "1"],

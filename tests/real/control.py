@@ -433,7 +433,8 @@ def test_old_data_server() -> None:
                   "--name", "data", "--port", ports.reserve()[0])
         data.processes["data"] = subprocess.Popen([f"{programs}/dfs-data", "--config", data.etc / "data.json"],
                                                   stderr=subprocess.DEVNULL)
-        site.host("h2").join(h1)
+        h2 = site.host("h2").join(h1)
+        wait_until(lambda: "started" in h2.log("control"), 60, "the new agent handles signals")
         status = (program("dfs"), "status", "--profile", site.top / "profile.json")
         wait_until(lambda: b"1 data server is too old" in run(*status)[1], 10, "the status warns")
 
