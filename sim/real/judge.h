@@ -29,7 +29,7 @@ struct sim_real_course {
     dfs_time_ns end;
 };
 
-/* Whether the run must go on at this time, for its `duration` or until it can tell what the expectations ask. */
+/* Whether the run must continue at this time, for its `duration` or until it can tell what the expectations ask. */
 bool sim_real_judge_waits(const struct sim_real_course *course, dfs_time_ns now);
 
 /* Returns the result as a new reference. */

@@ -1,5 +1,5 @@
 /*
- * audit.h - the end of a run: clients read back everything that was acknowledged, whoever wrote it.
+ * audit.h - the end of a run: clients read back everything that was acknowledged to any writer.
  *
  * Each pass lists the files (audit_list.c), reads them (audit_read.c) and judges the results (audit_judge.c). A file
  * is then verified, lost (run->unread) or unchecked (run->unchecked). A fault may explain a loss, but does not remove

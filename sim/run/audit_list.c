@@ -2,7 +2,7 @@
  * Lists what was acknowledged.
  *
  * The ledger knows the paths at which a PUT has certainly left a file. The model of replicas knows every commit,
- * whoever has made it. After a change with an unknown outcome neither knows a file's name, so that is taken from the
+ * by any client. After a change with an unknown outcome neither knows a file's name, so that is taken from the
  * leader. What the model requires and the leader lacks is listed as forgotten.
  */
 #include "sim/run/audit_internal.h"

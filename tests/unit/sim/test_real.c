@@ -300,7 +300,7 @@ static void the_scenario_of_init_is_accepted(void **state)
             "about evictions");
 }
 
-/* Judges an idle run of 10 s with one expectation. *ret_waits: whether it would still go on at 20 s. */
+/* Judges an idle run of 10 s with one expectation. *ret_waits: whether it would still be running at 20 s. */
 static enum sim_verdict_kind verdict_of(const char *expectation, bool *ret_waits)
 {
     struct stage stage;
