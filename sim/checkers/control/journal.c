@@ -6,6 +6,7 @@
  *
  * orders: once a data server has told a metadata server what it has, it removes nothing by an order of an earlier one.
  */
+#include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
@@ -228,9 +229,10 @@ struct order {
     uint32_t reign;
 };
 
-/* Each successful claim of the journal begins a reign. */
+/* Each new term in the journal begins a reign. */
 struct orders {
     uint32_t reigns;
+    uint64_t draw;                 /* of the newest term */
     uint32_t of[SIM_METADATA_MAX]; /* the newest reign of each metadata server; 0: it never led */
     uint32_t *told;                /* by data server: the reign to which it has told its blocks */
     struct order *all;
@@ -264,12 +266,32 @@ static uint32_t reign_of(const struct sim_run *run, const struct orders *orders,
     return 0;
 }
 
+static uint64_t draw_of(struct dfs_log_record term)
+{
+    struct dfs_rd r = dfs_rd_make(term.at, term.count);
+    struct dfs_arena arena;
+    enum meta_record_number number;
+    union meta_any_record record;
+
+    dfs_arena_init(&arena, DFS_DECODE_BYTES_MAX);
+    const enum dfs_status status = meta_record_decode(&r, &arena, &number, &record);
+
+    dfs_arena_close(&arena);
+    DFS_ASSERT(status == DFS_OK && number == META_RECORD_TERM);
+    return record.term.draw;
+}
+
 static void orders_happened(struct sim_run *run, void *arg, const struct sim_log_event *event)
 {
     struct orders *orders = arg;
 
     if (event->op->verb != DFS_LOG_CLAIM || event->status != DFS_OK)
         return;
+    const uint64_t draw = draw_of(event->op->claim);
+
+    if (draw == orders->draw) /* a leader that hands over writes its own term again */
+        return;
+    orders->draw = draw;
     orders->reigns++;
     for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
         if (sim_cluster_meta_node(run->cluster, i)->host == event->host)
