@@ -45,6 +45,9 @@
 /* A directory lease lasts this long from the moment that the client sent the request which obtained it. */
 #define DFS_LEASE_NS (2 * DFS_SECONDS)
 
+/* A name that is recalled singly is excluded from its lease for this long from the moment that the recall is sent. */
+#define DFS_EXCLUDED_NS DFS_SECONDS
+
 /* Under a lease, the kernel may cache the name of a subdirectory for this long. */
 #define DFS_DENTRY_NS (100 * DFS_MILLISECONDS)
 

@@ -9,6 +9,7 @@
 
 #include "core/client/timer.h"
 #include "core/files/state/adapter.h"
+#include "core/files/state/exclusions.h"
 #include "core/files/state/fences.h"
 #include "core/files/state/lost_names.h"
 #include "core/files/state/nodes.h"
@@ -137,6 +138,7 @@ struct dfs_files {
     struct files_queue queue;
     struct files_write_leases write_leases;
     struct files_prefetch prefetch;
+    struct files_exclusions exclusions;
     struct dfs_list requests;
     struct dfs_map handles;
     struct dfs_list handles_all;

@@ -36,6 +36,12 @@
     X(list_looks, 8192, 1, \
       "Maximum number of paths that the metadata server examines for one page of a listing, including paths that " \
       "the user may not see. With the default, a page takes about 1 ms.") \
+    X(names_per_recall, 8, 1, \
+      "Number of names that a mount must have listed in a directory for each name that is recalled singly. " \
+      "Otherwise, the mount has to drop the whole directory from its cache.") \
+    X(exclusions, 128, 1, \
+      "Maximum number of names in a directory that are recalled singly from one mount within a second. Beyond " \
+      "that, the mount has to drop the whole directory from its cache.") \
     X(fsck_blocks, 16384, 1, \
       "Maximum number of blocks that the metadata server examines for one dfs fsck request, " \
       "which takes a few milliseconds.") \

@@ -242,8 +242,8 @@
     REQUEST(183, LOCK, lock, V6, "A mount acquires, tests or releases locks on a file.", \
             LOCKED, INTENT, DFS_QUIET, "lock") \
     REPLY(184, LOCKED, locked, V6, "The outcome of a lock request.") \
-    REPLY(185, RECALL, recall, V6, "The metadata server asks a mount to stop caching a directory, or to release unused locks.") \
-    REQUEST(186, LEASE_RETURN, lease_return, V6, "A mount confirms that it has stopped caching a directory, as RECALL requested.", \
+    REPLY(185, RECALL, recall, V6, "The metadata server asks a mount to stop caching a directory or a name, or to release unused locks.") \
+    REQUEST(186, LEASE_RETURN, lease_return, V6, "A mount confirms that it has stopped caching a directory or a name, as RECALL requested.", \
             STATUS, INTENT, DFS_QUIET, "return lease") \
     REQUEST(187, LAYOUT, layout, V6, "A mount requests the list of blocks of a file version.", \
             STAT_DONE, INTENT, DFS_QUIET, "list blocks") \
@@ -1028,12 +1028,15 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     LIST(S, conflicts, range, 1) DFS_BOOL(NUM, S, is_certain) DFS_U64(NUM, S, ticket)
 
 /* Sent with request ID 0. With a lease: `entry` is a directory, and the client answers with LEASE_RETURN. Otherwise it is
- * a file, and the client answers with an exact LOCK. */
+ * a file, and the client answers with an exact LOCK.
+ * name, serial: from version 7 on, only this name may be recalled. A client that returns the serial keeps the lease, which
+ * does not cover that name or the directory's times for DFS_EXCLUDED_NS. With serial 0 it returns the whole lease. */
 #define DFS_FIELDS_M_RECALL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, lease)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, lease) \
+    DFS_U64(NUM, S, serial) TEXT(S, name, DFS_PATH_BYTES_MAX)
 
 #define DFS_FIELDS_M_LEASE_RETURN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, lease)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, lease) DFS_U64(NUM, S, serial)
 
 /* As STAT, for a version in any place. */
 #define DFS_FIELDS_M_LAYOUT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -347,7 +347,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     DFS_BOOL(NUM, S, is_sliced) DFS_U64(NUM, S, hole_bytes) DFS_U16(NUM, S, other_names) DFS_BOOL(NUM, S, has_xattrs)
 
 /* Nothing in the directory `entry` changes for DFS_LEASE_NS, except by this session or after a RECALL. The ID stays the
- * same as long as no other client has changed anything there, also beyond the lease's end. ID 0: there is no lease. */
+ * same as long as other clients have changed only names that were recalled singly, also beyond the lease's end. ID 0:
+ * there is no lease. */
 #define DFS_FIELDS_LEASE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, entry) DFS_U64(NUM, S, id)
 

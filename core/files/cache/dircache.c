@@ -3,6 +3,8 @@
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
 
+#include <stdio.h>
+
 dfs_duration_ns dfs_files_lease_left(const struct dfs_files *files, const struct files_node *folder)
 {
     const struct files_lease *lease = &folder->lease;
@@ -88,10 +90,20 @@ uint64_t dfs_files_dircache_accept(const struct files_request *request, struct f
     return held->changing > 0 || held->turn > request->turn ? 0 : held->cache;
 }
 
-void dfs_files_dircache_tag(const struct dfs_files *files, struct files_node *node, uint64_t tag)
+void dfs_files_dircache_tag(const struct dfs_files *files, struct files_node *node, uint64_t tag, dfs_time_ns asked_at)
 {
+    if (!node->is_named || dfs_files_exclusions_cover(&files->exclusions, node->parent->entry, node->name, asked_at))
+        tag = 0;
+    /* The tag outlives the recall of a name, which may have come while the node had another name or none. */
+    if (tag != 0 && tag != node->cache && node->xattrs != NULL && node->xattrs->at < node->parent->lease.excluded_until)
+        node->xattrs->tag = 0;
     node->cache = tag;
     node->cached_at = files->clock.now;
+}
+
+bool dfs_files_dircache_covers_all(const struct dfs_files *files, const struct files_node *folder, dfs_time_ns asked_at)
+{
+    return !dfs_files_exclusions_cover(&files->exclusions, folder->entry, NULL, asked_at);
 }
 
 void dfs_files_dircache_begin_change(struct files_node *folder)
@@ -111,12 +123,45 @@ void dfs_files_dircache_end_change(struct dfs_files *files, struct files_node *f
         dfs_files_dircache_drop(folder);
 }
 
+static void untag(const struct dfs_files *files, struct files_name *name, bool is_beside)
+{
+    name->is_beside = is_beside;
+    struct files_node *node = dfs_files_node_at(&files->nodes, name);
+
+    if (node != NULL)
+        node->cache = 0;
+}
+
+/* false: the whole lease is returned, because that was asked for, or it is of no use. */
+static bool give_up_name(struct dfs_files *files, struct files_node *folder, const struct dfs_m_recall *recall)
+{
+    struct files_lease *lease = &folder->lease;
+    struct files_name name = {.parent = folder};
+
+    if (recall->serial == 0 || lease->session != recall->session || lease->id != recall->lease || lease->cache == 0 ||
+        lease->is_exclusive)
+        return false;
+    (void)snprintf(name.text, sizeof name.text, "%.*s", (int)recall->name.count, recall->name.at);
+    const dfs_time_ns until = dfs_files_exclusions_add(&files->exclusions, folder->entry, name.text, files->clock.now);
+
+    if (until == 0)
+        return false;
+    untag(files, &name, false);
+    untag(files, &name, true);
+    lease->excluded_until = until;
+    lease->has_times = false;
+    dfs_files_folder_gap(folder);
+    return true;
+}
+
 void dfs_files_dircache_recall(struct dfs_files *files, const struct dfs_m_recall *recall)
 {
-    const struct dfs_m_lease_return answer = {recall->session, recall->entry, recall->lease};
+    struct dfs_m_lease_return answer = {.session = recall->session, .entry = recall->entry, .lease = recall->lease};
     struct files_node *folder = dfs_files_node_primary(&files->nodes, recall->entry);
 
-    if (folder != NULL) {
+    if (folder != NULL && give_up_name(files, folder, recall)) {
+        answer.serial = recall->serial;
+    } else if (folder != NULL) {
         lease_of_session(folder, recall->session);
         if (recall->lease >= folder->lease.id)
             dfs_files_dircache_drop(folder);

@@ -2,6 +2,7 @@
  * dircache.h - which names a mount may answer from its nodes: those that it has learned under a directory's lease.
  *
  * Each lease has a tag, which the nodes in the directory carry. Dropping the tag invalidates all of them at once.
+ * The recall of a single name takes the tag only from that node (exclusions.h).
  */
 #ifndef DFS_CORE_FILES_CACHE_DIRCACHE_H
 #define DFS_CORE_FILES_CACHE_DIRCACHE_H
@@ -26,7 +27,12 @@ bool dfs_files_dircache_lacks(const struct dfs_files *files, const struct files_
 uint64_t dfs_files_dircache_accept(const struct files_request *request, struct files_node *folder,
                                    const struct dfs_w_lease *lease);
 
-void dfs_files_dircache_tag(const struct dfs_files *files, struct files_node *node, uint64_t tag);
+/* `asked_at`: when the request was sent whose reply has shown the node. */
+void dfs_files_dircache_tag(const struct dfs_files *files, struct files_node *node, uint64_t tag, dfs_time_ns asked_at);
+
+/* Whether the lease covers all names in the reply to a request of that time, and the directory's times. */
+bool dfs_files_dircache_covers_all(const struct dfs_files *files, const struct files_node *folder,
+                                   dfs_time_ns asked_at);
 
 /* Bracket this machine's own change of a name, which recalls nothing. NULL is fine. `is_known`: so is its outcome. */
 void dfs_files_dircache_begin_change(struct files_node *folder);

@@ -90,7 +90,7 @@ void dfs_files_listing_cache(const struct files_request *request, const struct d
 
     if (is_first)
         *sweep = (struct files_sweep){tag, folder->lease.gaps};
-    if (tag != sweep->tag || page->is_filtered != 0)
+    if (tag != sweep->tag || page->is_filtered != 0 || !dfs_files_dircache_covers_all(files, folder, request->asked_at))
         sweep->tag = 0;
     if (tag == 0 || page->states_count != page->items_count)
         return;

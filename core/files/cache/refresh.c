@@ -219,7 +219,7 @@ static void tag_if_current(struct dfs_files *files, struct files_node *node, con
                            uint64_t tag)
 {
     if (node->turn <= seen->turn)
-        dfs_files_dircache_tag(files, node, dfs_id_equal(&node->file, &seen->item->file) ? tag : 0);
+        dfs_files_dircache_tag(files, node, dfs_id_equal(&node->file, &seen->item->file) ? tag : 0, seen->asked_at);
 }
 
 struct files_node *dfs_files_observe_at(struct dfs_files *files, const struct files_name *name,
@@ -255,7 +255,7 @@ void dfs_files_observe_folder(struct dfs_files *files, struct files_node *folder
     if (seen->item->entry != folder->entry || folder->turn > seen->turn || folder->lease.creating > 0)
         return;
     dfs_files_node_leave(&files->nodes, update(files, folder, seen));
-    folder->lease.has_times = true;
+    folder->lease.has_times = dfs_files_dircache_covers_all(files, folder, seen->asked_at);
 }
 
 /* This host must see its own commit at once, through every node that is not frozen. */

@@ -209,7 +209,8 @@ static void on_made(struct files_call *call, const struct dfs_client_result *res
     } else if (node == NULL) {
         dfs_files_end_status(&change->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
     } else {
-        if (node->uses == 1 && dfs_files_dircache_accept(&change->base, node, &made->lease) != 0) {
+        if (node->uses == 1 && dfs_files_dircache_accept(&change->base, node, &made->lease) != 0 &&
+            dfs_files_dircache_covers_all(files, node, change->base.asked_at)) {
             dfs_files_dircache_set_complete(files, node);
             node->lease.has_times = true;
         }

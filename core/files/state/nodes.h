@@ -36,7 +36,8 @@ struct files_lease {
     uint32_t creating; /* CREATEs in flight */
     uint32_t gaps;     /* counts the events that have made it incomplete */
     dfs_time_ns complete_at;
-    dfs_time_ns missed_at; /* a lookup went to the server */
+    dfs_time_ns excluded_until; /* the end of its newest exclusion (exclusions.h) */
+    dfs_time_ns missed_at;      /* a lookup went to the server */
     dfs_time_ns fetch_after;
     dfs_time_ns write_after; /* the write lease was refused or recalled */
     dfs_time_ns listed_at;   /* by a program */

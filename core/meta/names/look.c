@@ -136,7 +136,8 @@ struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_reques
     page.folder.name = dfs_text_of("");
     page.folder_state = meta_state_of_found(meta, &found);
     page.is_filtered = !dfs_scope_allows(request->peer->claims.scope, 'r', body->path.at, body->path.count);
-    page.lease = meta_lease_grant(meta, meta_sessions_find(meta->sessions, body->session), found.folder);
+    page.lease = meta_lease_grant_listed(meta, meta_sessions_find(meta->sessions, body->session), found.folder,
+                                         request->peer->version >= DFS_PROTOCOL_7 ? page.items_count : 0);
     if (page.more == 0 || page.items_count > 0)
         return meta_answer(meta, request, &page);
     return meta_status(DFS_TOO_LARGE,

@@ -8,6 +8,8 @@
 #include "core/meta/state/order.h"
 #include "core/meta/tree/inode.h"
 
+#include <string.h>
+
 /* A tenth more than the client counts, for clocks that run at different rates. */
 #define LEASE_NS (DFS_LEASE_NS + DFS_LEASE_NS / 10)
 
@@ -24,6 +26,8 @@
 #define RECLAIM_AGAIN_NS (20 * DFS_MILLISECONDS)
 
 #define REMEMBERED_NS (60 * DFS_SECONDS)
+
+#define ALL_NAMES ((struct dfs_text){.count = 0})
 
 static void lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
 {
@@ -45,8 +49,15 @@ void meta_leases_step(struct dfs_meta *meta)
         lease_drop(meta, lease);
 }
 
-struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *session,
-                                    const struct meta_folder *folder)
+static bool is_contended(const struct dfs_meta *meta, uint64_t folder, bool is_large)
+{
+    const struct meta_lease *contention = meta_leases_find(&meta->clients->leases, folder, 0);
+
+    return contention != NULL && meta->now < (is_large ? contention->closed_until : contention->contended_until);
+}
+
+struct dfs_w_lease meta_lease_grant_listed(struct dfs_meta *meta, struct meta_session *session,
+                                           const struct meta_folder *folder, uint32_t names)
 {
     struct meta_leases *leases = &meta->clients->leases;
     struct dfs_w_lease granted = {.entry = folder->entry};
@@ -55,28 +66,42 @@ struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *
 
     if (session == NULL || !session->is_mount || (writer != NULL && writer->session != session->id))
         return granted;
-    const struct meta_lease *contention = meta_leases_find(leases, folder->entry, 0);
     struct meta_lease *lease = meta_leases_find(leases, folder->entry, session->id);
+    const bool continues = lease != NULL && lease->recalled_at == 0;
+    const bool is_large = names >= meta->config.bounds.names_per_recall || (continues && lease->is_large);
 
-    if ((contention != NULL && meta->now < contention->contended_until) ||
+    if (is_contended(meta, folder->entry, is_large) ||
         (lease != NULL ? lease->recalled_at != 0 && meta->now - lease->used_at < LEASE_NS
                        : session->leases >= META_SESSION_LEASES_MAX))
         return granted;
     session->leases += lease == NULL;
     lease = meta_leases_use(leases, folder->entry, session->id, meta->now);
-    if (lease->id == 0 || lease->recalled_at != 0)
+    if (!continues) {
         lease->id = meta->epoch << 40 | ++leases->granted;
+        lease->listed = 0;
+        (void)meta_exclusions_prune(lease, DFS_NEVER);
+    }
     lease->recalled_at = 0;
+    lease->listed += names;
+    lease->is_large = is_large || lease->listed >= meta->config.bounds.names_per_recall;
     granted.id = lease->id;
     return granted;
 }
 
-static struct meta_lease *mark_contended(struct dfs_meta *meta, uint64_t folder)
+struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *session,
+                                    const struct meta_folder *folder)
+{
+    return meta_lease_grant_listed(meta, session, folder, 0);
+}
+
+/* `closes`: even large leases are in the way of changes. */
+static void mark_contended(struct dfs_meta *meta, uint64_t folder, bool closes)
 {
     struct meta_lease *contention = meta_leases_use(&meta->clients->leases, folder, 0, meta->now);
 
     contention->contended_until = meta->now + CONTENDED_NS;
-    return contention;
+    if (closes)
+        contention->closed_until = contention->contended_until;
 }
 
 void meta_lease_note_return(struct dfs_meta *meta, uint64_t folder)
@@ -96,15 +121,26 @@ bool meta_lease_is_shared(const struct dfs_meta *meta, uint64_t folder, uint64_t
     return meta->now < meta->clients->leases_end;
 }
 
-void meta_lease_return(struct dfs_meta *meta, uint64_t folder, uint64_t session, uint64_t id)
+static void confirm_exclusion(struct dfs_meta *meta, const struct meta_lease *lease, uint64_t serial)
 {
-    struct meta_lease *lease = meta_leases_find(&meta->clients->leases, folder, session);
+    for (struct meta_exclusion *at = lease->exclusions; at != NULL; at = at->older)
+        at->is_confirmed = at->is_confirmed || at->serial == serial;
+    meta_parked_wake(meta);
+}
 
-    if (lease == NULL || lease->id != id)
+void meta_lease_return(struct dfs_meta *meta, const struct dfs_m_lease_return *returned)
+{
+    struct meta_lease *lease = meta_leases_find(&meta->clients->leases, returned->entry, returned->session);
+
+    if (lease == NULL || lease->id != returned->lease)
         return;
+    if (returned->serial != 0) {
+        confirm_exclusion(meta, lease, returned->serial);
+        return;
+    }
+    mark_contended(meta, returned->entry, lease->is_large);
     lease_drop(meta, lease);
-    (void)mark_contended(meta, folder);
-    meta_lease_note_return(meta, folder);
+    meta_lease_note_return(meta, returned->entry);
 }
 
 /* Changes ------------------------------------------------------------------------------------------------ */
@@ -147,14 +183,53 @@ dfs_time_ns meta_write_lease_recall(struct dfs_meta *meta, uint64_t folder, uint
         hold->recalled_at = meta->now;
         meta_session_recall(meta, holder, folder, DFS_WRITE_LEASE_ID);
     }
-    (void)mark_contended(meta, folder);
+    mark_contended(meta, folder, true);
     return meta->now + RECALL_AGAIN_NS;
 }
 
+/* Recalls the name, unless that was done. NULL: the whole lease must be recalled. */
+static const struct meta_exclusion *exclude(struct dfs_meta *meta, const struct meta_session *holder,
+                                            struct meta_lease *lease, struct dfs_text name)
+{
+    const struct dfs_meta_bounds *bounds = &meta->config.bounds;
+
+    if (holder == NULL || name.count == 0 || lease->recalled_at != 0)
+        return NULL;
+    const uint32_t count = meta_exclusions_prune(lease, meta->now > DFS_EXCLUDED_NS ? meta->now - DFS_EXCLUDED_NS : 0);
+    const struct meta_exclusion *exclusion = meta_exclusions_find(lease, name.at, name.count);
+
+    if (exclusion != NULL)
+        return exclusion->is_confirmed || meta->now - exclusion->sent_at < RECALL_AGAIN_NS ? exclusion : NULL;
+    if (count >= bounds->exclusions || lease->listed < bounds->names_per_recall)
+        return NULL;
+    lease->listed -= bounds->names_per_recall;
+    exclusion = meta_exclusions_add(&meta->clients->leases, lease, name.at, name.count, meta->now);
+    meta_session_recall_name(meta, holder, lease, exclusion);
+    return exclusion;
+}
+
+/* Returns when the change may be tried next; 0: this lease does not cover the name. */
+static dfs_time_ns recall_lease(struct dfs_meta *meta, struct meta_lease *lease, struct dfs_text name)
+{
+    const struct meta_session *session = meta_sessions_find(meta->sessions, lease->session);
+    const struct meta_exclusion *exclusion = exclude(meta, session, lease, name);
+    const dfs_time_ns end = lease->used_at + LEASE_NS;
+
+    if (exclusion != NULL)
+        return exclusion->is_confirmed ? 0 : dfs_time_min(end, exclusion->sent_at + RECALL_AGAIN_NS);
+    if (session != NULL && (lease->recalled_at == 0 || meta->now - lease->recalled_at >= RECALL_AGAIN_NS)) {
+        lease->recalled_at = meta->now;
+        meta_session_recall(meta, session, lease->folder, lease->id);
+    }
+    if (lease->is_large)
+        mark_contended(meta, lease->folder, true);
+    return dfs_time_min(end, meta->now + RECALL_AGAIN_NS);
+}
+
 /* Recalls the leases of others. Returns when the change may be tried next; 0: now.
- * `child`: the subdirectory whose name changes, or NULL. */
+ * `child`: the subdirectory whose name changes, or NULL. `name`: the only one that must be recalled, or ALL_NAMES. */
 static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_t changer,
-                                 const struct meta_folder *child)
+                                 const struct meta_folder *child, struct dfs_text name)
 {
     struct meta_leases *leases = &meta->clients->leases;
     dfs_time_ns until = child != NULL ? moved_name_expiry(meta, child, changer) : 0;
@@ -167,17 +242,10 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
         holder = lease->session;
         if (holder == changer)
             continue;
-        if (meta->now - lease->used_at >= LEASE_NS) {
+        if (meta->now - lease->used_at >= LEASE_NS)
             lease_drop(meta, lease);
-            continue;
-        }
-        const struct meta_session *session = meta_sessions_find(meta->sessions, holder);
-
-        if (session != NULL && (lease->recalled_at == 0 || meta->now - lease->recalled_at >= RECALL_AGAIN_NS)) {
-            lease->recalled_at = meta->now;
-            meta_session_recall(meta, session, folder, lease->id);
-        }
-        until = dfs_time_max(until, dfs_time_min(lease->used_at + LEASE_NS, meta->now + RECALL_AGAIN_NS));
+        else
+            until = dfs_time_max(until, recall_lease(meta, lease, name));
     }
     const struct meta_lease *contention = meta_leases_find(leases, folder, 0);
 
@@ -186,7 +254,7 @@ static dfs_time_ns recall_folder(struct dfs_meta *meta, uint64_t folder, uint64_
         meta->now - contention->recalled_at < DENTRY_NS)
         until = dfs_time_max(until, contention->recalled_at + DENTRY_NS);
     if (until != 0)
-        (void)mark_contended(meta, folder);
+        mark_contended(meta, folder, name.count == 0);
     return until;
 }
 
@@ -210,8 +278,8 @@ static dfs_time_ns recall_links(struct dfs_meta *meta, struct dfs_text path, uin
     if (file == NULL || meta_inode_names(ns, file) == 1)
         return 0;
     while ((name = meta_inode_next_name(ns, file, &cursor)) != NULL)
-        until =
-            dfs_time_max(until, recall_folder(meta, meta_folder_at(&ns->folders, name->folder)->entry, changer, NULL));
+        until = dfs_time_max(
+            until, recall_folder(meta, meta_folder_at(&ns->folders, name->folder)->entry, changer, NULL, ALL_NAMES));
     return until;
 }
 
@@ -224,15 +292,23 @@ static dfs_time_ns recall_path(struct dfs_meta *meta, struct dfs_text path, uint
         return 0;
     meta_namespace_follow(ns, path.at, path.count, &place);
     const struct meta_folder *folder = meta_folder_at(&ns->folders, place.folder);
-    dfs_time_ns until = recall_folder(meta, folder->entry, changer, meta_namespace_folder(ns, path.at, path.count));
+    const struct meta_folder *named = meta_namespace_folder(ns, path.at, path.count);
+    /* Kernels cache the names of subdirectories too. A longer path creates an implied one. */
+    const bool is_single = named == NULL && memchr(place.name, '/', place.name_bytes) == NULL;
+    /* Links come first, because a lease that is recalled whole needs no exclusion. */
+    dfs_time_ns until = recall_links(meta, path, changer);
+
+    until = dfs_time_max(
+        until, recall_folder(meta, folder->entry, changer, named,
+                             is_single ? (struct dfs_text){place.name, (uint32_t)place.name_bytes} : ALL_NAMES));
 
     while (folder->path != 0 && may_appear_or_go(ns, folder)) {
         const struct meta_folder *child = folder;
 
         folder = meta_folder_at(&ns->folders, meta_path_at(&ns->paths, folder->path)->folder);
-        until = dfs_time_max(until, recall_folder(meta, folder->entry, changer, child));
+        until = dfs_time_max(until, recall_folder(meta, folder->entry, changer, child, ALL_NAMES));
     }
-    return dfs_time_max(until, recall_links(meta, path, changer));
+    return until;
 }
 
 /* Returns whether the version was reserved, and is gone now. */

@@ -1,5 +1,8 @@
 /*
  * recall.h - directory leases are granted with lookups, and recalled before anybody else changes the directory.
+ *
+ * A holder that has listed many names has a large lease, and loses only the name that changes. That costs the changer a
+ * round trip for each name, so other leases are recalled whole, and are not granted again while the directory is busy.
  */
 #ifndef DFS_CORE_META_SESSIONS_RECALL_H
 #define DFS_CORE_META_SESSIONS_RECALL_H
@@ -10,8 +13,12 @@
 struct dfs_w_lease meta_lease_grant(struct dfs_meta *meta, struct meta_session *session,
                                     const struct meta_folder *folder);
 
-/* The holder returns its lease with this ID. An outdated ID is ignored. */
-void meta_lease_return(struct dfs_meta *meta, uint64_t folder, uint64_t session, uint64_t id);
+/* The same with a listing of so many names, for a mount that understands recalls of single names. */
+struct dfs_w_lease meta_lease_grant_listed(struct dfs_meta *meta, struct meta_session *session,
+                                           const struct meta_folder *folder, uint32_t names);
+
+/* The holder returns its lease, or one name. An outdated ID is ignored. */
+void meta_lease_return(struct dfs_meta *meta, const struct dfs_m_lease_return *returned);
 
 /* Before `session` (0: none) changes what is at one or two paths (empty: none): recalls the leases of other sessions,
  * and ends lapsed sessions whose reservations are in the way. Returns when to try again (mono); 0: it need not wait. */

@@ -89,14 +89,29 @@ enum dfs_status meta_session_find(struct dfs_meta *meta, const struct meta_peer 
     return DFS_OK;
 }
 
-void meta_session_recall(struct dfs_meta *meta, const struct meta_session *session, uint64_t entry, uint64_t lease)
+static void send_recall(struct dfs_meta *meta, const struct meta_session *session, struct dfs_m_recall recall)
 {
-    const struct dfs_m_recall recall = {.session = session->id, .entry = entry, .lease = lease};
     struct meta_peer *peer = meta_peer_find(meta, session->peer);
 
     /* In order with the replies, so that it follows the one which granted what it recalls. */
     if (peer != NULL && peer->phase != META_PEER_CLOSED)
         meta_reply(meta, peer, 0, DFS_MSG_RECALL, &recall);
+}
+
+void meta_session_recall(struct dfs_meta *meta, const struct meta_session *session, uint64_t entry, uint64_t lease)
+{
+    send_recall(meta, session, (struct dfs_m_recall){.session = session->id, .entry = entry, .lease = lease});
+}
+
+void meta_session_recall_name(struct dfs_meta *meta, const struct meta_session *session, const struct meta_lease *lease,
+                              const struct meta_exclusion *exclusion)
+{
+    send_recall(meta, session,
+                (struct dfs_m_recall){.session = session->id,
+                                      .entry = lease->folder,
+                                      .lease = lease->id,
+                                      .serial = exclusion->serial,
+                                      .name = {exclusion->name, (uint32_t)exclusion->name_bytes}});
 }
 
 /* The end ------------------------------------------------------------------------------------------------ */

@@ -91,5 +91,8 @@ void meta_session_end(struct dfs_meta *meta, struct meta_session *session, const
 
 /* Sends a RECALL, if the session has a connection. */
 void meta_session_recall(struct dfs_meta *meta, const struct meta_session *session, uint64_t entry, uint64_t lease);
+/* The same for one name. */
+void meta_session_recall_name(struct dfs_meta *meta, const struct meta_session *session, const struct meta_lease *lease,
+                              const struct meta_exclusion *exclusion);
 
 #endif

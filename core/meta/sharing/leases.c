@@ -47,7 +47,7 @@ struct meta_result meta_on_lease_return(struct dfs_meta *meta, struct meta_reque
                                         const struct dfs_m_lease_return *body)
 {
     (void)request;
-    meta_lease_return(meta, body->entry, body->session, body->lease);
+    meta_lease_return(meta, body);
     return meta_status(DFS_OK, NULL);
 }
 

@@ -2,6 +2,8 @@
 
 #include "core/base/mem.h"
 
+#include <string.h>
+
 static int lease_order(const struct dfs_avl_node *a, const struct dfs_avl_node *b)
 {
     const struct meta_lease *left = dfs_container_of_const(a, struct meta_lease, at);
@@ -68,5 +70,45 @@ void meta_leases_remove(struct meta_leases *leases, struct meta_lease *lease)
 {
     dfs_avl_remove(&leases->all, &lease->at);
     dfs_list_remove(&lease->age);
+    (void)meta_exclusions_prune(lease, DFS_NEVER);
     dfs_free(lease);
+}
+
+struct meta_exclusion *meta_exclusions_add(struct meta_leases *leases, struct meta_lease *lease, const char *name,
+                                           size_t name_bytes, dfs_time_ns now)
+{
+    struct meta_exclusion *exclusion = dfs_alloc_zero(sizeof *exclusion + name_bytes);
+
+    exclusion->older = lease->exclusions;
+    exclusion->serial = ++leases->excluded;
+    exclusion->sent_at = now;
+    exclusion->name_bytes = name_bytes;
+    memcpy(exclusion->name, name, name_bytes);
+    lease->exclusions = exclusion;
+    return exclusion;
+}
+
+struct meta_exclusion *meta_exclusions_find(const struct meta_lease *lease, const char *name, size_t name_bytes)
+{
+    struct meta_exclusion *at = lease->exclusions;
+
+    while (at != NULL && (at->name_bytes != name_bytes || memcmp(at->name, name, name_bytes) != 0))
+        at = at->older;
+    return at;
+}
+
+uint32_t meta_exclusions_prune(struct meta_lease *lease, dfs_time_ns sent_by)
+{
+    struct meta_exclusion **link = &lease->exclusions;
+    uint32_t left = 0;
+
+    for (; *link != NULL && (*link)->sent_at > sent_by; link = &(*link)->older)
+        left++;
+    while (*link != NULL) {
+        struct meta_exclusion *ended = *link;
+
+        *link = ended->older;
+        dfs_free(ended);
+    }
+    return left;
 }

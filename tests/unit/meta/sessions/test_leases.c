@@ -11,7 +11,7 @@ static void take_lease(void)
 
 static void return_lease(uint64_t id)
 {
-    (void)crig_ask(&r, one.conn, DFS_MSG_LEASE_RETURN, &(struct dfs_m_lease_return){one.session, lease.entry, id});
+    (void)crig_ask(&r, one.conn, DFS_MSG_LEASE_RETURN, &(struct dfs_m_lease_return){one.session, lease.entry, id, 0});
     nrig_live(&r.n, DFS_MILLISECONDS);
 }
 
