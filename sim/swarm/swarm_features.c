@@ -52,6 +52,10 @@ void sim_swarm_features(struct swarm *swarm)
     }
     cluster->mount.all_calls = cluster->mounts > 0 && cluster->mount.stage_bytes >= STAGE_BYTES_MIN &&
                                chance(swarm, DRAW_FEATURES, 14, LINKS_PERCENT);
+    if (cluster->mounts > 0 && chance(swarm, DRAW_FEATURES, 60, 70)) /* even small directories then lose single names */
+        cluster->bounds.meta_names_per_recall = 1;
+    if (cluster->mounts > 0 && chance(swarm, DRAW_FEATURES, 61, 20))
+        cluster->bounds.meta_exclusions = between(swarm, DRAW_FEATURES, 62, 1, 3);
     cluster->features = upgraded_ns(scenario) == 0 && chance(swarm, DRAW_FEATURES, 0, NEW_CLUSTER_PERCENT);
     if (!cluster->features && !chance(swarm, DRAW_FEATURES, 1, ENABLED_LATER_PERCENT))
         return;
