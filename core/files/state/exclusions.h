@@ -1,8 +1,8 @@
 /*
  * exclusions.h - the names that were recalled singly, and which replies therefore must not be cached.
  *
- * Other hosts may change such a name for DFS_EXCLUDED_NS without another recall. What counts is when a request was sent,
- * because its reply may arrive at any time. Exclusions are not kept in nodes, which a lease outlives.
+ * Other hosts may change such a name for DFS_EXCLUDED_NS without another recall. What counts is when a request was
+ * sent, because its reply may arrive at any time. Exclusions are not kept in nodes, which a lease outlives.
  */
 #ifndef DFS_CORE_FILES_STATE_EXCLUSIONS_H
 #define DFS_CORE_FILES_STATE_EXCLUSIONS_H

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A name that was recalled singly. Once the holder has confirmed that, others may change it until the exclusion ends. */
+/* A name that was recalled singly. Once the holder has confirmed that, others may change it for a while. */
 struct meta_exclusion {
     struct meta_exclusion *older;
     uint64_t serial;
