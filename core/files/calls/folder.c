@@ -30,6 +30,7 @@ struct files_listing {
     struct entry *entries;
     uint32_t count;
     bool more;
+    bool is_cached; /* it was not sent by the server */
     struct files_sweep sweep;
 
     char **returned; /* by cookie - 1: the names as the server knows them */
@@ -137,6 +138,7 @@ static void page_take(struct reading *reading, const struct dfs_m_folder_page *p
     reading->base.text = NULL;
     listing->entries = dfs_alloc_zero_array((size_t)page->items_count + 1, sizeof *listing->entries);
     listing->more = page->more != 0;
+    listing->is_cached = false;
     dfs_files_listing_cache(&reading->base, page, listing->after[0] == '\0', &listing->sweep);
     for (uint32_t i = 0; i < page->items_count; i++) {
         const struct dfs_w_item *item = &page->items[i];
@@ -153,13 +155,14 @@ static int by_key(const void *a, const void *b)
     return strcmp(((const struct entry *)a)->key, ((const struct entry *)b)->key);
 }
 
-/* Makes one page of the whole directory. false: the cache does not have it. */
-static bool page_from_cache(struct reading *reading)
+/* Makes a page of the directory's first names, at most `most` of them. false: the cache does not have them. */
+static bool page_from_cache(struct reading *reading, uint32_t most)
 {
     const struct dfs_files *files = reading->base.files;
     const struct files_node *folder = reading->base.node;
     struct files_listing *listing = reading->base.handle->listing;
     const struct files_node *node = NULL;
+    const struct files_node *next = NULL;
     size_t count = 0;
     /* No lease keeps another host from replacing a mounted subdirectory. */
     const bool is_in_place =
@@ -167,17 +170,23 @@ static bool page_from_cache(struct reading *reading)
 
     if (!dfs_files_dircache_is_complete(files, folder) || folder->lease.creating > 0 || !is_in_place)
         return false;
-    for (; (node = dfs_files_node_child(&files->nodes, folder, node)) != NULL; count++)
-        if (dfs_files_dircache_left(files, node) == 0)
+    for (; (next = dfs_files_node_child(&files->nodes, folder, next)) != NULL && count < most; count++)
+        if (dfs_files_dircache_left(files, next) == 0)
             return false;
+    page_drop(listing);
     listing->after = dfs_client_copy_text("");
     listing->entries = dfs_alloc_zero_array(count + 1, sizeof *listing->entries);
-    listing->more = false;
-    while ((node = dfs_files_node_child(&files->nodes, folder, node)) != NULL)
+    listing->more = next != NULL;
+    listing->is_cached = true;
+    listing->sweep.tag = 0;
+    while ((node = dfs_files_node_child(&files->nodes, folder, node)) != next)
         listing->entries[listing->count++] =
             (struct entry){text_copy(dfs_text_of(node->name), node->kind == DFS_KIND_FOLDER ? "/" : ""), node->entry,
                            node->kind, node->state.is_reserved != 0};
     qsort(listing->entries, count, sizeof *listing->entries, by_key);
+    /* Nodes are in the order of their names, so the directory "a" may belong behind a later file "a.c". */
+    while (next != NULL && listing->count > 0 && strcmp(listing->entries[listing->count - 1].key, next->name) >= 0)
+        entries_drop(listing, listing->count - 1);
     return true;
 }
 
@@ -352,6 +361,15 @@ static void ask(struct reading *reading, char *after)
     dfs_files_call_start(&files->adapter, &reading->base.call, DFS_CLIENT_READ_FOLDER, &wanted, on_page);
 }
 
+static uint32_t next_shown(const struct reading *reading, uint32_t from)
+{
+    const struct files_listing *listing = reading->base.handle->listing;
+
+    while (from < listing->count && !is_shown(reading, &listing->entries[from]))
+        from++;
+    return from;
+}
+
 /* Answers from the page that is here, or asks for the right one. */
 static void resume(struct reading *reading, const char *after)
 {
@@ -362,11 +380,15 @@ static void resume(struct reading *reading, const char *after)
         ask(reading, dfs_client_copy_text(after));
         return;
     }
+    /* The program wants more than the first names. It gets all the others at once, before the lease can end. */
+    if (listing->is_cached && listing->more && next_shown(reading, index_after(listing, after)) == listing->count &&
+        !page_from_cache(reading, UINT32_MAX)) {
+        ask(reading, dfs_client_copy_text(after));
+        return;
+    }
     const uint32_t first = index_after(listing, after);
-    uint32_t from = first;
+    const uint32_t from = next_shown(reading, first);
 
-    while (from < listing->count && !is_shown(reading, &listing->entries[from]))
-        from++;
     if (from < listing->count || !listing->more || listing->count == 0) {
         answer(reading, from);
         return;
@@ -388,7 +410,7 @@ static void begin(struct reading *reading)
     dfs_files_session_touch(reading->base.files);
     if (reading->cookie == 0) { /* a rewound listing shows the current entries */
         page_drop(listing);
-        if (page_from_cache(reading)) {
+        if (page_from_cache(reading, reading->base.files->config.bounds.folder_page)) {
             dfs_files_prefetch_on_listed(reading->base.files, reading->base.node);
         } else if (reading->base.node->lease.is_fetching) {
             dfs_list_push(&reading->base.files->prefetch.waiting, &reading->base.waits);
