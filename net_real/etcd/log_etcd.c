@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "net_real/etcd/membership.h"
 #include "net_real/etcd/verbs.h"
 #include "net_real/limits.h"
@@ -15,6 +16,11 @@
 
 /* After so many times lead_timeout without a response, etcd may have been rebuilt at the configured URLs. */
 #define DESPERATE_TIMEOUTS 3
+
+/* A server's first READ counts all batches, and millions take seconds. So after this many timeouts in a row a READ gets
+ * twice the time, at most so often. */
+#define READ_TIMEOUTS_PER_DOUBLING 6
+#define READ_DOUBLINGS_MAX 3
 
 enum kind { KIND_APPENDS, KIND_BEATS, KIND_READS, KIND_REST, KIND_COUNT };
 
@@ -54,6 +60,7 @@ struct log {
     struct check checks[DFS_ETCD_ENDPOINTS_MAX];
     struct dfs_etcd_membership membership;
     dfs_time_ns answered_at; /* of the last request; 0: never */
+    unsigned read_timeouts;  /* in a row, of requests that were sent */
     unsigned checks_running;
     unsigned server; /* that is asked at present */
     bool noticed;    /* the program's log says why another one is asked, and none has answered since */
@@ -199,6 +206,10 @@ static void end_call(struct log *log, struct lane *lane, CURLcode code)
     struct dfs_etcd_outcome outcome;
 
     dfs_etcd_call_end(&lane->call, log->multi, code, identity_for(log, lane->call.server), &outcome);
+    if (lane == &log->lanes[KIND_READS] && outcome.status == DFS_OK)
+        log->read_timeouts = 0;
+    else if (lane == &log->lanes[KIND_READS] && code == CURLE_OPERATION_TIMEDOUT && !outcome.not_sent)
+        log->read_timeouts++;
     if (outcome.status == DFS_UNAVAILABLE) {
         turn_from(log, lane, outcome.words);
         if (outcome.not_sent && ++lane->tries < dfs_etcd_membership_count(&log->membership, is_desperate(log))) {
@@ -229,10 +240,15 @@ static void end_any(struct log *log, struct dfs_etcd_call *call, CURLcode code)
 
 static dfs_time_ns silent_until(const struct log *log, const struct dfs_etcd_call *call)
 {
+    const dfs_duration_ns silence_ns = log->start.lead_timeout_ns / 5 * DFS_ETCD_SILENCE_FIFTHS;
+
     if (call == &log->lanes[KIND_APPENDS].call || call == &log->lanes[KIND_REST].call)
         return call->heard + log->start.lead_timeout_ns / 5 * DFS_ETCD_APPEND_FIFTHS;
-    if (call == &log->lanes[KIND_BEATS].call || call == &log->lanes[KIND_READS].call)
-        return call->heard + log->start.lead_timeout_ns / 5 * DFS_ETCD_SILENCE_FIFTHS;
+    if (call == &log->lanes[KIND_BEATS].call)
+        return call->heard + silence_ns;
+    if (call == &log->lanes[KIND_READS].call)
+        return call->heard +
+               (silence_ns << dfs_min(log->read_timeouts / READ_TIMEOUTS_PER_DOUBLING, READ_DOUBLINGS_MAX));
     return call->heard + DFS_ETCD_MEMBER_SILENCE_NS;
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "net_real/limits.h"
 
 #include <inttypes.h>
@@ -51,7 +52,7 @@ void dfs_etcd_journal_init(struct dfs_etcd_journal *journal, const struct dfs_id
 {
     char id[DFS_ID_TEXT_BYTES];
 
-    *journal = (struct dfs_etcd_journal){.batches = DFS_ETCD_BATCHES_FIRST};
+    *journal = (struct dfs_etcd_journal){.batches = DFS_ETCD_BATCHES_FIRST, .stride = DFS_ETCD_TRIM_BATCHES};
     dfs_id_print(cluster, id);
     (void)snprintf(journal->prefix, sizeof journal->prefix, "dfs/%s/", id);
 }
@@ -110,6 +111,12 @@ static void add_look(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb,
                            DFS_ETCD_VALUES);
 }
 
+/* etcd accepts no write while it counts, so a long journal is not counted again after a trim. */
+static bool is_long(const struct dfs_etcd_journal *journal)
+{
+    return journal->last >= journal->first + journal->stride;
+}
+
 static void ask_read(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
 {
     if (journal->last == 0) {
@@ -120,7 +127,11 @@ static void ask_read(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb,
     dfs_etcd_txn_if_key(txn, batch_key(journal, journal->first), true);
     dfs_etcd_txn_if_key(txn, batch_key(journal, journal->last), true);
     add_look(txn, verb, journal, DFS_ETCD_THEN, journal->last, DFS_ETCD_COUNT);
-    add_look(txn, verb, journal, DFS_ETCD_ELSE, 0, DFS_ETCD_FIRST_KEY);
+    if (is_long(journal))
+        dfs_etcd_txn_range(txn, DFS_ETCD_ELSE, batch_key(journal, journal->first),
+                           batch_key(journal, journal->first + journal->stride), DFS_ETCD_FIRST_KEY);
+    else
+        add_look(txn, verb, journal, DFS_ETCD_ELSE, 0, DFS_ETCD_FIRST_KEY);
 }
 
 static void ask_claim(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb,
@@ -165,14 +176,17 @@ static void ask_append(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *ver
 /* No part of it puts anything: etcd refuses that when its database is full. */
 static void ask_trim(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
 {
-    const uint64_t piece = verb->trim_at + DFS_ETCD_TRIM_BATCHES;
+    const uint64_t piece = verb->trim_at + journal->stride;
 
     dfs_etcd_txn_if_value(txn, key_of(journal, "term"), verb->op.term);
     if (verb->step == DFS_ETCD_STEP_FIRST)
+        dfs_etcd_txn_range(txn, DFS_ETCD_THEN, batch_key(journal, verb->op.number - 1),
+                           batch_key(journal, verb->op.number + 1), DFS_ETCD_FIRST_KEY);
+    else if (verb->step == DFS_ETCD_STEP_COUNT)
         dfs_etcd_txn_range(txn, DFS_ETCD_THEN, batch_key(journal, 0), batches_end(journal), DFS_ETCD_FIRST_KEY);
     else
-        dfs_etcd_txn_remove(txn, batch_key(journal, 0),
-                            batch_key(journal, piece < verb->trim_to ? piece : verb->trim_to));
+        dfs_etcd_txn_remove(txn, batch_key(journal, verb->trim_from),
+                            batch_key(journal, dfs_min(piece, verb->trim_to)));
 }
 
 static void ask_tell(struct dfs_etcd_txn *txn, const struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
@@ -285,6 +299,17 @@ static void take_batches(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *jo
         journal->batches *= 2;
 }
 
+/* Guesses where a long journal begins now. The next call checks that. */
+static void find_first(const Etcd__RangeResponse *found, struct dfs_etcd_journal *journal)
+{
+    const uint64_t first = found->n_kvs > 0 ? batch_number(journal, found->kvs[0]) : journal->first + journal->stride;
+
+    if (first > journal->first && first <= journal->last)
+        journal->first = first;
+    else
+        journal->last = 0;
+}
+
 static void take_read(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *journal)
 {
     const Etcd__TxnResponse *response = verb->response;
@@ -334,28 +359,38 @@ static void take_append(struct dfs_etcd_verb *verb)
 }
 
 /* false: another call follows. */
-static bool take_trim(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
+/* Takes the batches around the new oldest one (FIRST), or all of them (COUNT). true: nothing is to be removed. */
+static bool plan_trim(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
 {
-    const Etcd__TxnResponse *response = verb->response;
+    const Etcd__RangeResponse *found = dfs_etcd_found(verb->response, 0);
+    const uint64_t first = found->n_kvs > 0 ? batch_number(journal, found->kvs[0]) : 0;
+    const uint64_t last = first + (uint64_t)found->count - 1;
+    const uint64_t oldest = verb->step == DFS_ETCD_STEP_COUNT ? first : dfs_max(journal->first, journal->trimmed);
 
-    if (!response->succeeded) {
+    if (verb->step == DFS_ETCD_STEP_FIRST && (first == 0 || oldest == 0)) {
+        verb->step = DFS_ETCD_STEP_COUNT;
+        return false;
+    }
+    if (first == 0 || first >= verb->op.number)
+        return true;
+    verb->trim_at = oldest;
+    verb->trim_to = dfs_min(verb->op.number, last);
+    verb->step = DFS_ETCD_STEP_REMOVE;
+    return false;
+}
+
+static bool take_trim(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *journal)
+{
+    if (!verb->response->succeeded) {
         fail(verb, DFS_SUPERSEDED, NULL);
         return true;
     }
-    if (verb->step == DFS_ETCD_STEP_FIRST) {
-        const Etcd__RangeResponse *found = dfs_etcd_found(response, 0);
-        const uint64_t first = found->n_kvs > 0 ? batch_number(journal, found->kvs[0]) : 0;
-        const uint64_t last = first + (uint64_t)found->count - 1;
-
-        if (first == 0 || first >= verb->op.number || found->count < 2)
-            return true;
-        verb->trim_at = first;
-        verb->trim_to = verb->op.number < last ? verb->op.number : last;
-        verb->step = DFS_ETCD_STEP_REMOVE;
-        return false;
-    }
-    verb->trim_at += DFS_ETCD_TRIM_BATCHES;
-    return verb->trim_at >= verb->trim_to;
+    if (verb->step != DFS_ETCD_STEP_REMOVE)
+        return plan_trim(verb, journal);
+    /* etcd would also walk over the keys that earlier pieces have removed. */
+    verb->trim_from = verb->trim_at = dfs_min(verb->trim_at + journal->stride, verb->trim_to);
+    journal->trimmed = verb->trim_at;
+    return verb->trim_at == verb->trim_to;
 }
 
 static void take_tell(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
@@ -413,6 +448,10 @@ static bool take_response(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *j
 {
     switch (verb->op.verb) {
     case DFS_LOG_READ:
+        if (!verb->response->succeeded && is_long(journal)) {
+            find_first(dfs_etcd_found(verb->response, 0), journal);
+            return false;
+        }
         take_read(verb, journal);
         return true;
     case DFS_LOG_CLAIM:

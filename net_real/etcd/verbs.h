@@ -24,14 +24,17 @@ struct dfs_etcd_journal {
     char prefix[DFS_ETCD_KEY_BYTES]; /* "dfs/CLUSTER/" */
 
     /* The oldest and newest batch that the last READ showed; 0: not known. etcd counts keys one by one, and there may be
-     * 100,000. So the next READ counts from the newest on, if both are still there. */
+     * millions. So the next READ counts from the newest on, if both are still there. */
     uint64_t first;
     uint64_t last;
+    uint64_t trimmed; /* the oldest batch after this server's last TRIM; 0: there was none */
+    uint64_t stride;  /* batches that one call may search or remove */
     unsigned batches; /* that the next READ asks for */
 };
 
 enum dfs_etcd_step {
     DFS_ETCD_STEP_FIRST,
+    DFS_ETCD_STEP_COUNT,  /* TRIM, if it knows neither end of the journal without counting all batches */
     DFS_ETCD_STEP_REMOVE, /* TRIM, after it has found the oldest batch */
     DFS_ETCD_STEP_PROBE   /* COMPACT, after a refusal: has etcd compacted by itself? */
 };
@@ -59,6 +62,7 @@ struct dfs_etcd_verb {
     enum dfs_etcd_step step;
 
     /* TRIM */
+    uint64_t trim_from; /* 0 for the first piece, because trim_at may be a guess */
     uint64_t trim_to;
     uint64_t trim_at;  /* the oldest batch that is left */
     uint8_t records[]; /* copies */

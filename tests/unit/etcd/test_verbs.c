@@ -30,6 +30,7 @@ static struct {
     int64_t revision;
     int64_t compacted;
     bool refuses_compaction;
+    size_t widest; /* the most keys in one range */
 } etcd;
 
 /* Where the key stands, or would stand. */
@@ -56,6 +57,8 @@ static void range_of(const ProtobufCBinaryData *key, const ProtobufCBinaryData *
                                memcmp(etcd.entries[*ret_from].key, key->data, key->len) == 0);
     if (*ret_to < *ret_from)
         *ret_to = *ret_from;
+    if (*ret_to - *ret_from > etcd.widest)
+        etcd.widest = *ret_to - *ret_from;
 }
 
 static void remove_range(size_t from, size_t to)
@@ -349,11 +352,11 @@ static struct dfs_log_record seen(const struct sim_log_record *record, char text
     return draw(8) > 0 ? sim_log_record_of(record) : word(text, "old", draw(3));
 }
 
-static void does_as_the_simulated_log(void **state)
+/* stride 0: the usual one. */
+static void compare_with_the_simulated_log(void **state, uint64_t stride)
 {
     unsigned done[DFS_LOG_VERB_COUNT][2] = {{0}};
 
-    (void)state;
     srand(1);
     for (unsigned i = 0; i < 20000; i++) {
         struct dfs_buf *buf = dfs_buf_new(&pool, ROOM);
@@ -383,8 +386,12 @@ static void does_as_the_simulated_log(void **state)
         }
         if (op.term.count == 0 && (op.verb == DFS_LOG_APPEND || op.verb == DFS_LOG_BEAT || op.verb == DFS_LOG_TRIM))
             op.term = word(texts[0], "old", 0);
+        for (int server = 0; server < SERVERS && stride != 0; server++)
+            journals[server].stride = stride;
         verb = ask_etcd((int)draw(SERVERS), &op);
         status = ask_model(&op);
+        if (op.verb == DFS_LOG_TRIM && stride != 0) /* the model trims in one piece */
+            etcd.revision = (int64_t)sim_log_state_revision(&model);
         assert_string_equal(dfs_status_name(verb->done.status), dfs_status_name(status));
         assert_int_equal(verb->done.token, i);
         assert_int_equal(etcd.revision, sim_log_state_revision(&model));
@@ -403,6 +410,16 @@ static void does_as_the_simulated_log(void **state)
         assert_true(done[verb][0] > 100);
         assert_true(done[verb][1] > 100 || verb == DFS_LOG_READ || verb == DFS_LOG_TELL);
     }
+}
+
+static void does_as_the_simulated_log(void **state)
+{
+    compare_with_the_simulated_log(state, 0);
+}
+
+static void does_so_with_a_journal_that_is_longer_than_its_stride(void **state)
+{
+    compare_with_the_simulated_log(state, 2);
 }
 
 static enum dfs_status compact_status(uint64_t revision)
@@ -489,10 +506,38 @@ static void changes_by_hand_are_noticed(void **state)
     assert_non_null(strstr(read_words(10, DFS_IO), "term"));
 }
 
+static void a_trim_makes_nobody_count_a_long_journal(void **state)
+{
+    const struct dfs_log_record term = {(const uint8_t *)"term", 4};
+    const struct dfs_log_op claim = {.verb = DFS_LOG_CLAIM, .claim = term, .news = term, .number = 1};
+    const struct dfs_log_op read = {.verb = DFS_LOG_READ};
+
+    (void)state;
+    dfs_etcd_verb_free(ask_etcd(1, &claim));
+    for (uint64_t number = 2; number <= 200; number++)
+        append(number);
+    for (int server = 0; server < SERVERS; server++) {
+        journals[server].stride = 10;
+        dfs_etcd_verb_free(ask_etcd(server, &read));
+    }
+    etcd.widest = 0;
+    for (uint64_t first = 55; first < 200; first += 55) {
+        dfs_etcd_verb_free(ask_etcd(1, &(struct dfs_log_op){.verb = DFS_LOG_TRIM, .term = term, .number = first}));
+        struct dfs_etcd_verb *verb = ask_etcd(0, &read);
+
+        assert_int_equal(verb->done.first, first);
+        assert_int_equal(verb->done.last, 200);
+        dfs_etcd_verb_free(verb);
+    }
+    assert_int_equal(etcd.widest, 10);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(does_as_the_simulated_log, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(does_so_with_a_journal_that_is_longer_than_its_stride, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_trim_makes_nobody_count_a_long_journal, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_refused_compaction_is_denied_until_etcd_has_compacted_by_itself, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(changes_by_hand_are_noticed, set_up, tear_down)};
