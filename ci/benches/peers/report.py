@@ -11,9 +11,10 @@ from systems import ALL, Dfs
 class Sample(NamedTuple):
     seconds: float
     cpu: float  # seconds, of all processes
+    moved_bytes: int = 0  # if the row counts them
 
 
-Samples = dict[Row, dict[str, list[Sample]]]  # by workload and system
+Samples = dict[Row, dict[str, list[Sample]]]  # by workload and system; absent if the system failed at it
 
 COLOURS = ("#2b6cb0", "#2f855a", "#c05621", "#a0aec0", "#718096", "#805ad5", "#b7791f")
 LABEL, BAR, GAP, ROW = 110, 330, 90, 22
@@ -29,6 +30,8 @@ def number(value: float) -> str:
 
 
 def cell(values: list[float]) -> str:
+    if not values:
+        return "failed"
     least, median, most = spread(values)
     return f"**{number(median)}** ({number(least)}–{number(most)})"
 
@@ -37,34 +40,75 @@ def table(samples: Samples, systems: list[str]) -> str:
     lines = ["| | | " + " | ".join(systems) + " |", "|---|---|" + "---|" * len(systems)]
     for workload, measured in samples.items():
         for column, unit in enumerate(UNITS):
-            cells = [cell([sample[column] for sample in measured[system]]) for system in systems]
+            cells = [cell([sample[column] for sample in measured.get(system, [])]) for system in systems]
             lines.append(f"| {workload.title if column == 0 else ''} | {unit} | {' | '.join(cells)} |")
     return "\n".join(lines) + "\n"
 
 
-def speeds(samples: Samples, systems: list[str]) -> str:
-    """The speed of dfs relative to the fastest peer of each workload."""
-    ratios: dict[str, list[float]] = {name: [] for name in systems if issubclass(ALL[name], Dfs)}
-    lines = ["| speed | fastest peer | " + " | ".join(ratios) + " |", "|---|---|" + "---|" * len(ratios)]
+def pooled(runs: list[Samples]) -> Samples:
+    """All rounds of the systems that did not fail at a workload in any run."""
+    return {row: {name: [sample for run in runs for sample in run[row][name]]
+                  for name in measured if all(name in run[row] for run in runs)} for row, measured in runs[0].items()}
+
+
+def median_time(samples: list[Sample]) -> float:
+    return statistics.median(sample.seconds for sample in samples)
+
+
+def fastest_peers(samples: Samples, systems: list[str]) -> dict[Row, str]:
+    """Of the workloads that have one."""
+    fastest = {}
     for row, measured in samples.items():
-        times = {name: statistics.median(sample.seconds for sample in measured[name]) for name in systems}
-        peers = [(times[name], name) for name in systems if name not in ratios and (ALL[name].syncs or not row.syncs)]
-        if not peers:
-            continue
-        for name, own in ratios.items():
-            own.append(min(peers)[0] / times[name])
-        lines.append(f"| {row.title} | {min(peers)[1]} |" + "".join(f" {own[-1]:.2f} |" for own in ratios.values()))
-    if not any(ratios.values()):
+        times = {name: median_time(measured[name]) for name in systems
+                 if name in measured and not issubclass(ALL[name], Dfs) and (ALL[name].syncs or not row.syncs)}
+        if times:
+            fastest[row] = min(times, key=times.__getitem__)
+    return fastest
+
+
+def ratios(samples: Samples, systems: list[str], name: str) -> list[float]:
+    """The speed of `name` relative to the fastest peer of each workload."""
+    return [median_time(samples[row][peer]) / median_time(samples[row][name])
+            for row, peer in fastest_peers(samples, systems).items()]
+
+
+def speeds(runs: list[Samples], systems: list[str]) -> str:
+    samples = pooled(runs)
+    fastest = fastest_peers(samples, systems)
+    titles = [*(f"{row.title} | {peer}" for row, peer in fastest.items()), "geometric mean |",
+              "slower than the fastest peer |", *([f"range of the mean in {len(runs)} runs |"] if runs[1:] else [])]
+    columns = {}
+    for name in systems:
+        if fastest and issubclass(ALL[name], Dfs) and all(name in measured for measured in samples.values()):
+            own = ratios(samples, systems, name)
+            means = [statistics.geometric_mean(ratios({row: run[row] for row in fastest}, systems, name))
+                     for run in runs]
+            columns[name] = [*(f"{ratio:.2f}" for ratio in own), f"{statistics.geometric_mean(own):.2f}",
+                             f"{sum(ratio < 1 for ratio in own)} of {len(own)}", f"{min(means):.2f}–{max(means):.2f}"]
+    if not columns:
         return ""
-    means = "".join(f" {statistics.geometric_mean(own):.2f} |" for own in ratios.values())
-    return "\n".join([*lines, f"| geometric mean | |{means}", ""])
+    lines = [f"| speed | fastest peer | {' | '.join(columns)} |", "|---|---|" + "---|" * len(columns),
+             *(f"| {' | '.join(cells)} |" for cells in zip(titles, *columns.values()))]
+    return "\n".join([*lines, ""])
+
+
+def tables(runs: list[Samples], systems: list[str]) -> str:
+    """Times and speeds of the ten workloads, and then those of the further ones."""
+    parts = []
+    for is_extra in (False, True):
+        part = [{row: measured for row, measured in run.items() if row.is_extra == is_extra} for run in runs]
+        if part[0]:
+            parts += ["Further workloads:\n"] * is_extra + [table(pooled(part), systems), speeds(part, systems)]
+    return "\n".join(parts)
 
 
 def bars(measured: dict[str, list[Sample]], column: int, systems: list[str], left: int, top: int) -> list[str]:
     """One bar a system, and a thin line from the least to the greatest value."""
-    longest = max(sample[column] for values in measured.values() for sample in values) or 1.0
+    longest = max((sample[column] for values in measured.values() for sample in values), default=0) or 1.0
     parts = []
     for row, system in enumerate(systems):
+        if system not in measured:
+            continue
         values = measured[system]
         least, median, most = (value / longest * BAR for value in spread([sample[column] for sample in values]))
         y = top + row * ROW

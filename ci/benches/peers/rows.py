@@ -1,4 +1,4 @@
-"""The ten workloads and their input. Each is a shell command that works below the directory $D of a mount."""
+"""The workloads and their input. Each is a shell command that works below the directory $D of a mount."""
 
 import pathlib
 import sys
@@ -9,6 +9,10 @@ from systems import run
 HERE = pathlib.Path(__file__).resolve().parent
 RANDOM_READS = 2000
 TRANSACTIONS = 200
+RECORD_BYTES = 47008  # as in the benchmark "IOR hard"
+RECORDS_PER_MIB = 9
+WRITERS = 4
+PATTERN = f"{sys.executable} -S {HERE}/patterns.py"
 
 
 class Row(NamedTuple):
@@ -19,10 +23,37 @@ class Row(NamedTuple):
     with_delay: bool = True  # it is part of the run with a delay
     memory_mib: int = 0  # of page cache that it fills
     syncs: bool = False  # so only peers that honour fsync count
+    is_extra: bool = False  # it is not one of the ten, and has a mean of its own
+    setup: str = ""  # a command that runs first, and is not measured
+    other_mounts: int = 0  # they show $D as $D1, $D2 and so on
+    counts_bytes: bool = False  # so it waits until the network is quiet
 
 
 def shell(command: str) -> str:
     return run("bash", "-ec", command).strip()
+
+
+def shared_file(original: pathlib.Path, record_bytes: int, records: int) -> Row:
+    writers = " ".join(f"$D{number}/shared" for number in range(1, WRITERS + 1))
+    return Row(f"{WRITERS} mounts write {records} records to one file, one reads it",
+               f"{PATTERN} shared {original} {record_bytes} {records} $D/shared {writers}",
+               setup="touch $D/shared", other_mounts=WRITERS)
+
+
+def busy_directory(files: int) -> Row:
+    return Row(f"ls -l of {files} files while another mount creates", f"{PATTERN} busy $D/busy $D1/busy", str(files),
+               setup=f"mkdir $D/busy && seq -f $D/busy/old%.0f {files} | xargs -P 4 -n 100 touch", other_mounts=1)
+
+
+def extras(top: pathlib.Path, mib: int, files: int) -> list[list[Row]]:
+    """Further workloads, in groups that run together. They use the input of `prepare`."""
+    original = top / "large/file"
+    groups = [[Row(f"write {mib} MiB and fsync", f"dd if={original} of=$D/synced bs=1M conv=fsync status=none",
+                   is_cold=False, memory_mib=5 * mib, syncs=True),
+               Row(f"read {mib} MiB backward", f"{PATTERN} backward $D/synced {original}", memory_mib=2 * mib)],
+              [shared_file(original, RECORD_BYTES, RECORDS_PER_MIB * mib // WRITERS)],
+              [busy_directory(5 * files)]]
+    return [[row._replace(is_extra=True) for row in group] for group in groups]
 
 
 def prepare(top: pathlib.Path, mib: int, files: int, tree_files: int) -> list[Row]:

@@ -1,12 +1,13 @@
 """The systems that are compared. Each lives in a directory of its own and keeps three copies of each file."""
 
+import contextlib
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
 import time
-from typing import Callable
+from typing import Callable, Iterator
 
 HOST = "10.77.0.1"  # exists only in the private network; MooseFS and GlusterFS refuse the addresses of loopback
 COPIES = 3
@@ -37,6 +38,10 @@ def wait_until(condition: Callable[[], bool], what: str) -> None:
         time.sleep(0.1)
 
 
+def unmount(mount: pathlib.Path) -> None:
+    wait_until(lambda: subprocess.call(["umount", mount], stderr=subprocess.DEVNULL) == 0, "it is unmounted")
+
+
 class System:
     name = ""
     program = ""  # without it, the system is skipped
@@ -54,25 +59,34 @@ class System:
     def start(self) -> None:
         raise NotImplementedError
 
-    def attach(self) -> None:
-        """Mounts it at `mount`."""
+    def attach(self, mount: pathlib.Path) -> None:
         raise NotImplementedError
 
     def settle(self) -> None:
         """Waits until the servers have what the mount has acknowledged."""
 
-    def attached(self) -> bool:
+    def attached(self, mount: pathlib.Path | None = None) -> bool:
         try:
-            self.attach()
+            self.attach(mount or self.mount)
         except Failed:
             return False
-        return os.path.ismount(self.mount)
+        return os.path.ismount(mount or self.mount)
 
     def remount(self) -> None:
         """Empties the client's cache, but not those of the servers."""
-        wait_until(lambda: subprocess.call(["umount", self.mount], stderr=subprocess.DEVNULL) == 0, "it is unmounted")
+        unmount(self.mount)
         wait_until(self.attached, "it is mounted")
         time.sleep(0.2)  # the old mount process must not work into the next measurement
+
+    @contextlib.contextmanager
+    def other_mounts(self, count: int) -> Iterator[list[pathlib.Path]]:
+        mounts = [self.top / f"mount{number}" for number in range(count)]
+        with contextlib.ExitStack() as stack:
+            for mount in mounts:
+                mount.mkdir(exist_ok=True)
+                wait_until(lambda: self.attached(mount), "another mount is ready")
+                stack.callback(unmount, mount)
+            yield mounts
 
 
 class Dfs(System):
@@ -81,16 +95,17 @@ class Dfs(System):
     promise = "has the default settings: it syncs at every close, and encrypts with TLS"
     address = "127.0.0.1"
     transport = "tls"
+    metadata_servers = 1
     options: tuple[str, ...] = ()
 
     def start(self) -> None:
         run("dfs", "local", "up", "--data", str(COPIES), "--dir", self.top / "cluster",
-            "--config", f"data_transport={self.transport}")
+            "--metadata", str(self.metadata_servers), "--config", f"data_transport={self.transport}")
         os.environ["DFS_PROFILE"] = str(self.top / "cluster" / "profile.json")
         wait_until(self.attached, "dfs is mounted")
 
-    def attach(self) -> None:
-        run(*self.client, "dfs", "mount", "--cache", self.top / "cache", *self.options, self.mount)
+    def attach(self, mount: pathlib.Path) -> None:
+        run(*self.client, "dfs", "mount", "--cache", self.top / "cache", *self.options, mount)
 
 
 class DfsTuned(Dfs):
@@ -103,6 +118,19 @@ class DfsTuned(Dfs):
         folder = os.open(self.mount, os.O_RDONLY)
         os.fsync(folder)
         os.close(folder)
+
+
+class DfsPosix(Dfs):
+    name = "dfs posix"
+    promise = "is mounted with --posix: a file has the same content on all mounts at all times"
+    options = ("--posix",)
+
+
+class DfsEtcd(Dfs):
+    name = "dfs etcd"
+    program = "etcd"
+    promise = "has three metadata servers, whose journal is in etcd"
+    metadata_servers = 3
 
 
 class MooseFs(System):
@@ -138,8 +166,8 @@ class MooseFs(System):
         run(*self.client, "mfssetgoal", "-r", str(COPIES), self.mount)
         wait_until(self.makes_all_copies, "a new file of MooseFS has three copies")
 
-    def attach(self) -> None:
-        run(*self.client, "mfsmount", "-H", HOST, "-o", "mfsnice=0", self.mount)
+    def attach(self, mount: pathlib.Path) -> None:
+        run(*self.client, "mfsmount", "-H", HOST, "-o", "mfsnice=0", mount)
 
     def makes_all_copies(self) -> bool:
         file = self.mount / f"ready{time.monotonic_ns()}"
@@ -190,9 +218,9 @@ class GlusterFs(System):
         wait_until(self.attached, "GlusterFS is mounted")
         wait_until(lambda: self.makes_all_copies(bricks), "all bricks of GlusterFS take files")
 
-    def attach(self) -> None:
+    def attach(self, mount: pathlib.Path) -> None:
         run(*self.client, "glusterfs", f"--volfile-server={HOST}", "--volfile-id=bench",
-            f"--log-file={self.top}/mount.log", self.mount)
+            f"--log-file={self.top}/mount.log", mount)
 
     def makes_all_copies(self, bricks: list[pathlib.Path]) -> bool:
         name = f"ready{time.monotonic_ns()}"
@@ -230,11 +258,11 @@ class SeaweedFs(System):
         # While it creates its first volumes, large files fail.
         wait_until(lambda: self.makes_all_copies() and self.makes_all_copies(), "SeaweedFS makes three replicas")
 
-    def attach(self) -> None:
+    def attach(self, mount: pathlib.Path) -> None:
         cache = tempfile.mkdtemp(dir=self.top)  # it outlives the mount, so only a new one is cold
-        process = self.spawn("mount", f"-filer={HOST}:8888", f"-dir={self.mount}", f"-cacheDir={cache}",
+        process = self.spawn("mount", f"-filer={HOST}:8888", f"-dir={mount}", f"-cacheDir={cache}",
                              f"-localSocket={cache}/socket")
-        wait_until(lambda: process.poll() is not None or os.path.ismount(self.mount), "weed mount has started")
+        wait_until(lambda: process.poll() is not None or os.path.ismount(mount), "weed mount has started")
 
     def makes_all_copies(self) -> bool:
         content = os.urandom(8 << 20)
@@ -245,4 +273,4 @@ class SeaweedFs(System):
         return sum(content[:64] in file.read_bytes() for file in self.top.glob("volume*/*.dat")) >= COPIES
 
 
-ALL = {system.name: system for system in (Dfs, DfsTuned, MooseFs, GlusterFs, SeaweedFs)}
+ALL = {system.name: system for system in (Dfs, DfsTuned, DfsPosix, DfsEtcd, MooseFs, GlusterFs, SeaweedFs)}

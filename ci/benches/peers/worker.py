@@ -16,6 +16,8 @@ from rows import Row
 from systems import HOST, Failed, run
 
 HANG_S = 300
+QUIET_S = 1
+QUIET_BYTES = 50000  # heartbeats are less
 MADV_POPULATE_WRITE = 23  # of Linux 5.14; Python has no name for it
 
 
@@ -31,6 +33,8 @@ class Worker:
     def reply(self) -> Sample:
         assert self.process.stdout is not None
         line = self.process.stdout.readline() if select.select([self.process.stdout], [], [], HANG_S)[0] else ""
+        if not line:
+            self.end()  # a late reply would be taken for that of the next row
         reply = json.loads(line) if line else "it has ended or hangs"
         if isinstance(reply, str):
             raise Failed(reply)
@@ -68,20 +72,48 @@ def uncache_large_files(system: systems.System) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
+def network_bytes() -> int:
+    return int(pathlib.Path("/proc/net/dev").read_text().split(" lo:")[1].split()[0])
+
+
+def network_bytes_when_quiet() -> int:
+    """Includes what a system sends late, but not the heartbeats of the final wait."""
+    while True:
+        before = network_bytes()
+        time.sleep(QUIET_S)
+        if network_bytes() - before < QUIET_BYTES:
+            return before
+
+
+def shell(command: str, folders: list[pathlib.Path]) -> str:
+    variables = "".join(f"D{number or ''}={folder}; " for number, folder in enumerate(folders))
+    return run("bash", "-o", "pipefail", "-c", variables + command).strip()
+
+
 def measure(system: systems.System, row: Row, round_number: int) -> Sample:
     folder = system.mount / f"round{round_number}"
+    if row.setup:
+        folder.mkdir(exist_ok=True)
+        shell(row.setup, [folder])
+        system.settle()
     if row.is_cold:
         system.remount()
     folder.mkdir(exist_ok=True)
-    os.sync()
-    if row.memory_mib and not row.is_cold:
-        uncache_large_files(system)
-    if row.memory_mib:
-        touch_memory(row.memory_mib)
-    cpu, started = cpu_seconds(), time.monotonic()
-    output = run("bash", "-o", "pipefail", "-c", f"D={folder}; {row.command}").strip()
-    system.settle()
-    sample = Sample(time.monotonic() - started, cpu_seconds() - cpu)
+    with system.other_mounts(row.other_mounts) as others:
+        if row.counts_bytes:
+            network_bytes_when_quiet()
+        else:
+            os.sync()
+        if row.memory_mib and not row.is_cold:
+            uncache_large_files(system)
+        if row.memory_mib:
+            touch_memory(row.memory_mib)
+        moved, cpu, started = network_bytes(), cpu_seconds(), time.monotonic()
+        output = shell(row.command, [folder, *(mount / folder.name for mount in others)])
+        system.settle()
+        sample = Sample(time.monotonic() - started, cpu_seconds() - cpu)
+        if row.counts_bytes:
+            sample = sample._replace(moved_bytes=network_bytes_when_quiet() - moved)
     if output != row.output:
         raise Failed(f"{row.title}: printed {output[-300:]!r} instead of {row.output!r}")
     return sample
@@ -112,7 +144,10 @@ def serve(name: str, top: str, delay_ms: str) -> None:
     print(json.dumps(Sample(0, 0)), flush=True)
     for line in sys.stdin:
         round_number, row = json.loads(line)
-        print(json.dumps(measure(system, Row(*row), round_number)), flush=True)
+        try:
+            print(json.dumps(measure(system, Row(*row), round_number)), flush=True)
+        except (Failed, OSError) as error:
+            print(json.dumps(str(error)), flush=True)
 
 
 if __name__ == "__main__":
