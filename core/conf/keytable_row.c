@@ -52,11 +52,8 @@ int64_t dfs_key_get(const struct dfs_conf_key *row, const void *base)
 
 void dfs_key_put(const struct dfs_conf_key *row, void *base, int64_t value)
 {
-    int64_t min = 0;
-    int64_t max = 0;
     DFS_ASSERT(dfs_key_is_number(row));
-    dfs_key_range(row, true, &min, &max);
-    DFS_ASSERT(value >= min && value <= max);
+    DFS_ASSERT(dfs_key_check_range(row, true, value, NULL) == DFS_OK);
     dfs_key_field_put(row, dfs_key_field(row, base), value);
 }
 
@@ -87,13 +84,19 @@ int64_t dfs_spread_at(const struct dfs_spread *spread, uint64_t index)
 
 /* ---- Values of one row --------------------------------------------------------------------------------- */
 
+/* A default of 0B below the minimum means "automatic", and may also be written out. */
+static bool may_be_automatic(const struct dfs_conf_key *row)
+{
+    return row->min > 0 && row->default_text != NULL && strcmp(row->default_text, "0B") == 0;
+}
+
 enum dfs_status dfs_key_check_range(const struct dfs_conf_key *row, bool is_relaxed, int64_t value,
                                     struct dfs_why *ret_why)
 {
     int64_t min = 0;
     int64_t max = 0;
     dfs_key_range(row, is_relaxed, &min, &max);
-    if (value >= min && value <= max)
+    if ((value >= min && value <= max) || (value == 0 && may_be_automatic(row)))
         return DFS_OK;
     dfs_why_set(ret_why, "%s is out of range; it must be %s", dfs_key_value_json(row, value).text,
                 dfs_key_range_text(row, is_relaxed).text);
@@ -345,7 +348,7 @@ struct dfs_quoted dfs_key_range_text(const struct dfs_conf_key *row, bool is_rel
     if (max == INT64_MAX)
         (void)snprintf(out.text, sizeof(out.text), "at least %.80s", dfs_key_value_json(row, min).text);
     else
-        (void)snprintf(out.text, sizeof(out.text), "%.45s to %.45s", dfs_key_value_json(row, min).text,
-                       dfs_key_value_json(row, max).text);
+        (void)snprintf(out.text, sizeof(out.text), "%s%.40s to %.40s", may_be_automatic(row) ? "\"0B\" or " : "",
+                       dfs_key_value_json(row, min).text, dfs_key_value_json(row, max).text);
     return out;
 }

@@ -10,8 +10,8 @@
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/control/hosts.h"
 
-/* The largest quota that etcd recommends. The journal takes at most half. */
-#define CONTROL_ETCD_QUOTA_BYTES (UINT64_C(8) << 30)
+/* Four times the largest journal (core/meta/persist/allowance.h). Only what is stored takes memory and disk space. */
+#define CONTROL_ETCD_QUOTA_BYTES (UINT64_C(16) << 30)
 
 struct control_member {
     uint64_t id; /* 0: this host has no member */

@@ -2,6 +2,7 @@
 
 #include "core/base/cursor.h"
 #include "core/base/hash.h"
+#include "core/meta/persist/allowance.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,7 +40,7 @@
     X(key_lifetime, config->key_lifetime_ns) \
     X(lead_timeout, config->lead_timeout_ns) \
     X(checkpoint_copies, config->checkpoint_copies) \
-    X(journal_room, config->journal_room_bytes) \
+    X(journal_room, meta_allowance_make(config->journal_room_bytes).least_bytes) /* 512MiB was the default */ \
     X(mount_mode, config->mount_mode) \
     X(metrics_access, config->shares_metrics)
 

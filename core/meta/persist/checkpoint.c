@@ -117,6 +117,11 @@ void meta_checkpoint_batch_set(struct dfs_meta *meta, uint64_t batch)
     meta->checkpoint->newest_batch = batch;
 }
 
+uint64_t meta_checkpoint_bytes(const struct dfs_meta *meta)
+{
+    return meta->checkpoint->newest_bytes;
+}
+
 void meta_checkpoint_ask(struct dfs_meta *meta)
 {
     meta->checkpoint->asked = true;

@@ -27,6 +27,9 @@ void meta_checkpoint_found(struct dfs_meta *meta, const uint64_t *segments, size
 uint64_t meta_checkpoint_batch(const struct dfs_meta *meta);
 void meta_checkpoint_batch_set(struct dfs_meta *meta, uint64_t batch);
 
+/* The size of the newest checkpoint; 0: there is none. */
+uint64_t meta_checkpoint_bytes(const struct dfs_meta *meta);
+
 /* Asks for one, now. */
 void meta_checkpoint_ask(struct dfs_meta *meta);
 /* true, once for each: a checkpoint has ended, whatever began it. Called after meta_checkpoint_step and meta_checkpoint_on_disk. */

@@ -21,18 +21,10 @@
 /* And of one that deletes its own. */
 #define WITHDRAWS 2
 
-/* The journal may use this part of the engine's quota. The rest is for history and for the engine's own overhead. */
-#define QUOTA_ROOM_PART 2
-
-/* A checkpoint follows this part of the quota at the latest, so that the journal is trimmed long before it is full. */
-#define QUOTA_CHECKPOINT_PART 16
-
-/* The same for journal_room, which may be less than checkpoint_every. */
-#define ROOM_CHECKPOINT_PART 4
-
 void meta_servers_init(struct dfs_meta *meta)
 {
     meta->servers = dfs_alloc_zero(sizeof *meta->servers);
+    meta->servers->allowance = meta_allowance_make(meta->config.journal_room_bytes);
     dfs_trouble_init(&meta->servers->trouble, "cannot write to", "the shared journal", &meta->config.addr);
 }
 
@@ -151,6 +143,14 @@ static void look_for_twin(struct dfs_meta *meta, const struct dfs_log_done *done
                        "another process is using this metadata server's certificate; see dfs status");
 }
 
+/* Of a server that is seen for the first time, the worst is assumed. */
+static uint64_t checkpoint_before(const struct meta_server *known, uint64_t checkpoint)
+{
+    if (known == NULL)
+        return checkpoint;
+    return known->told.checkpoint == checkpoint ? known->checkpoint_before : known->told.checkpoint;
+}
+
 static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
     const struct meta_servers before = *meta->servers;
@@ -172,6 +172,7 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
 
         server->id = told->server;
         server->heard_at = known == NULL || known->told.count != server->told.count ? meta->now : known->heard_at;
+        server->checkpoint_before = checkpoint_before(known, server->told.checkpoint);
         (void)snprintf(server->name, sizeof server->name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");
         server->told.name = dfs_text_of("");
         servers->count++;
@@ -285,19 +286,25 @@ static uint64_t journal_bytes(const struct dfs_meta *meta)
 
 uint64_t meta_servers_room(const struct dfs_meta *meta)
 {
-    const uint64_t share = meta->servers->quota_bytes / QUOTA_ROOM_PART;
+    return meta_allowance_limit(&meta->servers->allowance);
+}
 
-    return share != 0 && share < meta->config.journal_room_bytes ? share : meta->config.journal_room_bytes;
+/* Whether the leader has written two checkpoints since this server's newest. */
+static bool is_overtaken(const struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->servers->count; i++) {
+        const struct meta_server *server = &meta->servers->at[i];
+
+        if (server->told.leads && server->checkpoint_before > meta_checkpoint_batch(meta))
+            return true;
+    }
+    return false;
 }
 
 static void checkpoint_for_space(struct dfs_meta *meta)
 {
-    const uint64_t quota = meta->servers->quota_bytes;
-    const uint64_t bytes = meta->journal->bytes_since;
-    const bool is_due = (quota != 0 && bytes >= quota / QUOTA_CHECKPOINT_PART) ||
-                        bytes >= meta->config.journal_room_bytes / ROOM_CHECKPOINT_PART;
-
-    if (is_due && !meta_checkpoint_is_running(meta))
+    if (meta_allowance_wants_checkpoint(&meta->servers->allowance, meta->journal->bytes_since, is_overtaken(meta)) &&
+        !meta_checkpoint_is_running(meta))
         meta_checkpoint_ask(meta);
 }
 
@@ -406,6 +413,7 @@ void meta_servers_on_log(struct dfs_meta *meta, const struct dfs_log_done *done)
     }
     servers->telling = false;
     see_engine(meta, done);
+    meta_allowance_see(&servers->allowance, servers->quota_bytes, meta_checkpoint_bytes(meta));
     if (done->status == DFS_NO_SPACE || (done->status != DFS_OK && meta_is_serving(meta)))
         dfs_trouble_note(&servers->trouble, &meta->env, meta->now, done->status,
                          done->words); /* standby.c logs the rest */

@@ -2,7 +2,7 @@
  * servers.h - the metadata servers that share a journal: what each tells the others, and which part of the journal nobody needs any more.
  *
  * A batch goes when enough servers have a checkpoint behind it (checkpoint_copies), so that the names of all files never hang on one disk. Only checkpoints of
- * servers count that were heard lately, by this server's own clock. While there are too few, the journal grows up to journal_room. Then changes are refused, and
+ * servers count that were heard lately, by this server's own clock. While there are too few, the journal grows up to its room. Then changes are refused, and
  * reads go on.
  */
 #ifndef DFS_CORE_META_PERSIST_SERVERS_H
@@ -10,6 +10,7 @@
 
 #include "core/env/trouble.h"
 #include "core/meta/journal/record.h"
+#include "core/meta/persist/allowance.h"
 #include "core/meta/persist/history.h"
 #include "core/meta/server/server.h"
 
@@ -29,7 +30,8 @@ struct meta_server {
     struct dfs_id id;
     struct meta_r_told told; /* without its name */
     char name[DFS_SERVER_NAME_BYTES_MAX + 1];
-    dfs_time_ns heard_at; /* when `told` was new last; mono */
+    dfs_time_ns heard_at;       /* when `told` was new last; mono */
+    uint64_t checkpoint_before; /* the one that it reported before told.checkpoint */
 };
 
 /* The journal had `bytes` in all up to this batch. So the server knows how long the part is that the log still has. */
@@ -67,6 +69,7 @@ struct meta_servers {
     uint64_t first_next; /* after the trim that is under way */
     struct meta_server_mark marks[META_SERVER_MARKS];
     uint32_t marks_count;
+    struct meta_allowance allowance;
 
     /* Of the engine, as it said last; 0: not known. */
     uint32_t members;
@@ -96,7 +99,7 @@ void meta_servers_see(struct dfs_meta *meta, const struct dfs_log_done *done);
 /* Why the engine does not work for this server, if more is known than that it does not answer; otherwise NULL. */
 const char *meta_servers_obstacle(const struct dfs_meta *meta);
 
-/* How long the journal may grow: journal_room, or less if the engine's quota cannot hold that. */
+/* How long the journal may grow (allowance.h). */
 uint64_t meta_servers_room(const struct dfs_meta *meta);
 
 /* Bytes of journal that are kept. 0: the journal is local. */

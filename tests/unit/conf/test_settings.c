@@ -105,7 +105,10 @@ static void every_row_is_valid(void **state)
         int64_t high = 0;
         dfs_key_range(row, false, &min, &max);
         assert_true(min >= 0 && min < max && max < INT64_MAX);
-        assert_true(dfs_key_get(row, &s) >= min && dfs_key_get(row, &s) <= max);
+        if (i == DFS_SETTING_AT_journal_room)
+            assert_int_equal(dfs_key_get(row, &s), 0); /* automatic */
+        else
+            assert_in_range(dfs_key_get(row, &s), min, max);
         dfs_key_range(row, true, &min, &max);
         if (dfs_settings_knob(i, &low, &high))
             assert_true(min <= low && low < high && high <= max);
@@ -124,6 +127,8 @@ static void values_out_of_range(void **state)
             "meta.json:2: key \"replication\": 10 is out of range; it must be 1 to 9");
     refuses("{\"heartbeat_interval\": \"0s\"}", DFS_FOR_META, false,
             "meta.json:1: key \"heartbeat_interval\": \"0s\" is out of range; it must be \"50ms\" to \"10m\"");
+    refuses("{\"journal_room\": \"1MiB\"}", DFS_FOR_META, false,
+            "meta.json:1: key \"journal_room\": \"1MiB\" is out of range; it must be \"0B\" or \"16MiB\" to \"4GiB\"");
     refuses("{\"repair_grace\": \"-1s\"}", DFS_FOR_META, false,
             "meta.json:1: key \"repair_grace\": \"-1s\" is out of range; it must be \"0s\" to \"7d\"");
     refuses("{\"repair_bandwidth\": \"-1MB/s\"}", DFS_FOR_META, false,

@@ -19,6 +19,7 @@ static void only_settings_that_both_know_and_should_share_are_named(void **state
     (void)state;
     assert_false(meta_agreement_differs(&ours, prints, names)); /* an older release publishes none */
     theirs.pool_bytes = 1;
+    theirs.journal_room_bytes = UINT64_C(512) << 20; /* the default of an older release */
     meta_agreement_print(&theirs, prints);
     assert_false(meta_agreement_differs(&ours, prints, names));
 
