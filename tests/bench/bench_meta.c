@@ -3,6 +3,7 @@
  *
  *   bench_meta [FILES]     one-block files (default 1,000,000); the other rows have as many blocks
  *   bench_meta --growth [FILES]    a whole server's cost per create at FILES files, and at ten times as many
+ *   bench_meta --growth-etcd [FILES]    its checkpoint bytes on a control host, whose limits scale with FILES
  *
  * Builds the state that records build (names, block map, three copies on each of 100 nodes in turn), and asks malloc how many bytes
  * it has handed out, its own headers included. Ends with 1 when a block takes META_BENCH_LIMIT or more.
@@ -14,17 +15,22 @@
 #include <string.h>
 #include <time.h>
 
+#include "apps/common/control/plan.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/conf/settings.h"
 #include "core/meta/persist/checkpoint_inside.h"
+#include "core/meta/persist/servers.h"
 #include "core/meta/tree/usage.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/namespace.h"
-#include "tests/support/clients_rig.h"
+#include "tests/support/shared_rig.h"
 
 /* Bytes a block with three copies, of files of one block with paths of PATH_BYTES. */
 #define META_BENCH_LIMIT 290
 #define USAGE_LIMIT_NS 10e6
 #define GROWTH_LIMIT 1.2
+#define ETCD_GROWTH_LIMIT 1.5
 #define PATH_BYTES 40
 #define NODES 100
 #define COPIES 3
@@ -198,14 +204,16 @@ static void rename_measure(uint32_t files)
 #define GROWTH_FACTOR 10
 #define GROWTH_NODES 6
 #define GROWTH_TURNS 100
+#define FILES_PER_REPORT 100
 
 struct server {
-    struct clients_rig rig;
+    struct shared_rig rig;
     dfs_conn client;
     uint64_t files;
     double cpu_ns;
     double longest_step_ns;
     double checkpoint_bytes;
+    uint64_t journal_bytes_max; /* in the shared journal */
 };
 
 static struct server *charged;
@@ -243,40 +251,51 @@ static void discard_writes(void *ctx, const struct dfs_disk_op *op)
     fake_disk->submit(ctx, &empty);
 }
 
-static void server_start(struct server *server)
+static void server_init(struct server *server)
 {
     static const struct dfs_disk_ops disk = {.submit = discard_writes};
-    struct nodes_rig *n = &server->rig.n;
+    struct nodes_rig *n = &server->rig.c.n;
 
-    crig_init(&server->rig);
+    crig_init(&server->rig.c);
     n->config.checkpoint_every_bytes = 0;
     n->f.disk_capacity_bytes = n->f.disk_free_bytes = UINT64_C(1) << 40;
     for (unsigned i = 0; i < GROWTH_NODES; i++)
         n->nodes[i].capacity_bytes = n->nodes[i].free_bytes = UINT64_C(1) << 44;
     fake_disk = n->f.env.disk;
     n->f.env.disk = &disk;
-    crig_start(&server->rig, GROWTH_NODES);
-    server->client = crig_client(&server->rig, 1, "rw:/");
+}
+
+static void server_start(struct server *server)
+{
+    struct nodes_rig *n = &server->rig.c.n;
+
+    server_init(server);
+    crig_start(&server->rig.c, GROWTH_NODES);
+    server->client = crig_client(&server->rig.c, 1, "rw:/");
     fake_attach(&n->f, n->meta, timed_step);
 }
 
 /* Each file takes PUT_OPEN, a report from three data servers, and PUT_COMMIT. Then a second passes. */
 static void server_fill(struct server *server, uint64_t files)
 {
-    struct nodes_rig *n = &server->rig.n;
+    struct nodes_rig *n = &server->rig.c.n;
     struct fake_conn *client = fake_conn_of(&n->f, server->client);
     char path[64];
 
     charged = server;
     for (uint64_t i = 0; i < files; i++) {
         path_of(server->files++, path);
-        if (crig_put(&server->rig, server->client, path, 4096) != DFS_OK) {
-            fprintf(stderr, "bench_meta: cannot create a file: %s\n", server->rig.words);
+        if (crig_put(&server->rig.c, server->client, path, 4096) != DFS_OK) {
+            fprintf(stderr, "bench_meta: cannot create a file: %s\n", server->rig.c.words);
             exit(1);
         }
         client->out_at = client->out_count = 0;
         for (unsigned k = 0; k < GROWTH_NODES; k++)
             nrig_fold(n, k);
+        if (n->f.env.log != NULL && i % FILES_PER_REPORT == 0) {
+            server->journal_bytes_max = dfs_max(server->journal_bytes_max, meta_servers_room_used(n->meta));
+            shrig_report(&server->rig);
+        }
     }
     nrig_live(n, NRIG_INTERVAL);
     DFS_ASSERT(n->meta->map->copies_count == COPIES * server->files);
@@ -286,10 +305,10 @@ static void server_fill(struct server *server, uint64_t files)
 static double server_finish(struct server *server)
 {
     const double files = (double)server->files;
-    const uint64_t checkpoint_bytes = server->rig.n.meta->checkpoint->newest_bytes;
+    const uint64_t checkpoint_bytes = server->rig.c.n.meta->checkpoint->newest_bytes;
     const uint64_t before = held_bytes();
 
-    crig_close(&server->rig);
+    crig_close(&server->rig.c);
     const double bytes = (double)(before - held_bytes()) / files;
 
     printf("%10.0f files, each: %.0f bytes of memory, %.2f us of CPU, %.0f checkpoint bytes written; "
@@ -323,9 +342,46 @@ static int growth_measure(uint64_t files)
     return memory <= GROWTH_LIMIT && cpu <= GROWTH_LIMIT ? 0 : 1;
 }
 
+/* Returns the checkpoint bytes per file that were written until the server had so many. */
+static double etcd_cost_at(struct server *server, uint64_t files)
+{
+    const struct dfs_meta *meta = server->rig.c.n.meta;
+
+    while (server->files < files)
+        server_fill(server, dfs_min(files / GROWTH_TURNS, files - server->files));
+    printf("%10" PRIu64 " files with etcd, each: %.0f checkpoint bytes written, %" PRIu64 " of journal; "
+           "last checkpoint %" PRIu64 " MB, at most %" PRIu64 " MB of journal in a room of %" PRIu64 " MB\n",
+           files, server->checkpoint_bytes / (double)files, meta->journal->shared.total / files,
+           meta->checkpoint->newest_bytes / 1000000, server->journal_bytes_max / 1000000,
+           meta_servers_room(meta) / 1000000);
+    return server->checkpoint_bytes / (double)files;
+}
+
+/* Bytes do not depend on the load of the machine, so one server gives both figures. */
+static int etcd_growth_measure(uint64_t files)
+{
+    static struct server server;
+    struct dfs_settings defaults;
+
+    dfs_settings_init(&defaults);
+    charged = &server;
+    server_init(&server);
+    server.rig.c.n.config.journal_room_bytes = (uint64_t)defaults.journal_room_bytes;
+    shrig_start(&server.rig, GROWTH_NODES, CONTROL_ETCD_QUOTA_BYTES);
+    shrig_scale(&server.rig, (double)files / 1e6);
+    server.client = crig_client(&server.rig.c, 1, "rw:/");
+    const double small = etcd_cost_at(&server, files);
+    const double ratio = etcd_cost_at(&server, files * GROWTH_FACTOR) / small;
+
+    crig_close(&server.rig.c);
+    printf("ratio: checkpoint bytes %.2f; the goal is at most %.2f\n", ratio, ETCD_GROWTH_LIMIT);
+    return ratio <= ETCD_GROWTH_LIMIT ? 0 : 1;
+}
+
 int main(int argc, char **argv)
 {
-    const bool is_growth = argc > 1 && strcmp(argv[1], "--growth") == 0;
+    const bool has_etcd = argc > 1 && strcmp(argv[1], "--growth-etcd") == 0;
+    const bool is_growth = has_etcd || (argc > 1 && strcmp(argv[1], "--growth") == 0);
     const char *count = argc > 1 + is_growth ? argv[1 + is_growth] : "1000000";
     const uint64_t blocks = strtoull(count, NULL, 10);
     const unsigned least = is_growth ? GROWTH_TURNS : BLOCKS_MAX;
@@ -336,7 +392,7 @@ int main(int argc, char **argv)
         return 2;
     }
     if (is_growth)
-        return growth_measure(blocks);
+        return has_etcd ? etcd_growth_measure(blocks) : growth_measure(blocks);
     worst = measure(blocks, 1);
     (void)measure(blocks, 4);
     (void)measure(blocks, BLOCKS_MAX);
