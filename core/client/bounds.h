@@ -34,7 +34,9 @@
       "number of such replicas per block.") \
     X(waste, 1048576, 0, \
       "Maximum number of bytes that a client receives and discards after it cancels a block read. If more of the " \
-      "block remains, it closes the connection instead.")
+      "block remains, it closes the connection instead.") \
+    X(surplus, 256, 0, \
+      "Maximum number of chunks (64 KiB each) that a client keeps because later extents of a download lie in them.")
 
 struct dfs_client_bounds {
     DFS_CLIENT_BOUND_MAP(DFS_BOUND_FIELD)

@@ -40,6 +40,7 @@ void dfs_client_budget_init(struct client_budget *budget, const struct dfs_clien
     DFS_ASSERT(config->frame_bytes > 0 && config->parallel > 0);
     budget->frame_bytes = frame_bytes_of(config);
     budget->slots_max = config->parallel;
+    budget->surplus_room = config->bounds.surplus;
     budget->kept_bytes = config->kept_bytes;
     dfs_buf_pool_init(&budget->pool, config->pool_bytes + config->kept_bytes);
     dfs_buf_waiter_init(&budget->pool_waiter, on_pool_room);

@@ -15,6 +15,7 @@ struct client_budget {
     uint32_t frame_bytes; /* of the frames that the client sends: whole chunks */
     uint32_t slots;       /* taken */
     uint32_t slots_max;
+    uint32_t surplus_room; /* surplus.h */
     size_t reserved_bytes;
     size_t kept_bytes;       /* of the pool, for buffers that the host keeps; no block reserves them */
     struct dfs_list waiters; /* client_buffer_waiter */

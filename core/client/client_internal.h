@@ -7,7 +7,7 @@
  *     session.h node.h                 connections to metadata and to data servers
  *     identity.h cause.h               the token, and logins; why no server serves
  *     command.h                        the commands under way
- *     budget.h local.h page.h plan_cache.h timer.h text.h
+ *     budget.h local.h page.h plan_cache.h surplus.h timer.h text.h
  *
  * A module includes only headers below its own line. What it reports upwards goes through a callback that it was given.
  */

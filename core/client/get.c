@@ -19,6 +19,8 @@
 #define RESTARTS_MAX 8
 /* Of a hole, this much is pushed at a time. */
 #define ZEROS_BYTES (UINT64_C(1) << 20)
+/* Slices of one GET that wait for a surplus, or for their turn after it. Each takes a few kilobytes. */
+#define SHARING_MAX 256
 
 static const char *const phase_names[] = {
 #define X(name) #name,
@@ -71,6 +73,7 @@ static void get_free(struct client_get *get)
     DFS_ASSERT(dfs_list_empty(&get->running) && get->waiting == 0);
     dfs_client_local_leave(&get->pushes);
     dfs_client_local_leave(&get->finish);
+    dfs_client_surpluses_clear(&get->surpluses);
     dfs_client_pages_free(&get->pages);
     dfs_free(get->path);
     dfs_free(get);
@@ -78,11 +81,9 @@ static void get_free(struct client_get *get)
 
 static void get_stop(struct client_get *get)
 {
-    struct dfs_list *at;
-
     dfs_client_request_stop(&get->open);
-    while ((at = dfs_list_first(&get->running)) != NULL)
-        dfs_client_get_block_drop(dfs_container_of(at, struct client_get_block, link));
+    while (!dfs_list_empty(&get->running)) /* the last first: a slice may wait for the surplus of an earlier one */
+        dfs_client_get_block_drop(dfs_container_of(get->running.prev, struct client_get_block, link));
 }
 
 static void get_drop(struct client_command *command)
@@ -609,7 +610,8 @@ static bool pass_hole(struct client_get *get, uint64_t to, bool has_block_after)
 static bool next_slice(struct client_get *get, const struct client_page *page, struct dfs_w_slice *ret_slice)
 {
     const struct dfs_w_slice *slice = page == NULL ? NULL : &page->slices[get->next - page->first];
-    const uint64_t from = dfs_min(dfs_max(slice == NULL ? get->planned_offset : slice->offset, get->first), get->end);
+    const uint64_t begins = dfs_max(slice == NULL ? get->planned_offset : slice->offset, get->next_offset);
+    const uint64_t from = dfs_min(dfs_max(begins, get->first), get->end);
     const bool is_wanted = slice != NULL && from < get->end;
 
     if ((get->is_sliced && !pass_hole(get, from, is_wanted)) || !is_wanted)
@@ -619,34 +621,71 @@ static bool next_slice(struct client_get *get, const struct client_page *page, s
     return true;
 }
 
-static enum client_start start_block(struct client_command *command)
+/* Starts as much of the slice as lies in the surplus, and shortens it to that. */
+static enum client_start start_shared(struct client_get *get, struct client_want *want, struct client_surplus *surplus)
 {
-    struct client_get *get = get_of(command);
+    struct client_budget *budget = &get->client->budget;
+    const uint32_t length = (uint32_t)dfs_min(want->slice.length, surplus->to - want->slice.skip);
+    const size_t cost = get->base.needs_no_slot ? 0 : dfs_client_cost(budget, length);
 
-    if (get->phase != CLIENT_GET_READING || get->next_offset >= get->end || get->waiting > 0)
-        return CLIENT_NOTHING_TO_START;
-    struct dfs_w_slice slice;
-    struct client_page *page = NULL;
-    const struct dfs_w_plan_block *planned = dfs_client_page_find(&get->pages, get->next, &page);
+    if (!dfs_client_reserve(budget, cost))
+        return CLIENT_NO_ROOM;
+    struct dfs_buf *share = dfs_buf_new(&budget->pool, length);
 
-    if (!next_slice(get, planned == NULL ? NULL : page, &slice))
+    if (share == NULL) {
+        dfs_client_unreserve(budget, cost);
         return CLIENT_NOTHING_TO_START;
-    const struct dfs_w_seal *seal = dfs_client_page_seal(page, get->next);
-    size_t cost =
-        command->needs_no_slot ? 0 : dfs_client_get_block_cost(get, slice, planned->length_bytes, seal != NULL);
-    const bool through = get->ordered && cost > dfs_client_reserve_max(&get->client->budget);
+    }
+    want->slice.length = length;
+    dfs_client_get_block_share(get, want, cost, surplus, share);
+    return CLIENT_STARTED;
+}
+
+static enum client_start start_reading(struct client_get *get, struct client_want *want)
+{
+    struct client_budget *budget = &get->client->budget;
+
+    want->reach = want->slice.skip + want->slice.length;
+    if (get->is_sliced && want->seal == NULL && !get->is_cramped)
+        want->reach = dfs_client_surplus_reach(&get->pages, want->index, want->reach, get->end);
+    size_t cost = get->base.needs_no_slot ? 0 : dfs_client_get_block_cost(get, want);
+    const bool through = get->ordered && cost > dfs_client_reserve_max(budget);
 
     if (through) {
         if (!dfs_list_empty(&get->running))
             return CLIENT_NOTHING_TO_START; /* it starts when it is its turn, because it is pushed as it arrives */
-        cost = get->client->config.bounds.get_window *
-               dfs_client_cost(&get->client->budget, get->client->budget.frame_bytes);
+        cost = get->client->config.bounds.get_window * dfs_client_cost(budget, budget->frame_bytes);
     }
-    if (!dfs_client_reserve(&get->client->budget, cost))
+    if (!dfs_client_reserve(budget, cost))
         return CLIENT_NO_ROOM;
-    dfs_client_get_block_start(get, planned, seal, get->next, slice, cost, through);
-    get->next++;
-    get->next_offset = slice.offset + slice.length;
+    dfs_client_get_block_start(get, want, cost, through);
+    return CLIENT_STARTED;
+}
+
+static enum client_start start_block(struct client_command *command)
+{
+    struct client_get *get = get_of(command);
+
+    if (get->phase != CLIENT_GET_READING || get->next_offset >= get->end || get->waiting > 0 ||
+        get->sharing >= SHARING_MAX)
+        return CLIENT_NOTHING_TO_START;
+    struct client_page *page = NULL;
+    struct client_want want = {.planned = dfs_client_page_find(&get->pages, get->next, &page), .index = get->next};
+
+    if (!next_slice(get, want.planned == NULL ? NULL : page, &want.slice))
+        return CLIENT_NOTHING_TO_START;
+    want.seal = dfs_client_page_seal(page, get->next);
+    const uint32_t length = want.slice.length;
+    struct client_surplus *surplus =
+        get->is_cramped ? NULL : dfs_client_surplus_find(&get->surpluses, &want.planned->grant.block, want.slice.skip);
+    enum client_start started = surplus != NULL ? start_shared(get, &want, surplus) : CLIENT_NOTHING_TO_START;
+
+    if (started == CLIENT_NOTHING_TO_START)
+        started = start_reading(get, &want);
+    if (started != CLIENT_STARTED)
+        return started;
+    get->next += want.slice.length == length;
+    get->next_offset = want.slice.offset + want.slice.length;
     drop_pages(get);
     plan_ahead(get);
     return CLIENT_STARTED;
@@ -711,6 +750,8 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
     get->range_last = wanted->last;
     dfs_list_init(&get->pages);
     dfs_list_init(&get->running);
+    dfs_list_init(&get->surpluses.all);
+    get->surpluses.room = &client->budget.surplus_room;
     dfs_client_local_init(&get->pushes, &client->transfers, get, on_pushed);
     dfs_client_local_init(&get->finish, &client->transfers, get, on_finished);
     dfs_client_request_init(&get->open, &client->session, &get->base, open_send, open_answered);

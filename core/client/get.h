@@ -14,6 +14,7 @@
 
 #include "core/client/client_internal.h"
 #include "core/client/page.h"
+#include "core/client/surplus.h"
 
 #define CLIENT_GET_PHASES(X) X(OPENING) X(READING) X(FINISHING) X(CLOSING) X(DONE) X(FAILED)
 
@@ -65,6 +66,9 @@ struct client_get {
     uint32_t next;           /* block to start */
     uint64_t next_offset;    /* where it begins in the file, or the hole before it */
     uint32_t waiting;        /* blocks that gave back slot and memory, because they wait for a plan */
+    uint32_t sharing;        /* blocks whose bytes come from a surplus */
+    bool is_cramped;         /* its first block has lacked memory, so no later one may take any before it reads */
+    struct client_surpluses surpluses;
 
     /* The sink */
     struct client_local pushes;

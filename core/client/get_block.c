@@ -22,6 +22,7 @@ static const char *const phase_names[] = {
 static const uint32_t phase_edges[CLIENT_GET_BLOCK_PHASE_COUNT] = {
     [CLIENT_GET_BLOCK_READING] = TO(PLANNING) | TO(HELD) | TO(DONE) | TO(FAILED),
     [CLIENT_GET_BLOCK_PLANNING] = TO(READING) | TO(FAILED),
+    [CLIENT_GET_BLOCK_SHARING] = TO(HELD) | TO(DONE) | TO(FAILED),
     [CLIENT_GET_BLOCK_HELD] = TO(DONE) | TO(FAILED),
 }; /* DONE and FAILED lead nowhere */
 static const struct dfs_path paths[] = {
@@ -30,6 +31,8 @@ static const struct dfs_path paths[] = {
     {CLIENT_GET_BLOCK_READING, "aborted", TO(FAILED)},
     {CLIENT_GET_BLOCK_PLANNING, "get_plan", TO(READING)},
     {CLIENT_GET_BLOCK_PLANNING, "aborted", TO(FAILED)},
+    {CLIENT_GET_BLOCK_SHARING, "block_data", TO(DONE) | TO(HELD)},
+    {CLIENT_GET_BLOCK_SHARING, "aborted", TO(FAILED)},
     {CLIENT_GET_BLOCK_HELD, "turn", TO(DONE)},
     {CLIENT_GET_BLOCK_HELD, "aborted", TO(FAILED)},
 };
@@ -80,15 +83,14 @@ static void read_part(bool is_sealed, uint32_t length, uint32_t *from, uint32_t 
     *to = end < stored ? end : stored;
 }
 
-size_t dfs_client_get_block_cost(const struct client_get *get, struct dfs_w_slice wanted, uint32_t length,
-                                 bool is_sealed)
+size_t dfs_client_get_block_cost(const struct client_get *get, const struct client_want *want)
 {
     const struct dfs_client *client = get->client;
     const uint64_t window = (uint64_t)client->config.bounds.get_window * client->budget.frame_bytes;
-    uint32_t from = wanted.skip;
-    uint32_t to = wanted.skip + wanted.length;
+    uint32_t from = want->slice.skip;
+    uint32_t to = want->reach;
 
-    read_part(is_sealed, length, &from, &to);
+    read_part(want->seal != NULL, want->planned->length_bytes, &from, &to);
     return dfs_client_cost(&client->budget, !get->ordered && to - from > window ? (uint32_t)window : to - from);
 }
 
@@ -275,8 +277,20 @@ static bool slot_acquire(struct client_get_block *block)
     return true;
 }
 
+static void surplus_leave(struct client_get_block *block)
+{
+    if (block->surplus != NULL && block->is_shared)
+        block->surplus->waiters--;
+    else if (block->surplus != NULL)
+        dfs_client_surplus_free(&block->get->surpluses, block->surplus);
+    block->surplus = NULL;
+}
+
 static void block_free(struct client_get_block *block)
 {
+    surplus_leave(block);
+    block->get->sharing -= block->is_shared;
+    dfs_buf_unref(block->share);
     drop_held(block);
     readers_leave(block);
     dfs_seal_free(block->seal);
@@ -529,6 +543,47 @@ static void deliver(struct client_get_block *block, struct dfs_buf *buf, size_t 
     dfs_list_push(&block->held, &held->link);
 }
 
+/* The block has all its bytes. Returns whether it has ended; otherwise it waits for its turn. */
+static bool flush_or_hold(struct client_get_block *block)
+{
+    const bool is_turn = !block->get->ordered || is_head(block);
+
+    if (is_turn)
+        block_flush(block);
+    else
+        enter(block, CLIENT_GET_BLOCK_HELD, "block_data");
+    return is_turn;
+}
+
+static void take_share(struct client_get_block *block)
+{
+    const struct client_surplus *surplus = block->surplus;
+    struct dfs_buf *share = block->share;
+
+    DFS_ASSERT(surplus->is_complete && surplus->from <= block->want_from && block->want_to <= surplus->to);
+    share->count = block->want_to - block->want_from;
+    memcpy(share->bytes, surplus->bytes + (block->want_from - surplus->from), share->count);
+    deliver(block, share, 0, block->want_from, block->want_to);
+    surplus_leave(block);
+    (void)flush_or_hold(block);
+}
+
+/* The surplus stays with the GET, for the slices that have yet to start. */
+static void share_surplus(struct client_get_block *block)
+{
+    struct client_surplus *surplus = block->surplus;
+
+    block->surplus = NULL;
+    surplus->is_complete = true;
+    dfs_list_each(at, &block->get->running)
+    {
+        struct client_get_block *other = dfs_container_of(at, struct client_get_block, link);
+
+        if (other->surplus == surplus)
+            take_share(other);
+    }
+}
+
 /* All bytes are here: compares their checksum, if the whole block was read. */
 static void block_complete(struct client_get_block *block)
 {
@@ -552,11 +607,10 @@ static void block_complete(struct client_get_block *block)
     }
     readers_leave(block);
     dfs_client_timer_stop(&block->timer);
-    if (get->ordered && !is_head(block)) {
-        enter(block, CLIENT_GET_BLOCK_HELD, "block_data");
+    if (block->surplus != NULL)
+        share_surplus(block);
+    if (!flush_or_hold(block))
         return;
-    }
-    block_flush(block);
     if (get->ordered)
         flush_heads(get);
     dfs_client_get_moved_on(get, "block_data");
@@ -618,6 +672,9 @@ static void on_data(struct client_reader *reader, const struct dfs_m_block_data 
         else if (!dfs_id_equal(&block->source.node, &block->granted.replicas[reader->replica].node))
             block->mixed = true;
         block->crc = block->next == block->read_from ? crc : dfs_crc32c_combine(block->crc, crc, fresh);
+        if (block->surplus != NULL)
+            dfs_client_surplus_fill(block->surplus, buf->bytes + skip, plain_bytes(block, block->next),
+                                    plain_bytes(block, reader->at));
         deliver(block, buf, skip, plain_bytes(block, block->next), plain_bytes(block, reader->at));
         block->next = reader->at;
         dfs_client_command_progress(&block->get->base);
@@ -722,18 +779,21 @@ static void plan_answered(struct client_request *request, const struct dfs_incom
 
 /* Time --------------------------------------------------------------------------------------------------------------------------------- */
 
-/* The first block has no memory, because ordered blocks behind it hold theirs. Drops the last of them; it starts again later. */
+/* The first block has no memory, because ordered blocks behind it hold theirs. Drops the last of them that reads from a
+ * server, and those after it; they start again later. */
 static void make_room(struct client_get *get)
 {
-    struct client_get_block *last = dfs_container_of(get->running.prev, struct client_get_block, link);
+    for (bool is_small = true; is_small && get->ordered && get->running.prev != get->running.next;) {
+        struct client_get_block *last = dfs_container_of(get->running.prev, struct client_get_block, link);
 
-    if (!get->ordered || get->running.prev == get->running.next)
-        return;
-    get->base.done_bytes -= last->delivered_bytes;
-    get->next = last->index;
-    get->next_offset = last->offset;
-    dfs_client_get_block_drop(last);
-    dfs_client_command_ready(&get->base);
+        is_small = last->is_shared;
+        get->is_cramped = true;
+        get->base.done_bytes -= last->delivered_bytes;
+        get->next = last->index;
+        get->next_offset = last->offset;
+        dfs_client_get_block_drop(last);
+        dfs_client_command_ready(&get->base);
+    }
 }
 
 static bool may_hedge(const struct client_get_block *block)
@@ -828,45 +888,79 @@ static void on_timer(struct client_timer *timer)
 
 /* Begin ---------------------------------------------------------------------------------------------------------------------------------- */
 
-void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_block *planned,
-                                const struct dfs_w_seal *seal, uint32_t index, struct dfs_w_slice wanted,
-                                size_t reserved, bool through)
+static struct client_get_block *block_new(struct client_get *get, const struct client_want *want, size_t reserved)
 {
     struct dfs_client *client = get->client;
     struct client_get_block *block = dfs_alloc_zero(sizeof *block);
 
     block->get = get;
-    block->phase = CLIENT_GET_BLOCK_READING;
-    block->index = index;
-    block->offset = wanted.offset;
-    block->length = planned->length_bytes;
-    block->crc_wanted = planned->crc32c;
+    block->index = want->index;
+    block->offset = want->slice.offset;
+    block->length = want->planned->length_bytes;
     block->reserved = reserved;
-    block->through = through;
-    block->want_from = wanted.skip;
-    block->want_to = wanted.skip + wanted.length;
-    block->read_from = block->want_from;
-    block->read_to = block->want_to;
-    if (seal != NULL || get->use == DFS_GET_DOWNLOAD)
-        read_part(seal != NULL, block->length, &block->read_from, &block->read_to);
-    if (seal != NULL) {
-        struct dfs_key key;
-
-        memcpy(key.bytes, seal->key, sizeof key.bytes);
-        block->seal = dfs_seal_new(&key);
-        dfs_wipe(&key, sizeof key);
-    }
-    block->next = block->read_from;
-    dfs_client_grant_copy(&planned->grant, &block->granted);
-    block->lost = planned->lost != 0;
+    block->want_from = want->slice.skip;
+    block->want_to = want->slice.skip + want->slice.length;
+    block->has_slot = true;
     dfs_list_init(&block->held);
     dfs_client_timer_init(&block->timer, &client->clock, on_timer);
     dfs_client_request_init(&block->plan, &client->session, &get->base, plan_send, plan_answered);
-    block->plan.least = get->open.least;
-    block->is_extra = get->base.needs_no_slot || (get->use == DFS_GET_AHEAD && dfs_list_empty(&get->running));
     dfs_list_push(&get->running, &block->link);
+    return block;
+}
+
+/* Sets the range to read, and makes room for what later slices can use of it. */
+static void range_choose(struct client_get_block *block, const struct client_want *want)
+{
+    struct client_get *get = block->get;
+
+    block->read_from = block->want_from;
+    block->read_to = want->reach;
+    if (block->seal != NULL || (get->use == DFS_GET_DOWNLOAD && !get->is_sliced))
+        read_part(block->seal != NULL, block->length, &block->read_from, &block->read_to);
+    block->next = block->read_from;
+    const uint32_t to = plain_bytes(block, block->read_to);
+
+    if (to > block->want_to && get->is_sliced && want->slice.offset + want->slice.length < get->end)
+        block->surplus = dfs_client_surplus_new(&get->surpluses, &want->planned->grant.block, block->want_to, to);
+    if (block->surplus == NULL && block->seal == NULL && get->is_sliced)
+        block->read_to = block->want_to;
+}
+
+void dfs_client_get_block_start(struct client_get *get, const struct client_want *want, size_t reserved, bool through)
+{
+    struct client_get_block *block = block_new(get, want, reserved);
+
+    block->phase = CLIENT_GET_BLOCK_READING;
+    block->crc_wanted = want->planned->crc32c;
+    block->through = through;
+    if (want->seal != NULL) {
+        struct dfs_key key;
+
+        memcpy(key.bytes, want->seal->key, sizeof key.bytes);
+        block->seal = dfs_seal_new(&key);
+        dfs_wipe(&key, sizeof key);
+    }
+    range_choose(block, want);
+    dfs_client_grant_copy(&want->planned->grant, &block->granted);
+    block->lost = want->planned->lost != 0;
+    block->plan.least = get->open.least;
+    block->is_extra = get->base.needs_no_slot || (get->use == DFS_GET_AHEAD && is_head(block));
     if (!block->is_extra)
-        dfs_client_slot_take(&client->budget);
-    block->has_slot = true;
+        dfs_client_slot_take(&get->client->budget);
     next_replica(block, "command");
+}
+
+void dfs_client_get_block_share(struct client_get *get, const struct client_want *want, size_t reserved,
+                                struct client_surplus *surplus, struct dfs_buf *share)
+{
+    struct client_get_block *block = block_new(get, want, reserved);
+
+    block->phase = CLIENT_GET_BLOCK_SHARING;
+    block->is_shared = block->is_extra = true;
+    block->share = share;
+    block->surplus = surplus;
+    surplus->waiters++;
+    get->sharing++;
+    if (surplus->is_complete)
+        take_share(block);
 }

@@ -3,6 +3,7 @@
  *
  *     READING    frames arrive
  *     PLANNING   no server of the plan is left: metadata is asked for a new plan
+ *     SHARING    an earlier block reads these bytes too, as its surplus (surplus.h)
  *     HELD       verified; the blocks before it have to be pushed first
  *     DONE, FAILED
  */
@@ -11,7 +12,7 @@
 
 #include "core/client/get.h"
 
-#define CLIENT_GET_BLOCK_PHASES(X) X(READING) X(PLANNING) X(HELD) X(DONE) X(FAILED)
+#define CLIENT_GET_BLOCK_PHASES(X) X(READING) X(PLANNING) X(SHARING) X(HELD) X(DONE) X(FAILED)
 
 enum client_get_block_phase {
 #define X(name) CLIENT_GET_BLOCK_##name,
@@ -49,10 +50,14 @@ struct client_get_block {
     uint32_t want_from; /* the sink gets want_from .. want_to */
     uint32_t want_to;
     /* Offsets in the block as data servers have it; a sealed one is longer there */
-    uint32_t read_from; /* the same; in whole chunks for a download or a sealed block */
+    uint32_t read_from; /* the same, and the surplus; in whole chunks if sealed, or in a download of whole blocks */
     uint32_t read_to;
     uint32_t next; /* read_from .. next is here, and verified chunk by chunk */
     uint32_t crc;  /* of read_from .. next */
+
+    struct client_surplus *surplus; /* that it fills, or waits for while SHARING; or NULL */
+    struct dfs_buf *share;          /* SHARING: room for its bytes */
+    bool is_shared;                 /* it has begun as SHARING */
 
     /* Servers */
     struct client_grant granted;
@@ -85,14 +90,24 @@ struct client_get_block {
     bool through; /* ordered, and too large to be held: started when it is its turn, and pushed as it arrives */
 };
 
-/* Memory that a block reserves. */
-size_t dfs_client_get_block_cost(const struct client_get *get, struct dfs_w_slice wanted, uint32_t length,
-                                 bool is_sealed);
+/* What a GET wants of one block. */
+struct client_want {
+    const struct dfs_w_plan_block *planned;
+    const struct dfs_w_seal *seal; /* NULL: it is not sealed */
+    uint32_t index;
+    struct dfs_w_slice slice;
+    uint32_t reach; /* later slices want the block up to here; at least the end of this one */
+};
 
-/* Starts a block for which the caller has reserved `reserved` bytes. `seal` NULL: it is not sealed. */
-void dfs_client_get_block_start(struct client_get *get, const struct dfs_w_plan_block *planned,
-                                const struct dfs_w_seal *seal, uint32_t index, struct dfs_w_slice wanted,
-                                size_t reserved, bool through);
+/* Memory that a block reserves. */
+size_t dfs_client_get_block_cost(const struct client_get *get, const struct client_want *want);
+
+/* Starts a block for which the caller has reserved `reserved` bytes. */
+void dfs_client_get_block_start(struct client_get *get, const struct client_want *want, size_t reserved, bool through);
+
+/* The same for a slice that lies within the surplus. The block takes over `share`, which has room for it. */
+void dfs_client_get_block_share(struct client_get *get, const struct client_want *want, size_t reserved,
+                                struct client_surplus *surplus, struct dfs_buf *share);
 
 /* Stops and frees the block, and gives back its memory. */
 void dfs_client_get_block_drop(struct client_get_block *block);
