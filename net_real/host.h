@@ -46,6 +46,9 @@ struct dfs_real {
 
     struct dfs_pool pool;
     bool pool_open;
+    struct dfs_pool io; /* separate, so that a hung disk stops no connection */
+    bool io_open;
+    bool is_ending;
     struct dfs_disk_posix disk;
     uint64_t disk_errors; /* in the minute that ends at disk_errors_until */
     dfs_time_ns disk_errors_until;

@@ -58,6 +58,9 @@
  * connections were read, because a system call for each small frame costs more than the frame. */
 #define DFS_REAL_SETTLE_BYTES (64 * 1024)
 
+/* Smaller pieces of work stay on the loop's thread, because two wake-ups would cost more than they save. */
+#define DFS_REAL_LOAN_BYTES_MIN (64 * 1024)
+
 /* Size of a chunk of queued control bytes: one TLS record. */
 #define DFS_REAL_CHUNK_BYTES 16384
 

@@ -146,6 +146,8 @@ static int wanted_events(const struct dfs_net_conn *conn)
 {
     const int writable = conn->blocked && !conn->cut_out ? UV_WRITABLE : 0;
 
+    if (conn->lending.is_open)
+        return 0;
     switch (conn->phase) {
     case DFS_CONN_CONNECTING:
         return conn->cut_in || conn->cut_out ? 0 : UV_WRITABLE;
@@ -187,13 +189,16 @@ void dfs_conn_start_timer(struct dfs_net_conn *conn, uint64_t ms)
 
 /* End of a connection ----------------------------------------------------------------------------------------------- */
 
-static void on_handle_closed(uv_handle_t *handle)
+void dfs_conn_drop_handle(struct dfs_net_conn *conn)
 {
-    struct dfs_net_conn *conn = handle->data;
-
     conn->net->handles--;
     if (--conn->handles == 0)
         dfs_free(conn);
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+    dfs_conn_drop_handle(handle->data);
 }
 
 static void close_descriptor(struct dfs_net_conn *conn)
@@ -213,6 +218,7 @@ void dfs_conn_destroy(struct dfs_net_conn *conn)
     struct dfs_net *net = conn->net;
 
     DFS_ASSERT(conn->phase != DFS_CONN_GONE);
+    dfs_conn_recall(conn);
     conn->phase = DFS_CONN_GONE;
     dfs_conn_purge(conn);
     dfs_list_remove(&conn->due);
@@ -252,6 +258,7 @@ void dfs_conn_fail(struct dfs_net_conn *conn, enum dfs_status status)
                                       .wrong_host = conn->wrong_host}};
 
     doubt_name(conn);
+    dfs_conn_recall(conn);
     if (status == DFS_OK && conn->phase == DFS_CONN_OPEN) {
         dfs_tls_finish(&conn->tls);
         (void)dfs_tls_flush(&conn->tls);
@@ -299,7 +306,7 @@ static void on_open_ready(struct dfs_net_conn *conn, bool broken, int events)
     if (conn->sink != NULL && !conn->paused && !conn->cut_in) {
         if (broken || (events & UV_READABLE) != 0)
             dfs_conn_read(conn); /* bytes that came before the end can still be read */
-        if (broken && conn->phase == DFS_CONN_OPEN && !conn->read_due && !conn->paused)
+        if (broken && conn->phase == DFS_CONN_OPEN && !conn->read_due && !conn->paused && !conn->lending.is_open)
             on_error(conn);
     } else if (broken) {
         on_error(conn);
@@ -475,6 +482,8 @@ void dfs_net_close(void *ctx, dfs_conn id)
     if (conn == NULL)
         return;
     doubt_name(conn);
+    if (conn->lending.loan.room != NULL) /* the machine frees the sink's memory next */
+        dfs_conn_recall(conn);
     conn->released = true;
     conn->sink = NULL;
     conn->user = NULL;

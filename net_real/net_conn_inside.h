@@ -1,5 +1,5 @@
 /*
- * net_conn_inside.h - the inside of a connection, for net_open.c, net_read.c, net_write.c and net_conn.c.
+ * net_conn_inside.h - the inside of a connection, for net_open.c, net_read.c, net_write.c, net_loan.c and net_conn.c.
  *
  * CONNECTING --> HANDSHAKING --> OPEN --> DRAINING --> LINGERING --> GONE, and from each phase to GONE. An accepted
  * connection begins with HANDSHAKING.
@@ -14,6 +14,7 @@
 #define DFS_NET_REAL_NET_CONN_INSIDE_H
 
 #include "net_real/net_conn.h"
+#include "net_real/net_loan.h"
 
 /* A clause such as "its certificate expired on ...". */
 #define DFS_CONN_WHY_BYTES 192
@@ -60,7 +61,7 @@ struct dfs_net_conn {
     uv_timer_t timer; /* timeout of the phase; in OPEN for a delayed frame */
     bool has_poll;
     int watched;      /* events for which uv_poll waits */
-    unsigned handles; /* libuv handles to close before the memory is freed */
+    unsigned handles; /* libuv handles and loans that must end before the memory is freed */
 
     struct dfs_addr addr;
     struct dfs_name *name; /* of the host to which it connects; NULL: the machine gave a number */
@@ -70,6 +71,7 @@ struct dfs_net_conn {
     struct dfs_id node;
     bool has_node;
     struct dfs_tls_stream tls;
+    struct dfs_lending lending;
 
     struct dfs_sink *sink;
     void *user;
@@ -121,6 +123,9 @@ void dfs_conn_close_later(struct dfs_net_conn *conn, enum dfs_status status);
 void dfs_conn_watch(struct dfs_net_conn *conn);
 
 void dfs_conn_start_timer(struct dfs_net_conn *conn, uint64_t ms);
+
+/* One of `handles` has ended. May free the memory. */
+void dfs_conn_drop_handle(struct dfs_net_conn *conn);
 
 /* Ends the connection and frees all but its memory. The machine gets no event. */
 void dfs_conn_destroy(struct dfs_net_conn *conn);

@@ -99,7 +99,7 @@ static int wire_read(BIO *bio, char *bytes, int count)
 /* Frees the output buffer when the kernel has taken all of it. So only streams that are stalled hold one. */
 static void release_out(struct dfs_tls_stream *stream)
 {
-    if (stream->out != NULL && stream->tls->spare == NULL)
+    if (stream->out != NULL && !stream->is_lent && stream->tls->spare == NULL)
         stream->tls->spare = stream->out;
     else
         dfs_free(stream->out);
@@ -112,10 +112,12 @@ static void release_out(struct dfs_tls_stream *stream)
  * or with dfs_tls_flush. */
 bool dfs_tls_keep(struct dfs_tls_stream *stream, const void *bytes, size_t count)
 {
-    if (stream->out == NULL) {
-        stream->out = stream->tls->spare != NULL ? stream->tls->spare : dfs_alloc(DFS_REAL_OUT_BYTES);
+    if (stream->out == NULL && !stream->is_lent) {
+        stream->out = stream->tls->spare;
         stream->tls->spare = NULL;
     }
+    if (stream->out == NULL)
+        stream->out = dfs_alloc(DFS_REAL_OUT_BYTES);
     if (count > DFS_REAL_OUT_BYTES - stream->out_count)
         return false;
     memcpy(stream->out + stream->out_count, bytes, count);
@@ -549,6 +551,8 @@ static int on_session(SSL *ssl, SSL_SESSION *take_session)
     struct dfs_tls *tls = stream->tls;
     struct session *session;
 
+    if (stream->is_lent)
+        return 0; /* servers of dfs send their ticket before any frame */
     if (SSL_get_SSL_CTX(ssl) != tls->contexts.client)
         return 0; /* the ticket belongs to certificates that were replaced meanwhile */
     session_forget(tls, &stream->key);

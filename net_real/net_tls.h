@@ -77,6 +77,7 @@ struct dfs_tls_stream {
     bool server;
     enum dfs_clear_bulk clear_bulk; /* what this side offered */
     bool resumed;
+    bool is_lent;          /* another thread uses the stream (net_loan.h), so nothing in `tls` may be touched */
     bool drained;          /* the last recv() took all there was, so the next read waits for a poll */
     bool full;             /* the kernel took less than it was given, so nothing more is sent before a flush */
     bool corked;           /* the kernel may hold back the last part of its bytes */

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "net_real/host.h"
 #include "net_real/limits.h"
 #include "net_real/net_clear.h"
@@ -209,41 +210,88 @@ static void add_mark(struct dfs_net_conn *conn, struct dfs_net_item *chunk)
     conn->control_bytes++;
 }
 
-/* Writes bytes of the item, by TLS or outside it. false: the stream broke. */
-static bool write_some(struct dfs_net_conn *conn, const struct dfs_net_item *item, size_t room, size_t *ret_count)
+/* Writes some of the bytes, by TLS or outside it. There must be room. false: the stream broke. */
+static bool write_some(struct dfs_tls_stream *stream, bool is_clear, const uint8_t *bytes, size_t count,
+                       size_t *ret_count)
 {
-    const size_t left = item->count - item->at;
-
-    if (item->bulk != NULL && left > 0 && dfs_clear_takes(&conn->tls, item->is_sealed))
-        return dfs_clear_write(&conn->tls, item_bytes(item), left, ret_count) == DFS_TLS_DONE;
-    *ret_count = left < room ? left : room;
-    return *ret_count == 0 || dfs_tls_write(&conn->tls, item_bytes(item), *ret_count) == DFS_TLS_DONE;
+    if (is_clear && count > 0)
+        return dfs_clear_write(stream, bytes, count, ret_count) == DFS_TLS_DONE;
+    *ret_count = dfs_min(count, dfs_tls_room(stream));
+    return *ret_count == 0 || dfs_tls_write(stream, bytes, *ret_count) == DFS_TLS_DONE;
 }
 
-/* Encrypts until the output buffer is full, the queue is empty or the share of this turn is used. false: the stream
- * broke. */
+static void note_written(struct dfs_net_conn *conn, struct dfs_net_item *item, size_t count)
+{
+    item->at += count;
+    conn->turn_written += count;
+    conn->sent += count;
+    conn->net->real->stats.sent_bytes += count;
+    if (item->bulk == NULL)
+        conn->control_bytes -= count;
+    if (item->at == item->count)
+        finish_item(conn, item);
+}
+
+static void write_broke(struct dfs_net_conn *conn)
+{
+    dfs_conn_fail(conn, dfs_conn_status(conn->tls.error));
+}
+
+static void write_lent(struct dfs_tls_stream *stream, struct dfs_loan *loan)
+{
+    while (loan->result == DFS_TLS_DONE && loan->done < loan->count) {
+        size_t count = 0;
+
+        if (!write_some(stream, loan->is_clear, loan->bytes + loan->done, loan->count - loan->done, &count)) {
+            loan->result = DFS_TLS_BROKEN;
+            return;
+        }
+        loan->done += count;
+        if (loan->done == loan->count || dfs_tls_room(stream) == 0)
+            loan->result = dfs_tls_flush(stream);
+    }
+}
+
+static void write_returned(struct dfs_net_conn *conn, const struct dfs_loan *loan)
+{
+    if (loan->result == DFS_TLS_BROKEN) {
+        write_broke(conn);
+        return;
+    }
+    conn->blocked = loan->result == DFS_TLS_AGAIN;
+    conn->write_due = !conn->blocked;
+    dfs_conn_refresh_turn(conn);
+    note_written(conn, dfs_container_of(dfs_list_first(&conn->queue), struct dfs_net_item, link), loan->done);
+    /* Input comes first, or a long queue would hold up the peer's replies. */
+    if (conn->phase == DFS_CONN_OPEN && !conn->paused)
+        dfs_conn_read(conn);
+}
+
+/* Encrypts until the output buffer is full, the queue is empty, the share of this turn is used or the connection is
+ * lent. false: the stream broke. */
 static bool fill_output(struct dfs_net_conn *conn)
 {
     struct dfs_net_item *item;
-    size_t room;
 
     while ((conn->phase == DFS_CONN_OPEN || conn->phase == DFS_CONN_DRAINING) && !conn->close_pending &&
-           conn->turn_written < DFS_REAL_TURN_BYTES && (room = dfs_tls_room(&conn->tls)) > 0 &&
+           conn->turn_written < DFS_REAL_TURN_BYTES && dfs_tls_room(&conn->tls) > 0 &&
            (item = next_item(conn)) != NULL) {
+        const bool is_clear = item->bulk != NULL && dfs_clear_takes(&conn->tls, item->is_sealed);
         size_t count;
 
         if (item->bulk == NULL)
             add_mark(conn, item);
-        if (!write_some(conn, item, room, &count))
+        if (item->bulk != NULL && dfs_conn_may_lend(conn, item->count - item->at)) {
+            dfs_conn_lend(conn, &(struct dfs_loan){.work = write_lent,
+                                                   .returned = write_returned,
+                                                   .bytes = item_bytes(item),
+                                                   .count = item->count - item->at,
+                                                   .is_clear = is_clear});
+            return true;
+        }
+        if (!write_some(&conn->tls, is_clear, item_bytes(item), item->count - item->at, &count))
             return false;
-        item->at += count;
-        conn->turn_written += count;
-        conn->sent += count;
-        conn->net->real->stats.sent_bytes += count;
-        if (item->bulk == NULL)
-            conn->control_bytes -= count;
-        if (item->at == item->count)
-            finish_item(conn, item);
+        note_written(conn, item, count);
     }
     return true;
 }
@@ -269,22 +317,19 @@ static void end_output(struct dfs_net_conn *conn)
     dfs_conn_start_timer(conn, conn->blocked ? DFS_REAL_DRAIN_MS : DFS_REAL_LINGER_MS);
 }
 
-static void write_broke(struct dfs_net_conn *conn)
-{
-    dfs_conn_fail(conn, dfs_conn_status(conn->tls.error));
-}
-
 void dfs_conn_write(struct dfs_net_conn *conn)
 {
-    conn->write_due = false;
+    conn->write_due = conn->lending.is_open;
     dfs_conn_refresh_turn(conn);
-    while (!conn->cut_out) {
+    while (!conn->cut_out && !conn->lending.is_open) {
         enum dfs_tls_result flushed;
 
         if (!fill_output(conn)) {
             write_broke(conn);
             return;
         }
+        if (conn->lending.is_open)
+            return;
         flushed = dfs_tls_flush(&conn->tls);
         conn->blocked = flushed == DFS_TLS_AGAIN;
         if (flushed == DFS_TLS_BROKEN) {

@@ -171,7 +171,7 @@ static void *thread_main(void *argument)
     struct sleeper self;
 
     (void)sem_init(&self.wake, 0, 0);
-    (void)pthread_setname_np(pthread_self(), "dfs-files");
+    (void)pthread_setname_np(pthread_self(), pool->name);
     pthread_mutex_lock(&pool->mutex);
     for (;;) {
         struct dfs_pool_job *job = take_job(pool);
@@ -284,12 +284,14 @@ static int start_threads(struct dfs_pool *pool, unsigned threads)
     return rc;
 }
 
-int dfs_pool_init(struct dfs_pool *pool, uv_loop_t *loop, unsigned threads, void (*after)(void *ctx), void *ctx)
+int dfs_pool_init(struct dfs_pool *pool, uv_loop_t *loop, const char *name, unsigned threads, void (*after)(void *ctx),
+                  void *ctx)
 {
     int rc;
 
     DFS_ASSERT(threads > 0);
-    *pool = (struct dfs_pool){.after = after, .ctx = ctx, .event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    *pool =
+        (struct dfs_pool){.name = name, .after = after, .ctx = ctx, .event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     if (pool->event < 0)
         return errno;
     dfs_list_init(&pool->runnable);

@@ -48,6 +48,7 @@ struct dfs_pool_job {
 };
 
 struct dfs_pool {
+    const char *name;
     pthread_mutex_t mutex;
     struct dfs_list sleepers; /* the last thread to fall asleep is woken first, because its caches are warm */
     pthread_t *threads;
@@ -75,9 +76,10 @@ struct dfs_pool {
 
 void dfs_pool_strand_init(struct dfs_pool_strand *strand);
 
-/* Starts `threads` threads, which block all signals. Calls `after(ctx)` on the loop's thread after each batch of
+/* Starts `threads` threads with this static name, which block all signals. Calls `after(ctx)` on the loop's thread after each batch of
  * reports. Returns 0, or the errno of a thread that could not be started. */
-int dfs_pool_init(struct dfs_pool *pool, uv_loop_t *loop, unsigned threads, void (*after)(void *ctx), void *ctx);
+int dfs_pool_init(struct dfs_pool *pool, uv_loop_t *loop, const char *name, unsigned threads, void (*after)(void *ctx),
+                  void *ctx);
 
 /* Either strand may be NULL. A strand must stay valid until done(). */
 void dfs_pool_submit(struct dfs_pool *pool, struct dfs_pool_job *job, struct dfs_pool_strand *strand,

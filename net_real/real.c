@@ -316,6 +316,46 @@ static void after_reports(void *ctx)
     dfs_real_settle_soon(ctx);
 }
 
+/* I/O threads ------------------------------------------------------------------------------------------------------- */
+
+struct offload {
+    struct dfs_pool_job job;
+    struct dfs_real *real;
+    void (*work)(void *ctx);
+    void (*done)(void *ctx);
+    void *ctx;
+};
+
+static void offload_run(struct dfs_pool_job *job)
+{
+    const struct offload *offload = dfs_container_of(job, struct offload, job);
+
+    offload->work(offload->ctx);
+}
+
+static void offload_done(struct dfs_pool_job *job)
+{
+    struct offload *offload = dfs_container_of(job, struct offload, job);
+
+    offload->done(offload->ctx);
+    offload->real->tick_due = true; /* an operation of the machine may wait for a buffer */
+    dfs_free(offload);
+}
+
+bool dfs_real_has_io_threads(const struct dfs_real *real)
+{
+    return real->io_open && !real->is_ending;
+}
+
+void dfs_real_offload(struct dfs_real *real, void (*work)(void *ctx), void (*done)(void *ctx), void *ctx)
+{
+    struct offload *offload = dfs_alloc(sizeof *offload);
+
+    DFS_ASSERT(dfs_real_has_io_threads(real));
+    *offload = (struct offload){{.run = offload_run, .done = offload_done}, real, work, done, ctx};
+    dfs_pool_submit(&real->io, &offload->job, NULL, NULL);
+}
+
 /* Calls from other threads ------------------------------------------------------------------------------------------ */
 
 static void run_calls(struct dfs_real *real)
@@ -767,13 +807,17 @@ static enum dfs_status open_parts(struct dfs_real *real, char *ret_words)
         status = bind_sockets(real, ret_words);
     if (status != DFS_OK)
         return status;
-    const int error = dfs_pool_init(&real->pool, &real->loop, config->disk_threads, after_reports, real);
+    int error = dfs_pool_init(&real->pool, &real->loop, "dfs-files", config->disk_threads, after_reports, real);
 
+    real->pool_open = error == 0;
+    if (error == 0 && config->io_threads > 0) {
+        error = dfs_pool_init(&real->io, &real->loop, "dfs-io", config->io_threads, after_reports, real);
+        real->io_open = error == 0;
+    }
     if (error != 0) {
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "cannot create I/O threads: %s", strerror(error));
         return DFS_IO;
     }
-    real->pool_open = true;
     return open_log(real, ret_words);
 }
 
@@ -894,7 +938,10 @@ void dfs_real_end(struct dfs_real *real)
     (void)uv_check_stop(&real->turn_end);
     (void)uv_idle_stop(&real->busy);
     dfs_names_abandon(&real->names);
+    real->is_ending = true;
     run_calls(real);
+    if (real->io_open)
+        dfs_pool_drain(&real->io);
     dfs_net_abort(&real->net);
     dfs_udp_abort(&real->udp);
     if (real->log != NULL)
@@ -911,7 +958,7 @@ void dfs_real_renew(struct dfs_real *real)
 {
     DFS_ASSERT(real->step == NULL);
     dfs_disk_posix_forget(&real->disk);
-    real->started = false;
+    real->started = real->is_ending = false;
     atomic_store(&real->stopping, false);
 }
 
@@ -926,6 +973,8 @@ void dfs_real_free(struct dfs_real *real)
         real->config.journal.engine->close(real->log);
     if (real->pool_open)
         dfs_pool_close(&real->pool);
+    if (real->io_open)
+        dfs_pool_close(&real->io);
     dfs_learned_close(real);
     dfs_local_close(&real->local);
     dfs_disk_posix_close(&real->disk);

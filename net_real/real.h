@@ -10,8 +10,9 @@
  *     x_free(machine);
  *     dfs_real_free(real);
  *
- * One thread (that of dfs_real_run) steps the machine, moves all network bytes and does all TLS. Only the host's pool
- * threads touch files. The host asserts that no event reaches the machine during a step.
+ * One thread (that of dfs_real_run) steps the machine and drives all connections. With `io_threads`, others send and
+ * receive large frames for it. Only the host's pool threads touch files. The host asserts that no event reaches the
+ * machine during a step.
  *
  * Functions are for the loop's thread (or for any one thread before the loop runs), except those marked "any thread".
  *
@@ -93,6 +94,7 @@ struct dfs_real_config {
     bool follows_transport;   /* the transport of the cluster map, if it has one, overrides clear_bulk */
     const char *congestion;   /* TCP congestion control; NULL or "": the system's default, but reno on loopback */
     unsigned disk_threads;    /* threads of the pool for files */
+    unsigned io_threads;      /* for large frames and dfs_real_offload; 0: the loop's thread does that work */
     unsigned connections_max; /* accepted connections, without those of nodes of the cluster */
     unsigned handshake_ms;    /* time for an accepted connection until the peer is known */
     unsigned connect_ms;      /* the same for an outgoing one, from its begin */
@@ -170,6 +172,13 @@ void dfs_real_stop(struct dfs_real *real);
 /* Delivers EV_COMMAND at once. Never call it during a step. `argument` is only used during the call. */
 void dfs_real_command(struct dfs_real *real, uint64_t id, uint32_t code, const void *argument);
 
+/* Whether dfs_real_offload may be called. false once dfs_real_end has begun. */
+bool dfs_real_has_io_threads(const struct dfs_real *real);
+
+/* Calls `work(ctx)` in an I/O thread, and then `done(ctx)` on the loop's thread, outside any step; dfs_real_end waits for
+ * both. `work` must not block for long. `done` may release buffers of the machine. */
+void dfs_real_offload(struct dfs_real *real, void (*work)(void *ctx), void (*done)(void *ctx), void *ctx);
+
 /* Any thread: calls `function(ctx)` on the loop's thread, outside any step. dfs_real_end makes the calls that are left
  * when the loop ends, so that `ctx` can always be freed in `function`; their events are dropped. */
 void dfs_real_call(struct dfs_real *real, void (*function)(void *ctx), void *ctx);
@@ -211,6 +220,7 @@ struct dfs_real_stats {
     uint64_t handshakes_failed;
     uint64_t received_bytes; /* bytes of streams, as the machine sees them */
     uint64_t sent_bytes;
+    uint64_t loans; /* times that an I/O thread has taken over a connection */
     uint64_t datagrams_received;
     uint64_t datagrams_sent;
     /* sent datagrams that were lost to a full socket, a missing address family or a fault */

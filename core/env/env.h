@@ -96,6 +96,8 @@ struct dfs_peer {
  * want() never grants more than the peer still has to send before something is complete. So a transport may wait for a
  * part of that before it reads. Between two steps, only want() limits how many bytes the transport may write.
  *
+ * Room for bulk stays valid across steps, until got() has filled it or the connection is closed.
+ *
  * is_bulk() says whether the bytes that want() asks for are those that the peer has sent as `bulk`: a transport may carry them in another way. NULL: never.
  */
 struct dfs_sink {

@@ -358,7 +358,6 @@ static void take_append(struct dfs_etcd_verb *verb)
         fail(verb, dfs_etcd_found(verb->response, 1)->count > 0 ? DFS_EXISTS : DFS_NOT_FOUND, NULL);
 }
 
-/* false: another call follows. */
 /* Takes the batches around the new oldest one (FIRST), or all of them (COUNT). true: nothing is to be removed. */
 static bool plan_trim(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal *journal)
 {
@@ -379,6 +378,7 @@ static bool plan_trim(struct dfs_etcd_verb *verb, const struct dfs_etcd_journal 
     return false;
 }
 
+/* false: another call follows. */
 static bool take_trim(struct dfs_etcd_verb *verb, struct dfs_etcd_journal *journal)
 {
     if (!verb->response->succeeded) {

@@ -3,10 +3,12 @@
 #include "apps/common/os/file.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/conf/keytable.h"
 
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -377,6 +379,17 @@ void dfs_config_name(const struct dfs_daemon_config *config, char ret_name[DFS_S
 unsigned dfs_config_connect_ms(const struct dfs_settings *settings)
 {
     return (unsigned)(settings->connect_timeout_ns / (int64_t)DFS_MILLISECONDS * 9 / 10);
+}
+
+unsigned dfs_config_io_threads(const struct dfs_settings *settings)
+{
+    const uint64_t most = 8; /* beyond that, the main thread is the limit */
+    uint64_t count = (uint64_t)settings->io_threads;
+    cpu_set_t cpus;
+
+    if (count == 0)
+        count = sched_getaffinity(0, sizeof cpus, &cpus) == 0 ? dfs_min((uint64_t)CPU_COUNT(&cpus) / 2, most) : most;
+    return count > 1 ? (unsigned)count : 0;
 }
 
 enum dfs_clear_bulk dfs_config_clear_bulk(const struct dfs_settings *settings)

@@ -80,6 +80,9 @@ enum dfs_status dfs_config_identify(struct dfs_daemon_config *config, enum dfs_r
 /* For connect_ms of a host: a little less than the machine waits, since the host knows why a connection does not open. */
 unsigned dfs_config_connect_ms(const struct dfs_settings *settings);
 
+/* For io_threads of a host. */
+unsigned dfs_config_io_threads(const struct dfs_settings *settings);
+
 /* Which block bytes a host with this data_transport lets travel outside TLS. */
 enum dfs_clear_bulk dfs_config_clear_bulk(const struct dfs_settings *settings);
 

@@ -311,6 +311,7 @@ void dfs_daemon_real_config(const struct dfs_daemon_config *config, enum dfs_rol
     ret_config->ca.path = config->ca;
     ret_config->disk_directory = config->data_dir;
     ret_config->congestion = config->settings.congestion;
+    ret_config->io_threads = role == DFS_ROLE_DATA ? dfs_config_io_threads(&config->settings) : 0;
     ret_config->clear_bulk = dfs_config_clear_bulk(&config->settings);
     ret_config->follows_transport = !config->has_transport;
     /* An eighth of the places is for nodes. So the host, which knows how to refuse, does it before the machine. */

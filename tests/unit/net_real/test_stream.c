@@ -20,6 +20,12 @@ static int set_up_group(void **state)
     return 0;
 }
 
+static int set_up_tls(void **state)
+{
+    home.clear_bulk = DFS_CLEAR_NONE;
+    return set_up_group(state);
+}
+
 /* All of it once more, with bulk bytes outside TLS. */
 static int set_up_plain(void **state)
 {
@@ -80,6 +86,14 @@ static struct dfs_buf *pattern(size_t bytes, uint32_t seed)
     return buf;
 }
 
+static uint64_t loans_of(const struct toy *toy)
+{
+    struct dfs_real_stats stats;
+
+    dfs_real_get_stats(toy->real, &stats);
+    return stats.loans;
+}
+
 static void frames_come_back_with_their_bulk(void **state)
 {
     static const size_t sizes[] = {1, 511, 16384, 16385, 100000, 262144, 1048576};
@@ -104,6 +118,34 @@ static void frames_come_back_with_their_bulk(void **state)
     assert_true(conn->bulk_total == total);
     assert_int_equal(conn->crc, crc);
     assert_string_equal(conn->last, "plain");
+    assert_int_equal(loans_of(&data) > 0 && loans_of(&meta) > 0, home.io_threads > 0);
+}
+
+/* A machine frees the room for a frame as soon as it has closed the connection, whichever thread is filling it. */
+static void a_close_ends_the_use_of_the_sink(void **state)
+{
+    struct dfs_buf *buf = pattern(DFS_FRAME_BULK_BYTES_MAX, 1);
+
+    (void)state;
+    meta.echo = true;
+    for (unsigned round = 0; round < 20; round++) {
+        struct toy_conn *conn = toy_connect(&data, &meta, DFS_ROLE_META, NULL);
+
+        for (unsigned i = 0; i < 3; i++)
+            toy_send(&data, conn, "bulk", 4, buf, DFS_FRAME_BULK_BYTES_MAX);
+        TOY_UNTIL(conn->bulk != NULL || conn->frames == 3, &data, &meta, NULL);
+        data.env.net->close(data.env.ctx, conn->conn);
+        uint8_t *room = conn->bulk != NULL ? conn->bulk->bytes : NULL;
+
+        if (room == NULL)
+            continue;
+        memset(room, 0, DFS_FRAME_BULK_BYTES_MAX);
+        toy_for_ms(&data, &meta, 5);
+        assert_true(memcmp(room, room + 1, DFS_FRAME_BULK_BYTES_MAX - 1) == 0);
+        dfs_buf_unref(conn->bulk);
+        conn->bulk = NULL;
+    }
+    dfs_buf_unref(buf);
 }
 
 /* The sender's kernel delays an incomplete segment by 200 ms unless it is told to send. */
@@ -852,6 +894,7 @@ int main(void)
         TEST(frames_sent_before_open_wait_for_it),
         TEST(a_close_before_open_still_sends),
         TEST(a_close_sends_everything_first),
+        TEST(a_close_ends_the_use_of_the_sink),
         TEST(the_last_frame_arrives_though_the_peer_keeps_talking),
         TEST(a_host_that_ends_closes_in_order),
         TEST(a_reset_is_unreachable),
@@ -881,8 +924,13 @@ int main(void)
         TEST(queued_frames_are_sent_when_the_host_ends),
         TEST(many_streams_open_and_close),
     };
+    int failed = 0;
 
-    return cmocka_run_group_tests_name("net_real/stream", tests, set_up_group, tear_down_group) +
-           cmocka_run_group_tests_name("net_real/stream, plain", tests, set_up_plain, tear_down_group) +
-           cmocka_run_group_tests_name("net_real/stream, sealed", tests, set_up_sealed, tear_down_group);
+    for (home.io_threads = 0; home.io_threads <= 2; home.io_threads += 2) {
+        print_message("%u I/O threads\n", home.io_threads);
+        failed += cmocka_run_group_tests_name("net_real/stream", tests, set_up_tls, tear_down_group) +
+                  cmocka_run_group_tests_name("net_real/stream, plain", tests, set_up_plain, tear_down_group) +
+                  cmocka_run_group_tests_name("net_real/stream, sealed", tests, set_up_sealed, tear_down_group);
+    }
+    return failed;
 }

@@ -298,6 +298,7 @@ struct toy_cluster {
     struct dfs_id id;
     enum dfs_clear_bulk clear_bulk; /* of all hosts */
     bool follows_transport;
+    unsigned io_threads;
     struct dfs_cert ca;
 };
 
@@ -340,6 +341,7 @@ static inline struct dfs_real_config toy_config(struct toy *toy, const struct to
     config.clear_bulk = cluster->clear_bulk;
     config.follows_transport = cluster->follows_transport;
     config.disk_threads = 2;
+    config.io_threads = cluster->io_threads;
     config.handshake_ms = TOY_PATIENCE_NS / DFS_MILLISECONDS;
     config.connect_ms = config.handshake_ms;
     config.ctx = toy;

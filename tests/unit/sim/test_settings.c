@@ -108,6 +108,7 @@ static const struct {
 } elsewhere[] = {
     {"token_cache", "unit/auth/token: what is remembered saves a verification, and nothing else"},
     {"data_transport", "unit/net_real/clear: how bytes travel between real hosts"},
+    {"io_threads", "tests/real/io_threads.py: large files pass through the threads"},
     {"congestion", "unit/net_real: sockets of the system"},
     {"certificate_lifetime", "tests/real/setup.py: a certificate is renewed after two thirds of its life"},
     {"login_lifetime", "unit/auth/auth: a kept login ends"},
