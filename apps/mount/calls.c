@@ -10,6 +10,9 @@
 /* Failures of one kind are logged once in this time at the most, because each request may have one. */
 #define COMPLAIN_NS (5 * DFS_SECONDS)
 
+/* The loop sends smaller replies itself, because two wake-ups would cost more than the copy. */
+#define HANDOVER_BYTES (UINT64_C(128) << 10)
+
 /* The program learns an errno only, so the log says why, unless the status is part of every day. */
 static void complain(struct mount *mount, const struct dfs_files_result *result)
 {
@@ -165,6 +168,52 @@ static void answer_empty_reads(struct mount *mount)
     }
 }
 
+/* The reply to a large read, which an I/O thread copies into the kernel. */
+struct handover {
+    struct mount_call *call;
+    size_t count;
+    struct dfs_buf *bufs[MOUNT_PIECES_MAX];
+    struct iovec pieces[MOUNT_PIECES_MAX];
+};
+
+static void reply_in_thread(void *ctx)
+{
+    const struct handover *handover = ctx;
+
+    (void)fuse_reply_iov(handover->call->request, handover->pieces, (int)handover->count);
+}
+
+static void replied(void *ctx)
+{
+    struct handover *handover = ctx;
+    struct mount *mount = handover->call->mount;
+
+    for (size_t i = 0; i < handover->count; i++)
+        dfs_buf_unref(handover->bufs[i]);
+    dfs_list_remove(&handover->call->link);
+    dfs_free(handover->call);
+    dfs_free(handover);
+    answer_empty_reads(mount);
+}
+
+/* The call counts as running until the kernel has the reply. */
+static void hand_over(struct mount_call *call, const struct dfs_files_result *result)
+{
+    struct handover *handover = dfs_alloc(sizeof *handover);
+
+    handover->call = call;
+    handover->count = result->pieces_count;
+    for (size_t i = 0; i < handover->count; i++) {
+        const struct dfs_files_piece *piece = &result->pieces[i];
+
+        handover->bufs[i] = dfs_buf_ref(piece->buf);
+        handover->pieces[i] = (struct iovec){.iov_base = piece->buf->bytes + piece->offset, .iov_len = piece->bytes};
+    }
+    fuse_req_interrupt_func(call->request, NULL, NULL);
+    dfs_list_push(&call->mount->running, &call->link);
+    dfs_real_offload(call->mount->real, reply_in_thread, replied, handover);
+}
+
 void mount_on_answer(void *ctx, uint64_t id, const void *answer)
 {
     const struct dfs_files_result *result = answer;
@@ -174,7 +223,7 @@ void mount_on_answer(void *ctx, uint64_t id, const void *answer)
     if (lib_keeper_on_answer(&mount->login.keeper, id, answer))
         return;
     if (id == DFS_FILES_INVALIDATE) {
-        mount_invalidate(mount, result->attributes.node, result->attributes.size_bytes, result->awaits_writes);
+        mount_invalidate(mount, result);
         return;
     }
     if (id == DFS_FILES_EVICT) {
@@ -192,6 +241,9 @@ void mount_on_answer(void *ctx, uint64_t id, const void *answer)
     if (call->node != 0 && result->status == DFS_OK && result->pieces_count == 0) {
         fuse_req_interrupt_func(call->request, NULL, NULL);
         dfs_list_push(&mount->empty_reads, &call->link);
+    } else if (result->is_immutable && result->count >= HANDOVER_BYTES && result->pieces_count <= MOUNT_PIECES_MAX &&
+               dfs_real_has_io_threads(mount->real)) {
+        hand_over(call, result);
     } else {
         call->reply(call, result);
         dfs_free(call);

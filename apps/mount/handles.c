@@ -8,9 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A reply with more pieces is put together first: the kernel takes 1,024. */
-#define PIECES_MAX 256
-
 /* The kernel clears set-ID bits on writes and on truncate(2), but leaves O_TRUNC to the file system. libfuse does not
  * pass CAP_FSETID on, so root stands for it. */
 static struct dfs_files_access access_of(fuse_req_t request, const struct fuse_file_info *file)
@@ -94,11 +91,11 @@ static void reply_joined(struct mount_call *call, const struct dfs_files_result 
 
 static void reply_pieces(struct mount_call *call, const struct dfs_files_result *result)
 {
-    struct iovec pieces[PIECES_MAX];
+    struct iovec pieces[MOUNT_PIECES_MAX];
 
     if (result->status != DFS_OK) {
         mount_reply_status(call, result);
-    } else if (result->pieces_count > PIECES_MAX) {
+    } else if (result->pieces_count > MOUNT_PIECES_MAX) {
         reply_joined(call, result);
     } else {
         for (size_t i = 0; i < result->pieces_count; i++)

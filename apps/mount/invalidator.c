@@ -18,6 +18,7 @@ struct job {
     struct dfs_files_node argument; /* first: the loop frees the job by this address */
     struct dfs_list link;
     uint64_t grown_to; /* 0: the file has not grown */
+    off_t stale_from;
     struct mount *mount;
     bool awaits_writes;
     bool evicts; /* `name` in that directory */
@@ -48,11 +49,11 @@ static void invalidate(struct mount_invalidator *pool, const struct job *job)
     }
     if (job->grown_to != 0) {
         /* The old last page must go first, or readers would see its padding. */
-        (void)fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+        (void)fuse_lowlevel_notify_inval_inode(session, node, job->stale_from, 0);
         raise_size(session, node, job->grown_to);
     }
     /* It fails only if the kernel does not have the inode, and then nothing is cached. */
-    (void)fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+    (void)fuse_lowlevel_notify_inval_inode(session, node, job->stale_from, 0);
 }
 
 /* On the loop. Up to Linux 6.12 at least, an invalidation does not wait for WRITEs that were queued earlier. */
@@ -165,15 +166,16 @@ void mount_evict(struct mount *mount, uint64_t parent, const char *name)
     (void)pthread_cond_signal(&pool->has_work);
 }
 
-void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to, bool awaits_writes)
+void mount_invalidate(struct mount *mount, const struct dfs_files_result *notice)
 {
     struct mount_invalidator *pool = &mount->invalidator;
     struct job *job = dfs_alloc_zero(sizeof *job);
 
-    job->argument.node = node;
-    job->grown_to = grown_to;
+    job->argument.node = notice->attributes.node;
+    job->grown_to = notice->attributes.size_bytes;
+    job->stale_from = (off_t)notice->stale_from;
     job->mount = mount;
-    job->awaits_writes = awaits_writes;
+    job->awaits_writes = notice->awaits_writes;
     if (pool->threads_count == 0) { /* not mounted yet */
         dfs_real_post(mount->real, 0, DFS_FILES_INVALIDATED, job, dfs_free);
         return;

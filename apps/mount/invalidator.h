@@ -15,6 +15,7 @@
 
 #define MOUNT_INVALIDATOR_THREADS 16
 
+struct dfs_files_result;
 struct mount;
 
 struct mount_invalidator {
@@ -35,8 +36,8 @@ int mount_invalidator_open(struct mount *mount);
 /* Call this after the receiver has stopped, and before the FUSE session is destroyed. Harmless if it is not open. */
 void mount_invalidator_close(struct mount *mount);
 
-/* Sends DFS_FILES_INVALIDATED to the machine when it is done. `grown_to`: the new size of the file, or 0. */
-void mount_invalidate(struct mount *mount, uint64_t node, uint64_t grown_to, bool awaits_writes);
+/* Does what an answer with the id DFS_FILES_INVALIDATE asks, and then sends DFS_FILES_INVALIDATED to the machine. */
+void mount_invalidate(struct mount *mount, const struct dfs_files_result *notice);
 
 /* On the loop, after each poll: completes those with `awaits_writes`. Returns whether some still wait. */
 bool mount_invalidations_tend(struct mount *mount);

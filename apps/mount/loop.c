@@ -2,6 +2,7 @@
 #include "apps/mount/mount.h"
 
 #include "apps/common/log.h"
+#include "apps/common/daemon/config.h"
 #include "apps/common/daemon/notify.h"
 #include "apps/lib/account.h"
 #include "apps/mount/place.h"
@@ -22,9 +23,6 @@
 
 /* While it collects modified pages, it looks this often whether the kernel has more to write. */
 #define DRAIN_MS 10
-
-/* The kernel reads this much ahead, so that its requests are large. */
-#define READ_AHEAD_KIB "1024"
 
 /* Words -------------------------------------------------------------------------------------------------------------- */
 
@@ -264,21 +262,6 @@ static int open_session(struct mount *mount)
                                   : fail(DFS_BAD_USAGE, "libfuse rejected the mount options; see the message above");
 }
 
-/* The kernel's own default cuts large reads into pieces of 128 KiB. Only root may change it. */
-static void read_ahead(const char *device)
-{
-    struct dfs_conf_text path = {0};
-    int file;
-
-    dfs_conf_text_add(&path, "/sys/class/bdi/%s/read_ahead_kb", device);
-    file = open(path.bytes, O_WRONLY | O_CLOEXEC);
-    dfs_conf_text_close(&path);
-    if (file < 0)
-        return;
-    (void)!write(file, READ_AHEAD_KIB, strlen(READ_AHEAD_KIB));
-    (void)close(file);
-}
-
 static int attach(struct mount *mount, const struct mount_caller *caller)
 {
     struct mount_entry entry;
@@ -290,10 +273,8 @@ static int attach(struct mount *mount, const struct mount_caller *caller)
         return fail(DFS_ABORTED, "mounting was cancelled, because the mount command exited before the mount was ready");
     if (fuse_session_mount(mount->session, mount->place) != 0)
         return fail(DFS_DENIED, "the FUSE mount failed; see the message above");
-    if (mount_find(mount->place, &entry)) {
+    if (mount_find(mount->place, &entry))
         memcpy(mount->device, entry.device, sizeof mount->device);
-        read_ahead(entry.device);
-    }
     int error = mount_invalidator_open(mount);
     char words[DFS_WHY_BYTES];
 
@@ -352,6 +333,7 @@ static int make_host(struct mount *mount, const struct lib_account *account)
     dfs_real_config_init(&host);
     lib_account_host(account, &host);
     host.disk_directory = mount->stage.folder;
+    host.io_threads = dfs_config_io_threads(&account->profile.settings);
     host.ctx = mount;
     host.answer = mount_on_answer;
     host.log = on_log;

@@ -25,6 +25,9 @@
 /* The kernel's largest write and read. It fills the largest buffer. */
 #define MOUNT_TRANSFER_BYTES DFS_FRAME_BULK_BYTES_MAX
 
+/* A reply with more pieces is put together first: the kernel takes 1,024. */
+#define MOUNT_PIECES_MAX 256
+
 /* Requests for read-ahead and writeback that the kernel releases at a time. It queues the others. */
 #define MOUNT_BACKGROUND 64
 

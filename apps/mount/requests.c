@@ -15,7 +15,7 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
     kernel->max_write = MOUNT_TRANSFER_BYTES;
     if (mount->options->writes_behind) /* libfuse requires the same value as in MOUNT_WRITE_BEHIND_MARK */
         kernel->max_read = MOUNT_TRANSFER_BYTES;
-    kernel->max_readahead = MOUNT_TRANSFER_BYTES;
+    /* max_readahead stays at the kernel's 128 KiB, which it also reads around every fault of a mapped page. */
     kernel->max_background = MOUNT_BACKGROUND;
     kernel->congestion_threshold = 48;
     mount->is_answering = true;

@@ -16,7 +16,7 @@
  * The caller must treat names and pages as a kernel does:
  * - Each use of a path looks up every name, except for as long as `name_keep_ns` allows. OPEN does not check the name.
  * - An answer with the id DFS_FILES_INVALIDATE asks the caller to write back modified pages of `attributes.node`, drop
- *   its pages and attributes, and then send INVALIDATED. Meanwhile it must keep passing on READs and WRITEs.
+ *   its attributes and its pages from `stale_from` on, and then send INVALIDATED. Meanwhile it must keep passing on READs and WRITEs.
  *   With `awaits_writes`, it must first pass on the WRITEs that it has queued for the node, and get their answers.
  *   If the size that it has cached is below `attributes.size_bytes`, it must also raise it to that.
  */
@@ -286,13 +286,15 @@ struct dfs_files_result {
     const char *words;      /* for the log: what, where, what to do; never NULL */
     struct dfs_files_attributes attributes;
     uint64_t handle;
-    bool keeps_data;    /* OPEN: cached pages of this node are still valid */
-    bool is_direct;     /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
-    bool awaits_writes; /* INVALIDATE: see above */
-    bool is_presumed;   /* LOOKUP: the server did not respond, and this directory had the name before */
-    bool has_no_handle; /* with UNAVAILABLE: too many files are open */
-    bool is_posix;      /* ADOPT_DEFAULTS: as in the configuration from now on */
-    bool has_acls;      /* the same */
+    bool keeps_data;     /* OPEN: cached pages of this node are still valid */
+    bool is_direct;      /* OPEN, CREATE, WRITE: writes of this handle must bypass the page cache */
+    bool awaits_writes;  /* INVALIDATE: see above */
+    uint64_t stale_from; /* the same */
+    bool is_immutable;   /* READ: the pieces stay as they are while the caller has references to their buffers */
+    bool is_presumed;    /* LOOKUP: the server did not respond, and this directory had the name before */
+    bool has_no_handle;  /* with UNAVAILABLE: too many files are open */
+    bool is_posix;       /* ADOPT_DEFAULTS: as in the configuration from now on */
+    bool has_acls;       /* the same */
     struct dfs_w_range lock;
     uint32_t pid; /* of the lock's holder; 0: it is on another host */
     const char *text;

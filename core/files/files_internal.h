@@ -74,6 +74,8 @@ struct files_compaction {
     struct dfs_list queue;         /* nodes, each in use while it is here */
     struct files_rewrite *rewrite; /* NULL: none runs */
     struct dfs_id file;            /* the version that it reads, which the session pins; or zeros */
+    struct dfs_list deferred;      /* nodes, each in use, that are refreshed and queued when `gather` fires */
+    struct client_timer gather;
 
     /* Of libdfs, whose program may exit as soon as it has closed a file. */
     uint64_t owed_bytes; /* closes wait until so many more are rewritten */

@@ -21,6 +21,7 @@ struct timer {
     struct sim_call *call;
     struct sim_open file;
     uint64_t grown_to;
+    uint64_t stale_from;
 };
 
 static bool has_path(const struct sim_call *call)
@@ -185,18 +186,20 @@ void sim_kernel_release_later(struct sim_kernel *kernel, const struct sim_open *
 
 static void invalidate(struct timer *timer)
 {
-    sim_inode_invalidate(timer->kernel, timer->file.node, timer->grown_to);
+    sim_inode_invalidate(timer->kernel, timer->file.node, timer->grown_to, timer->stale_from);
 }
 
-static void invalidate_later(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to)
+static void invalidate_later(struct sim_kernel *kernel, const struct dfs_files_result *notice)
 {
+    const uint64_t node = notice->attributes.node;
     struct timer *timer = timer_add(kernel, INVALIDATE_NS, invalidate);
     struct inode *inode = sim_inode_find(kernel, node);
 
     if (inode != NULL)
         inode->invalidations_due++;
     timer->file.node = node;
-    timer->grown_to = grown_to;
+    timer->grown_to = notice->attributes.size_bytes;
+    timer->stale_from = notice->stale_from;
 }
 
 static void evict(struct timer *timer)
@@ -242,7 +245,7 @@ bool sim_kernel_answered(struct sim_kernel *kernel, uint64_t command, const stru
         return true;
     }
     if (command == DFS_FILES_INVALIDATE) {
-        invalidate_later(kernel, result->attributes.node, result->attributes.size_bytes);
+        invalidate_later(kernel, result);
         return true;
     }
     dfs_list_each(at, &kernel->calls)

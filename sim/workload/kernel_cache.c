@@ -22,13 +22,18 @@ void sim_pages_reserve(struct inode *inode, uint64_t bytes)
     inode->pages_count = count;
 }
 
-void sim_pages_drop(struct sim_kernel *kernel, struct inode *inode)
+static void pages_drop_from(struct sim_kernel *kernel, struct inode *inode, uint64_t from)
 {
     inode->changed_clock = ++kernel->clock;
-    for (size_t i = 0; i < inode->pages_count; i++) {
+    for (uint64_t i = from / PAGE_BYTES; i < inode->pages_count; i++) {
         inode->pages[i].is_valid = false;
         inode->pages[i].is_doomed = inode->pages[i].is_locked;
     }
+}
+
+void sim_pages_drop(struct sim_kernel *kernel, struct inode *inode)
+{
+    pages_drop_from(kernel, inode, 0);
 }
 
 /* As truncate_pagecache_range: whole pages are dropped, and the others are zeroed in place. */
@@ -72,7 +77,7 @@ void sim_pages_unlock(struct sim_kernel *kernel, struct inode *inode, struct sim
     sim_kernel_wake(kernel);
 }
 
-void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to)
+void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to, uint64_t stale_from)
 {
     struct inode *inode = sim_inode_find(kernel, node);
 
@@ -85,7 +90,7 @@ void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t gro
     if (grown_to > inode->size_bytes)
         inode->size_bytes = grown_to;
     sim_inode_outdate(kernel, inode);
-    sim_pages_drop(kernel, inode);
+    pages_drop_from(kernel, inode, stale_from);
     end_invalidations(kernel, inode);
 }
 

@@ -88,7 +88,7 @@ void sim_pages_reserve(struct inode *inode, uint64_t bytes);
 void sim_pages_drop(struct sim_kernel *kernel, struct inode *inode);
 void sim_pages_zero(struct inode *inode, uint64_t from, uint64_t to);
 void sim_pages_unlock(struct sim_kernel *kernel, struct inode *inode, struct sim_call *call);
-void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to);
+void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to, uint64_t stale_from);
 struct dentry *sim_dentry_find(const struct sim_kernel *kernel, uint64_t parent, const char *name);
 void sim_dentry_set(struct sim_kernel *kernel, uint64_t parent, const char *name, uint64_t node, dfs_time_ns until);
 void sim_dentry_drop(struct sim_kernel *kernel, uint64_t parent, const char *name);

@@ -71,6 +71,7 @@ static void on_invalidate(struct rig_host *host, const struct dfs_files_result *
     const struct dfs_files_node node = {.node = notice->attributes.node};
 
     host->invalidated = node.node;
+    host->stale_from = notice->stale_from;
     assert_true(sim_host_command(host->host, 0, DFS_FILES_INVALIDATED, &node, sizeof node));
 }
 

@@ -73,6 +73,7 @@ struct rig_host {
     struct dfs_list asks;
     uint64_t id_last;
     uint64_t invalidated; /* the last node whose pages the machine asked to drop */
+    uint64_t stale_from;  /* and from which offset on */
 };
 
 struct files_rig {

@@ -69,7 +69,7 @@ static void count_handle(const struct files_handle *handle, bool opens)
 /* The new mode is committed together with the new content. */
 static void truncate_at_open(struct files_dirty *dirty, const struct dfs_files_access *access)
 {
-    dfs_files_writeback_before_change(dirty, 0);
+    dfs_files_writeback_before_change(dirty, 0, UINT64_MAX);
     if (access->is_unprivileged)
         dfs_files_clear_set_id(dirty);
     dfs_files_dirty_truncate(dirty, 0);
@@ -84,8 +84,8 @@ static void answer_handle(struct open *open, struct files_handle *handle)
 
     if (handle->access.writes)
         node->touched = node->content;
-    result.keeps_data = node->pages == node->content;
     result.is_direct = dfs_files_is_direct(files, handle);
+    result.keeps_data = node->pages == node->content || result.is_direct; /* it uses no pages */
     handle->content = result.keeps_data ? 0 : node->content;
     if (open->base.code == DFS_FILES_CREATE) {
         node->looks++;
@@ -718,6 +718,7 @@ void dfs_files_released_free(struct dfs_files *files)
             continue;
         dfs_list_remove(&handle->link);
         dfs_files_reader_free(handle->reader);
+        dfs_free(handle->spans);
         dfs_files_listing_free(handle->listing);
         dfs_files_node_leave(&files->nodes, handle->node);
         dfs_free(handle);

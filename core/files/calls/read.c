@@ -16,8 +16,9 @@
 /* A window opens only for a read within so many of its own lengths of the previous one. Random reads rarely are. */
 #define NEAR_READS 4
 
-/* The first window of a reader who goes on. */
-#define WINDOW_FIRST_BYTES (UINT64_C(256) << 10)
+/* A run that begins inside a file is often one record. Until it is this long, its window is only a share of it. */
+#define RECORD_BYTES (UINT64_C(4) << 20)
+#define RECORD_SHARE 4
 
 struct read {
     struct files_request base;
@@ -31,9 +32,6 @@ struct read {
 };
 
 /* A range on its way, or here. */
-/* Pieces up to this size are copied out of large buffers. */
-#define COPY_BYTES ((size_t)4096)
-
 struct segment {
     struct dfs_list link;  /* reader->segments, in order */
     struct dfs_list ahead; /* files->ahead */
@@ -48,8 +46,8 @@ struct segment {
     struct dfs_files_piece *pieces;
     uint32_t pieces_count;
     uint32_t pieces_room;
-    bool ends_in_copy; /* the last piece has a buffer of its own, which further small ones can share */
-    bool is_guess;     /* it is on its way, and began before the file was opened */
+    struct dfs_buf *pack; /* receives the next copies; the pieces have the references */
+    bool is_guess;        /* it is on its way, and began before the file was opened */
 };
 
 struct files_reader {
@@ -59,7 +57,9 @@ struct files_reader {
     uint64_t size_bytes;
     struct dfs_list segments;
     struct dfs_list waiting; /* reads */
-    uint64_t next;           /* where a sequential reader goes on */
+    uint64_t run_from;       /* where the current run of forward reads has begun */
+    uint64_t next;           /* where it goes on */
+    uint64_t consumed;       /* bytes that its reads have asked for; 0: there is no run */
     uint64_t window;
 };
 
@@ -92,38 +92,57 @@ static void add_piece(struct segment *segment, struct dfs_files_piece take_piece
     }
     DFS_ASSERT(segment->pieces != NULL);
     segment->pieces[segment->pieces_count++] = take_piece;
-    segment->capacity += take_piece.buf->capacity;
-    segment->reader->files->ahead_bytes += take_piece.buf->capacity;
 }
 
-/* A small extent of a sealed file arrives in a whole chunk. Keeping many of those would exhaust the pool before the
- * read is complete. */
+/* An extent may arrive in a much larger buffer. Keeping many of those would exhaust the pool before the segment is
+ * complete, so its bytes are packed. */
+static bool is_wasteful(const struct segment *segment, const struct files_push *push)
+{
+    return push->bytes < segment->to - segment->from && push->buf->capacity > push->bytes + push->bytes / 2;
+}
+
+static void note_buffer(struct segment *segment, const struct dfs_buf *buf)
+{
+    segment->capacity += buf->capacity;
+    segment->reader->files->ahead_bytes += buf->capacity;
+}
+
 static void add_copy(struct segment *segment, const struct files_push *push)
 {
-    const struct dfs_files_piece *last = segment->ends_in_copy ? &segment->pieces[segment->pieces_count - 1] : NULL;
+    for (size_t done = 0; done < push->bytes;) {
+        struct dfs_buf *pack = segment->pack;
 
-    if (last == NULL || last->buf->capacity - last->bytes < push->bytes)
-        add_piece(segment, (struct dfs_files_piece){.buf = dfs_buf_new_forced(push->buf->pool, COPY_BYTES)});
-    struct dfs_files_piece *piece = &segment->pieces[segment->pieces_count - 1];
+        if (pack == NULL || pack->count == pack->capacity) {
+            pack = dfs_buf_new_forced(push->buf->pool, dfs_min(segment->to - segment->here - done, DFS_CHUNK_BYTES));
+            pack->count = 0;
+            segment->pack = pack;
+            note_buffer(segment, pack);
+            add_piece(segment, (struct dfs_files_piece){.buf = pack});
+        } else if (segment->pieces[segment->pieces_count - 1].buf != pack) {
+            add_piece(segment, (struct dfs_files_piece){.buf = dfs_buf_ref(pack), .offset = pack->count});
+        }
+        const size_t bytes = dfs_min(push->bytes - done, pack->capacity - pack->count);
 
-    memcpy(piece->buf->bytes + piece->bytes, push->buf->bytes + push->buf_offset, push->bytes);
-    piece->bytes += push->bytes;
-    piece->buf->count = piece->bytes;
+        memcpy(pack->bytes + pack->count, push->buf->bytes + push->buf_offset + done, bytes);
+        segment->pieces[segment->pieces_count - 1].bytes += bytes;
+        pack->count += bytes;
+        done += bytes;
+    }
 }
 
 static void on_push(struct files_pipe *pipe, const struct files_push *push)
 {
     struct segment *segment = dfs_container_of(pipe, struct segment, pipe);
     struct files_reader *reader = segment->reader;
-    const bool copies = push->bytes <= COPY_BYTES && push->buf->capacity > 4 * COPY_BYTES;
 
     DFS_ASSERT(segment->from + push->offset == segment->here);
-    if (copies)
+    if (is_wasteful(segment, push)) {
         add_copy(segment, push);
-    else
+    } else {
+        note_buffer(segment, push->buf);
         add_piece(segment, (struct dfs_files_piece){
                                .buf = dfs_buf_ref(push->buf), .offset = push->buf_offset, .bytes = push->bytes});
-    segment->ends_in_copy = copies;
+    }
     segment->here += push->bytes;
     segment->capacity -= push->bytes; /* they were counted in advance */
     reader->files->ahead_bytes -= push->bytes;
@@ -299,14 +318,15 @@ static bool is_awaited(const struct segment *segment)
     return false;
 }
 
-/* What programs have got completely is not kept. */
+/* What programs have got completely, or have skipped, is not kept. */
 static void drop_served(struct files_reader *reader)
 {
     dfs_list_each(at, &reader->segments)
     {
         struct segment *segment = dfs_container_of(at, struct segment, link);
+        const bool is_used = segment->served >= segment->to - segment->from || segment->to + NEAR_BYTES < reader->next;
 
-        if (segment->here == segment->to && segment->served >= segment->to - segment->from && !is_awaited(segment))
+        if (segment->here == segment->to && is_used && !is_awaited(segment))
             segment_free(segment);
     }
 }
@@ -316,7 +336,7 @@ static void go(struct files_reader *reader)
     dfs_list_each(at, &reader->waiting)
     {
         struct read *read = dfs_container_of(at, struct read, base.waits);
-        struct dfs_files_result result = {.status = DFS_OK, .count = read->end - read->offset};
+        struct dfs_files_result result = {.status = DFS_OK, .count = read->end - read->offset, .is_immutable = true};
         struct dfs_files_piece *pieces;
 
         if (!collect(reader, read, NULL, &result.pieces_count))
@@ -354,45 +374,57 @@ static void window_end(struct files_reader *reader)
         segments_drop(reader);
 }
 
-static void window_grow(struct files_reader *reader)
+/* What a run has earned: no more than it has consumed, less what it has skipped. */
+static uint64_t window_earned(const struct files_reader *reader)
 {
-    const struct dfs_files *files = reader->files;
-    const uint64_t most = files->config.bounds.read_ahead;
-    uint64_t share;
+    const uint64_t span = reader->next - reader->run_from;
+    const uint64_t consumed = dfs_min(reader->consumed, span);
+    const uint64_t credit = consumed - dfs_min(span - consumed, consumed);
 
-    if (reader->window == 0)
-        reader->files->readers++;
-    share = files->config.memory_bytes / files->readers;
-    reader->window = reader->window == 0 ? WINDOW_FIRST_BYTES : 2 * reader->window;
-    if (reader->window > most)
-        reader->window = most;
-    if (reader->window > share)
-        reader->window = share + 1; /* never 0 */
+    if (reader->run_from == 0)
+        return credit;
+    return credit - dfs_min(credit, RECORD_BYTES) / RECORD_SHARE * (RECORD_SHARE - 1);
+}
+
+static void window_set(struct files_reader *reader, uint64_t bytes)
+{
+    struct dfs_files *files = reader->files;
+
+    files->readers += reader->window == 0;
+    reader->window = dfs_min(bytes, files->config.memory_bytes / files->readers + 1); /* never 0 */
+}
+
+static bool continues_run(const struct files_reader *reader, const struct read *read)
+{
+    const uint64_t near = dfs_min(NEAR_READS * (read->end - read->offset) + reader->window, NEAR_BYTES);
+
+    return reader->consumed > 0 && read->offset >= reader->run_from && read->offset <= reader->next + near &&
+           read->offset + near >= reader->next;
 }
 
 /* Requests the bytes of the read, and then those of its window. */
 static void read_ahead(struct files_reader *reader, const struct read *read)
 {
-    const uint64_t near = dfs_min(NEAR_READS * (read->end - read->offset) + reader->window, NEAR_BYTES);
-    const bool is_near = read->offset <= reader->next + near && read->offset + near >= reader->next;
-    const bool is_first = reader->next == 0;
+    const bool continues = continues_run(reader, read);
     uint64_t end;
     uint64_t to;
 
-    if (!is_near)
-        window_end(reader);
+    if (!continues) {
+        if (reader->consumed > 0) /* otherwise it may have the head of the file, from ahead.c */
+            window_end(reader);
+        reader->run_from = reader->next = read->offset;
+        reader->consumed = 0;
+    }
     (void)segments_cover(reader, read->offset, read->end);
-    if (!is_near) {
-        reader->next = read->end;
+    reader->consumed += read->end - read->offset;
+    reader->next = dfs_max(reader->next, read->end);
+    const uint64_t window = dfs_min(window_earned(reader), reader->files->config.bounds.read_ahead);
+
+    if (!continues || window < read->end - read->offset || reader->next >= reader->size_bytes) {
+        window_close(reader); /* the others may have its share of the memory */
         return;
     }
-    if (reader->next < read->end)
-        reader->next = read->end;
-    if (reader->next >= reader->size_bytes) /* the others may have its share of the memory */
-        window_close(reader);
-    if (is_first || reader->next >= reader->size_bytes)
-        return;
-    window_grow(reader);
+    window_set(reader, window);
     to = reader->next + reader->window < reader->size_bytes ? reader->next + reader->window : reader->size_bytes;
     end = segments_cover(reader, reader->next, reader->next);
     /* In large parts: each is a request to a data server. */
@@ -411,7 +443,7 @@ static void file_changed(struct files_reader *reader)
     segments_drop(reader);
     reader->file = *dfs_files_base_of(node);
     reader->size_bytes = node->dirty != NULL ? node->dirty->base_size_bytes : node->size_bytes;
-    reader->next = 0;
+    reader->next = reader->consumed = 0;
     dfs_files_wake(&reader->waiting, DFS_OK, NULL);
 }
 

@@ -1,5 +1,6 @@
 #include "core/files/calls/seek.h"
 
+#include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/files/dirty/dirty.h"
 #include "core/files/dirty/pages.h"
@@ -21,24 +22,59 @@ struct stretch {
     bool is_hole;
 };
 
-static struct stretch stored_stretch(const struct dfs_m_extents_page *page, uint64_t offset)
-{
-    if (page == NULL || offset >= page->next)
-        return (struct stretch){.to = 0};
-    for (uint32_t i = 0; i < page->spans_count; i++) {
-        const struct dfs_w_span *span = &page->spans[i];
+/* The last page of data ranges that a handle has fetched. Compaction may fill a version's holes, but with zeros. */
+struct files_spans {
+    struct dfs_id file;
+    uint64_t from;
+    uint64_t to;
+    uint32_t count;
+    struct dfs_w_span at[];
+};
 
-        if (span->to > offset)
-            return span->from > offset ? (struct stretch){span->from, true} : (struct stretch){span->to, false};
-    }
-    return (struct stretch){page->next, true};
+static void spans_keep(struct seek *seek, const struct dfs_m_extents_page *page)
+{
+    struct files_spans *spans = dfs_alloc(sizeof *spans + page->spans_count * sizeof *spans->at);
+
+    *spans =
+        (struct files_spans){.file = seek->asked, .from = seek->offset, .to = page->next, .count = page->spans_count};
+    for (uint32_t i = 0; i < spans->count; i++)
+        spans->at[i] = page->spans[i];
+    dfs_free(seek->base.handle->spans);
+    seek->base.handle->spans = spans;
 }
 
-static struct stretch stretch_at(const struct files_node *node, const struct dfs_m_extents_page *page, uint64_t offset)
+static struct stretch stored_stretch(const struct files_handle *handle, uint64_t offset)
 {
+    const struct files_spans *spans = handle->spans;
+    uint32_t low = 0;
+
+    if (spans == NULL || !dfs_id_equal(&spans->file, dfs_files_base_of(handle->node)) || offset < spans->from ||
+        offset >= spans->to)
+        return (struct stretch){.to = 0};
+    for (uint32_t high = spans->count; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+
+        if (spans->at[middle].to > offset)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    if (low == spans->count)
+        return (struct stretch){spans->to, true};
+    const struct dfs_w_span *span = &spans->at[low];
+
+    return span->from > offset ? (struct stretch){span->from, true} : (struct stretch){span->to, false};
+}
+
+static struct stretch stretch_at(const struct seek *seek, uint64_t offset)
+{
+    const struct files_node *node = seek->base.node;
     const struct files_dirty *dirty = node->dirty;
-    const bool may_have_holes = node->state.hole_bytes > 0 || (dirty != NULL && dirty->is_spilled);
-    struct stretch stretch = may_have_holes ? stored_stretch(page, offset) : (struct stretch){UINT64_MAX, false};
+    /* A busy file may change again before every reply, and data is always a correct answer. */
+    const bool may_have_holes =
+        seek->retries < RETRIES_MAX && (node->state.hole_bytes > 0 || (dirty != NULL && dirty->is_spilled));
+    struct stretch stretch =
+        may_have_holes ? stored_stretch(seek->base.handle, offset) : (struct stretch){UINT64_MAX, false};
 
     if (dirty == NULL)
         return stretch;
@@ -60,7 +96,7 @@ static struct stretch stretch_at(const struct files_node *node, const struct dfs
 
 static void on_page(struct files_call *call, const struct dfs_client_result *result);
 
-static void advance(struct seek *seek, const struct dfs_m_extents_page *page)
+static void advance(struct seek *seek)
 {
     const struct files_node *node = seek->base.node;
     const uint64_t size_bytes = dfs_files_visible_size(node);
@@ -68,7 +104,7 @@ static void advance(struct seek *seek, const struct dfs_m_extents_page *page)
                                           seek->wants_hole && seek->start < size_bytes ? size_bytes : DFS_SIZE_UNKNOWN};
 
     while (seek->offset < size_bytes) {
-        const struct stretch stretch = stretch_at(node, page, seek->offset);
+        const struct stretch stretch = stretch_at(seek, seek->offset);
 
         if (stretch.to == 0) {
             seek->asked = *dfs_files_base_of(node);
@@ -88,15 +124,16 @@ static void advance(struct seek *seek, const struct dfs_m_extents_page *page)
 static void on_page(struct files_call *call, const struct dfs_client_result *result)
 {
     struct seek *seek = dfs_container_of(call, struct seek, base.call);
-    struct dfs_w_span all = {0, UINT64_MAX};
 
-    /* A busy file may change again before every reply, and data is always a correct answer. */
-    if (!dfs_id_equal(&seek->asked, dfs_files_base_of(seek->base.node)))
-        advance(seek, ++seek->retries < RETRIES_MAX ? NULL : &(struct dfs_m_extents_page){UINT64_MAX, &all, 1});
-    else if (result->status == DFS_OK)
-        advance(seek, result->message);
-    else
+    if (!dfs_id_equal(&seek->asked, dfs_files_base_of(seek->base.node))) {
+        seek->retries++;
+    } else if (result->status == DFS_OK) {
+        spans_keep(seek, result->message);
+    } else {
         dfs_files_end_status(&seek->base, result->status == DFS_NOT_FOUND ? DFS_IO : result->status, result->words);
+        return;
+    }
+    advance(seek);
 }
 
 static void begin(struct files_request *request, enum dfs_status status, const char *words)
@@ -106,7 +143,7 @@ static void begin(struct files_request *request, enum dfs_status status, const c
     if (status != DFS_OK)
         dfs_files_end_status(request, status, words);
     else
-        advance(seek, NULL);
+        advance(seek);
 }
 
 /* The kernel asks without writing back its modified pages, which may lie in a hole. */

@@ -60,7 +60,7 @@ static bool change_content(const struct set *set, struct files_dirty *dirty)
         dfs_files_writeback_before_hole(dirty, wanted->size_bytes);
         dfs_files_dirty_extend(dirty, wanted->size_bytes);
     } else if (!wanted->only_extends) {
-        dfs_files_writeback_before_change(dirty, wanted->size_bytes);
+        dfs_files_writeback_before_change(dirty, wanted->size_bytes, UINT64_MAX);
         dfs_files_dirty_truncate(dirty, wanted->size_bytes);
         return wanted->size_bytes < base_bytes;
     }
@@ -68,7 +68,7 @@ static bool change_content(const struct set *set, struct files_dirty *dirty)
 
     if (wanted->zeros.from >= to)
         return false;
-    dfs_files_writeback_before_change(dirty, wanted->zeros.from);
+    dfs_files_writeback_before_change(dirty, wanted->zeros.from, wanted->zeros.to);
     dfs_files_writeback_before_hole(dirty, UINT64_MAX);
     dfs_files_dirty_zero(dirty, wanted->zeros.from, to);
     return wanted->zeros.from < base_bytes;

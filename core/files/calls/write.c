@@ -1,6 +1,7 @@
 #include "core/files/calls/write.h"
 
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/files/cache/session.h"
 #include "core/files/calls/current.h"
 #include "core/files/commit/writeback.h"
@@ -85,10 +86,7 @@ static bool write_is_visible(struct write *write)
     } else if (target != node && node->readers > 0) {
         dfs_files_pages_stale(files, node); /* the kernel extends even a frozen inode */
     }
-    if (target->readers == 0)
-        target->content++;
-    else
-        dfs_files_pages_stale(files, target);
+    dfs_files_pages_stale_from(files, target, target == node ? dfs_min(write->offset, write->wanted.offset) : 0);
     /* Older kernels keep the last page, and would show zeros beyond its old end. */
     return !is_direct || node->readers == 0 || dfs_files_pages_are_valid(&write->base);
 }
@@ -294,7 +292,7 @@ static void try_write(struct files_request *request, enum dfs_status status, con
     dfs_files_dirty_note_authors(dirty, &write->authors);
     write->dirty = dirty;
     write->join = (struct files_join){.open = 1, .done = on_written};
-    dfs_files_writeback_before_change(dirty, placed.offset);
+    dfs_files_writeback_before_change(dirty, placed.offset, placed.offset + placed.bytes);
     dfs_files_writeback_before_hole(dirty, placed.offset);
     if (dfs_files_dirty_write(dirty, &placed, &write->join) != DFS_OK) {
         note_waiting_for_room(write);

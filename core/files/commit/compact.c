@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/env/derived.h"
+#include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 
 #include <string.h>
@@ -11,6 +12,9 @@
 #define SHARE_FACTOR 2
 
 #define STALL_NS (2 * DFS_SECONDS)
+
+/* Hosts that write parts of one file close it at about the same time. */
+#define GATHER_NS (500 * DFS_MILLISECONDS)
 
 enum { REWRITE_IDLE, REWRITE_LISTING, REWRITE_READING, REWRITE_WRITING, REWRITE_STATE_COUNT };
 
@@ -85,6 +89,41 @@ static void note_stored(struct files_compaction *compaction, uint64_t bytes)
         release_closes(compaction);
 }
 
+static void on_refreshed(struct files_request *request, enum dfs_status status, const char *words)
+{
+    if (status == DFS_OK && !request->files->is_over)
+        dfs_files_compact(request->files, request->node);
+    dfs_files_end_status(request, status, words);
+}
+
+static void on_gathered(struct client_timer *timer)
+{
+    struct dfs_files *files = dfs_container_of(timer, struct dfs_files, compaction.gather);
+    struct dfs_list *at;
+
+    while ((at = dfs_list_pop(&files->compaction.deferred)) != NULL) {
+        struct files_request *request = dfs_files_request_new(files, 0, DFS_FILES_GET_ATTRIBUTES, sizeof *request);
+
+        request->node = dfs_container_of(at, struct files_node, compacts);
+        request->go = on_refreshed;
+        dfs_files_refresh(request, FILES_REFRESH_CONTENT);
+    }
+}
+
+/* Other hosts are not asked to compact meanwhile, so this one must include what they commit. */
+static void compact_newest(struct dfs_files *files, struct files_node *node, dfs_duration_ns after_ns)
+{
+    struct files_compaction *compaction = &files->compaction;
+
+    if (!files->config.runs_always) {
+        dfs_files_compact(files, node);
+    } else if (!files->is_stopping && !dfs_list_linked(&node->compacts)) {
+        if (dfs_list_empty(&compaction->deferred))
+            dfs_client_timer_set_after(&compaction->gather, after_ns);
+        dfs_list_push(&compaction->deferred, &dfs_files_node_use(node)->compacts);
+    }
+}
+
 static void end(struct files_rewrite *rewrite, const char *event)
 {
     struct dfs_files *files = rewrite->files;
@@ -153,7 +192,7 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         rewrite->patches_count = 0;
         rewrite->count = 0;
         if (done->may_compact != 0)
-            dfs_files_compact(rewrite->files, rewrite->node);
+            compact_newest(rewrite->files, rewrite->node, 0);
     }
     advance(rewrite);
 }
@@ -264,6 +303,8 @@ void dfs_files_compaction_init(struct dfs_files *files)
 {
     dfs_list_init(&files->compaction.queue);
     dfs_list_init(&files->compaction.closes);
+    dfs_list_init(&files->compaction.deferred);
+    dfs_client_timer_init(&files->compaction.gather, &files->clock, on_gathered);
     dfs_client_timer_init(&files->compaction.stall, &files->clock, on_stall);
 }
 
@@ -273,6 +314,14 @@ void dfs_files_compact(struct dfs_files *files, struct files_node *node)
         return;
     dfs_list_push(&files->compaction.queue, &dfs_files_node_use(node)->compacts);
     begin(files);
+}
+
+void dfs_files_compact_after_commit(struct dfs_files *files, struct files_node *node)
+{
+    if (node->state.hole_bytes > 0)
+        compact_newest(files, node, GATHER_NS);
+    else
+        dfs_files_compact(files, node);
 }
 
 static bool is_compacted(const struct dfs_files *files, const struct files_node *node)
@@ -303,7 +352,9 @@ void dfs_files_compaction_stop(struct dfs_files *files)
 {
     struct dfs_list *at;
 
-    while ((at = dfs_list_pop(&files->compaction.queue)) != NULL)
+    dfs_client_timer_stop(&files->compaction.gather);
+    while ((at = dfs_list_pop(&files->compaction.queue)) != NULL ||
+           (at = dfs_list_pop(&files->compaction.deferred)) != NULL)
         dfs_files_node_leave(&files->nodes, dfs_container_of(at, struct files_node, compacts));
     if (files->compaction.rewrite != NULL)
         end(files->compaction.rewrite, "stop");

@@ -1,6 +1,7 @@
 #include "core/files/commit/writeback.h"
 
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/env/trace.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
@@ -327,7 +328,7 @@ static void committed(struct files_upload *upload, const struct dfs_m_put_done *
     }
     node->is_transient = done->state.is_removed != 0;
     if (done->may_compact != 0)
-        dfs_files_compact(files, dirty->node);
+        dfs_files_compact_after_commit(files, dirty->node);
     dfs_files_compaction_charge(files, dirty->node, sent_bytes);
     dfs_files_node_leave(&files->nodes, node);
     answer_flushes_if(dirty, is_durable);
@@ -766,6 +767,13 @@ static void advance_preparing(struct files_dirty *dirty)
 
 /* STREAMING -------------------------------------------------------------------------------------------------------- */
 
+/* Whether the stream may end in a spill although the stage still has its bytes. A spill cannot be sent again, so it
+ * must be synced already, and must survive a conflict. */
+static bool may_keep_stream(const struct files_dirty *dirty)
+{
+    return dfs_files_upload_syncs(dirty->upload) && dfs_files_dirty_may_rebase(dirty);
+}
+
 static void stream_close(struct files_dirty *dirty)
 {
     const bool appends = !dirty->files->config.runs_always && only_appends(dirty); /* a mount streams none */
@@ -774,8 +782,10 @@ static void stream_close(struct files_dirty *dirty)
     /* What has left the stage survives a conflict only in a spill. */
     const bool spills = dirty->sent_to > 0 && dfs_files_dirty_may_rebase(dirty) &&
                         (kind == DFS_EDIT_CHANGE || dirty->truncation.is_announced);
+    /* Other hosts may be writing their own parts of a file that existed before. A conflict would waste the stream. */
+    const bool is_shared = kind == DFS_EDIT_CHANGE && dirty->node->state.is_reserved == 0 && may_keep_stream(dirty);
 
-    dfs_files_upload_close(dirty->upload, spills ? DFS_EDIT_SPILL : kind);
+    dfs_files_upload_close(dirty->upload, spills || is_shared ? DFS_EDIT_SPILL : kind);
     enter(dirty, FILES_DIRTY_UPLOADING, "command");
 }
 
@@ -816,11 +826,13 @@ static void advance_streaming(struct files_dirty *dirty)
     }
 }
 
-void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from)
+void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from, uint64_t to)
 {
     if (dirty->phase != FILES_DIRTY_STREAMING || from >= dirty->upload->pulled_to)
         return;
-    if (dirty->sent_to > 0 && dirty->files->config.runs_always)
+    const bool is_small = dfs_min(to, dirty->upload->pulled_to) - from <= dirty->upload->pulled_to / 2;
+
+    if ((dirty->sent_to > 0 && dirty->files->config.runs_always) || (is_small && may_keep_stream(dirty)))
         stream_close(dirty);
     else
         stream_abort(dirty);
@@ -834,7 +846,7 @@ void dfs_files_writeback_before_hole(struct files_dirty *dirty, uint64_t to)
 
     if (dirty->phase != FILES_DIRTY_STREAMING || files->lacks_extents || to <= dirty->size_bytes + ignored)
         return;
-    if (dirty->sent_to == 0)
+    if (dirty->sent_to == 0 && !may_keep_stream(dirty))
         stream_abort(dirty);
     else if (files->config.runs_always)
         stream_close(dirty);

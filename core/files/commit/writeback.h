@@ -17,8 +17,8 @@ void dfs_files_commit(struct files_dirty *dirty, struct files_request *request, 
 /* Whether the committed version is on stable storage. Other hosts are assumed to store as this one does. */
 bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node);
 
-/* Call this before bytes from `from` on are changed. */
-void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from);
+/* Call this before the bytes from..to are changed. A truncation changes all up to UINT64_MAX. */
+void dfs_files_writeback_before_change(struct files_dirty *dirty, uint64_t from, uint64_t to);
 
 /* Drops the uncommitted changes. The handles that made them get `status` at their next write, fsync or close. */
 void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status status, const char *words);

@@ -1,6 +1,7 @@
 #include "core/files/dirty/pages.h"
 
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/files/dirty/dirty.h"
 
 static bool has_kernel(const struct dfs_files *files)
@@ -17,6 +18,9 @@ static void invalidate(struct dfs_files *files, struct files_node *node)
         return;
     if (node->has_grown && !files->config.has_writeback_cache)
         notice.attributes.size_bytes = dfs_files_visible_size(node);
+    if (node->tail.until == node->content && node->tail.since <= node->pages)
+        notice.stale_from = node->tail.from;
+    node->tail.until = 0;
     notice.awaits_writes = node->wants_writes;
     node->has_grown = node->wants_writes = false;
     dfs_files_node_use(node)->invalidating = node->content;
@@ -27,6 +31,18 @@ void dfs_files_pages_stale(struct dfs_files *files, struct files_node *node)
 {
     node->content++;
     if (node->handles > 0)
+        invalidate(files, node);
+}
+
+void dfs_files_pages_stale_from(struct dfs_files *files, struct files_node *node, uint64_t from)
+{
+    if (node->tail.until != node->content) {
+        node->tail.since = node->content;
+        node->tail.from = from;
+    }
+    node->tail.from = dfs_min(node->tail.from, from);
+    node->tail.until = ++node->content;
+    if (node->readers > 0)
         invalidate(files, node);
 }
 

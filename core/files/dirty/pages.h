@@ -9,6 +9,9 @@
 /* The node's bytes have changed. If it is open, its pages are invalidated now; otherwise by the next open. */
 void dfs_files_pages_stale(struct dfs_files *files, struct files_node *node);
 
+/* The same if only bytes from this offset on have changed. Without readers, the next open for reading invalidates. */
+void dfs_files_pages_stale_from(struct dfs_files *files, struct files_node *node, uint64_t from);
+
 /* true: the pages of request->node are valid. Otherwise request->go is called when they are. */
 bool dfs_files_pages_are_valid(struct files_request *request);
 

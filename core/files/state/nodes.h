@@ -130,6 +130,10 @@ struct files_node {
     uint64_t pages;        /* its pages are valid for this value of `content` */
     uint64_t touched;      /* the value at which it last read or wrote any; 0: it has none */
     uint64_t invalidating; /* the value for which an invalidation is in progress; 0: none is */
+    /* The values of `content` after `since` and up to `until` have changed no byte below `from`. */
+    struct {
+        uint64_t since, until, from;
+    } tail;
     /* A write that waits for room is in the kernel's pages already. If they are dropped, reading them again waits. */
     struct {
         uint64_t from, to; /* equal: no write waits */

@@ -33,6 +33,7 @@ struct files_handle {
     bool is_released;
     bool is_fenced; /* it has lost a lock */
     struct files_reader *reader;
+    struct files_spans *spans;     /* calls/seek.c; one allocation, or NULL */
     struct files_listing *listing; /* of a folder */
 };
 

@@ -15,6 +15,8 @@
 #define RUN_SLICES_MIN 8
 /* Holes in a run are filled, but the run may grow only by this factor. */
 #define GROWTH_MAX 4
+/* Without dead bytes, as after interleaved writers, a rewrite only saves slices. So they may be this much smaller. */
+#define TIDY_FACTOR 4
 
 /* A client that has committed no batch for this long has given up the compaction. */
 #define AWAIT_NS (30 * DFS_SECONDS)
@@ -29,6 +31,7 @@ struct search {
     const struct meta_version *version;
     struct dfs_m_extents_page *page;
     bool is_whole;
+    bool is_tidy;     /* it is not whole, but uses all bytes of its blocks */
     struct use *dead; /* blocks of which the version uses less than half, in ascending order */
     uint32_t dead_count;
 };
@@ -80,6 +83,8 @@ bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_versi
     }
     if (meta_nodes_usable(meta) < meta_version_traits(meta, version).copies_wanted)
         return false; /* it would wait for a server to return */
+    if (debt->is_due && debt->session != upload->session && is_being_done(meta, debt, upload->session))
+        return false; /* that host is told about the new debt when it commits a batch */
     if (has_grown(meta, tree))
         *debt = (struct meta_debt){.is_due = true};
     else if (is_compaction || !debt->is_due || is_being_done(meta, debt, upload->session))
@@ -130,6 +135,7 @@ static void find_dead_blocks(struct search *search, struct meta_sums sums)
         used = 0;
     }
     search->dead = uses;
+    search->is_tidy = wasted == 0;
     if (wasted <= dfs_max(WINDOW * meta_fragment_bytes(search->meta), sums.data_bytes / 4 * 3))
         search->dead_count = 0;
 }
@@ -148,11 +154,12 @@ static bool judge(const struct search *search, const struct run *run)
     const struct dfs_meta *meta = search->meta;
     const uint64_t bytes = run->to - run->from;
     const uint32_t few = meta->config.bounds.fragments;
+    const uint64_t mean_min = meta_fragment_bytes(meta) / (search->is_tidy ? TIDY_FACTOR : 1);
     struct meta_slices slices = meta_slices_of(meta, search->version, run->from, run->to);
     struct meta_slice slice;
 
     if (meta_version_blocks(meta, search->version) > few && run->slices >= dfs_min(RUN_SLICES_MIN, few) &&
-        bytes < run->slices * meta_fragment_bytes(meta) && bytes <= GROWTH_MAX * run->data_bytes)
+        bytes < run->slices * mean_min && bytes <= GROWTH_MAX * run->data_bytes)
         return add_run(search, run);
     while (search->dead_count > 0 && meta_slices_next(&slices, &slice)) {
         if (bsearch(&(struct use){.block = slice.block}, search->dead, search->dead_count, sizeof *search->dead,

@@ -1,9 +1,9 @@
 /*
  * fragments.h - which ranges of a sliced version are worth rewriting, and when to look for them.
  *
- * A run of slices is rewritten when their mean length falls below meta_fragment_bytes(). A write adds at most two
- * slices, so compaction costs it at most twice that length. Blocks that are mostly dead are rewritten once the version
- * wastes three quarters of its size.
+ * A run of slices is rewritten when their mean length falls below meta_fragment_bytes(), or below a quarter of that if
+ * the version wastes nothing. A write adds at most two slices, so compaction costs it at most twice that length. Blocks
+ * that are mostly dead are rewritten once the version wastes three quarters of its size.
  *
  * Clients of protocol 5 can read a version that consists of whole blocks, so every batch leaves it that way: its runs
  * end between slices, and a page has only one of them, because a batch joins the spans of a page into one upload.
@@ -19,7 +19,8 @@ uint64_t meta_fragment_bytes(const struct dfs_meta *meta);
 struct meta_upload;
 
 /* Call this after a commit, with the file's newest version. Returns whether the committer should compact the file.
- * That stays due until its last batch is committed or a search finds nothing, so a later writer can take it over. */
+ * One host does so at a time. It stays due until its last batch is committed or a search finds nothing, so a later
+ * writer can take it over. */
 bool meta_fragments_are_due(const struct dfs_meta *meta, const struct meta_version *version,
                             const struct meta_upload *upload, bool is_compaction);
 

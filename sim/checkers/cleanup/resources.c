@@ -423,6 +423,8 @@ static void check_node_uses(struct recount *recount, const struct dfs_files *fil
         targets += weight(handle->target);
         EQUAL(handle->uses, 0);
     }
+    dfs_list_each(at, &files->compaction.deferred) references +=
+        weight(dfs_container_of(at, struct files_node, compacts));
     dfs_list_each(at, &files->locks_all)
     {
         const struct files_locks *locks = dfs_container_of(at, struct files_locks, link);

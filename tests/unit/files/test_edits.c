@@ -83,6 +83,32 @@ static void a_writer_follows_a_rename_and_does_not_bring_back_a_removed_file(voi
     assert_string_equal(host_get(ann, "moved"), "[NOT_FOUND]");
 }
 
+static void an_append_invalidates_only_from_the_old_end(void **state)
+{
+    struct host_file reader;
+    struct host_file appender;
+
+    (void)state;
+    assert_ok(host_put(ann, "log", "first"));
+    assert_ok(host_open(ann, "log", RIG_WRITES | RIG_APPENDS, &appender));
+    assert_ok(host_write(&appender, 0, " second", 7));
+    assert_ok(host_write(&appender, 0, " third", 6));
+    assert_ok(host_open(ann, "log", RIG_READS, &reader));
+    assert_int_equal(ann->stale_from, strlen("first"));
+    assert_ok(host_write(&appender, 0, " fourth", 7));
+    assert_int_equal(ann->stale_from, strlen("first second third"));
+    assert_ok(host_close(&appender));
+    assert_has_text(&reader, "first second third fourth");
+
+    assert_ok(host_open(bob, "log", RIG_WRITES, &appender));
+    assert_ok(host_write(&appender, 0, "F", 1));
+    assert_ok(host_close(&appender));
+    files_rig_pass(&r, 2 * DFS_SECONDS);
+    assert_ok(host_size(&reader, &(uint64_t){0}));
+    assert_int_equal(ann->stale_from, 0);
+    assert_ok(host_close(&reader));
+}
+
 static void a_reader_sees_edits_within_a_second(void **state)
 {
     (void)state;
@@ -261,6 +287,7 @@ int main(void)
         test(a_truncation_is_applied_on_top_of_the_other_commit),
         test_unstarted(concurrent_commits_lose_no_byte),
         test(a_writer_follows_a_rename_and_does_not_bring_back_a_removed_file),
+        test(an_append_invalidates_only_from_the_old_end),
         test(a_reader_sees_edits_within_a_second),
         test(appends_are_committed_by_time_and_follow_a_replacement),
         test(many_small_appends_make_few_blocks),
