@@ -99,6 +99,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                   *(test for script in ("round_trip", "move_journal", "mount")
                     for test in suite.real(script, "tsan", "soak/tsan/")),
                   suite.library("tsan", "thread", "soak/tsan/library")]),
+        "io-threads": ("data servers fail while I/O threads move large files, for TIME under each sanitizer",
+                       [dataclasses.replace(test, command=f"{test.command} --seconds {seconds} --seed {now}")
+                        for tree in ("tsan", "asan") for test in suite.real("io_threads", tree, f"soak/{tree}/")]),
         "coverage": ("the thresholds of line and branch coverage", one("coverage", "coverage/report", (), ("gcovr",))),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
         "upgrade": ("upgrades in every order",
@@ -137,7 +140,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                      [dataclasses.replace(test, waits=True) for test in
                       one("recovery", "DFS_RECOVERY_ROUNDS=20 python3 tests/real/recovery.py test_under_load")]),
         "files": ("open files on two hosts, five new seeds for each second of TIME",
-                  [test for name in ("random", "crowd") for test in
+                  [test for name in ("random", "crowd", "patterns") for test in
                    one(f"files/{name}", f"DFS_FILES_SEEDS={now}..{now + seconds * 5} "
                        f"build/ci/release/tests/unit/files/tests {name}", ("build/unit/files",))]),
         "sweep": ("random simulated clusters (the swarm) with new seeds, for TIME",
