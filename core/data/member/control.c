@@ -715,7 +715,8 @@ void data_on_cluster_map(struct data_control *control, struct data_peer *peer, c
         dfs_discovery_on_map(&control->discovery, in->body);
         return;
     }
-    if (is_meta && !is_member(control))
+    /* An invitation may have waited for its connection, and be older than the map that precedes JOINED. */
+    if (is_meta && !is_member(control) && (control->peer == NULL || !control->discovery.has_heard))
         dfs_discovery_on_hint(&control->discovery, in->body);
     data_peer_close(peer, is_meta ? DFS_OK : DFS_DENIED);
 }
