@@ -162,8 +162,22 @@ void meta_lost_forget(struct meta_node *node)
     node->lost->count = 0;
 }
 
+static bool is_any_joining(const struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
+
+        if (node->member.present && node->state != DFS_NODE_MAINTENANCE &&
+            (node->control.rejoin_asked || !node->member.inventory_done))
+            return true;
+    }
+    return false;
+}
+
 void meta_lost_recall(struct dfs_meta *meta)
 {
+    if (is_any_joining(meta))
+        return;
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         struct meta_node *node = meta_node_at(meta, (uint16_t)i);
         bool any = false;
@@ -177,5 +191,6 @@ void meta_lost_recall(struct dfs_meta *meta)
         meta_node_ask_rejoin(
             meta, node,
             "the data server must resend its list of blocks, so that orphaned blocks can be found and deleted");
+        return;
     }
 }

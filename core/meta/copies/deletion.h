@@ -74,7 +74,8 @@ void meta_lost_add(struct meta_node *node, uint64_t mark, uint64_t bytes);
 void meta_lost_take(struct meta_node *node, uint64_t mark, uint64_t bytes);
 void meta_lost_forget(struct meta_node *node); /* its next inventory counts anew */
 
-/* Asks data servers for a new inventory whose blocks have waited long enough: then they go. */
+/* Asks a data server whose blocks have waited long enough for a new inventory, after which they are deleted. A server
+ * takes no writes meanwhile, so only one is asked at a time. Call this again when an inventory is complete. */
 void meta_lost_recall(struct dfs_meta *meta);
 
 #endif

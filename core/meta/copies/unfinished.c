@@ -12,6 +12,7 @@ struct noted_copy {
     uint64_t incarnation; /* of its data server, which said so */
     uint16_t node;
     bool counted;
+    bool is_bad; /* no file may get it, but it is still on the disk */
 };
 
 struct noted {
@@ -119,6 +120,15 @@ void meta_unfinished_gone(struct dfs_meta *meta, const struct meta_node *node, c
         noted_free(meta, noted);
 }
 
+void meta_unfinished_bad(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_block_id *id)
+{
+    struct noted *noted = dfs_map_find(&meta->unfinished->by_id, id);
+    struct noted_copy *copy = noted == NULL ? NULL : copy_of(noted, node->index);
+
+    if (copy != NULL)
+        copy->is_bad = true;
+}
+
 bool meta_unfinished_may_go_on(const struct dfs_meta *meta, const struct dfs_id *file)
 {
     return may_come_back(meta) && is_earlier(meta, file) && meta_namespace_file(meta->ns, file) == NULL &&
@@ -142,7 +152,7 @@ void meta_unfinished_recall(struct dfs_meta *meta, struct meta_upload *upload, c
     for (uint32_t i = 0; noted != NULL && i < noted->count && placed->copies_count < upload->copies_wanted; i++) {
         const struct noted_copy *copy = &noted->copies[i];
 
-        if (!meta_nodes_is_present(meta, copy->node, copy->incarnation))
+        if (copy->is_bad || !meta_nodes_is_present(meta, copy->node, copy->incarnation))
             continue;
         copies[placed->copies_count] = (struct meta_placed_copy){.node = copy->node};
         meta_placed_stored(&copies[placed->copies_count++], copy->incarnation, 0, noted->length_bytes, NULL);
@@ -157,7 +167,7 @@ static void enter_others(struct dfs_meta *meta, const struct noted *noted)
     if (block == 0 || meta_blockmap_block(meta->map, block)->length_bytes != noted->length_bytes)
         return;
     for (const struct noted_copy *copy = noted->copies; copy < noted->copies + noted->count; copy++) {
-        if (meta_nodes_is_present(meta, copy->node, copy->incarnation) &&
+        if (!copy->is_bad && meta_nodes_is_present(meta, copy->node, copy->incarnation) &&
             meta_blockmap_find(meta->map, block, copy->node) == 0)
             meta_copy_here(meta, meta_node_at(meta, copy->node), block, 0);
     }
@@ -207,7 +217,7 @@ void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *
             continue;
         (void)meta_deletion_unowned(meta, &id.file, &mark, NULL);
         for (uint32_t k = 0; k < noted->count; k++) {
-            if (noted->copies[k].counted)
+            if (noted->copies[k].counted && !noted->copies[k].is_bad)
                 meta_lost_take(meta_node_at(meta, noted->copies[k].node), mark, noted->length_bytes);
         }
         enter_others(meta, noted);

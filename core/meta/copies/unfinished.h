@@ -26,8 +26,10 @@ void meta_unfinished_close(struct dfs_meta *meta);
  * clients have had time to come back and none did. */
 void meta_unfinished_note(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_block_id *id,
                           uint32_t length_bytes, bool counted);
-/* The data server no longer has the block, or has a bad one. */
+/* The data server no longer has the block. */
 void meta_unfinished_gone(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_block_id *id);
+/* Its replica is bad. It stays noted, so that it is deleted if the upload does not replace it. */
+void meta_unfinished_bad(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_block_id *id);
 
 /* May a client go on with the upload of this file, which an earlier epoch began? */
 bool meta_unfinished_may_go_on(const struct dfs_meta *meta, const struct dfs_id *file);

@@ -77,7 +77,7 @@ static void bad(struct dfs_meta *meta, struct meta_node *node, const struct repo
 
     if (reported->block == 0) {
         meta_upload_lost(meta, &reported->id, node->index, node->report.applied, why);
-        meta_unfinished_gone(meta, node, &reported->id);
+        meta_unfinished_bad(meta, node, &reported->id);
     } else if (reported->copy != 0 && reported->change->crc32c == DFS_BLOCK_LOST) {
         meta_rejected_confirm(meta, reported->copy);
         meta_block_changed(meta, reported->block);

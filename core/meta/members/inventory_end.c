@@ -3,6 +3,7 @@
  * leave the map, blocks that no file has are examined, and changes that came meanwhile are applied.
  */
 #include "core/base/minmax.h"
+#include "core/meta/copies/deletion.h"
 #include "core/meta/copies/rejected.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/scan.h"
@@ -48,6 +49,7 @@ static void complete(struct dfs_meta *meta, struct meta_node *node)
     node->inventory = NULL;
     meta_member_refresh(meta, node, "inventory_end");
     meta_rejected_resend(meta, node);
+    meta_lost_recall(meta);
 }
 
 bool meta_member_scan(struct dfs_meta *meta, struct meta_node *node)

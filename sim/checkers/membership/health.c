@@ -217,7 +217,9 @@ static void survey_block(void *arg, const struct sim_version *version, const str
 static void check_losses(struct sim_run *run, const struct dfs_m_health_done *health)
 {
     struct survey survey = {.run = run, .least = UINT32_MAX};
+    struct sim_host_set active; /* a member leaves it while it sends a new inventory */
 
+    (void)sim_copies_active(run, &active);
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         const struct sim_node *node = &run->cluster->data[i];
         const bool is_old = node->protocol != 0 && node->protocol < DFS_PROTOCOL_7;
@@ -225,7 +227,7 @@ static void check_losses(struct sim_run *run, const struct dfs_m_health_done *he
         if (is_unreachable(run, i))
             sim_host_set_add(&survey.unusable, i);
         if (SIM_EXEMPT(run, HEALTH_MEMBERSHIP,
-                       (sim_host_is_up(node->host) && !is_member(run, i)) ||
+                       (sim_host_is_up(node->host) && (!is_member(run, i) || !sim_host_set_has(&active, 2 + i))) ||
                            (is_old && sim_disk_is_unreadable(node->disk))))
             return;
     }
