@@ -2,6 +2,8 @@
  * until one of them has the newest state. If all refuse and the other servers are lost, it adds --force. */
 #include "sim/nemesis/nemesis_internal.h"
 
+#include "core/meta/server/server.h"
+
 #define LOOK_EVERY_NS (200 * DFS_MILLISECONDS)
 
 static void look(void *arg, struct sim_world *world);
@@ -101,18 +103,27 @@ static bool work_on(struct sim_nemesis *nemesis, struct sim_node *node)
     return false;
 }
 
+/* A server with a damaged checkpoint reports nothing to the others, but its own attempt shows that it is behind. */
+static bool is_silent_and_outdated(const struct sim_nemesis *nemesis)
+{
+    for (uint32_t i = 0; i < sim_cluster_metas(nemesis->run->cluster); i++) {
+        const struct dfs_meta *meta = sim_host_machine(sim_cluster_meta_node(nemesis->run->cluster, i)->host);
+
+        if ((nemesis->recovery.outdated >> i & 1) != 0 && meta != NULL && meta->phase == META_BOOTING)
+            return true;
+    }
+    return false;
+}
+
 /* No available server is left to try. Waits, or begins another round. Returns whether the operator gives up. */
 static bool end_round(struct sim_nemesis *nemesis)
 {
     struct sim_recovery *recovery = &nemesis->recovery;
     const uint32_t lost = count_down(nemesis, true);
-    /* A server with a damaged checkpoint reports nothing to the others, but its own attempt shows that it is behind. */
-    const bool is_one_left =
-        (uint32_t)__builtin_popcount(recovery->outdated) + 1 == sim_cluster_metas(nemesis->run->cluster);
 
     if (count_down(nemesis, false) > 0 || lost == sim_cluster_metas(nemesis->run->cluster))
         return false;
-    if (!recovery->has_missed && ((lost == 0 && !is_one_left) || recovery->forces))
+    if (!recovery->has_missed && ((lost == 0 && !is_silent_and_outdated(nemesis)) || recovery->forces))
         return true;
     /* --force on an outdated server would discard changes that another one has. */
     *recovery = (struct sim_recovery){.pending = recovery->pending,
