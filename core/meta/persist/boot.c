@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum boot_phase { BOOT_LISTING, BOOT_HEADS, BOOT_CHECKPOINT, BOOT_SEGMENTS, BOOT_MIRROR, BOOT_OPENING };
+enum boot_phase { BOOT_LISTING, BOOT_HEADS, BOOT_CHECKPOINT, BOOT_SEGMENTS, BOOT_NAMING, BOOT_MIRROR, BOOT_OPENING };
 
 /* Which start wrote a segment, by its first sector; epoch 0: not readable. */
 struct boot_segment {
@@ -403,9 +403,19 @@ static void shared_begin(struct dfs_meta *meta)
     if (boot->scan.epoch_seen > meta->epoch)
         meta->epoch = boot->scan.epoch_seen;
     meta->moves_local_journal = moves_to_shared(meta) && meta->journal->mirror.files_count == 0;
-    boot->phase = BOOT_MIRROR;
     boot->at = 0;
     boot->bytes = 0;
+    /* A third checkpoint means that the process ended before it had finished the newest. Its name may not be durable,
+     * and the leader trims the journal as soon as this server reports it. */
+    if (boot->checkpoints_count > 2) {
+        const struct dfs_disk_op op = {.verb = DFS_DISK_SYNC_DIR,
+                                       .token = META_DISK_TOKEN(META_DISK_BOOT, ++boot->reads)};
+
+        boot->phase = BOOT_NAMING;
+        meta->env.disk->submit(meta->env.ctx, &op);
+        return;
+    }
+    boot->phase = BOOT_MIRROR;
     mirror_next(meta);
 }
 
@@ -743,6 +753,8 @@ void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     if (done->status != DFS_OK) {
         if (boot->phase == BOOT_LISTING)
             meta_fail(meta, done->status, "cannot list the journal directory");
+        else if (boot->phase == BOOT_NAMING)
+            meta_fail(meta, done->status, "cannot sync the journal directory");
         else
             on_read_failed(meta, done->status);
         return;
@@ -764,6 +776,10 @@ void meta_boot_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
         return;
     case BOOT_SEGMENTS:
         on_segment(meta, boot->buf->bytes, count);
+        return;
+    case BOOT_NAMING:
+        boot->phase = BOOT_MIRROR;
+        mirror_next(meta);
         return;
     case BOOT_MIRROR:
         on_mirror(meta, boot->buf->bytes, count);
