@@ -51,6 +51,7 @@ static const struct machine_words machines[] = {
      "clients",
      {{"READING", "One or two data servers are sending the block."},
       {"PLANNING", "No known replica was readable, so the client queries the metadata server again."},
+      {"SHARING", "The read of an earlier extent also fetches the bytes of this one."},
       {"HELD", "The block has arrived and is waiting for earlier blocks."},
       {"DONE", "The block has been delivered to the application."},
       {"FAILED", "No replica could be read."}}},

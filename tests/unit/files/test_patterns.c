@@ -4,6 +4,7 @@
  */
 #include "tests/support/files_test.h"
 
+#include "core/base/assert.h"
 #include "core/base/minmax.h"
 #include "net_sim/prf.h"
 
@@ -112,6 +113,7 @@ static struct pattern pattern_draw(uint64_t room_bytes)
     const uint64_t run_bytes = pattern.record_bytes * pattern.run_records;
 
     pattern.stride_bytes = run_bytes + (draw(2) == 0 ? 0 : draw(8 * run_bytes));
+    DFS_ASSERT(pattern.stride_bytes > 0);
     pattern.runs = dfs_min((room_bytes - run_bytes) / pattern.stride_bytes + 1, RECORDS_MAX / pattern.run_records);
     return pattern;
 }
@@ -162,7 +164,7 @@ static void write_record(const struct host_file *file, uint64_t offset, uint64_t
 static void write_file(void)
 {
     const struct pattern pattern = pattern_draw(FILE_BYTES_MAX);
-    const uint64_t writers = 1 + draw(2);
+    const uint64_t writers = draw(2) == 0 ? 1 : 2;
     const uint64_t sync_every = draw(3) == 0 ? draw_size(1, 8) : UINT64_MAX;
     const bool has_header = writers == 1 && draw(2) == 0;
     const uint64_t written = pattern_records(&pattern) * pattern.record_bytes;
