@@ -137,8 +137,10 @@ static void a_server_keeps_up_with_a_leader_that_has_less_room(void **state)
     begin(0);
     const struct dfs_meta *meta = r.c.n.meta;
 
-    while (meta_servers_room(meta) < 2 * meta->servers->allowance.least_bytes)
+    while (meta_servers_room(meta) < 2 * meta->servers->allowance.least_bytes) {
+        assert_true(files < 1e7 * SCALE);
         (void)add_file();
+    }
     const uint64_t own = meta_checkpoint_batch(meta);
 
     report_as_leader(own - 1);
