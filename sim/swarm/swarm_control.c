@@ -114,6 +114,11 @@ static void slow_inventories(struct dice *dice)
     fault->by_ns = MS(roll(dice, 20, 150));
     cluster->settings.inventory_page = roll(dice, 1, 3);
     cluster->bounds.data_inventory_window = 1;
+    /* With a short queue, each of these inventories would delete only a few blocks, and the run would never settle. */
+    if (cluster->bounds.meta_removals_per_node < 64)
+        cluster->bounds.meta_removals_per_node = 64;
+    if (cluster->bounds.meta_strays < 64)
+        cluster->bounds.meta_strays = 64;
 }
 
 /* Never below the initial setting, for which the faults were planned. */
