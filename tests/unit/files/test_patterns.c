@@ -14,6 +14,7 @@
 #define FILE_BYTES_MAX (4096 * KIB)
 #define RECORDS_MAX 600
 #define HEADER_BYTES 4
+#define READ_BYTES (128 * KIB) /* the rig splits longer reads, as the kernel does */
 
 /* A sync of a small record may cause the rewriting of twice this much (core/meta/content/fragments.h). */
 #define FRAGMENT_BYTES (64 * KIB)
@@ -43,7 +44,7 @@ static struct {
     bool is_sealed;
     struct traffic traffic;
     uint8_t content[FILE_BYTES_MAX];
-    uint8_t found[128 * KIB];
+    uint8_t found[READ_BYTES];
     uint64_t size_bytes;
     uint64_t records; /* that were written */
     uint64_t writers;
@@ -241,7 +242,8 @@ static void read_file(const struct host_file *file)
     const uint64_t first_run = pattern.run_records * pattern.record_bytes;
     const uint64_t ahead = pattern.order == FORWARD || pattern.runs <= 3 ? 3 * wanted / 2 : wanted / 4 + 2 * first_run;
     const uint64_t whole = r.config.bounds.read_whole; /* a smaller file is read at once */
-    const uint64_t most = t.size_bytes <= whole ? needed_for(whole) : records * needed_for(0) + wanted + ahead;
+    const uint64_t reads = records * ((pattern.record_bytes + READ_BYTES - 1) / READ_BYTES);
+    const uint64_t most = t.size_bytes <= whole ? needed_for(whole) : reads * needed_for(0) + wanted + ahead;
 
     assert_at_most("bytes downloaded by the reader", t.traffic.received_bytes, most);
     assert_at_most("requests of the reader", t.traffic.requests,
