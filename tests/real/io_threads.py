@@ -9,6 +9,7 @@ from __future__ import annotations
 import argparse
 import concurrent.futures
 import glob
+import os
 import random
 import signal
 import sys
@@ -17,7 +18,7 @@ import time
 
 import harness
 from harness import Cluster, expect, wait_until
-from mount_rig import Mount, read, skip_without_fuse
+from mount_rig import Mount, read, skip_without_fuse, write
 
 COVERS = ["net_real/*", "apps/mount/calls.c"]
 
@@ -104,11 +105,15 @@ def run_with(transport: str, seconds: float, seed: int) -> None:
     print(transport, flush=True)
     config = [harness.NEVER_EVICTS, f"io_threads={THREADS}", f"data_transport={transport}", "trash_keep=5s"]
     with Cluster(data=4, config=config, faults=True) as cluster:
+        # libfuse does not free its copy of the mount point's name.
+        write(cluster.file("leaks"), b"leak:fuse_session_mount\n")
+        os.environ["LSAN_OPTIONS"] = f"suppressions={cluster.file('leaks')}:print_suppressions=0"
         try:
             with Mount(cluster, name="a") as a, Mount(cluster, name="b") as b:
                 exercise(cluster, [a, b], seconds, seed)
             cluster.good("local", "down", "--dir", cluster.dir)
         finally:
+            del os.environ["LSAN_OPTIONS"]
             for log in glob.glob(cluster.path("*.log")) + glob.glob(cluster.file("*.log")):
                 text = read(log).decode(errors="replace")
                 at = max(text.find(word) for word in ("Sanitizer", "runtime error:", "assertion failed"))
