@@ -58,7 +58,7 @@ struct files_reader {
     struct dfs_list segments;
     struct dfs_list waiting; /* reads */
     uint64_t run_from;       /* where the current run of forward reads has begun */
-    uint64_t next;           /* where it goes on */
+    uint64_t next;           /* where it continues */
     uint64_t consumed;       /* bytes that its reads have asked for; 0: there is no run */
     uint64_t window;
 };
