@@ -405,9 +405,9 @@ static void shared_begin(struct dfs_meta *meta)
     meta->moves_local_journal = moves_to_shared(meta) && meta->journal->mirror.files_count == 0;
     boot->at = 0;
     boot->bytes = 0;
-    /* A third checkpoint means that the process ended before it had finished the newest. Its name may not be durable,
-     * and the leader trims the journal as soon as this server reports it. */
-    if (boot->checkpoints_count > 2) {
+    /* The process may have ended before the checkpoint's name was durable, and the leader trims the journal as soon as
+     * this server reports the checkpoint. */
+    if (boot->loaded != 0) {
         const struct dfs_disk_op op = {.verb = DFS_DISK_SYNC_DIR,
                                        .token = META_DISK_TOKEN(META_DISK_BOOT, ++boot->reads)};
 
