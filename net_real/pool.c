@@ -182,11 +182,13 @@ static void *thread_main(void *argument)
             sleep_unlocked(pool, &self);
             continue;
         }
+        pool->running++;
         pool->slow_running += job->slow;
         pool->runnable_long -= is_long(job);
         unlock_and_wake(pool, has_work(pool) && (is_long(job) || pool->runnable_long > 0));
         job->run(job);
         pthread_mutex_lock(&pool->mutex);
+        pool->running--;
         pool->slow_running -= job->slow;
         if (!finish_job(pool, job))
             continue;
@@ -351,6 +353,17 @@ void dfs_pool_drain(struct dfs_pool *pool)
         if (!report(pool))
             uv_sleep(1);
     }
+}
+
+void dfs_pool_wait_idle(struct dfs_pool *pool)
+{
+    pthread_mutex_lock(&pool->mutex);
+    while (pool->running > 0 || has_work(pool)) {
+        pthread_mutex_unlock(&pool->mutex);
+        uv_sleep(1);
+        pthread_mutex_lock(&pool->mutex);
+    }
+    pthread_mutex_unlock(&pool->mutex);
 }
 
 void dfs_pool_close(struct dfs_pool *pool)

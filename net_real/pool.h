@@ -53,6 +53,7 @@ struct dfs_pool {
     struct dfs_list sleepers; /* the last thread to fall asleep is woken first, because its caches are warm */
     pthread_t *threads;
     unsigned thread_count;
+    unsigned running;
     unsigned slow_running;
     bool slow_next;
     struct dfs_list runnable;
@@ -90,6 +91,9 @@ void dfs_pool_complete(struct dfs_pool *pool, struct dfs_pool_job *job);
 
 /* Waits until all jobs have run, and reports each with done(), which may submit more. */
 void dfs_pool_drain(struct dfs_pool *pool);
+
+/* Any thread: waits until no job runs or is ready to. It reports none. Not for pools with brief jobs. */
+void dfs_pool_wait_idle(struct dfs_pool *pool);
 
 /* Drains, ends the threads and closes the handle, for which the loop must run once more. */
 void dfs_pool_close(struct dfs_pool *pool);

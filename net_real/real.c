@@ -205,6 +205,42 @@ static void verb_finish(void *ctx, uint64_t sink, bool commit, uint64_t token)
     dfs_local_finish(&real->local, sink, commit, token);
 }
 
+struct machine_job {
+    struct dfs_real *real;
+    void (*work)(void *job);
+    void *job;
+    uint64_t token;
+};
+
+static void machine_job_run(void *ctx)
+{
+    const struct machine_job *job = ctx;
+
+    job->work(job->job);
+}
+
+static void machine_job_done(void *ctx)
+{
+    struct machine_job *job = ctx;
+    struct dfs_event event = {.kind = DFS_EV_SOURCE, .local = {.token = job->token, .status = DFS_OK}};
+
+    dfs_real_deliver(job->real, &event);
+    dfs_free(job);
+}
+
+static bool verb_offload(void *ctx, void (*work)(void *job), void *job, size_t bytes, uint64_t token)
+{
+    struct dfs_real *real = ctx;
+
+    if (bytes < DFS_REAL_LOAN_BYTES_MIN || !dfs_real_has_io_threads(real))
+        return false;
+    struct machine_job *made = dfs_alloc(sizeof *made);
+
+    *made = (struct machine_job){.real = real, .work = work, .job = job, .token = token};
+    dfs_real_offload(real, machine_job_run, machine_job_done, made);
+    return true;
+}
+
 static void verb_answer(void *ctx, uint64_t command, const void *result)
 {
     struct dfs_real *real = ctx;
@@ -242,7 +278,7 @@ static const struct dfs_net_ops net_ops = {
 static const struct dfs_disk_ops disk_ops = {.submit = verb_submit};
 static const struct dfs_log_ops log_ops = {.submit = verb_log};
 static const struct dfs_local_ops local_ops = {
-    .pull = verb_pull, .push = verb_push, .finish = verb_finish, .answer = verb_answer};
+    .pull = verb_pull, .push = verb_push, .finish = verb_finish, .offload = verb_offload, .answer = verb_answer};
 static const struct dfs_rng_ops rng_ops = {.random = verb_random};
 static const struct dfs_trace_ops trace_ops = {.trace = verb_trace};
 
@@ -354,6 +390,12 @@ void dfs_real_offload(struct dfs_real *real, void (*work)(void *ctx), void (*don
     DFS_ASSERT(dfs_real_has_io_threads(real));
     *offload = (struct offload){{.run = offload_run, .done = offload_done}, real, work, done, ctx};
     dfs_pool_submit(&real->io, &offload->job, NULL, NULL);
+}
+
+void dfs_real_wait_for_io_threads(struct dfs_real *real)
+{
+    if (real->io_open)
+        dfs_pool_wait_idle(&real->io);
 }
 
 /* Calls from other threads ------------------------------------------------------------------------------------------ */

@@ -179,6 +179,9 @@ bool dfs_real_has_io_threads(const struct dfs_real *real);
  * both. `work` must not block for long. `done` may release buffers of the machine. */
 void dfs_real_offload(struct dfs_real *real, void (*work)(void *ctx), void (*done)(void *ctx), void *ctx);
 
+/* Any thread: returns when the I/O threads are idle. They stay so until the loop runs again. */
+void dfs_real_wait_for_io_threads(struct dfs_real *real);
+
 /* Any thread: calls `function(ctx)` on the loop's thread, outside any step. dfs_real_end makes the calls that are left
  * when the loop ends, so that `ctx` can always be freed in `function`; their events are dropped. */
 void dfs_real_call(struct dfs_real *real, void (*function)(void *ctx), void *ctx);

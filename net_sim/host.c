@@ -175,7 +175,9 @@ struct sim_host *sim_host_add(struct sim_world *world, const char *name, const s
         .ctx = host,
         .net = &sim_net_ops,
         .disk = options->disk != NULL ? &sim_disk_ops : NULL,
-        .local = options->local != NULL ? &sim_local_env_ops : NULL,
+        .local = options->local == NULL ? NULL
+                 : options->has_threads ? &sim_local_env_ops_with_threads
+                                        : &sim_local_env_ops,
         .rng = &rng_ops,
         .trace = world->options.stays ? &trace_ops_stays : &trace_ops,
     };

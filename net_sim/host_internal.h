@@ -24,7 +24,7 @@ struct sim_command {
 
 struct sim_local_pending {
     struct sim_item item;
-    enum { SIM_LOCAL_PULL, SIM_LOCAL_PUSH, SIM_LOCAL_FINISH } verb;
+    enum { SIM_LOCAL_PULL, SIM_LOCAL_PUSH, SIM_LOCAL_FINISH, SIM_LOCAL_WORK } verb;
     uint32_t life;
     uint64_t file;
     uint64_t offset;
@@ -32,6 +32,8 @@ struct sim_local_pending {
     struct dfs_buf *buf;
     size_t buf_offset;
     size_t count;
+    void (*work)(void *job);
+    void *job;
     bool commit;
     uint8_t pool_class;
 };
@@ -156,6 +158,7 @@ void sim_log_free(struct sim_log *log);
 /* Local files ------------------------------------------------------------------------------------------------------ */
 
 extern const struct dfs_local_ops sim_local_env_ops;
+extern const struct dfs_local_ops sim_local_env_ops_with_threads;
 
 void sim_local_on_done(struct sim_world *world, struct sim_local_pending *pending);
 void sim_local_item_drop(struct sim_world *world, struct sim_item *item);

@@ -3,7 +3,7 @@
  */
 #include "net_sim/host_internal.h"
 
-static void submit(struct sim_host *host, const struct sim_local_pending *wanted)
+static void submit(struct sim_host *host, const struct sim_local_pending *wanted, dfs_duration_ns slowness)
 {
     struct sim_world *world = host->world;
     uint8_t pool_class;
@@ -15,7 +15,7 @@ static void submit(struct sim_host *host, const struct sim_local_pending *wanted
     pending->life = host->life;
     pending->pool_class = pool_class;
     sim_trace_mix(world, pending->token ^ pending->file << 32, pending->offset << 8 | pending->verb);
-    sim_push(world, &pending->item, world->now + sim_in_range(draw, world->options.local_latency));
+    sim_push(world, &pending->item, world->now + slowness * sim_in_range(draw, world->options.local_latency));
 }
 
 static void env_pull(void *ctx, uint64_t source, uint64_t offset, struct dfs_buf *buf, size_t buf_offset, size_t length,
@@ -31,7 +31,7 @@ static void env_pull(void *ctx, uint64_t source, uint64_t offset, struct dfs_buf
         .count = length,
     };
 
-    submit(ctx, &pending);
+    submit(ctx, &pending, 1);
 }
 
 static void env_push(void *ctx, uint64_t sink, uint64_t offset, struct dfs_buf *buf, size_t buf_offset, size_t length,
@@ -47,14 +47,28 @@ static void env_push(void *ctx, uint64_t sink, uint64_t offset, struct dfs_buf *
         .count = length,
     };
 
-    submit(ctx, &pending);
+    submit(ctx, &pending, 1);
 }
 
 static void env_finish(void *ctx, uint64_t sink, bool commit, uint64_t token)
 {
     const struct sim_local_pending pending = {.verb = SIM_LOCAL_FINISH, .file = sink, .token = token, .commit = commit};
 
-    submit(ctx, &pending);
+    submit(ctx, &pending, 1);
+}
+
+/* A real host refuses small jobs. Refusing some of any size mixes both ways within one block. */
+static bool env_offload(void *ctx, void (*work)(void *job), void *job, size_t bytes, uint64_t token)
+{
+    struct sim_host *host = ctx;
+    const struct sim_local_pending pending = {.verb = SIM_LOCAL_WORK, .token = token, .work = work, .job = job};
+    const uint64_t draw = sim_draw(host->world, host->key, SIM_DRAW_LOCAL, ++host->local_number) % 4;
+
+    (void)bytes;
+    if (draw == 0)
+        return false;
+    submit(host, &pending, draw == 1 ? 100 : 1); /* a thread that was not scheduled is overtaken */
+    return true;
 }
 
 static void env_answer(void *ctx, uint64_t command, const void *result)
@@ -67,6 +81,8 @@ static void env_answer(void *ctx, uint64_t command, const void *result)
 
 const struct dfs_local_ops sim_local_env_ops = {
     .pull = env_pull, .push = env_push, .finish = env_finish, .answer = env_answer};
+const struct dfs_local_ops sim_local_env_ops_with_threads = {
+    .pull = env_pull, .push = env_push, .finish = env_finish, .offload = env_offload, .answer = env_answer};
 
 static void pending_free(struct sim_world *world, struct sim_local_pending *pending)
 {
@@ -106,6 +122,10 @@ void sim_local_on_done(struct sim_world *world, struct sim_local_pending *pendin
     case SIM_LOCAL_FINISH:
         event.local.finished = true;
         event.local.status = host->local->finish(host->local_arg, pending->file, pending->commit);
+        break;
+    case SIM_LOCAL_WORK:
+        event.kind = DFS_EV_SOURCE;
+        pending->work(pending->job);
         break;
     }
     pending_free(world, pending);

@@ -159,6 +159,7 @@ struct sim_host_options {
     struct sim_disk *disk;             /* NULL: none */
     const struct sim_local_ops *local; /* NULL: none */
     void *local_arg;
+    bool has_threads; /* accepts most of the work that its machine offers, and finishes it in a seeded order */
     uint64_t port_bytes_per_second; /* 0: as the world's options say */
     uint32_t zone;                  /* from 1; 0: in none, so its way to others passes no uplink of its own */
     uint32_t site;                  /* from 0, below SIM_SITES_MAX */

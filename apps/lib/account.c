@@ -168,6 +168,7 @@ void lib_account_host(const struct lib_account *account, struct dfs_real_config 
     host->clear_bulk = dfs_config_clear_bulk(&profile->settings);
     host->follows_transport = !profile->has_transport;
     host->connect_ms = dfs_config_connect_ms(&profile->settings);
+    host->io_threads = dfs_config_io_threads(&profile->settings);
 }
 
 static enum dfs_status refuse_address(struct dfs_fault *ret_fault, enum dfs_status status, const char *key,

@@ -104,7 +104,13 @@ static void stop_threads(void)
     while (entered > own && pthread_cond_clockwait(&left, &mutex, CLOCK_MONOTONIC, &until) == 0) {
         /* another thread has left */
     }
-    dfs_list_each(at, &connections) lib_stage_clear(dfs_container_of(at, struct dfs, link)->stage);
+    dfs_list_each(at, &connections)
+    {
+        const struct dfs *dfs = dfs_container_of(at, struct dfs, link);
+
+        dfs_real_wait_for_io_threads(dfs->real); /* they use OpenSSL too */
+        lib_stage_clear(dfs->stage);
+    }
     (void)pthread_mutex_unlock(&mutex);
 }
 

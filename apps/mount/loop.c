@@ -333,7 +333,6 @@ static int make_host(struct mount *mount, const struct lib_account *account)
     dfs_real_config_init(&host);
     lib_account_host(account, &host);
     host.disk_directory = mount->stage.folder;
-    host.io_threads = dfs_config_io_threads(&account->profile.settings);
     host.ctx = mount;
     host.answer = mount_on_answer;
     host.log = on_log;

@@ -202,7 +202,6 @@ void dfs_client_free(struct dfs_client *client)
     dfs_links_close(&client->links);
     dfs_client_clock_close(&client->clock);
     dfs_client_budget_close(&client->budget);
-    dfs_tagger_close(&client->tagger);
     dfs_free(client);
 }
 

@@ -14,7 +14,6 @@
 #ifndef DFS_CORE_CLIENT_CLIENT_INTERNAL_H
 #define DFS_CORE_CLIENT_CLIENT_INTERNAL_H
 
-#include "core/base/tag.h"
 #include "core/client/budget.h"
 #include "core/client/command.h"
 #include "core/client/identity.h"
@@ -38,7 +37,6 @@ struct dfs_client {
     struct client_spares spares;
     struct client_nodes nodes;
     struct client_plan_cache plans;
-    struct dfs_tagger tagger;
     const char *warning;  /* static text; NULL: none so far */
     bool stores_unsealed; /* the newest PUT got no key, and the warning was traced */
 };

@@ -96,9 +96,20 @@ size_t dfs_client_get_block_cost(const struct client_get *get, const struct clie
 
 /* Readers ----------------------------------------------------------------------------------------------------------------------- */
 
+static bool reader_is_active(const struct client_reader *reader)
+{
+    return reader->stream != NULL || !dfs_list_empty(&reader->frames);
+}
+
 /* Takes the reader off its stream, if it has one. The rest that the server sends is dropped; if that is much, the connection is closed. */
 static void reader_leave(struct client_reader *reader)
 {
+    struct dfs_list *at;
+
+    dfs_client_local_leave(&reader->works);
+    while ((at = dfs_list_pop(&reader->frames)) != NULL)
+        dfs_client_frame_unref(dfs_container_of(at, struct client_frame, link));
+    reader->failure = DFS_OK;
     if (reader->stream != NULL) {
         const uint32_t waste = client_of(reader->block)->config.bounds.waste;
 
@@ -118,7 +129,7 @@ static uint32_t readers_count(const struct client_get_block *block)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < DFS_CLIENT_MOST_streams; i++)
-        count += block->readers[i].stream != NULL;
+        count += reader_is_active(&block->readers[i]);
     return count;
 }
 
@@ -208,7 +219,7 @@ static void reader_open(struct client_get_block *block, struct client_reader *re
                                        .length_bytes = block->read_to - from,
                                        .in_tls = in_tls};
 
-    DFS_ASSERT(reader->stream == NULL && from < block->read_to);
+    DFS_ASSERT(!reader_is_active(reader) && from < block->read_to);
     block->replicas_tried |= 1u << replica;
     block->serial = client_of(block)->identity.serial;
     reader->block = block;
@@ -293,7 +304,7 @@ static void block_free(struct client_get_block *block)
     dfs_buf_unref(block->share);
     drop_held(block);
     readers_leave(block);
-    dfs_seal_free(block->seal);
+    dfs_wipe(&block->seal_key, sizeof block->seal_key);
     dfs_client_request_stop(&block->plan);
     dfs_client_timer_stop(&block->timer);
     dfs_list_remove(&block->link);
@@ -454,7 +465,7 @@ static void reader_failed(struct client_reader *reader, enum dfs_status status, 
     const struct dfs_w_replica *replica = &block->granted.replicas[reader->replica];
     char host[DFS_HOST_TEXT_BYTES];
 
-    DFS_ASSERT(status != DFS_OK && reader->stream == NULL);
+    DFS_ASSERT(status != DFS_OK && !reader_is_active(reader));
     dfs_client_plans_forget(&client->plans, &block->get->file);
     block->worst = status;
     dfs_client_say(block->worst_words, "data server at %s: %.250s", dfs_addr_text(&replica->addr, host), words);
@@ -482,36 +493,10 @@ static void reader_failed(struct client_reader *reader, enum dfs_status status, 
 
 /* Data ------------------------------------------------------------------------------------------------------------------------------- */
 
-/* Verifies a frame chunk by chunk. *ret_crc is the checksum of the whole frame. */
-static bool frame_is_good(const struct dfs_m_block_data *m, const struct dfs_buf *buf, uint32_t *ret_crc)
-{
-    uint32_t offset = m->offset;
-    size_t at = 0;
-    uint32_t pieces = 0;
-    uint32_t whole = 0;
-
-    while (at < buf->count) {
-        const size_t to_chunk = DFS_CHUNK_BYTES - offset % DFS_CHUNK_BYTES;
-        const size_t bytes = buf->count - at < to_chunk ? buf->count - at : to_chunk;
-
-        if (pieces >= m->crcs_count)
-            return false;
-        const uint32_t crc = dfs_crc32c(0, buf->bytes + at, bytes);
-
-        if (crc != m->crcs[pieces++].crc32c)
-            return false;
-        whole = pieces == 1 ? crc : dfs_crc32c_combine(whole, crc, bytes);
-        at += bytes;
-        offset += (uint32_t)bytes;
-    }
-    *ret_crc = whole;
-    return pieces == m->crcs_count;
-}
-
 /* How many bytes of the file the first `stored` ones of the block are: whole chunks, or all. */
 static uint32_t plain_bytes(const struct client_get_block *block, uint32_t stored)
 {
-    return block->seal != NULL ? dfs_seal_plain_bytes(stored) : stored;
+    return block->is_sealed ? dfs_seal_plain_bytes(stored) : stored;
 }
 
 /* Bytes from..to of the block stand in `buf` at `at`. Pushes the wanted part of them to the sink, or holds it until it is the block's turn. */
@@ -634,54 +619,101 @@ static void frame_is_wrong(struct client_reader *reader, bool stays_closed)
                   "block_data");
 }
 
+/* Delivers what no other server has sent of a verified frame. */
+static void use_frame(struct client_reader *reader, const struct client_frame *frame)
+{
+    struct client_get_block *block = reader->block;
+    const struct dfs_w_replica *server = &block->granted.replicas[reader->replica];
+    const uint32_t end = frame->offset + frame->bytes;
+
+    DFS_ASSERT(frame->offset <= block->next);
+    if (end <= block->next)
+        return;
+    const uint32_t crc = dfs_client_frame_crc(frame, block->next - frame->offset);
+    const uint32_t from = plain_bytes(block, block->next);
+    const uint32_t skip = from - plain_bytes(block, frame->offset);
+
+    if (block->next == block->read_from)
+        block->source = *server;
+    else if (!dfs_id_equal(&block->source.node, &server->node))
+        block->mixed = true;
+    block->crc = block->next == block->read_from ? crc : dfs_crc32c_combine(block->crc, crc, end - block->next);
+    if (block->surplus != NULL)
+        dfs_client_surplus_fill(block->surplus, frame->buf->bytes + skip, from, plain_bytes(block, end));
+    deliver(block, frame->buf, skip, from, plain_bytes(block, end));
+    block->next = end;
+    dfs_client_command_progress(&block->get->base);
+}
+
+/* Uses the reader's frames as far as they are verified. May end the command. */
+static void take_frames(struct client_reader *reader)
+{
+    struct client_get_block *block = reader->block;
+    struct dfs_list *at;
+
+    while ((at = dfs_list_first(&reader->frames)) != NULL) {
+        struct client_frame *frame = dfs_container_of(at, struct client_frame, link);
+
+        if (frame->is_working)
+            return;
+        if (frame->verdict != CLIENT_FRAME_GOOD) {
+            frame_is_wrong(reader, frame->verdict == CLIENT_FRAME_BAD_SEAL);
+            return;
+        }
+        dfs_list_remove(at);
+        use_frame(reader, frame);
+        dfs_client_frame_unref(frame);
+        if (block->next == block->read_to) {
+            block_complete(block);
+            return;
+        }
+    }
+    const enum dfs_status failure = reader->failure;
+
+    reader->failure = DFS_OK;
+    if (failure != DFS_OK)
+        reader_failed(reader, failure, reader->failure_words, reader->failure_why);
+}
+
+static void on_verified(void *user, struct client_transfer *transfer, const struct dfs_event *event)
+{
+    (void)transfer;
+    (void)event;
+    take_frames(user);
+}
+
 static void on_data(struct client_reader *reader, const struct dfs_m_block_data *m, struct dfs_buf *buf)
 {
     struct client_get_block *block = reader->block;
     /* Data servers before protocol 6 begin at the start of the chunk. */
     const uint32_t from = !reader->has_begun && m->offset == chunk_down(reader->at) ? m->offset : reader->at;
-    uint32_t crc = 0;
 
     reader->has_begun = true;
     if (buf == NULL || buf->count == 0 || m->offset != from || buf->count > block->read_to - from ||
-        (block->seal != NULL && buf->count % DFS_CHUNK_BYTES != 0 && buf->count < block->read_to - from)) {
+        (block->is_sealed && buf->count % DFS_CHUNK_BYTES != 0 && buf->count < block->read_to - from)) {
         dfs_buf_unref(buf);
         dfs_client_node_fail(reader->stream->node, DFS_BAD_REQUEST,
                              "the server sent a different byte range than requested");
         return;
     }
-    if (!frame_is_good(m, buf, &crc)) {
-        dfs_buf_unref(buf);
-        frame_is_wrong(reader, false);
-        return;
-    }
-    reader->at = from + (uint32_t)buf->count;
-    if (reader->at > block->next) {
-        const uint32_t fresh = reader->at - block->next;
-        const size_t skip = buf->count - fresh;
+    struct client_frame *frame = dfs_client_frame_new(buf, from, block->is_sealed ? &block->seal_key : NULL);
 
-        if (skip > 0)
-            crc = dfs_crc32c(0, buf->bytes + skip, fresh);
-        if (block->seal != NULL &&
-            !dfs_seal_open(block->seal, block->next / DFS_CHUNK_BYTES, buf->bytes + skip, fresh)) {
-            dfs_buf_unref(buf);
-            frame_is_wrong(reader, true);
-            return;
-        }
-        if (block->next == block->read_from)
-            block->source = block->granted.replicas[reader->replica];
-        else if (!dfs_id_equal(&block->source.node, &block->granted.replicas[reader->replica].node))
-            block->mixed = true;
-        block->crc = block->next == block->read_from ? crc : dfs_crc32c_combine(block->crc, crc, fresh);
-        if (block->surplus != NULL)
-            dfs_client_surplus_fill(block->surplus, buf->bytes + skip, plain_bytes(block, block->next),
-                                    plain_bytes(block, reader->at));
-        deliver(block, buf, skip, plain_bytes(block, block->next), plain_bytes(block, reader->at));
-        block->next = reader->at;
-        dfs_client_command_progress(&block->get->base);
-    }
+    reader->at = from + (uint32_t)buf->count;
     dfs_buf_unref(buf);
-    if (block->next == block->read_to)
-        block_complete(block);
+    dfs_list_push(&reader->frames, &frame->link);
+    dfs_client_frame_open(frame, &reader->works, m);
+    take_frames(reader);
+}
+
+/* The frames before a failure still count: the other replicas may be damaged just there. May end the command. */
+static void stream_ended(struct client_reader *reader, enum dfs_status status, const char *words, const char *why)
+{
+    dfs_client_say(reader->failure_words, "%s", words);
+    reader->failure = status;
+    reader->failure_why = why;
+    dfs_client_stream_close(reader->stream);
+    reader->stream = NULL;
+    take_frames(reader);
 }
 
 static void on_message(struct client_stream *stream, const struct dfs_incoming *in)
@@ -696,14 +728,9 @@ static void on_message(struct client_stream *stream, const struct dfs_incoming *
     }
     dfs_buf_unref(in->bulk);
     if (dfs_client_is_status(in, &answer) && answer.status != DFS_OK) {
-        dfs_client_stream_close(stream);
-        reader->stream = NULL;
-        reader_failed(reader, answer.status, answer.words, "status");
-    } else if (in->number == DFS_MSG_BLOCK_END && end->status != DFS_OK) {
-        dfs_client_stream_close(stream);
-        reader->stream = NULL;
-        reader_failed(reader, (enum dfs_status)end->status, dfs_status_words((enum dfs_status)end->status),
-                      "block_end");
+        stream_ended(reader, answer.status, answer.words, "status");
+    } else if (in->number == DFS_MSG_BLOCK_END && (end->status != DFS_OK || reader->at == reader->block->read_to)) {
+        stream_ended(reader, (enum dfs_status)end->status, dfs_status_words((enum dfs_status)end->status), "block_end");
     } else { /* the end before the last byte, or another message */
         dfs_client_node_fail(stream->node, DFS_BAD_REQUEST,
                              "unexpected response to a block read; check that the dfs versions are compatible");
@@ -718,11 +745,7 @@ static void on_sent(struct client_stream *stream)
 
 static void on_lost(struct client_stream *stream, enum dfs_status status, const char *words)
 {
-    struct client_reader *reader = stream->owner;
-
-    dfs_client_stream_close(stream);
-    reader->stream = NULL;
-    reader_failed(reader, status, words, status == DFS_TIMEOUT ? "timeout" : "closed");
+    stream_ended(stream->owner, status, words, status == DFS_TIMEOUT ? "timeout" : "closed");
 }
 
 /* A fresh plan ----------------------------------------------------------------------------------------------------------------------- */
@@ -830,7 +853,7 @@ static void set_timer(struct client_get_block *block)
 
 static void hedge(struct client_get_block *block)
 {
-    struct client_reader *free_reader = block->readers[0].stream == NULL ? &block->readers[0] : &block->readers[1];
+    struct client_reader *free_reader = &block->readers[reader_is_active(&block->readers[0])];
     uint32_t replica = 0;
 
     dfs_client_plans_forget(&client_of(block)->plans, &block->get->file); /* the server may have been evicted */
@@ -902,6 +925,10 @@ static struct client_get_block *block_new(struct client_get *get, const struct c
     block->want_to = want->slice.skip + want->slice.length;
     block->has_slot = true;
     dfs_list_init(&block->held);
+    for (uint32_t i = 0; i < DFS_CLIENT_MOST_streams; i++) {
+        dfs_list_init(&block->readers[i].frames);
+        dfs_client_local_init(&block->readers[i].works, &client->transfers, &block->readers[i], on_verified);
+    }
     dfs_client_timer_init(&block->timer, &client->clock, on_timer);
     dfs_client_request_init(&block->plan, &client->session, &get->base, plan_send, plan_answered);
     dfs_list_push(&get->running, &block->link);
@@ -915,14 +942,14 @@ static void range_choose(struct client_get_block *block, const struct client_wan
 
     block->read_from = block->want_from;
     block->read_to = want->reach;
-    if (block->seal != NULL || (get->use == DFS_GET_DOWNLOAD && !get->is_sliced))
-        read_part(block->seal != NULL, block->length, &block->read_from, &block->read_to);
+    if (block->is_sealed || (get->use == DFS_GET_DOWNLOAD && !get->is_sliced))
+        read_part(block->is_sealed, block->length, &block->read_from, &block->read_to);
     block->next = block->read_from;
     const uint32_t to = plain_bytes(block, block->read_to);
 
     if (to > block->want_to && get->is_sliced && want->slice.offset + want->slice.length < get->end)
         block->surplus = dfs_client_surplus_new(&get->surpluses, &want->planned->grant.block, block->want_to, to);
-    if (block->surplus == NULL && block->seal == NULL && get->is_sliced)
+    if (block->surplus == NULL && !block->is_sealed && get->is_sliced)
         block->read_to = block->want_to;
 }
 
@@ -933,13 +960,9 @@ void dfs_client_get_block_start(struct client_get *get, const struct client_want
     block->phase = CLIENT_GET_BLOCK_READING;
     block->crc_wanted = want->planned->crc32c;
     block->through = through;
-    if (want->seal != NULL) {
-        struct dfs_key key;
-
-        memcpy(key.bytes, want->seal->key, sizeof key.bytes);
-        block->seal = dfs_seal_new(&key);
-        dfs_wipe(&key, sizeof key);
-    }
+    block->is_sealed = want->seal != NULL;
+    if (block->is_sealed)
+        memcpy(block->seal_key.bytes, want->seal->key, sizeof block->seal_key.bytes);
     range_choose(block, want);
     dfs_client_grant_copy(&want->planned->grant, &block->granted);
     block->lost = want->planned->lost != 0;

@@ -30,6 +30,13 @@ struct client_reader {
     bool has_begun;               /* a frame has arrived */
     bool is_exposed;   /* an attacker on the path can change its bytes: they come outside TLS, without tags */
     bool stays_closed; /* it has failed because its copy does not open */
+
+    /* The host may verify frames in any order. They are used in order, and so is a failure that came after them. */
+    struct dfs_list frames;
+    struct client_local works;
+    enum dfs_status failure; /* OK: none */
+    const char *failure_why;
+    char failure_words[CLIENT_WORDS_BYTES];
 };
 
 struct client_get_block {
@@ -39,7 +46,8 @@ struct client_get_block {
     uint32_t index;
     uint64_t offset; /* of want_from in the file */
     uint32_t length;
-    struct dfs_seal *seal; /* NULL: the block is not sealed */
+    bool is_sealed;
+    struct dfs_key seal_key;
     uint32_t crc_wanted;
     size_t reserved;           /* of the client's memory */
     bool has_slot;             /* and its memory; not while it waits for a plan */

@@ -17,6 +17,7 @@ void dfs_client_transfers_close(struct client_transfers *transfers)
     for (uint32_t i = 0; i < transfers->slots_count; i++) {
         DFS_ASSERT(transfers->slots[i]->owner == NULL);
         dfs_buf_unref(transfers->slots[i]->buf);
+        dfs_client_frame_unref(transfers->slots[i]->frame);
         dfs_free(transfers->slots[i]);
     }
     dfs_free(transfers->slots);
@@ -68,6 +69,8 @@ static void slot_give(struct client_transfers *transfers, struct client_transfer
 {
     dfs_buf_unref(transfer->buf);
     transfer->buf = NULL;
+    dfs_client_frame_unref(transfer->frame);
+    transfer->frame = NULL;
     transfer->owner = NULL;
     transfer->busy = false;
     transfer->next_free = transfers->free;
@@ -112,6 +115,27 @@ void dfs_client_finish(struct client_local *local, uint64_t sink, bool commit)
     env->local->finish(env->ctx, sink, commit, token);
 }
 
+bool dfs_client_offload(struct client_local *local, struct client_frame *frame, void (*work)(void *frame))
+{
+    struct client_transfers *transfers = local->transfers;
+    const struct dfs_env *env = transfers->env;
+
+    if (env->local->offload == NULL)
+        return false;
+    const uint64_t token = transfer_start(local, NULL, 0);
+    struct client_transfer *transfer = transfers->slots[(uint32_t)token];
+
+    if (!env->local->offload(env->ctx, work, frame, frame->bytes, token)) {
+        dfs_list_remove(&transfer->link);
+        slot_give(transfers, transfer);
+        return false;
+    }
+    transfer->frame = frame;
+    frame->references++;
+    frame->is_working = true;
+    return true;
+}
+
 void dfs_client_transfers_on_event(struct client_transfers *transfers, const struct dfs_event *event)
 {
     const uint32_t slot = (uint32_t)event->local.token;
@@ -124,6 +148,8 @@ void dfs_client_transfers_on_event(struct client_transfers *transfers, const str
     if (!transfer->busy || transfer->generation != generation)
         return;
     dfs_list_remove(&transfer->link);
+    if (transfer->frame != NULL)
+        transfer->frame->is_working = false;
     if (transfer->owner != NULL)
         transfer->owner->done(transfer->owner->user, transfer, event);
     slot_give(transfers, transfer);

@@ -1,5 +1,5 @@
 /*
- * local.h - reads of sources and writes to sinks that the host has not finished yet.
+ * local.h - reads of sources, writes to sinks and work on frames that the host has not finished yet.
  *
  * A transfer keeps its buffer until the host answers, even if its owner has left: the host reads or writes that memory.
  */
@@ -7,6 +7,7 @@
 #define DFS_CORE_CLIENT_LOCAL_H
 
 #include "core/base/buf.h"
+#include "core/client/frame.h"
 #include "core/env/env.h"
 
 struct client_transfers {
@@ -17,7 +18,7 @@ struct client_transfers {
     uint32_t free; /* first free slot; UINT32_MAX: none */
 };
 
-/* One pull, push or finish. */
+/* One pull, push, finish or offload. */
 struct client_transfer {
     struct dfs_list link;       /* owner->running */
     struct client_local *owner; /* NULL: it has left */
@@ -27,6 +28,7 @@ struct client_transfer {
     bool busy;
     uint32_t tag; /* the owner's */
     struct dfs_buf *buf;
+    struct client_frame *frame; /* of an offload; otherwise NULL */
 };
 
 /* The transfers of one block or command. */
@@ -56,5 +58,9 @@ void dfs_client_pull(struct client_local *local, uint64_t source, uint64_t offse
 void dfs_client_push(struct client_local *local, uint64_t sink, uint64_t offset, struct dfs_buf *buf, size_t buf_offset,
                      size_t length);
 void dfs_client_finish(struct client_local *local, uint64_t sink, bool commit);
+
+/* Offers work(frame) to the host. If it accepts, the transfer takes a reference, and sets the frame's `is_working`
+ * until the answer. */
+bool dfs_client_offload(struct client_local *local, struct client_frame *frame, void (*work)(void *frame));
 
 #endif

@@ -65,7 +65,7 @@ static void enter(struct client_put_block *block, enum client_put_block_phase ne
 
 /* Frames --------------------------------------------------------------------------------------------------------------------- */
 
-static struct dfs_buf **frame_slot(struct client_put_block *block, uint32_t number)
+static struct client_frame **frame_slot(struct client_put_block *block, uint32_t number)
 {
     return &block->frames[number % block->frames_room];
 }
@@ -73,7 +73,7 @@ static struct dfs_buf **frame_slot(struct client_put_block *block, uint32_t numb
 /* How long the block is on data servers. */
 static uint32_t stored_length(const struct client_put_block *block)
 {
-    return block->seal != NULL ? dfs_seal_bytes(block->length) : block->length;
+    return block->is_sealed ? dfs_seal_bytes(block->length) : block->length;
 }
 
 /* How many bytes of the source are in a full frame. */
@@ -81,7 +81,7 @@ static uint32_t frame_room(const struct client_put_block *block)
 {
     const uint32_t bytes = client_of(block)->budget.frame_bytes;
 
-    return block->seal != NULL ? dfs_seal_plain_bytes(bytes) : bytes;
+    return block->is_sealed ? dfs_seal_plain_bytes(bytes) : bytes;
 }
 
 /* How many are in the frame that begins at `offset` of the block. */
@@ -94,7 +94,7 @@ static uint32_t frame_length(const struct client_put_block *block, uint32_t offs
 static void drop_frames(struct client_put_block *block)
 {
     for (uint32_t i = 0; i < block->frames_room; i++) {
-        dfs_buf_unref(block->frames[i]);
+        dfs_client_frame_unref(block->frames[i]);
         block->frames[i] = NULL;
     }
 }
@@ -120,7 +120,7 @@ static void block_free(struct client_put_block *block)
     struct dfs_client *client = client_of(block);
 
     drop_frames(block);
-    dfs_seal_free(block->seal);
+    dfs_wipe(&block->seal_key, sizeof block->seal_key);
     dfs_wipe(block->tag_keys, sizeof block->tag_keys);
     if (block->frames != block->window)
         dfs_free(block->frames);
@@ -341,7 +341,7 @@ static void block_send_first(struct client_put_block *block, const char *why);
 
 static void pull_frame(struct client_put_block *block, uint32_t bytes)
 {
-    const uint32_t room = block->seal != NULL ? dfs_seal_bytes(bytes) : bytes;
+    const uint32_t room = block->is_sealed ? dfs_seal_bytes(bytes) : bytes;
     struct dfs_buf *buf = dfs_client_buffer_new(&client_of(block)->budget, room, &block->buffer);
 
     DFS_ASSERT(bytes > 0 && bytes <= block->length - block->pulled_bytes);
@@ -413,22 +413,44 @@ static void source_ended(struct client_put_block *block)
     filled(block);
 }
 
-/* The source has written behind the room that nonces and tags need. A frame has whole chunks, so its place says their numbers. */
-static void seal_frame(struct client_put_block *block, uint32_t number, struct dfs_buf *buf, uint32_t wanted)
+static void address_frame(const struct client_put_block *block, struct client_frame *frame)
 {
-    const uint32_t chunks = client_of(block)->budget.frame_bytes / DFS_CHUNK_BYTES;
+    const struct dfs_w_grant *grant = &block->granted.grant;
 
-    buf->count =
-        dfs_seal_close(block->seal, number * chunks, buf->bytes, dfs_seal_bytes(wanted) - wanted, (uint32_t)buf->count);
+    dfs_client_frame_address(frame, block->attempt, block->tag_keys,
+                             dfs_grant_is_checked(grant) ? grant->replicas_count : 0);
+}
+
+static void frame_is_ready(struct client_put_block *block, struct client_frame *frame)
+{
+    frame->references++;
+    *frame_slot(block, frame->offset / client_of(block)->budget.frame_bytes) = frame;
+    if (block->phase == CLIENT_PUT_BLOCK_SENDING) {
+        send_ready(block);
+        return;
+    }
+    DFS_ASSERT(block->phase == CLIENT_PUT_BLOCK_FILLING);
+    block->filled_bytes += frame->plain_bytes;
+    if (block->filled_bytes < block->pulled_bytes)
+        source_ended(block);
+    else if (block->filled_bytes == block->length)
+        filled(block);
+    else
+        pull_more(block);
 }
 
 static void on_pulled(void *user, struct client_transfer *transfer, const struct dfs_event *event)
 {
     struct client_put_block *block = user;
     struct client_put *put = block->put;
-    const uint64_t wanted = transfer->buf->count;
-    const uint64_t count = event->local.count;
     char words[CLIENT_WORDS_BYTES];
+
+    if (transfer->frame != NULL) {
+        frame_is_ready(block, transfer->frame);
+        return;
+    }
+    const uint32_t wanted = (uint32_t)transfer->buf->count;
+    const uint64_t count = event->local.count;
 
     if (event->local.status != DFS_OK) {
         dfs_client_say(words, "cannot read the source: %s", dfs_status_words(event->local.status));
@@ -442,23 +464,20 @@ static void on_pulled(void *user, struct client_transfer *transfer, const struct
         return;
     }
     dfs_client_command_progress(&put->base);
-    transfer->buf->count = count;
-    if (count > 0 && block->seal != NULL)
-        seal_frame(block, transfer->tag, transfer->buf, (uint32_t)wanted);
-    if (count > 0)
-        *frame_slot(block, transfer->tag) = dfs_buf_ref(transfer->buf);
-    if (block->phase == CLIENT_PUT_BLOCK_SENDING) {
-        send_ready(block);
+    if (count == 0) {
+        source_ended(block);
         return;
     }
-    DFS_ASSERT(block->phase == CLIENT_PUT_BLOCK_FILLING);
-    block->filled_bytes += (uint32_t)count;
-    if (count < wanted)
-        source_ended(block);
-    else if (block->filled_bytes == block->length)
-        filled(block);
-    else
-        pull_more(block);
+    struct client_frame *frame = dfs_client_frame_new(transfer->buf, transfer->tag * put->client->budget.frame_bytes,
+                                                      block->is_sealed ? &block->seal_key : NULL);
+
+    if (block->phase == CLIENT_PUT_BLOCK_SENDING)
+        address_frame(block, frame);
+    dfs_client_frame_close(frame, &block->pulls, block->is_sealed ? dfs_seal_bytes(wanted) - wanted : 0,
+                           (uint32_t)count);
+    if (!frame->is_working)
+        frame_is_ready(block, frame);
+    dfs_client_frame_unref(frame);
 }
 
 /* To the server ------------------------------------------------------------------------------------------------------------------- */
@@ -477,46 +496,27 @@ static void set_silence_timer(struct client_put_block *block)
     dfs_client_timer_set(&block->timer, dfs_time_add(heard_at, client_of(block)->config.request_timeout_ns));
 }
 
-static void send_with_tags(struct client_put_block *block, const struct dfs_m_block_data *head, struct dfs_buf *buf)
+static void send_frame(struct client_put_block *block, struct client_frame *frame)
 {
-    struct dfs_w_tag tags[DFS_CHUNKS_PER_FRAME_MAX * DFS_REPLICAS_MAX];
-    struct dfs_m_block_data m = {
-        .is_extended = true, .offset = head->offset, .crcs = head->crcs, .crcs_count = head->crcs_count, .tags = tags};
+    struct dfs_buf *buf = frame->buf;
 
-    for (uint32_t at = 0; at < buf->count; at += DFS_CHUNK_BYTES) {
-        const size_t count = buf->count - at < DFS_CHUNK_BYTES ? buf->count - at : DFS_CHUNK_BYTES;
-        const uint64_t number = dfs_chunk_tag_number(block->attempt, (m.offset + at) / DFS_CHUNK_BYTES);
-
-        for (uint32_t i = 0; i < block->granted.grant.replicas_count; i++)
-            dfs_tag_make(&client_of(block)->tagger, &block->tag_keys[i], number, buf->bytes + at, count,
-                         tags[m.tags_count++].bytes);
+    DFS_ASSERT(frame->offset == block->sent_bytes && frame->bytes <= stored_length(block) - block->sent_bytes);
+    if (frame->attempt != block->attempt) {
+        address_frame(block, frame);
+        dfs_client_frame_sign(frame);
     }
-    dfs_client_stream_send(block->stream, DFS_MSG_BLOCK_DATA, &m, buf, 0, buf->count);
-}
+    const struct dfs_m_block_data m = {.is_extended = frame->tags_count > 0,
+                                       .offset = frame->offset,
+                                       .crcs = frame->crcs,
+                                       .crcs_count = frame->crcs_count,
+                                       .tags = frame->tags,
+                                       .tags_count = frame->tags_count};
 
-static void send_frame(struct client_put_block *block, struct dfs_buf *buf)
-{
-    struct dfs_w_crc crcs[DFS_CHUNKS_PER_FRAME_MAX + 1];
-    uint32_t sums[DFS_CHUNKS_PER_FRAME_MAX + 1];
-    const size_t count = dfs_crc32c_chunks(buf->bytes, buf->count, sums, DFS_CHUNKS_PER_FRAME_MAX + 1);
-    const struct dfs_m_block_data m = {.offset = block->sent_bytes, .crcs = crcs, .crcs_count = (uint32_t)count};
-    size_t left = buf->count;
-
-    DFS_ASSERT(buf->count > 0 && buf->count <= stored_length(block) - block->sent_bytes);
-    for (size_t i = 0; i < count; i++) {
-        const size_t bytes = left < DFS_CHUNK_BYTES ? left : DFS_CHUNK_BYTES;
-
-        crcs[i].crc32c = sums[i];
-        block->crc = dfs_crc32c_combine(block->crc, sums[i], bytes);
-        left -= bytes;
-    }
-    buf->is_sealed = block->seal != NULL && dfs_attempt_may_leave_tls(block->attempt);
+    block->crc = dfs_crc32c_combine(block->crc, dfs_client_frame_crc(frame, 0), frame->bytes);
+    buf->is_sealed = block->is_sealed && dfs_attempt_may_leave_tls(block->attempt);
     buf->is_checked = dfs_grant_is_checked(&block->granted.grant);
-    if (buf->is_checked)
-        send_with_tags(block, &m, buf);
-    else
-        dfs_client_stream_send(block->stream, DFS_MSG_BLOCK_DATA, &m, buf, 0, buf->count);
-    block->sent_bytes += (uint32_t)buf->count;
+    dfs_client_stream_send(block->stream, DFS_MSG_BLOCK_DATA, &m, buf, 0, frame->bytes);
+    block->sent_bytes += frame->bytes;
     block->sent_frames++;
 }
 
@@ -525,13 +525,13 @@ static void send_ready(struct client_put_block *block)
 {
     while (block->sent_bytes < stored_length(block) &&
            block->sent_frames - block->left_frames < client_of(block)->config.bounds.put_window) {
-        struct dfs_buf **slot = frame_slot(block, block->sent_frames);
+        struct client_frame **slot = frame_slot(block, block->sent_frames);
 
         if (*slot == NULL)
             return;
         send_frame(block, *slot);
         if (!block->kept) {
-            dfs_buf_unref(*slot);
+            dfs_client_frame_unref(*slot);
             *slot = NULL;
         }
     }
@@ -890,13 +890,9 @@ void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t
     block->offset = offset;
     block->length = (uint32_t)(dfs_client_put_offset(put, index + 1) - offset);
     block->reserved = reserved;
-    if (put->secret != 0) {
-        struct dfs_key key;
-
-        dfs_seal_block_key(&put->seal_key, index, &key);
-        block->seal = dfs_seal_new(&key);
-        dfs_wipe(&key, sizeof key);
-    }
+    block->is_sealed = put->secret != 0;
+    if (block->is_sealed)
+        dfs_seal_block_key(&put->seal_key, index, &block->seal_key);
     dfs_list_init(&block->buffer.link);
     block->buffer.resume = on_buffer;
     dfs_client_request_init(&block->place, &client->session, &put->base, place_send, place_answered);
@@ -920,7 +916,7 @@ void dfs_client_put_block_start(struct client_put *put, uint32_t index, uint32_t
     }
     DFS_ASSERT(generation == 1 && put->filling == NULL);
     block->frames_room = (block->length + frame_room(block) - 1) / frame_room(block);
-    block->frames = dfs_alloc_zero_array(block->frames_room, sizeof(struct dfs_buf *));
+    block->frames = dfs_alloc_zero_array(block->frames_room, sizeof(struct client_frame *));
     block->phase = CLIENT_PUT_BLOCK_FILLING;
     put->filling = block;
     pull_more(block);

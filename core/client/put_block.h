@@ -52,11 +52,11 @@ struct client_put_block {
 
     /* Bytes. `pulled` from the source, `sent` to the connection, `left` through the connection. `sent` counts them as the server gets them, which is more if they
      * are sealed; the others count those of the file. */
-    struct client_local pulls;
+    struct client_local pulls; /* and the work on their frames */
     struct client_buffer_waiter buffer;
-    struct dfs_buf *window[DFS_CLIENT_MOST_put_window];
-    struct dfs_buf **
-        frames; /* frame n at n modulo frames_room, NULL when it is not in memory: `window`, or memory for a whole block */
+    struct client_frame *window[DFS_CLIENT_MOST_put_window];
+    /* Frame n is at n modulo frames_room, or NULL until it is ready. This is `window`, or room for a whole block. */
+    struct client_frame **frames;
     uint32_t frames_room;
     uint32_t pulled_bytes;
     uint32_t pulled_frames;
@@ -65,8 +65,9 @@ struct client_put_block {
     uint32_t sent_frames;
     uint32_t left_bytes; /* counted in base.done_bytes */
     uint32_t left_frames;
-    struct dfs_seal *seal; /* frames are sealed as soon as they were pulled; NULL: they are not */
-    bool kept;             /* all frames stay in memory until the receipts are good: the source cannot be read again */
+    bool is_sealed; /* each frame, as soon as it was pulled */
+    struct dfs_key seal_key;
+    bool kept; /* all frames stay in memory until the receipts are good: the source cannot be read again */
     uint32_t crc;
 };
 

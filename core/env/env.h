@@ -259,6 +259,8 @@ struct dfs_disk_ops {
  * push: writes `length` bytes of buf at `offset`. EV_SINK follows.
  * finish: ends the output. With `commit` the whole local file appears; without it nothing of the file stays. EV_SINK
  * with `finished` follows.
+ * offload: offers CPU work on `bytes` bytes. If the host accepts, it calls work(job) once, in any thread and at any time,
+ * and EV_SOURCE follows; jobs finish in any order. No job runs once the machine has ended. NULL accepts nothing.
  */
 struct dfs_local_ops {
     void (*pull)(void *ctx, uint64_t source, uint64_t offset, struct dfs_buf *buf, size_t buf_offset, size_t length,
@@ -266,6 +268,7 @@ struct dfs_local_ops {
     void (*push)(void *ctx, uint64_t sink, uint64_t offset, struct dfs_buf *buf, size_t buf_offset, size_t length,
                  uint64_t token);
     void (*finish)(void *ctx, uint64_t sink, bool commit, uint64_t token);
+    bool (*offload)(void *ctx, void (*work)(void *job), void *job, size_t bytes, uint64_t token);
     /* Answers a command (EV_COMMAND). `result` belongs to the machine and is valid during the call only. */
     void (*answer)(void *ctx, uint64_t command, const void *result);
 };
@@ -387,7 +390,7 @@ struct dfs_env {
     X(CLOSED, "closed")     /* conn, user, status: the connection is gone */ \
     X(DATAGRAM, "datagram") /* addr, bytes, count */ \
     X(DISK, "disk")         /* disk */ \
-    X(SOURCE, "source")     /* local: an answer to pull */ \
+    X(SOURCE, "source")     /* local: an answer to pull or offload */ \
     X(SINK, "sink")         /* local: an answer to push or finish */ \
     X(COMMAND, "command")   /* command, argument: from the host (command line, signal, simulator) */ \
     X(LOG, "log")           /* log */

@@ -72,6 +72,7 @@ void sim_program_start(struct sim_program *program, struct sim_console *console,
     options.peer.kind = DFS_PEER_CLIENT;
     options.local = &local;
     options.local_arg = program;
+    options.has_threads = cluster->options.settings.io_threads > 1;
     sim_client_fingerprint(cluster, ADDRESS_FIRST + number, options.peer.fingerprint);
     node->host = sim_host_add(cluster->world, config->host, &addr, &options);
     sim_host_user_set(node->host, node);

@@ -172,6 +172,7 @@ void script_client_add(struct sim_script *script, const struct script_words *wor
     options.peer.kind = DFS_PEER_CLIENT;
     options.local = &local;
     options.local_arg = client;
+    options.has_threads = cluster->options.settings.io_threads > 1;
     sim_client_fingerprint(cluster, number, options.peer.fingerprint);
     node->host = sim_host_add(cluster->world, words->at[1], &addr, &options);
     sim_host_user_set(node->host, node);

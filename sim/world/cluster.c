@@ -307,6 +307,7 @@ static void node_add(struct sim_cluster *cluster, struct sim_node *node, enum df
     options.listens = role != DFS_ROLE_CLIENT;
     options.local = local;
     options.local_arg = node;
+    options.has_threads = cluster->options.settings.io_threads > 1;
     bytes_of(cluster, "certificate", index, options.peer.fingerprint, sizeof options.peer.fingerprint);
     if (role == DFS_ROLE_CLIENT) {
         options.peer.kind = DFS_PEER_CLIENT;

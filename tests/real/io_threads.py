@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Large files pass through the I/O threads of two mounts and four data servers, while those servers fail in turn.
+"""Large files pass through the I/O threads of two mounts, the `dfs` command and four data servers, which fail in turn.
 
 Every file must read back as it was written, no call may fail, and no sanitizer may report anything.
 """
@@ -20,7 +20,7 @@ import harness
 from harness import Cluster, expect, wait_until
 from mount_rig import Mount, read, skip_without_fuse, write
 
-COVERS = ["net_real/*", "apps/mount/calls.c"]
+COVERS = ["net_real/*", "apps/mount/calls.c", "core/client/frame.c"]
 
 THREADS = 4
 MIB = 1 << 20
@@ -59,6 +59,17 @@ class Copier:
             expect(read(self.reader.file(self.name)) == content, f"{self.name} is wrong")
             self.copied += 1
 
+    def run_commands(self, cluster: Cluster, stop: threading.Event) -> None:
+        """The same with `dfs put` and `dfs get`."""
+        source, target = cluster.file(f"{self.name}.in"), cluster.file(f"{self.name}.out")
+        while not stop.wait(0.2):
+            content = self.random.randbytes(self.random.randrange(MIB, 24 * MIB))
+            write(source, content)
+            cluster.good("put", source, f"put-{self.name}")
+            cluster.good("get", f"put-{self.name}", target)
+            expect(read(target) == content, f"put-{self.name} is wrong")
+            os.remove(target)
+
 
 def inject(cluster: Cluster, name: str, fault: int, seconds: float) -> None:
     if fault == 0:
@@ -83,6 +94,7 @@ def exercise(cluster: Cluster, mounts: list[Mount], seconds: float, seed: int) -
     faults = 0
     with concurrent.futures.ThreadPoolExecutor() as pool:
         runs = [pool.submit(copier.run, stop) for copier in copiers]
+        runs.append(pool.submit(Copier(mounts[0], mounts[1], -1 - seed).run_commands, cluster, stop))
         try:
             while (faults < 4 or time.monotonic() < until) and not any(run.done() for run in runs):
                 time.sleep(chance.uniform(0, 1))

@@ -123,6 +123,7 @@ void client_rig_stop(struct client_rig *r)
         c->closed = true;
     }
     r->f.locals_count = 0;
+    r->f.jobs_count = 0;
     dfs_client_free(r->client);
     r->client = NULL;
 }
@@ -665,6 +666,11 @@ static void on_block_read(struct client_rig *r, dfs_conn conn, struct rig_node *
         const uint32_t count = end - at < r->server_frame_bytes ? end - at : r->server_frame_bytes;
         struct dfs_m_block_data data = {.offset = at, .crcs = crcs};
 
+        if ((node->bad_chunks >> at / DFS_CHUNK_BYTES % 64 & 1) != 0) {
+            free(bytes);
+            read_end(r, conn, m->request, &block, DFS_BLOCK_CORRUPT);
+            return;
+        }
         for (uint32_t k = 0; k < count; k += DFS_CHUNK_BYTES)
             crcs[data.crcs_count++].crc32c =
                 dfs_crc32c(0, bytes + at + k, count - k < DFS_CHUNK_BYTES ? count - k : DFS_CHUNK_BYTES);
@@ -818,6 +824,8 @@ void client_rig_run(struct client_rig *r)
         moved = answer_local(r);
         for (size_t i = 0; i < r->f.conns_count; i++)
             moved = turn(r, &r->f.conns[i]) || moved;
+        if (!moved && !r->jobs_stall) /* as late as possible, and in reverse order */
+            moved = fake_job_run(&r->f);
         if (!moved && r->f.deadline <= r->f.mono) { /* a deadline that is due now needs no time to pass */
             fake_tick(&r->f);
             moved = true;

@@ -55,8 +55,9 @@ struct rig_node {
     enum dfs_status refuses; /* not OK: the answer to every BLOCK_WRITE and BLOCK_READ */
     bool no_copy;            /* in a chain it stores nothing, and is reported as a failure */
     bool not_durable;
-    bool flips_byte;  /* reads return a wrong byte, so that the checksum does not match */
-    bool wrong_block; /* reads return other bytes with matching checksums */
+    bool flips_byte;     /* reads return a wrong byte, so that the checksum does not match */
+    bool wrong_block;    /* reads return other bytes with matching checksums */
+    uint64_t bad_chunks; /* bit n: a read ends with BLOCK_CORRUPT at a frame that begins with chunk n */
     struct rig_copy copies[RIG_BLOCKS_MAX];
     uint32_t writes; /* number of received BLOCK_WRITE and BLOCK_READ */
     uint32_t reads;
@@ -141,6 +142,7 @@ struct client_rig {
     bool source_is_a_pipe;
     uint8_t *sink; /* the bytes of every sink */
     uint64_t sink_bytes;
+    bool jobs_stall;
     bool sink_stalls;
     enum dfs_status sink_status;
     uint64_t push_next; /* next offset of an ordered sink */

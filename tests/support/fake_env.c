@@ -684,6 +684,28 @@ static void on_finish(void *ctx, uint64_t sink, bool commit, uint64_t token)
     *new_local(ctx) = (struct fake_local){.kind = FAKE_FINISH, .file = sink, .commit = commit, .token = token};
 }
 
+static bool on_offload(void *ctx, void (*work)(void *job), void *job, size_t bytes, uint64_t token)
+{
+    struct fake_env *f = ctx;
+
+    assert_true(bytes > 0 && f->jobs_count < FAKE_LOCALS_MAX);
+    if (f->has_threads)
+        f->jobs[f->jobs_count++] = (struct fake_job){.work = work, .job = job, .token = token};
+    return f->has_threads;
+}
+
+bool fake_job_run(struct fake_env *f)
+{
+    if (f->jobs_count == 0)
+        return false;
+    const struct fake_job job = f->jobs[--f->jobs_count];
+    struct dfs_event event = {.kind = DFS_EV_SOURCE, .local = {.token = job.token}};
+
+    job.work(job.job);
+    fake_step(f, &event);
+    return true;
+}
+
 static void on_answer(void *ctx, uint64_t command, const void *result)
 {
     struct fake_env *f = ctx;
@@ -805,7 +827,7 @@ static const struct dfs_net_ops net_ops = {.connect = on_connect,
                                            .datagram = on_datagram};
 static const struct dfs_disk_ops disk_ops = {.submit = on_submit};
 static const struct dfs_local_ops local_ops = {
-    .pull = on_pull, .push = on_push, .finish = on_finish, .answer = on_answer};
+    .pull = on_pull, .push = on_push, .finish = on_finish, .offload = on_offload, .answer = on_answer};
 static const struct dfs_rng_ops rng_ops = {.random = on_random};
 static const struct dfs_trace_ops trace_ops = {.trace = on_trace};
 static const struct dfs_trace_ops trace_ops_stays = {.trace = on_trace, .stays = true};

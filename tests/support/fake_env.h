@@ -110,6 +110,12 @@ struct fake_local {
     uint64_t token;
 };
 
+struct fake_job {
+    void (*work)(void *job);
+    void *job;
+    uint64_t token;
+};
+
 struct fake_env {
     struct dfs_env env; /* give this to the machine */
     void *machine;
@@ -142,6 +148,9 @@ struct fake_env {
 
     struct fake_local locals[FAKE_LOCALS_MAX]; /* not answered */
     size_t locals_count;
+    bool has_threads;                      /* local.offload accepts jobs */
+    struct fake_job jobs[FAKE_LOCALS_MAX]; /* not run */
+    size_t jobs_count;
     void (*on_answer)(void *ctx, uint64_t command, const void *result); /* called by local.answer */
     void *on_answer_ctx;
 
@@ -205,6 +214,9 @@ void fake_disk_crash(struct fake_env *f);  /* drops operations under way; files 
 
 /* The client's local files: answers the oldest pull, push or finish and returns it. `count` is for pulls. */
 struct fake_local fake_local_answer(struct fake_env *f, uint64_t count, enum dfs_status status);
+
+/* Runs the newest job, and delivers its answer. false: there is none. */
+bool fake_job_run(struct fake_env *f);
 
 /* Traces: the number of a kind, the newest of a kind or NULL, and whether there was the state change
  * "machine: from -> to (why)". */

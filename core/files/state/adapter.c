@@ -168,6 +168,13 @@ static void local_finish(void *ctx, uint64_t sink, bool commit, uint64_t token)
     post->event.local.finished = true;
 }
 
+static bool local_offload(void *ctx, void (*work)(void *job), void *job, size_t bytes, uint64_t token)
+{
+    const struct dfs_env *env = &((struct files_adapter *)ctx)->env;
+
+    return env->local->offload != NULL && env->local->offload(env->ctx, work, job, bytes, token);
+}
+
 static void local_answer(void *ctx, uint64_t command, const void *result)
 {
     struct files_adapter *adapter = ctx;
@@ -200,7 +207,7 @@ static const struct dfs_net_ops net_ops = {.connect = net_connect,
                                            .learned = net_learned};
 static const struct dfs_rng_ops rng_ops = {.random = rng_random};
 static const struct dfs_local_ops local_ops = {
-    .pull = local_pull, .push = local_push, .finish = local_finish, .answer = local_answer};
+    .pull = local_pull, .push = local_push, .finish = local_finish, .offload = local_offload, .answer = local_answer};
 
 /* Life --------------------------------------------------------------------------------------------------------------------- */
 

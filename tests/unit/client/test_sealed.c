@@ -175,6 +175,81 @@ static void a_client_that_requires_encryption_sends_no_plain_text(void **state)
     assert_ok(r, 2);
 }
 
+/* No replica is intact, but each chunk is intact somewhere. */
+static void verified_frames_before_a_failure_are_kept(void **state)
+{
+    struct client_rig *r = *state;
+
+    r->seals = true;
+    r->block_max = 1000000;
+    client_rig_put(r, 1, "a/one", 1000000);
+    assert_ok(r, 1);
+    for (uint32_t i = 0; i < r->nodes_count; i++)
+        r->nodes[i].bad_chunks = UINT64_C(1) << (3 + 3 * i);
+    client_rig_get(r, 2, "a/one");
+    assert_ok(r, 2);
+    client_rig_check_sink(r, 0, 1000000);
+}
+
+static void commands_may_end_while_threads_have_their_frames(void **state)
+{
+    struct client_rig *r = *state;
+
+    r->seals = true;
+    client_rig_put(r, 1, "a/one", 300000);
+    assert_ok(r, 1);
+    r->jobs_stall = true;
+    client_rig_get(r, 2, "a/one");
+    assert_running(r, 2);
+    assert_true(r->f.jobs_count > 0);
+    client_rig_do(r, 3, DFS_CLIENT_CANCEL, &(struct dfs_client_cancel){.command = 2});
+    r->jobs_stall = false;
+    client_rig_run(r);
+    assert_status(r, 2, DFS_ABORTED);
+    assert_int_equal(r->sink_bytes, 0);
+
+    r->jobs_stall = true;
+    client_rig_put(r, 4, "a/one", 300000);
+    assert_running(r, 4);
+    assert_true(r->f.jobs_count > 0);
+    boot_anew(r); /* the pool asserts that every buffer has come back */
+}
+
+/* The block is sent again with other tags, and a frame of the first attempt must not take the place of a new one. */
+static void a_block_may_start_over_while_threads_have_its_frames(void **state)
+{
+    struct client_rig *r = *state;
+
+    r->seals = true;
+    r->block_max = 1000000;
+    r->jobs_stall = true;
+    client_rig_put(r, 1, "a/one", 1000000);
+    const size_t first_jobs = r->f.jobs_count;
+
+    client_rig_reset(r, DFS_ROLE_DATA, &r->nodes[r->file.placed[0].nodes[0]].id);
+    client_rig_run(r);
+    assert_true(first_jobs > 0 && r->f.jobs_count > first_jobs);
+    r->jobs_stall = false;
+    client_rig_run(r);
+    assert_ok(r, 1);
+    client_rig_get(r, 2, "a/one");
+    assert_ok(r, 2);
+    client_rig_check_sink(r, 0, 1000000);
+}
+
+static int open_rig_with_threads(void **state)
+{
+    const int rc = open_rig(state);
+
+    ((struct client_rig *)*state)->f.has_threads = true;
+    return rc;
+}
+
+#define WITH_THREADS(name) \
+    { \
+#name "_with_threads", name, open_rig_with_threads, close_rig, NULL \
+    }
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +262,15 @@ int main(void)
         STORY(a_pipe_is_sealed_and_sent_again_elsewhere),
         STORY(a_client_warns_each_time_that_encryption_stops),
         STORY(a_client_that_requires_encryption_sends_no_plain_text),
+        STORY(verified_frames_before_a_failure_are_kept),
+        WITH_THREADS(what_was_sealed_can_be_got),
+        WITH_THREADS(a_range_of_a_sealed_file_is_read),
+        WITH_THREADS(a_copy_that_does_not_open_is_left_for_another),
+        WITH_THREADS(a_file_of_which_no_copy_opens_is_not_delivered),
+        WITH_THREADS(a_pipe_is_sealed_and_sent_again_elsewhere),
+        WITH_THREADS(verified_frames_before_a_failure_are_kept),
+        WITH_THREADS(commands_may_end_while_threads_have_their_frames),
+        WITH_THREADS(a_block_may_start_over_while_threads_have_its_frames),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

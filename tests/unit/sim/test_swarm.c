@@ -162,7 +162,7 @@ static const struct {
 } constant_settings[] = {
     {" mount_mode ", "only mount.dfs asks for it; a simulated mount has its mode from the scenario"},
     {" scrypt_n ", "it only costs CPU time"},
-    {" congestion io_threads certificate_lifetime metrics_access ", "only net_real and the daemons use them"},
+    {" congestion certificate_lifetime metrics_access ", "only net_real and the daemons use them"},
     {" login_rate login_lifetime follow_limit ", "unit/auth tests them"},
 };
 
