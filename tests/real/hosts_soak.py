@@ -133,8 +133,13 @@ class Driver:
     def hang_etcd_disk(self) -> None:
         host = self.any_host(self.control)
         other = self.site[next(name for name in self.control if name != host.name)]
+
+        def is_listed() -> bool:  # "down" if the sync holds a lock that etcd needs to respond
+            rows = json.loads(other.run("dfs control list --json || true") or "{}").get("hosts", [])
+            return any(row["name"] == host.name and row["state"] in ("not ready", "down") for row in rows)
+
         with delayed_syncs(host, "etcd", "40s"):
-            self.wait_for(lambda: "not ready" in other.run("dfs control list || true"), "the list shows the hang")
+            self.wait_for(is_listed, "the list shows the hang")
             self.endure(host)
 
     def drop_large_packets(self) -> None:
