@@ -245,15 +245,21 @@ static int collect(struct put *put, const struct cli_options *cli, struct transf
 
 /* One file --------------------------------------------------------------------------------------------------------- */
 
-static void store(struct transfer_job *job, const struct dfs_put_options *how)
+/* The files of a tree already travel in parallel. Splitting a small one would only cost inodes and syncs. */
+#define UNSPLIT_BYTES_MAX (UINT64_C(1) << 20)
+
+static void store(struct transfer_job *job, const struct dfs_put_options *wanted)
 {
     const struct transfer_file *file = job->file;
     struct cli_job *call = &job->job;
+    struct dfs_put_options how = *wanted;
 
+    if (file->is_in_tree && file->bytes <= UNSPLIT_BYTES_MAX && how.block_bytes == 0)
+        how.block_bytes = DFS_BLOCK_BYTES_MAX;
     if (strcmp(file->local, "-") == 0)
-        call->id = lib_start_put_descriptor(job->dfs, STDIN_FILENO, "-", file->path, how, cli_job_done, call);
+        call->id = lib_start_put_descriptor(job->dfs, STDIN_FILENO, "-", file->path, &how, cli_job_done, call);
     else
-        call->id = dfs_start_put_file(job->dfs, file->local, file->path, how, cli_job_done, call);
+        call->id = dfs_start_put_file(job->dfs, file->local, file->path, &how, cli_job_done, call);
 }
 
 /* A new file that comes from a pipe has the mode and owner that the shell would give one. */

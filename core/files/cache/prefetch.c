@@ -18,6 +18,8 @@
 /* Between two fetches of a directory; and after one that was too large or too busy to cache. */
 #define AGAIN_NS DFS_SECONDS
 #define AGAIN_USELESS_NS (10 * DFS_SECONDS)
+/* A page costs the server about as much as this many lookups, so they earn one. */
+#define LOOKUPS_PER_PAGE 16
 
 /* Listings --------------------------------------------------------------------------------------------------------- */
 
@@ -107,14 +109,14 @@ void dfs_files_listing_cache(const struct files_request *request, const struct d
         dfs_files_dircache_set_complete(files, folder);
 }
 
-static void on_fetched(struct files_call *call, const struct dfs_client_result *result)
+static void fetched(struct files_call *call, const struct dfs_client_result *result, bool is_first)
 {
     struct files_request *request = dfs_container_of(call, struct files_request, call);
     struct dfs_files *files = request->files;
     struct files_lease *lease = &request->node->lease;
 
     if (result->status == DFS_OK)
-        dfs_files_listing_cache(request, result->message, true, &(struct files_sweep){0});
+        dfs_files_listing_cache(request, result->message, is_first, &(struct files_sweep){0});
     lease->is_fetching = false;
     lease->fetch_after = files->clock.now + (lease->is_complete ? AGAIN_NS : AGAIN_USELESS_NS);
     files->prefetch.running--;
@@ -122,18 +124,29 @@ static void on_fetched(struct files_call *call, const struct dfs_client_result *
     dfs_files_wake(&files->prefetch.waiting, DFS_OK, NULL);
 }
 
-void dfs_files_prefetch_listing(struct dfs_files *files, struct files_node *folder)
+static void on_first_page(struct files_call *call, const struct dfs_client_result *result)
+{
+    fetched(call, result, true);
+}
+
+static void on_later_page(struct files_call *call, const struct dfs_client_result *result)
+{
+    fetched(call, result, false);
+}
+
+static void fetch_page(struct dfs_files *files, struct files_node *folder, const char *after)
 {
     struct files_lease *lease = &folder->lease;
     struct files_address address;
 
     if (!files->config.runs_always || files->session.id == 0 || files->prefetch.running == FETCHES_MAX ||
-        lease->is_fetching || files->clock.now < lease->fetch_after || lease->changing > 0 || folder->queued > 0 ||
+        lease->is_fetching || lease->changing > 0 || folder->queued > 0 ||
         dfs_files_dircache_is_complete(files, folder) || dfs_files_address(files, folder, "", &address) != DFS_OK)
         return;
     struct files_request *request = dfs_files_request_new(files, 0, DFS_FILES_READ_FOLDER, sizeof *request);
     const struct dfs_m_read_folder wanted = {
         .path = dfs_text_of(address.path),
+        .after = dfs_text_of(after),
         .limit = (uint32_t)dfs_min(files->config.bounds.folder_page, files->nodes.wanted / AHEAD_FOLDERS + 1),
         .session = dfs_files_request_stamp(request),
         .at = address.at};
@@ -141,7 +154,14 @@ void dfs_files_prefetch_listing(struct dfs_files *files, struct files_node *fold
     request->node = dfs_files_node_use(folder);
     lease->is_fetching = true;
     files->prefetch.running++;
-    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_READ_FOLDER, &wanted, on_fetched);
+    dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_READ_FOLDER, &wanted,
+                         after[0] == '\0' ? on_first_page : on_later_page);
+}
+
+void dfs_files_prefetch_listing(struct dfs_files *files, struct files_node *folder)
+{
+    if (files->clock.now >= folder->lease.fetch_after)
+        fetch_page(files, folder, "");
 }
 
 static void fetch_folders(struct dfs_files *files, const struct files_node *parent, const struct files_node *after)
@@ -230,10 +250,17 @@ void dfs_files_prefetch_leases(struct dfs_files *files, struct files_node *folde
         renew_from(files, folder);
 }
 
-void dfs_files_prefetch_on_miss(struct dfs_files *files, struct files_node *folder)
+void dfs_files_prefetch_on_miss(struct dfs_files *files, const struct files_name *name)
 {
+    struct files_node *folder = name->parent;
+    const struct files_node *node = dfs_files_node_at(&files->nodes, name);
+
     dfs_files_prefetch_leases(files, folder);
     if (folder->lease.missed_at != 0 && files->clock.now - folder->lease.missed_at < WALK_NS)
         dfs_files_prefetch_listing(files, folder);
     folder->lease.missed_at = files->clock.now;
+    /* A slow program has outlived its listing, and may be anywhere in the directory. */
+    if (node != NULL && node->is_listed && files->clock.now - node->cached_at >= FILES_CACHED_MAX_NS &&
+        ++folder->lease.aged_misses % LOOKUPS_PER_PAGE == 0)
+        fetch_page(files, folder, name->text);
 }

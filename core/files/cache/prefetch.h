@@ -18,9 +18,9 @@ void dfs_files_listing_cache(const struct files_request *request, const struct d
 
 /* Fetches the first page of its listing in the background, if that is allowed and useful. */
 void dfs_files_prefetch_listing(struct dfs_files *files, struct files_node *folder);
-/* A lookup in the directory has to ask the server. */
-void dfs_files_prefetch_on_miss(struct dfs_files *files, struct files_node *folder);
-/* The same for anything else that its lease would have covered. */
+/* A lookup of this name has to ask the server. */
+void dfs_files_prefetch_on_miss(struct dfs_files *files, const struct files_name *name);
+/* The same for anything else that the directory's lease would have covered. */
 void dfs_files_prefetch_leases(struct dfs_files *files, struct files_node *folder);
 /* A program has listed it. If that is part of a tree walk, its subdirectories and next siblings are fetched. */
 void dfs_files_prefetch_on_listed(struct dfs_files *files, struct files_node *folder);

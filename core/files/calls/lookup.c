@@ -297,7 +297,7 @@ static void lookup_go(struct files_request *request, enum dfs_status status, con
     } else if (!name->is_beside && dfs_files_dircache_lacks(files, name)) {
         end_absent(lookup);
     } else if (dfs_files_barrier_for(request, name->parent)) {
-        dfs_files_prefetch_on_miss(files, name->parent);
+        dfs_files_prefetch_on_miss(files, name);
         ask(lookup, DFS_KIND_ANY, name->is_beside ? folder_looked_up : looked_up);
     }
 }

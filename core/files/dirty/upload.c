@@ -206,6 +206,7 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
 {
     const struct files_dirty *dirty = upload->dirty;
     struct dfs_files *files = dirty->files;
+    const bool is_spread = is_kept(upload) && upload->bytes > files->config.bounds.whole;
     struct dfs_client_put put = {
         .path = path,
         .source = upload->pipe.number,
@@ -214,8 +215,8 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
         .durability = upload->is_sync ? DFS_DURABILITY_SYNC : files->config.durability,
         .rereadable = true,
         .grows = !is_kept(upload),
-        .block_size_bytes = is_kept(upload) ? 0 : DFS_BLOCK_BYTES_MAX, /* the server reduces it to its own limit */
-        .sets = upload->sets | DFS_SETS_MODIFIED,                      /* a SYNC of an unchanged file leaves its time */
+        .block_size_bytes = is_spread ? 0 : DFS_BLOCK_BYTES_MAX, /* the server reduces it to its own limit */
+        .sets = upload->sets | DFS_SETS_MODIFIED,                /* a SYNC of an unchanged file leaves its time */
         .attributes = dirty->node->attributes,
         .parts = plan != NULL ? plan->parts : NULL,
         .parts_count = plan != NULL ? plan->parts_count : 0,

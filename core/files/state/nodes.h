@@ -26,15 +26,16 @@ struct files_lease {
     uint64_t id;
     uint64_t recalled; /* the highest ID that was */
     dfs_time_ns until;
-    uint64_t cache;    /* the names that were learned under this lease carry this tag; 0: none are valid */
-    uint64_t turn;     /* of this machine's last change of a name in the directory */
-    uint32_t changing; /* such changes that are in flight */
-    bool is_complete;  /* every name in the directory has a node */
-    bool has_times;    /* the directory's own attributes were learned under this lease */
-    bool is_exclusive; /* this mount has the write lease (write_leases.h) */
-    bool is_fetching;  /* a listing is being fetched in the background (prefetch.h) */
-    uint32_t creating; /* CREATEs in flight */
-    uint32_t gaps;     /* counts the events that have made it incomplete */
+    uint64_t cache;      /* the names that were learned under this lease carry this tag; 0: none are valid */
+    uint64_t turn;       /* of this machine's last change of a name in the directory */
+    uint32_t changing;   /* such changes that are in flight */
+    bool is_complete;    /* every name in the directory has a node */
+    bool has_times;      /* the directory's own attributes were learned under this lease */
+    bool is_exclusive;   /* this mount has the write lease (write_leases.h) */
+    bool is_fetching;    /* a listing is being fetched in the background (prefetch.h) */
+    uint8_t aged_misses; /* lookups of listed names that were cached too long ago; wraps around */
+    uint32_t creating;   /* CREATEs in flight */
+    uint32_t gaps;       /* counts the events that have made it incomplete */
     dfs_time_ns complete_at;
     dfs_time_ns excluded_until; /* the end of its newest exclusion (exclusions.h) */
     dfs_time_ns missed_at;      /* a lookup went to the server */

@@ -4,6 +4,8 @@
  */
 #include "tests/support/files_test.h"
 
+#include "core/files/cache/dircache.h"
+
 #include <stdio.h>
 
 #define ROUND_TRIP_NS (40 * DFS_MILLISECONDS)
@@ -284,6 +286,49 @@ static void whole_files_with_posix(void **state)
     assert_within("rewrite", rewrite_file, (struct budget){3.3, 9, 3300});
 }
 
+static void look_at_any_file(unsigned number, const char *path)
+{
+    char name[16];
+
+    (void)path;
+    (void)snprintf(name, sizeof name, "%04u", number * 247 % FILES);
+    (void)keep(bob, enter(bob), name);
+}
+
+/* As find does with a slow -exec. The directory has four pages. */
+static void names_that_outlive_their_listing(void **state)
+{
+    (void)state;
+    start(false);
+    assert_within("create", write_file, (struct budget){3.3, 9, 2600});
+    bob->config.bounds.folder_page = FILES / 4;
+    host_crash(bob);
+    host_restart(bob);
+    assert_ok(host_open(bob, "d/0000", RIG_READS, &large)); /* keeps the session */
+    list(bob);
+    files_rig_pass(&r, FILES_CACHED_MAX_NS);
+    assert_within("stat in order", look_at_file, (struct budget){0.2, 0.1, 300});
+    files_rig_pass(&r, FILES_CACHED_MAX_NS);
+    assert_within("stat out of order", look_at_any_file, (struct budget){0.4, 0.1, 500});
+    assert_ok(host_close(&large));
+}
+
+static void medium_files_have_one_block(void **state)
+{
+    enum { BYTES = 400000 };
+    uint8_t *bytes = dfs_alloc(BYTES);
+
+    (void)state;
+    start(false);
+    bytes_make(bytes, BYTES, 0);
+    put_bytes(ann, "d/small", bytes, PAGE_BYTES);
+    const uint64_t before = sim_world_counts(r.world)->syncs;
+
+    put_bytes(ann, "d/medium", bytes, BYTES);
+    dfs_free(bytes);
+    assert_in_range(sim_world_counts(r.world)->syncs - before, 1, 9); /* as for a small file */
+}
+
 static void random_access(void **state)
 {
     uint8_t *bytes = dfs_alloc(LARGE_BYTES);
@@ -303,9 +348,13 @@ static void random_access(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test_unstarted(small_files),   test_unstarted(small_files_with_write_behind),
-        test_unstarted(whole_files),   test_unstarted(whole_files_with_posix),
+        test_unstarted(small_files),
+        test_unstarted(small_files_with_write_behind),
+        test_unstarted(whole_files),
+        test_unstarted(whole_files_with_posix),
         test_unstarted(random_access),
+        test_unstarted(names_that_outlive_their_listing),
+        test_unstarted(medium_files_have_one_block),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
