@@ -206,7 +206,8 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
 {
     const struct files_dirty *dirty = upload->dirty;
     struct dfs_files *files = dirty->files;
-    const bool is_spread = is_kept(upload) && upload->bytes > files->config.bounds.whole;
+    /* A patch that asks for a block size would count as a compaction. */
+    const bool is_spread = is_kept(upload) && (upload->is_patch || upload->bytes > files->config.bounds.whole);
     struct dfs_client_put put = {
         .path = path,
         .source = upload->pipe.number,
