@@ -158,8 +158,9 @@ bool dfs_client_put_may_wait(struct client_put *put, const struct client_status 
         put->lacks_since = client->clock.now;
         put->lack_tries = 0;
     }
+    /* A mount would lose the writes, so it waits for servers as in any other outage. */
     if (client->clock.now - put->lacks_since >= timeout_ns &&
-        (answer->status == DFS_NO_SPACE || !dfs_client_commands_are_hard(&client->commands)))
+        (answer->status == DFS_NO_SPACE || !client->config.is_long_lived))
         return false;
     dfs_client_command_error(&put->base, answer->status, answer->words);
     *ret_wait_ns = dfs_client_back_off(&client->env, put->lack_tries++);
