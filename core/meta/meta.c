@@ -535,7 +535,8 @@ static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
     case DFS_EV_OPEN:
     case DFS_EV_RECV:
     case DFS_EV_CLOSED:
-        meta_dispatch(meta, event);
+        if (!meta_standby_probes_on_event(meta, &meta->servers->probes, event))
+            meta_dispatch(meta, event);
         return;
     case DFS_EV_DATAGRAM:
         if (meta_is_serving(meta))
@@ -581,6 +582,7 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_backup_step(meta));
         next = dfs_time_min(next, meta_replication_step(meta));
         next = dfs_time_min(next, meta_members_step(meta));
+        next = dfs_time_min(next, meta_standby_probes_step(meta, &meta->servers->probes));
         meta_following_step(meta);
         next = dfs_time_min(
             next, meta_auth_primary_step(meta, &meta->hello->primary, dfs_verifier_has_keys(meta->hello->verifier)));

@@ -472,6 +472,27 @@ static void check_etcd_certificate(const struct saying *saying, const struct met
             (unsigned long long)((end_s - wall_s) / (24 * 3600)));
 }
 
+static void check_clock(const struct saying *saying, const char *whose, long long skew_s)
+{
+    if (skew_s != 0)
+        say(saying, META_CHECK_CLOCKS_DIFFER, NULL, "%sits clock is %lld s %s that of the metadata leader", whose,
+            skew_s > 0 ? skew_s : -skew_s, skew_s > 0 ? "ahead of" : "behind");
+}
+
+static void check_running_standby(const struct saying *saying, const struct meta_server *server, const char *label)
+{
+    const struct dfs_meta *meta = saying->meta;
+    const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &server->id);
+    char whose[META_SERVER_LABEL_BYTES + 32];
+
+    (void)snprintf(whose, sizeof whose, "the metadata server %s: ", label);
+    if (meta_standby_is_unreachable(&meta->servers->probes, server))
+        say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but the leader cannot connect to it",
+            whose);
+    if (host == NULL || meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) == 0) /* once for each host */
+        check_clock(saying, whose, meta_server_skew_s(server));
+}
+
 static void check_standby(const struct saying *saying, const struct meta_server *server)
 {
     const struct dfs_meta *meta = saying->meta;
@@ -484,6 +505,8 @@ static void check_standby(const struct saying *saying, const struct meta_server 
     (void)meta_server_label(server, text);
     if (!meta_server_is_heard(meta, server) && !meta->servers->is_engine_full) /* nobody can write to a full one */
         say(saying, META_CHECK_STANDBY_GONE, NULL, "the metadata server %s is not responding", text);
+    if (meta_server_is_heard(meta, server))
+        check_running_standby(saying, server, text);
     /* A server may be down because of what it reported last. */
     if (meta_server_is_heard(meta, server) || meta_disk_is_unfit(server->told.disk.state))
         check_metadata_disk(saying, text, server->told.disk, false);
@@ -576,15 +599,6 @@ static void check_shared(const struct saying *saying)
             (unsigned long long)(used / 1000000), (unsigned long long)(meta_servers_room(meta) / 1000000));
 }
 
-static void check_clock(const struct saying *saying, const char *whose, const struct dfs_addr *auth)
-{
-    const long long skew_s = meta_auth_primary_skew_s(&saying->meta->hello->primary, auth);
-
-    if (skew_s != 0)
-        say(saying, META_CHECK_CLOCKS_DIFFER, NULL, "%sits clock is %lld s %s that of the metadata leader", whose,
-            skew_s > 0 ? skew_s : -skew_s, skew_s > 0 ? "ahead of" : "behind");
-}
-
 static void check_other_auth(const struct saying *saying, uint32_t index, bool is_probed)
 {
     const struct meta_hello *hello = saying->meta->hello;
@@ -601,7 +615,8 @@ static void check_other_auth(const struct saying *saying, uint32_t index, bool i
         say(saying, META_CHECK_SECOND_AUTH_AWAY, NULL, "%s%s; this secondary cannot serve logins if the primary fails",
             whose, other->failure);
     check_certificate(saying, NULL, whose, other->certificate_s);
-    check_clock(saying, whose, &saying->meta->config.auth_others.at[index].addr);
+    check_clock(saying, whose,
+                meta_auth_primary_skew_s(&hello->primary, &saying->meta->config.auth_others.at[index].addr));
 }
 
 /* `reason`: why the primary does not work. */
@@ -638,7 +653,7 @@ static void check_auth(const struct saying *saying)
     else if (meta_auth_primary_is_overdue(saying->meta, &saying->meta->hello->primary))
         check_primary_auth(saying, "it cannot accept changes");
     check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
-    check_clock(saying, whose, &saying->meta->config.auth);
+    check_clock(saying, whose, meta_auth_primary_skew_s(&saying->meta->hello->primary, &saying->meta->config.auth));
     for (uint32_t i = 0; i < saying->meta->config.auth_others.count; i++)
         check_other_auth(saying, i, why == NULL && first == NULL);
 }

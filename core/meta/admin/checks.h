@@ -54,6 +54,8 @@
     X(OTHER_JOURNAL, "put the newest metadata directory back, or restore a backup with dfs meta restore") \
     X(STANDBY_GONE, "restart that metadata server and check its log; if it is permanently lost, run dfs node " \
                     "forget") \
+    X(STANDBY_UNREACHABLE, "open that server's port in every firewall, or correct \"advertise\" in its " \
+                           "configuration; until then a failover to it interrupts the service") \
     X(DUPLICATE_SERVER, "stop one of the two processes; every metadata server needs its own certificate") \
     X(ETCD_LOST_DATA, "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
     X(JOURNAL_AWAY, "start the etcd members that are down; check their logs and the network between them and the " \

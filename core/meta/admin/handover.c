@@ -44,7 +44,8 @@ static bool has_wrong_clock(const struct dfs_meta *meta, const struct meta_serve
 {
     const struct dfs_w_host *host = meta_hosts_find(&meta->hosts->record, &server->id);
 
-    return host != NULL && meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) != 0 &&
+    return host != NULL &&
+           (meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) != 0 || meta_server_skew_s(server) != 0) &&
            !meta_auth_primary_own_clock_is_wrong(meta, &meta->hello->primary);
 }
 
@@ -75,6 +76,8 @@ struct meta_result meta_on_hand_over(struct dfs_meta *meta, struct meta_request 
     /* It would hand the term back. The agent of a host that is being removed has no choice. */
     if (meta_disk_is_unfit(server->told.disk.state) && request->peer->kind != META_PEER_STANDBY)
         return meta_status(DFS_REFUSED, "that standby cannot write to its metadata disk; see dfs status");
+    if (has_wrong_clock(meta, server) && request->peer->kind != META_PEER_STANDBY)
+        return meta_status(DFS_REFUSED, "that standby's clock is wrong; see dfs status");
     meta_audit_node(meta, request->peer, "leadership transferred", &body->node);
     meta_reply_status(meta, request->peer, request->id, DFS_OK, NULL);
     begin(meta, server, "an administrator requested it");
@@ -139,9 +142,10 @@ static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *s
 {
     if (!can_lead(meta, server) || has_wrong_clock(meta, server))
         return 0;
-    if (meta_disk_is_fit(server->told.disk.state) && meta->lead->was_called &&
-        dfs_id_equal(&server->id, &meta->lead->predecessor))
-        return 1; /* it may still be isolated */
+    if (meta_disk_is_fit(server->told.disk.state) &&
+        (meta_standby_is_unreachable(&meta->servers->probes, server) ||
+         (meta->lead->was_called && dfs_id_equal(&server->id, &meta->lead->predecessor))))
+        return 1; /* it may be isolated */
     if (meta_disk_is_fit(server->told.disk.state))
         return server->told.disk.state == DFS_DISK_STATE_OK ? 3 : 2;
     return server->told.disk.state == DFS_DISK_STATE_UNREPORTED;

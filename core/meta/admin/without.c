@@ -93,9 +93,8 @@ static void look_at_servers(const struct dfs_meta *meta, const struct absent *ab
     if (targets >= needed || meta_nodes_placeable(meta) < needed)
         return;
     (void)snprintf(words, DFS_WORDS_BYTES_MAX,
-                   "new files could not be stored: %u data servers must accept blocks, but only %u would be left that "
-                   "are healthy and have free space",
-                   needed, targets);
+                   "new files would fail: %u healthy data servers need space, but only %u would be left", needed,
+                   targets);
     page->refusal = dfs_text_of(words);
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/cursor.h"
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/agreement.h"
@@ -11,6 +12,7 @@
 #include "core/meta/persist/seal.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define TELL_EVERY_NS (2 * DFS_SECONDS)
 #define TELL_SOON_NS (500 * DFS_MILLISECONDS)
@@ -72,7 +74,8 @@ static void tell(struct dfs_meta *meta)
                                .release = meta->config.release,
                                .disk = meta->own_disk->report,
                                .http = meta->config.http,
-                               .auth_http = meta->config.auth_http};
+                               .auth_http = meta->config.auth_http,
+                               .wall_s = meta->wall / DFS_SECONDS};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 
@@ -151,6 +154,25 @@ static uint64_t checkpoint_before(const struct meta_server *known, uint64_t chec
     return known->told.checkpoint == checkpoint ? known->checkpoint_before : known->told.checkpoint;
 }
 
+static void note_clock(const struct dfs_meta *meta, struct meta_server *server, const struct meta_server *known)
+{
+    const int64_t skew_s = (int64_t)dfs_min(server->told.wall_s, INT64_MAX / 4) - (int64_t)(meta->wall / DFS_SECONDS);
+    const uint64_t limit_s = dfs_max(meta->config.token_leeway_ns, META_SERVER_SILENCE_NS) / DFS_SECONDS;
+
+    server->skews_s[0] = known != NULL ? known->skews_s[0] : 0;
+    server->skews_s[1] = known != NULL ? known->skews_s[1] : 0;
+    if (known == NULL || known->told.count == server->told.count)
+        return; /* the report may be of any age */
+    server->skews_s[1] = server->skews_s[0];
+    server->skews_s[0] = server->told.wall_s != 0 && (uint64_t)llabs(skew_s) > limit_s ? skew_s : 0;
+}
+
+/* One report may only have been delayed. */
+int64_t meta_server_skew_s(const struct meta_server *server)
+{
+    return server->skews_s[1] != 0 ? server->skews_s[0] : 0;
+}
+
 static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
 {
     const struct meta_servers before = *meta->servers;
@@ -173,6 +195,7 @@ static void hear(struct dfs_meta *meta, const struct dfs_log_done *done)
         server->id = told->server;
         server->heard_at = known == NULL || known->told.count != server->told.count ? meta->now : known->heard_at;
         server->checkpoint_before = checkpoint_before(known, server->told.checkpoint);
+        note_clock(meta, server, known);
         (void)snprintf(server->name, sizeof server->name, "%.*s", (int)name.count, name.count > 0 ? name.at : "");
         server->told.name = dfs_text_of("");
         servers->count++;

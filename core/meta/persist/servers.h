@@ -12,6 +12,7 @@
 #include "core/meta/journal/record.h"
 #include "core/meta/persist/allowance.h"
 #include "core/meta/persist/history.h"
+#include "core/meta/persist/standby_probes.h"
 #include "core/meta/server/server.h"
 
 /* How long a server may say nothing until it counts as gone: it tells something every two seconds. */
@@ -32,6 +33,7 @@ struct meta_server {
     char name[DFS_SERVER_NAME_BYTES_MAX + 1];
     dfs_time_ns heard_at;       /* when `told` was new last; mono */
     uint64_t checkpoint_before; /* the one that it reported before told.checkpoint */
+    int64_t skews_s[2];         /* of its clock against this server's, at its last two reports; 0: within the limit */
 };
 
 /* The journal had `bytes` in all up to this batch. So the server knows how long the part is that the log still has. */
@@ -70,6 +72,7 @@ struct meta_servers {
     struct meta_server_mark marks[META_SERVER_MARKS];
     uint32_t marks_count;
     struct meta_allowance allowance;
+    struct meta_standby_probes probes;
 
     /* Of the engine, as it said last; 0: not known. */
     uint32_t members;
@@ -122,5 +125,8 @@ void meta_servers_forget(struct dfs_meta *meta, const struct dfs_id *id);
 const char *meta_server_label(const struct meta_server *server, char ret_label[META_SERVER_LABEL_BYTES]);
 
 bool meta_server_is_heard(const struct dfs_meta *meta, const struct meta_server *server);
+
+/* By how much its clock is ahead of this server's; 0: they agree, or that is not known. */
+int64_t meta_server_skew_s(const struct meta_server *server);
 
 #endif
