@@ -65,7 +65,7 @@ static void run(struct client_frame *frame, struct client_local *local, void (*w
         work(frame);
 }
 
-/* Uploads ------------------------------------------------------------------------------------------------------------ */
+/* Uploads ---------------------------------------------------------------------------------------------------------- */
 
 void dfs_client_frame_address(struct client_frame *frame, uint32_t attempt, const struct dfs_key *tag_keys,
                               uint32_t tag_keys_count)
@@ -121,7 +121,7 @@ void dfs_client_frame_close(struct client_frame *frame, struct client_local *loc
     run(frame, local, work_close);
 }
 
-/* Downloads ---------------------------------------------------------------------------------------------------------- */
+/* Downloads -------------------------------------------------------------------------------------------------------- */
 
 static bool checksums_match(const struct client_frame *frame)
 {

@@ -1,8 +1,8 @@
 /*
  * standby_probes.h - the leader checks that it can connect to each standby.
  *
- * Standbys report through the shared journal, so nothing else uses their ports until one of them must take over. A probe
- * is only a connection that is closed at once, so it works with every release.
+ * Standbys report through the shared journal, so nothing else uses their ports until one of them must take over.
+ * A probe is only a connection that is closed at once, so it works with every release.
  */
 #ifndef DFS_CORE_META_PERSIST_STANDBY_PROBES_H
 #define DFS_CORE_META_PERSIST_STANDBY_PROBES_H
