@@ -6,10 +6,14 @@
 #include "core/base/minmax.h"
 #include "core/base/seal.h"
 #include "core/base/tag.h"
-#include "core/client/local.h"
 #include "core/wire/grant.h"
 
 #include <string.h>
+
+static void release(struct client_job *job)
+{
+    dfs_client_frame_unref(dfs_container_of(job, struct client_frame, job));
+}
 
 struct client_frame *dfs_client_frame_new(struct dfs_buf *buf, uint32_t offset, const struct dfs_key *key)
 {
@@ -18,6 +22,7 @@ struct client_frame *dfs_client_frame_new(struct dfs_buf *buf, uint32_t offset, 
     DFS_ASSERT(key == NULL || offset % DFS_CHUNK_BYTES == 0);
     dfs_list_init(&frame->link);
     frame->references = 1;
+    frame->job.release = release;
     frame->buf = dfs_buf_ref(buf);
     frame->offset = offset;
     frame->is_sealed = key != NULL;
@@ -47,7 +52,7 @@ uint32_t dfs_client_frame_crc(const struct client_frame *frame, uint32_t skip)
 {
     uint32_t piece = skip / DFS_CHUNK_BYTES;
 
-    DFS_ASSERT(!frame->is_working && skip < frame->bytes);
+    DFS_ASSERT(!frame->job.is_running && skip < frame->bytes);
     if (skip > 0 && !frame->is_sealed)
         return dfs_crc32c(0, frame->buf->bytes + skip, frame->bytes - skip);
     DFS_ASSERT(skip % DFS_CHUNK_BYTES == 0);
@@ -59,10 +64,12 @@ uint32_t dfs_client_frame_crc(const struct client_frame *frame, uint32_t skip)
 }
 
 /* Checksums alone cost less than a handover. */
-static void run(struct client_frame *frame, struct client_local *local, void (*work)(void *frame))
+static void run(struct client_frame *frame, struct client_local *local, void (*work)(void *job))
 {
-    if (!frame->is_sealed || !dfs_client_offload(local, frame, work))
-        work(frame);
+    if (frame->is_sealed && dfs_client_offload(local, &frame->job, work, frame->bytes))
+        frame->references++;
+    else
+        work(&frame->job);
 }
 
 /* Uploads ---------------------------------------------------------------------------------------------------------- */
@@ -70,7 +77,7 @@ static void run(struct client_frame *frame, struct client_local *local, void (*w
 void dfs_client_frame_address(struct client_frame *frame, uint32_t attempt, const struct dfs_key *tag_keys,
                               uint32_t tag_keys_count)
 {
-    DFS_ASSERT(!frame->is_working && attempt > 0 && tag_keys_count <= DFS_REPLICAS_MAX);
+    DFS_ASSERT(!frame->job.is_running && attempt > 0 && tag_keys_count <= DFS_REPLICAS_MAX);
     frame->attempt = attempt;
     frame->tag_keys_count = tag_keys_count;
     memcpy(frame->tag_keys, tag_keys, tag_keys_count * sizeof *tag_keys);
@@ -97,7 +104,7 @@ void dfs_client_frame_sign(struct client_frame *frame)
 
 static void work_close(void *job)
 {
-    struct client_frame *frame = job;
+    struct client_frame *frame = dfs_container_of((struct client_job *)job, struct client_frame, job);
 
     if (frame->is_sealed) {
         struct dfs_seal *seal = dfs_seal_new(&frame->key);
@@ -137,7 +144,7 @@ static bool checksums_match(const struct client_frame *frame)
 
 static void work_open(void *job)
 {
-    struct client_frame *frame = job;
+    struct client_frame *frame = dfs_container_of((struct client_job *)job, struct client_frame, job);
 
     if (!checksums_match(frame)) {
         frame->verdict = CLIENT_FRAME_BAD_CHECKSUM;

@@ -2,23 +2,22 @@
  * frame.h - one frame of a block in memory, and the CPU work on it: encryption, checksums and tags.
  *
  * The work on a sealed frame is offered to the host, which may do it in another thread. It uses only the frame and the
- * bytes of its buffer. While `is_working` is set, the client touches nothing but `link` and `references`.
+ * bytes of its buffer. While its job runs, the client touches nothing but `link` and `references`.
  */
 #ifndef DFS_CORE_CLIENT_FRAME_H
 #define DFS_CORE_CLIENT_FRAME_H
 
 #include "core/base/buf.h"
 #include "core/base/mac.h"
+#include "core/client/local.h"
 #include "core/wire/message.h"
-
-struct client_local;
 
 enum client_frame_verdict { CLIENT_FRAME_GOOD, CLIENT_FRAME_BAD_CHECKSUM, CLIENT_FRAME_BAD_SEAL };
 
 struct client_frame {
     struct dfs_list link; /* for its holder */
     uint32_t references;
-    bool is_working;
+    struct client_job job;
     struct dfs_buf *buf;
     uint32_t offset; /* in the block as data servers have it */
     uint32_t bytes;  /* likewise */
@@ -51,7 +50,7 @@ void dfs_client_frame_address(struct client_frame *frame, uint32_t attempt, cons
 /* Makes the checksums and tags for that attempt at once. */
 void dfs_client_frame_sign(struct client_frame *frame);
 
-/* The next two either finish at once, or set `is_working`. Then `local` reports the frame when it is finished. */
+/* The next two either finish at once, or start the frame's job. Then `local` reports when it has finished. */
 
 /* Seals the source's bytes if the frame has a key, and signs the frame if it has an attempt. */
 void dfs_client_frame_close(struct client_frame *frame, struct client_local *local, uint32_t plain_at,

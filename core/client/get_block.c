@@ -654,7 +654,7 @@ static void take_frames(struct client_reader *reader)
     while ((at = dfs_list_first(&reader->frames)) != NULL) {
         struct client_frame *frame = dfs_container_of(at, struct client_frame, link);
 
-        if (frame->is_working)
+        if (frame->job.is_running)
             return;
         if (frame->verdict != CLIENT_FRAME_GOOD) {
             frame_is_wrong(reader, frame->verdict == CLIENT_FRAME_BAD_SEAL);

@@ -10,6 +10,7 @@
 #ifndef DFS_CORE_CLIENT_GET_BLOCK_H
 #define DFS_CORE_CLIENT_GET_BLOCK_H
 
+#include "core/client/frame.h"
 #include "core/client/get.h"
 
 #define CLIENT_GET_BLOCK_PHASES(X) X(READING) X(PLANNING) X(SHARING) X(HELD) X(DONE) X(FAILED)

@@ -12,12 +12,20 @@ void dfs_client_transfers_init(struct client_transfers *transfers, const struct 
     transfers->free = NO_SLOT;
 }
 
+static void transfer_release(struct client_transfer *transfer)
+{
+    dfs_buf_unref(transfer->buf);
+    transfer->buf = NULL;
+    if (transfer->job != NULL)
+        transfer->job->release(transfer->job);
+    transfer->job = NULL;
+}
+
 void dfs_client_transfers_close(struct client_transfers *transfers)
 {
     for (uint32_t i = 0; i < transfers->slots_count; i++) {
         DFS_ASSERT(transfers->slots[i]->owner == NULL);
-        dfs_buf_unref(transfers->slots[i]->buf);
-        dfs_client_frame_unref(transfers->slots[i]->frame);
+        transfer_release(transfers->slots[i]);
         dfs_free(transfers->slots[i]);
     }
     dfs_free(transfers->slots);
@@ -67,10 +75,7 @@ static struct client_transfer *slot_take(struct client_transfers *transfers)
 
 static void slot_give(struct client_transfers *transfers, struct client_transfer *transfer)
 {
-    dfs_buf_unref(transfer->buf);
-    transfer->buf = NULL;
-    dfs_client_frame_unref(transfer->frame);
-    transfer->frame = NULL;
+    transfer_release(transfer);
     transfer->owner = NULL;
     transfer->busy = false;
     transfer->next_free = transfers->free;
@@ -115,7 +120,7 @@ void dfs_client_finish(struct client_local *local, uint64_t sink, bool commit)
     env->local->finish(env->ctx, sink, commit, token);
 }
 
-bool dfs_client_offload(struct client_local *local, struct client_frame *frame, void (*work)(void *frame))
+bool dfs_client_offload(struct client_local *local, struct client_job *job, void (*work)(void *job), size_t bytes)
 {
     struct client_transfers *transfers = local->transfers;
     const struct dfs_env *env = transfers->env;
@@ -125,14 +130,13 @@ bool dfs_client_offload(struct client_local *local, struct client_frame *frame, 
     const uint64_t token = transfer_start(local, NULL, 0);
     struct client_transfer *transfer = transfers->slots[(uint32_t)token];
 
-    if (!env->local->offload(env->ctx, work, frame, frame->bytes, token)) {
+    if (!env->local->offload(env->ctx, work, job, bytes, token)) {
         dfs_list_remove(&transfer->link);
         slot_give(transfers, transfer);
         return false;
     }
-    transfer->frame = frame;
-    frame->references++;
-    frame->is_working = true;
+    transfer->job = job;
+    job->is_running = true;
     return true;
 }
 
@@ -148,8 +152,8 @@ void dfs_client_transfers_on_event(struct client_transfers *transfers, const str
     if (!transfer->busy || transfer->generation != generation)
         return;
     dfs_list_remove(&transfer->link);
-    if (transfer->frame != NULL)
-        transfer->frame->is_working = false;
+    if (transfer->job != NULL)
+        transfer->job->is_running = false;
     if (transfer->owner != NULL)
         transfer->owner->done(transfer->owner->user, transfer, event);
     slot_give(transfers, transfer);

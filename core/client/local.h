@@ -7,7 +7,6 @@
 #define DFS_CORE_CLIENT_LOCAL_H
 
 #include "core/base/buf.h"
-#include "core/client/frame.h"
 #include "core/env/env.h"
 
 struct client_transfers {
@@ -16,6 +15,12 @@ struct client_transfers {
     uint32_t slots_count;
     uint32_t slots_room;
     uint32_t free; /* first free slot; UINT32_MAX: none */
+};
+
+/* CPU work that the host may do in another thread. */
+struct client_job {
+    bool is_running;                         /* the host has it */
+    void (*release)(struct client_job *job); /* called once for each accepted offer, after `done` */
 };
 
 /* One pull, push, finish or offload. */
@@ -28,7 +33,7 @@ struct client_transfer {
     bool busy;
     uint32_t tag; /* the owner's */
     struct dfs_buf *buf;
-    struct client_frame *frame; /* of an offload; otherwise NULL */
+    struct client_job *job; /* of an offload; otherwise NULL */
 };
 
 /* The transfers of one block or command. */
@@ -59,8 +64,7 @@ void dfs_client_push(struct client_local *local, uint64_t sink, uint64_t offset,
                      size_t length);
 void dfs_client_finish(struct client_local *local, uint64_t sink, bool commit);
 
-/* Offers work(frame) to the host. If it accepts, the transfer takes a reference, and sets the frame's `is_working`
- * until the answer. */
-bool dfs_client_offload(struct client_local *local, struct client_frame *frame, void (*work)(void *frame));
+/* Offers work(job), which covers `bytes` bytes, to the host. false: the caller must do it. */
+bool dfs_client_offload(struct client_local *local, struct client_job *job, void (*work)(void *job), size_t bytes);
 
 #endif

@@ -445,8 +445,8 @@ static void on_pulled(void *user, struct client_transfer *transfer, const struct
     struct client_put *put = block->put;
     char words[CLIENT_WORDS_BYTES];
 
-    if (transfer->frame != NULL) {
-        frame_is_ready(block, transfer->frame);
+    if (transfer->job != NULL) {
+        frame_is_ready(block, dfs_container_of(transfer->job, struct client_frame, job));
         return;
     }
     const uint32_t wanted = (uint32_t)transfer->buf->count;
@@ -475,7 +475,7 @@ static void on_pulled(void *user, struct client_transfer *transfer, const struct
         address_frame(block, frame);
     dfs_client_frame_close(frame, &block->pulls, block->is_sealed ? dfs_seal_bytes(wanted) - wanted : 0,
                            (uint32_t)count);
-    if (!frame->is_working)
+    if (!frame->job.is_running)
         frame_is_ready(block, frame);
     dfs_client_frame_unref(frame);
 }

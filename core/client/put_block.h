@@ -11,6 +11,7 @@
 #ifndef DFS_CORE_CLIENT_PUT_BLOCK_H
 #define DFS_CORE_CLIENT_PUT_BLOCK_H
 
+#include "core/client/frame.h"
 #include "core/client/put.h"
 
 #define CLIENT_PUT_BLOCK_PHASES(X) X(FILLING) X(PLACING) X(SENDING) X(AWAITING) X(PAUSING) X(DONE) X(FAILED)

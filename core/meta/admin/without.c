@@ -93,7 +93,7 @@ static void look_at_servers(const struct dfs_meta *meta, const struct absent *ab
     if (targets >= needed || meta_nodes_placeable(meta) < needed)
         return;
     (void)snprintf(words, DFS_WORDS_BYTES_MAX,
-                   "new files would fail: %u healthy data servers need space, but only %u would be left", needed,
+                   "new files could not be stored: they need %u usable servers, but only %u would be left", needed,
                    targets);
     page->refusal = dfs_text_of(words);
 }
