@@ -148,7 +148,8 @@ def test_sigterm_under_a_busy_mapping() -> None:
         expect(writer.wait(timeout=PATIENCE_S) == -signal.SIGBUS, "the program gets SIGBUS")
         table = cluster.good("get", "table", "-")
         stored = sorted(struct.unpack_from("Q", table, page * PAGE)[0] for page in range(PAGES))
-        expect(stored == list(range(turn() - PAGES + 1, turn() + 1)),
+        # memcpy writes eight bytes with two stores, so the assignment that got SIGBUS may have taken effect.
+        expect(any(stored == list(range(last - PAGES + 1, last + 1)) for last in (turn(), turn() + 1)),
                f"the last store was {turn()}, but the file has {stored[0]} to {stored[-1]}")
 
 
