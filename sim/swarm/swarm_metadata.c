@@ -79,7 +79,7 @@ static bool may_have_troubles(const struct sim_scenario *scenario)
             return false;
         lasting += fault->for_ns == 0 && (fault->kind == SIM_FAULT_CRASH || fault->kind == SIM_FAULT_LEAVE ||
                                           fault->kind == SIM_FAULT_PARTITION || fault->kind == SIM_FAULT_DROP ||
-                                          fault->kind == SIM_FAULT_PAUSE);
+                                          fault->kind == SIM_FAULT_PAUSE || fault->kind == SIM_FAULT_START_ON);
     }
     for (size_t i = 0; i < scenario->works_count; i++) {
         if (scenario->works[i].kind == SIM_OP_RESTORE) /* it expects that each step ends before the next one begins */

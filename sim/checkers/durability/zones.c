@@ -183,6 +183,9 @@ static bool is_certain(struct sim_run *run, const struct state *state, uint32_t 
     /* A server that was shut down is still a member, and may fail to start again. */
     if (state_of(run, data) == DFS_NODE_MAINTENANCE)
         return false;
+    /* A drain outlasts its fault if the operator's request to end it is delayed. */
+    if (state_of(run, data) == DFS_NODE_DRAINING)
+        return false;
     /* Suspicion outlasts its cause for a while. The checker `health` makes sure that it ends. */
     if (view_of(run, data).is_unfit || now < state->rooms[data].unfit_until)
         return false;
