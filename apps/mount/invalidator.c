@@ -22,7 +22,9 @@ struct job {
     struct mount *mount;
     bool awaits_writes;
     bool evicts; /* `name` in that directory */
-    char name[];
+    size_t stale_count;
+    char *name; /* in the place of `stale` */
+    struct dfs_w_span stale[];
 };
 
 /* A write beyond the size that the kernel knows zeroes the cached bytes in between, without asking for the size first.
@@ -47,6 +49,8 @@ static void invalidate(struct mount_invalidator *pool, const struct job *job)
             (void)fuse_lowlevel_notify_inval_entry(session, node, job->name, strlen(job->name));
         return;
     }
+    for (const struct dfs_w_span *span = job->stale; span < job->stale + job->stale_count; span++)
+        (void)fuse_lowlevel_notify_inval_inode(session, node, (off_t)span->from, (off_t)(span->to - span->from));
     if (job->grown_to != 0) {
         /* The old last page must go first, or readers would see its padding. */
         (void)fuse_lowlevel_notify_inval_inode(session, node, job->stale_from, 0);
@@ -158,7 +162,7 @@ void mount_evict(struct mount *mount, uint64_t parent, const char *name)
 
         job->argument.node = parent;
         job->evicts = true;
-        memcpy(job->name, name, bytes);
+        job->name = memcpy(job->stale, name, bytes);
         dfs_list_push(&pool->queue, &job->link);
         pool->unfinished++;
     }
@@ -169,11 +173,13 @@ void mount_evict(struct mount *mount, uint64_t parent, const char *name)
 void mount_invalidate(struct mount *mount, const struct dfs_files_result *notice)
 {
     struct mount_invalidator *pool = &mount->invalidator;
-    struct job *job = dfs_alloc_zero(sizeof *job);
+    struct job *job = dfs_alloc_zero(sizeof *job + notice->stale_count * sizeof *job->stale);
 
     job->argument.node = notice->attributes.node;
     job->grown_to = notice->attributes.size_bytes;
     job->stale_from = (off_t)notice->stale_from;
+    for (; job->stale_count < notice->stale_count; job->stale_count++)
+        job->stale[job->stale_count] = notice->stale[job->stale_count];
     job->mount = mount;
     job->awaits_writes = notice->awaits_writes;
     if (pool->threads_count == 0) { /* not mounted yet */

@@ -36,6 +36,8 @@
       "Minimum number of bytes that a mount downloads when it needs an uncached part of a file that it is modifying.") \
     X(behind, 512, 1, \
       "Maximum number of changes that a mount with `--write-behind` has acknowledged but not yet stored.") \
+    X(repeat_pins, 64, 1, \
+      "With at least this many open files, a mount lists them for the metadata server only when the list has changed.") \
     X(folder_page, 1000, 1, \
       "Number of directory entries that a mount requests from the metadata server at a time. The default is the " \
       "most that one response can hold.")

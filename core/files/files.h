@@ -16,7 +16,8 @@
  * The caller must treat names and pages as a kernel does:
  * - Each use of a path looks up every name, except for as long as `name_keep_ns` allows. OPEN does not check the name.
  * - An answer with the id DFS_FILES_INVALIDATE asks the caller to write back modified pages of `attributes.node`, drop
- *   its attributes and its pages from `stale_from` on, and then send INVALIDATED. Meanwhile it must keep passing on READs and WRITEs.
+ *   its attributes, its pages from `stale_from` on and those that overlap `stale`, and then send INVALIDATED.
+ *   Meanwhile it must keep passing on READs and WRITEs.
  *   With `awaits_writes`, it must first pass on the WRITEs that it has queued for the node, and get their answers.
  *   If the size that it has cached is below `attributes.size_bytes`, it must also raise it to that.
  */
@@ -295,6 +296,8 @@ struct dfs_files_result {
     bool has_no_handle;  /* with UNAVAILABLE: too many files are open */
     bool is_posix;       /* ADOPT_DEFAULTS: as in the configuration from now on */
     bool has_acls;       /* the same */
+    const struct dfs_w_span *stale; /* INVALIDATE */
+    size_t stale_count;
     struct dfs_w_range lock;
     uint32_t pid; /* of the lock's holder; 0: it is on another host */
     const char *text;

@@ -67,7 +67,13 @@ struct files_session {
     uint32_t pins_count;
     uint32_t pins_room;
     uint32_t page;
+    uint64_t digest; /* of that page; 0: it is too short to repeat */
+    bool is_repeat;  /* only the digest was sent */
     uint64_t round;
+
+    /* For each page, the digest under which this leader accepts a repetition, or 0. */
+    uint64_t *repeatable;
+    uint64_t repeatable_epoch;
 };
 
 struct files_compaction {

@@ -321,7 +321,10 @@
     REPLY(232, CENSUS_PAGE, census_page, V7, "Paginated counts of files, and the settings of the leader's file.") \
     REQUEST(233, DOMAINS, domains, V7, "An operator asks which data servers share a host or a file system.", \
             DOMAINS_PAGE, ADMIN, DFS_QUIET, "list hosts") \
-    REPLY(234, DOMAINS_PAGE, domains_page, V7, "A paginated list of the hosts and file systems of data servers.")
+    REPLY(234, DOMAINS_PAGE, domains_page, V7, "A paginated list of the hosts and file systems of data servers.") \
+    /* Version 7: differences between versions */ \
+    REQUEST(235, COMPARE, compare, V7, "A client asks in which ranges two versions of a file differ.", \
+            EXTENTS_PAGE, INTENT, DFS_QUIET, "compare versions")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -963,15 +966,18 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * arrives. A pin keeps that version and the newest one of its entry. epoch and stamp repeat a RENEWED that the client
  * received before it made the list: it will not open a version that was replaced before then, unless it is listed.
  * Nothing is journaled. has_acls: the mount enforces ACLs. entries: of the open file of each pin, or 0. A version that
- * is restored from the trash may get another entry. */
+ * is restored from the trash may get another entry. digest: of the page, chosen by the client; 0: none. is_repeat: the
+ * lists are left out, because this page of the previous list had the same digest. */
 #define DFS_FIELDS_M_RENEW(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) DFS_U32(NUM, S, page) DFS_BOOL(NUM, S, last) \
-    LIST(S, pins, pin, DFS_PINS_PAGE_MAX) DFS_BOOL(NUM, S, has_acls) LIST(S, entries, inode, DFS_PINS_PAGE_MAX)
+    LIST(S, pins, pin, DFS_PINS_PAGE_MAX) DFS_BOOL(NUM, S, has_acls) LIST(S, entries, inode, DFS_PINS_PAGE_MAX) \
+    DFS_U64(NUM, S, digest) DFS_BOOL(NUM, S, is_repeat)
 
-/* changed: the indexes of this page's pins that are no longer the newest version of their entry. */
+/* changed: the indexes of this page's pins that are no longer the newest version of their entry. was_repeated: the
+ * server has accepted is_repeat; otherwise the client sends the page in full. may_repeat: it will accept that next time. */
 #define DFS_FIELDS_M_RENEWED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) LIST(S, changed, number, DFS_PINS_PAGE_MAX) \
-    DFS_U32(NUM, S, features)
+    DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, was_repeated) DFS_BOOL(NUM, S, may_repeat)
 
 /* Another account's session needs mode 'a' on the whole cluster. NOT_FOUND: it has already ended. */
 #define DFS_FIELDS_M_SESSION_CLOSE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1208,6 +1214,13 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 #define DFS_FIELDS_M_DOMAINS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U32(NUM, S, next)
 #define DFS_FIELDS_M_DOMAINS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) LIST(S, servers, domain, DFS_SERVERS_PAGE_MAX)
+
+/* Version 7: differences between versions --------------------------------------------------------------------------- */
+
+/* Outside the listed ranges, both versions have the same bytes up to the end of the shorter one. Inside them, they may
+ * too, because stored blocks are compared, not their content. NOT_FOUND: one of the versions is gone. */
+#define DFS_FIELDS_M_COMPARE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, file) ID(S, other) DFS_U64(NUM, S, offset)
 
 /* clang-format on */
 

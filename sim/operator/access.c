@@ -139,6 +139,8 @@ static void check_entry(struct sim_console *console, struct dfs_w_item item, con
     SIM_TRUE(console, looked == NULL || sim_text_is(looked->item.name, name));
     (void)SIM_REQUEST(console, read, XATTRS, xattrs, .at = item.entry);
     (void)SIM_REQUEST(console, read, EXTENTS, extents, .file = item.file);
+    (void)SIM_REQUEST(console, may_read && item.kind != DFS_KIND_FILE ? DFS_BAD_REQUEST : read, COMPARE, compare,
+                      .file = item.file, .other = item.file);
     const struct dfs_m_made *made = SIM_REQUEST(console, may_write ? DFS_OK : DFS_DENIED, SET_ATTRIBUTES,
                                                 set_attributes, .at = item.entry, .sets = DFS_SETS_UID);
 

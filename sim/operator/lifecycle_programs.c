@@ -44,6 +44,7 @@ static struct dfs_files_config config_of(struct sim_lifecycle *life, const struc
     config.bounds = DFS_FILES_BOUNDS;
     if (life_draw(life, 4) != 0) {
         config.bounds.whole = 0;
+        config.bounds.repeat_pins = 1;
         config.bounds.fill = config.bounds.read_whole = 1 + life_draw(life, LIFE_NEW_BYTES_MAX);
         config.bounds.compact = 1000 + life_draw(life, LIFE_FILE_BYTES_MAX);
     }

@@ -20,8 +20,7 @@ struct timer {
     void (*fire)(struct timer *timer); /* NULL: the host went down meanwhile */
     struct sim_call *call;
     struct sim_open file;
-    uint64_t grown_to;
-    uint64_t stale_from;
+    struct sim_invalidation invalidation;
 };
 
 static bool has_path(const struct sim_call *call)
@@ -133,6 +132,12 @@ void sim_kernel_wake(struct sim_kernel *kernel)
 
 /* Timers ------------------------------------------------------------------------------------------------------------- */
 
+static void timer_free(struct timer *timer)
+{
+    dfs_free(timer->invalidation.stale);
+    dfs_free(timer);
+}
+
 static void timer_due(void *arg, struct sim_world *world)
 {
     struct timer *timer = arg;
@@ -143,7 +148,7 @@ static void timer_due(void *arg, struct sim_world *world)
         timer->fire(timer);
         run_calls(timer->kernel);
     }
-    dfs_free(timer);
+    timer_free(timer);
 }
 
 static struct timer *timer_add(struct sim_kernel *kernel, dfs_duration_ns duration, void (*fire)(struct timer *timer))
@@ -186,7 +191,7 @@ void sim_kernel_release_later(struct sim_kernel *kernel, const struct sim_open *
 
 static void invalidate(struct timer *timer)
 {
-    sim_inode_invalidate(timer->kernel, timer->file.node, timer->grown_to, timer->stale_from);
+    sim_inode_invalidate(timer->kernel, timer->file.node, &timer->invalidation);
 }
 
 static void invalidate_later(struct sim_kernel *kernel, const struct dfs_files_result *notice)
@@ -198,8 +203,13 @@ static void invalidate_later(struct sim_kernel *kernel, const struct dfs_files_r
     if (inode != NULL)
         inode->invalidations_due++;
     timer->file.node = node;
-    timer->grown_to = notice->attributes.size_bytes;
-    timer->stale_from = notice->stale_from;
+    timer->invalidation =
+        (struct sim_invalidation){.grown_to = notice->attributes.size_bytes,
+                                  .stale = dfs_alloc_zero_array(notice->stale_count + 1, sizeof *notice->stale),
+                                  .stale_count = notice->stale_count + 1};
+    for (size_t i = 0; i < notice->stale_count; i++)
+        timer->invalidation.stale[i] = notice->stale[i];
+    timer->invalidation.stale[notice->stale_count] = (struct dfs_w_span){notice->stale_from, UINT64_MAX};
 }
 
 static void evict(struct timer *timer)
@@ -315,7 +325,7 @@ void sim_kernel_free(struct sim_kernel *kernel)
     sim_caches_clear(kernel);
     dfs_free(sim_inode_get(kernel, DFS_NODE_ROOT));
     for (struct dfs_list *at; (at = dfs_list_pop(&kernel->timers)) != NULL;)
-        dfs_free(dfs_container_of(at, struct timer, link));
+        timer_free(dfs_container_of(at, struct timer, link));
     dfs_buf_pool_close(&kernel->pool);
     dfs_free(kernel);
 }

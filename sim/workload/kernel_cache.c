@@ -22,10 +22,10 @@ void sim_pages_reserve(struct inode *inode, uint64_t bytes)
     inode->pages_count = count;
 }
 
-static void pages_drop_from(struct sim_kernel *kernel, struct inode *inode, uint64_t from)
+static void pages_drop_span(struct sim_kernel *kernel, struct inode *inode, struct dfs_w_span span)
 {
     inode->changed_clock = ++kernel->clock;
-    for (uint64_t i = from / PAGE_BYTES; i < inode->pages_count; i++) {
+    for (uint64_t i = span.from / PAGE_BYTES; i < inode->pages_count && i * PAGE_BYTES < span.to; i++) {
         inode->pages[i].is_valid = false;
         inode->pages[i].is_doomed = inode->pages[i].is_locked;
     }
@@ -33,7 +33,7 @@ static void pages_drop_from(struct sim_kernel *kernel, struct inode *inode, uint
 
 void sim_pages_drop(struct sim_kernel *kernel, struct inode *inode)
 {
-    pages_drop_from(kernel, inode, 0);
+    pages_drop_span(kernel, inode, (struct dfs_w_span){0, UINT64_MAX});
 }
 
 /* As truncate_pagecache_range: whole pages are dropped, and the others are zeroed in place. */
@@ -77,7 +77,7 @@ void sim_pages_unlock(struct sim_kernel *kernel, struct inode *inode, struct sim
     sim_kernel_wake(kernel);
 }
 
-void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to, uint64_t stale_from)
+void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, const struct sim_invalidation *wanted)
 {
     struct inode *inode = sim_inode_find(kernel, node);
 
@@ -87,10 +87,10 @@ void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t gro
     }
     inode->invalidations_due -= inode->invalidations_due > 0; /* the inode may be newer than the request */
     inode->invalidations_waiting++;
-    if (grown_to > inode->size_bytes)
-        inode->size_bytes = grown_to;
+    inode->size_bytes = dfs_max(inode->size_bytes, wanted->grown_to);
     sim_inode_outdate(kernel, inode);
-    pages_drop_from(kernel, inode, stale_from);
+    for (size_t i = 0; i < wanted->stale_count; i++)
+        pages_drop_span(kernel, inode, wanted->stale[i]);
     end_invalidations(kernel, inode);
 }
 

@@ -58,6 +58,13 @@ struct sim_kernel {
     bool has_garbage; /* an inode may have lost its last user */
 };
 
+/* What the mount has asked for with DFS_FILES_INVALIDATE. */
+struct sim_invalidation {
+    uint64_t grown_to;
+    struct dfs_w_span *stale;
+    size_t stale_count;
+};
+
 static inline dfs_time_ns now_of(const struct sim_kernel *kernel)
 {
     return sim_world_now(kernel->run->world);
@@ -88,7 +95,7 @@ void sim_pages_reserve(struct inode *inode, uint64_t bytes);
 void sim_pages_drop(struct sim_kernel *kernel, struct inode *inode);
 void sim_pages_zero(struct inode *inode, uint64_t from, uint64_t to);
 void sim_pages_unlock(struct sim_kernel *kernel, struct inode *inode, struct sim_call *call);
-void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, uint64_t grown_to, uint64_t stale_from);
+void sim_inode_invalidate(struct sim_kernel *kernel, uint64_t node, const struct sim_invalidation *wanted);
 struct dentry *sim_dentry_find(const struct sim_kernel *kernel, uint64_t parent, const char *name);
 void sim_dentry_set(struct sim_kernel *kernel, uint64_t parent, const char *name, uint64_t node, dfs_time_ns until);
 void sim_dentry_drop(struct sim_kernel *kernel, uint64_t parent, const char *name);

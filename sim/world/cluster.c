@@ -339,6 +339,7 @@ static struct dfs_files_bounds mount_bounds(const struct sim_cluster_mount *moun
         if (large_bytes < *thresholds[i])
             *thresholds[i] = (uint32_t)large_bytes;
     }
+    bounds.repeat_pins = large_bytes > 0 ? 1 : bounds.repeat_pins;
     bounds.patches = mount->patches > 0 ? mount->patches : bounds.patches;
     bounds.behind = mount->queue > 0 ? mount->queue : bounds.behind;
     bounds.compact = mount->compact_bytes > 0 ? mount->compact_bytes : bounds.compact;

@@ -10,6 +10,7 @@ from __future__ import annotations
 import concurrent.futures
 import ctypes
 import errno
+import mmap
 import os
 import random
 import signal
@@ -27,6 +28,7 @@ COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/conten
 
 # Of d_name in struct dirent.
 NAME_OFFSET = 19
+LARGE_BYTES = 8 << 20
 
 
 def on_two_mounts(*cases, config=(), faults=False) -> None:
@@ -344,8 +346,38 @@ def signal_does_not_interrupt(place: Place) -> None:
     expect_content(place.b("f"), b"x")
 
 
+def cached_bytes(fd: int) -> int:
+    with mmap.mmap(fd, LARGE_BYTES, mmap.MAP_PRIVATE) as view:
+        pages = ctypes.create_string_buffer(LARGE_BYTES // mmap.PAGESIZE)
+        address = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(view)))
+        expect(ctypes.CDLL(None).mincore(address, ctypes.c_size_t(LARGE_BYTES), pages) == 0, "mincore")
+    return sum(page & 1 for page in pages.raw) * mmap.PAGESIZE
+
+
+def reader_keeps_unchanged_pages(place: Place) -> None:
+    """On a busy machine the mount may give up waiting for the changed ranges, so one round in several is enough."""
+    content = bytearray(os.urandom(LARGE_BYTES + 100))
+    write(place.a("f"), content)
+    with open(place.a("f"), "r+b", 0) as writer, open(place.b("f"), "rb", 0) as reader:
+        def shows_content() -> bool:
+            return os.pread(reader.fileno(), 2 * LARGE_BYTES, 0) == content
+
+        def keeps_pages(offset: int) -> bool:
+            content[offset:offset + 10] = os.urandom(10)
+            os.pwrite(writer.fileno(), content[offset:offset + 10], offset)
+            os.fsync(writer.fileno())
+            os.close(os.open(place.b("f"), os.O_RDONLY))
+            kept = cached_bytes(reader.fileno())
+            expect(shows_content(), f"the reader does not see the write at {offset}")
+            return kept > LARGE_BYTES // 2
+
+        expect(shows_content(), "the reader does not see the file")
+        expect(any(keeps_pages(4090) for _ in range(20)), "an overwrite has dropped the other cached pages")
+        expect(any(keeps_pages(len(content)) for _ in range(20)), "an append has dropped the cached pages")
+
+
 def test_content() -> None:
-    on_two_mounts(reader_outlives_trash, overwrites_merge, signal_does_not_interrupt)
+    on_two_mounts(reader_outlives_trash, overwrites_merge, signal_does_not_interrupt, reader_keeps_unchanged_pages)
 
 
 def rewrite_in_two_steps(place: Place, script: str) -> bytes:

@@ -72,6 +72,8 @@ static void on_invalidate(struct rig_host *host, const struct dfs_files_result *
 
     host->invalidated = node.node;
     host->stale_from = notice->stale_from;
+    for (size_t i = 0; host->drops != NULL && i <= notice->stale_count; i++)
+        host->drops(i < notice->stale_count ? notice->stale[i] : (struct dfs_w_span){notice->stale_from, UINT64_MAX});
     assert_true(sim_host_command(host->host, 0, DFS_FILES_INVALIDATED, &node, sizeof node));
 }
 

@@ -74,6 +74,8 @@ struct rig_host {
     uint64_t id_last;
     uint64_t invalidated; /* the last node whose pages the machine asked to drop */
     uint64_t stale_from;  /* and from which offset on */
+    /* Is told each range that the machine asks to drop; or NULL. */
+    void (*drops)(struct dfs_w_span span);
 };
 
 struct files_rig {

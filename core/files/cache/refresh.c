@@ -40,7 +40,7 @@ static void take_attributes(struct dfs_files *files, struct files_node *node, co
     if (node->handles > 0 && (was_removed != (node->state.is_removed != 0) || other_names != node->state.other_names ||
                               before.mode != after->mode || before.uid != after->uid || before.gid != after->gid ||
                               before.modified_ns != after->modified_ns))
-        dfs_files_pages_stale(files, node);
+        dfs_files_pages_stale_attributes(files, node);
 }
 
 /* Applies the uncommitted edits to the node's new version. */
@@ -61,13 +61,20 @@ static void rebase(struct files_dirty *dirty)
 static void follow(struct dfs_files *files, struct files_node *node, const struct files_sighting *seen)
 {
     const uint64_t size_before = dfs_files_visible_size(node);
+    const struct dfs_id before = node->file;
+    const bool is_plain_edit = !dfs_files_has_changes(node) && size_before == node->size_bytes &&
+                               dfs_id_equal(dfs_files_base_of(node), &before) &&
+                               seen->state->generation == node->state.generation;
 
     take(node, seen);
     node->newest_seen = 0;
     if (node->dirty != NULL)
         rebase(node->dirty);
     node->has_grown |= dfs_files_visible_size(node) > size_before;
-    dfs_files_pages_stale(files, node);
+    if (is_plain_edit)
+        dfs_files_pages_stale_since(files, node, &before, size_before);
+    else
+        dfs_files_pages_stale(files, node);
     if (node->dirty != NULL)
         dfs_files_wake(&node->dirty->waiting, DFS_OK, NULL);
 }
@@ -303,7 +310,7 @@ void dfs_files_observe_commit(struct dfs_files *files, struct files_node *node, 
     if (node->handles > 0 &&
         ((node->state.is_removed != 0) != (seen->state->is_removed != 0) ||
          node->state.other_names != seen->state->other_names || node->attributes.mode != seen->item->attributes.mode))
-        dfs_files_pages_stale(files, node);
+        dfs_files_pages_stale_attributes(files, node);
     node->is_frozen = false;
     take(node, seen);
     dfs_files_dirty_rebase(dirty, &node->file, node->size_bytes, false);

@@ -1,8 +1,11 @@
 #include "core/files/cache/session.h"
 
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/env/derived.h"
 #include "core/files/dirty/upload.h"
+
+#include <string.h>
 
 /* The replies tell which open files have changed, and programs must see that within a second. */
 #define RENEW_OPEN_NS (700 * DFS_MILLISECONDS)
@@ -103,16 +106,27 @@ static void wake_waiting(struct files_session *session, const struct dfs_client_
 
 /* Pins ------------------------------------------------------------------------------------------------------------- */
 
+static size_t pages_room(const struct files_session *session)
+{
+    return (session->pins_room + DFS_PINS_PAGE_MAX - 1) / DFS_PINS_PAGE_MAX;
+}
+
+static void pins_grow(struct files_session *session)
+{
+    session->pins_room = session->pins_room == 0 ? 16 : 2 * session->pins_room;
+    session->pins = dfs_realloc_array(session->pins, session->pins_room, sizeof *session->pins);
+    session->entries = dfs_realloc_array(session->entries, session->pins_room, sizeof *session->entries);
+    session->watchers = dfs_realloc_array(session->watchers, session->pins_room, sizeof *session->watchers);
+    dfs_free(session->repeatable);
+    session->repeatable = dfs_alloc_zero_array(pages_room(session), sizeof *session->repeatable);
+}
+
 static void pin(struct files_session *session, const struct dfs_id *file, uint64_t entry, uint64_t watcher)
 {
     if (dfs_id_is_zero(file))
         return;
-    if (session->pins_count == session->pins_room) {
-        session->pins_room = session->pins_room == 0 ? 16 : 2 * session->pins_room;
-        session->pins = dfs_realloc_array(session->pins, session->pins_room, sizeof *session->pins);
-        session->entries = dfs_realloc_array(session->entries, session->pins_room, sizeof *session->entries);
-        session->watchers = dfs_realloc_array(session->watchers, session->pins_room, sizeof *session->watchers);
-    }
+    if (session->pins_count == session->pins_room)
+        pins_grow(session);
     session->pins[session->pins_count].file = *file;
     session->entries[session->pins_count].entry = entry;
     session->watchers[session->pins_count++] = watcher;
@@ -152,22 +166,35 @@ static void pins_collect(struct dfs_files *files)
 
 static void on_renewed(struct files_call *call, const struct dfs_client_result *result);
 
+static uint64_t digest_of(const struct files_session *session, uint32_t first, uint32_t count)
+{
+    const uint64_t of_files = dfs_hash64(0, session->pins + first, count * sizeof *session->pins);
+
+    return dfs_hash64(of_files, session->entries + first, count * sizeof *session->entries);
+}
+
 static void send_page(struct dfs_files *files)
 {
     struct files_session *session = &files->session;
     const uint32_t first = session->page * DFS_PINS_PAGE_MAX;
     const uint32_t left = session->pins_count - first;
     const uint32_t count = left < DFS_PINS_PAGE_MAX ? left : DFS_PINS_PAGE_MAX;
+
+    session->digest = count > 0 && count >= files->config.bounds.repeat_pins ? digest_of(session, first, count) : 0;
+    session->is_repeat = session->digest != 0 && session->digest == session->repeatable[session->page];
+    const uint32_t listed = session->is_repeat ? 0 : count;
     const struct dfs_m_renew renew = {.session = session->id,
                                       .epoch = session->echoed.epoch,
                                       .stamp = session->echoed.stamp,
                                       .page = session->page,
                                       .has_acls = files->config.has_acls,
                                       .last = left <= DFS_PINS_PAGE_MAX,
-                                      .pins = left > 0 ? session->pins + first : NULL,
-                                      .pins_count = count,
-                                      .entries = left > 0 ? session->entries + first : NULL,
-                                      .entries_count = count};
+                                      .pins = listed > 0 ? session->pins + first : NULL,
+                                      .pins_count = listed,
+                                      .entries = listed > 0 ? session->entries + first : NULL,
+                                      .entries_count = listed,
+                                      .digest = session->digest,
+                                      .is_repeat = session->is_repeat};
 
     dfs_files_call_start(&files->adapter, &session->call, DFS_CLIENT_RENEW, &renew, on_renewed);
 }
@@ -201,6 +228,18 @@ static void note_changed(struct dfs_files *files, const struct dfs_m_renewed *re
     }
 }
 
+/* A leader of release 0.3 takes a repeated page for an empty one. That is harmless only while the RENEW echoes the
+ * stamp of another epoch, so a new leader gets all pages in full as soon as it has replied. */
+static void note_repeatable(struct files_session *session, const struct dfs_m_renewed *renewed)
+{
+    if (session->repeatable == NULL)
+        return;
+    if (session->repeatable_epoch != renewed->epoch)
+        memset(session->repeatable, 0, pages_room(session) * sizeof *session->repeatable);
+    session->repeatable_epoch = renewed->epoch;
+    session->repeatable[session->page] = renewed->may_repeat != 0 ? session->digest : 0;
+}
+
 static void on_renewed(struct files_call *call, const struct dfs_client_result *result)
 {
     struct files_session *session = dfs_container_of(call, struct files_session, call);
@@ -221,7 +260,9 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
     }
     files->lacks_extents = (renewed->features & DFS_FEATURE_EXTENTS) == 0;
     note_changed(files, renewed);
-    if (++session->page * DFS_PINS_PAGE_MAX < session->pins_count) {
+    note_repeatable(session, renewed);
+    if ((session->is_repeat && renewed->was_repeated == 0) ||
+        ++session->page * DFS_PINS_PAGE_MAX < session->pins_count) {
         send_page(files);
         DFS_GATE_STAY(&files->env, &dfs_files_session_gate, session->traced, "renewed");
         return;
@@ -350,6 +391,7 @@ void dfs_files_session_free(struct dfs_files *files)
     dfs_free(files->session.pins);
     dfs_free(files->session.entries);
     dfs_free(files->session.watchers);
+    dfs_free(files->session.repeatable);
 }
 
 /* Users ------------------------------------------------------------------------------------------------------------ */

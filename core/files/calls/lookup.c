@@ -2,6 +2,7 @@
 
 #include "core/base/minmax.h"
 #include "core/files/dirty/by_path.h"
+#include "core/files/dirty/pages.h"
 #include "core/files/state/barrier.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/dirty/dirty.h"
@@ -138,6 +139,8 @@ static void attributes_known(struct files_request *request, enum dfs_status stat
     struct files_node *node = request->node;
     const bool is_gone = status == DFS_NOT_FOUND && node != request->files->nodes.root;
 
+    if (status == DFS_OK && !dfs_files_pages_admit_size(request, node))
+        return;
     node->has_stale_acl = false;
     /* An open file may have lost its last name, or the last one within the scope. */
     if (status == DFS_OK || ((is_gone || status == DFS_DENIED) && node->handles > 0))
@@ -193,6 +196,15 @@ static void end_absent(struct lookup *lookup)
     dfs_files_end_status(&lookup->base, lookup->name.is_long ? DFS_TOO_LARGE : DFS_NOT_FOUND, NULL);
 }
 
+/* If it has to wait, it begins again afterwards. */
+static void end_found(struct lookup *lookup, struct files_node *node)
+{
+    if (dfs_files_pages_admit_size(&lookup->base, node))
+        dfs_files_end_node(&lookup->base, node, true);
+    else
+        lookup->base.other = dfs_files_node_use(node);
+}
+
 static void ask(struct lookup *lookup, enum dfs_kind kind,
                 void (*done)(struct files_call *call, const struct dfs_client_result *result))
 {
@@ -233,7 +245,7 @@ static void found(struct lookup *lookup, const struct dfs_m_looked *looked)
     if (node == NULL)
         dfs_files_end_status(&lookup->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
     else
-        dfs_files_end_node(&lookup->base, node, true);
+        end_found(lookup, node);
     dfs_files_node_leave(&files->nodes, node);
 }
 
@@ -293,7 +305,7 @@ static void lookup_go(struct files_request *request, enum dfs_status status, con
     (void)status, (void)words;
     if (node != NULL && (dfs_files_dircache_left(files, node) > 0 || is_written_here(files, node, 0))) {
         node->looked_at = files->clock.now;
-        dfs_files_end_node(request, node, true);
+        end_found(lookup, node);
     } else if (!name->is_beside && dfs_files_dircache_lacks(files, name)) {
         end_absent(lookup);
     } else if (dfs_files_barrier_for(request, name->parent)) {

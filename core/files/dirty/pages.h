@@ -12,6 +12,18 @@ void dfs_files_pages_stale(struct dfs_files *files, struct files_node *node);
 /* The same if only bytes from this offset on have changed. Without readers, the next open for reading invalidates. */
 void dfs_files_pages_stale_from(struct dfs_files *files, struct files_node *node, uint64_t from);
 
+/* The node's attributes have changed, but not its bytes. */
+void dfs_files_pages_stale_attributes(struct dfs_files *files, struct files_node *node);
+
+/* The node has followed another host's edit of this version, which it showed without changes of its own. If a large
+ * file is open for reading, the server is asked which ranges differ, and only these are invalidated. */
+void dfs_files_pages_stale_since(struct dfs_files *files, struct files_node *node, const struct dfs_id *before,
+                                 uint64_t size_before);
+
+/* The kernel drops all pages when a reply shows another size than it has. false: it is about to learn the size in a way
+ * that keeps them, and request->go is called soon. The request must have a use of the node. */
+bool dfs_files_pages_admit_size(struct files_request *request, struct files_node *node);
+
 /* true: the pages of request->node are valid. Otherwise request->go is called when they are. */
 bool dfs_files_pages_are_valid(struct files_request *request);
 

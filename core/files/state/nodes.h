@@ -18,6 +18,7 @@
 #include "core/files/files.h"
 #include "core/files/state/fences.h"
 
+struct files_comparison;
 struct files_dirty;
 
 /* The lease on a directory. */
@@ -127,10 +128,11 @@ struct files_node {
     bool is_lost;     /* a change of it has failed, which fsync must report */
 
     /* The kernel's pages (pages.h). */
-    uint64_t content;      /* grows whenever the bytes change behind the kernel's back */
-    uint64_t pages;        /* its pages are valid for this value of `content` */
-    uint64_t touched;      /* the value at which it last read or wrote any; 0: it has none */
-    uint64_t invalidating; /* the value for which an invalidation is in progress; 0: none is */
+    uint64_t content;                    /* grows whenever the bytes change behind the kernel's back */
+    uint64_t pages;                      /* its pages are valid for this value of `content` */
+    uint64_t touched;                    /* the value at which it last read or wrote any; 0: it has none */
+    uint64_t invalidating;               /* the value for which an invalidation is in progress; 0: none is */
+    struct files_comparison *comparison; /* finds the ranges that another host has changed; or NULL */
     /* The values of `content` after `since` and up to `until` have changed no byte below `from`. */
     struct {
         uint64_t since, until, from;

@@ -68,9 +68,10 @@ struct files_request {
     size_t written_bytes; /* of a WRITE that has taken effect, which an INTERRUPT must not report as failed */
     bool is_direct;       /* for that answer */
     bool is_interrupted;
-    bool is_killed;   /* by a fatal INTERRUPT */
-    bool has_flushed; /* it has waited for the commit of earlier changes */
-    bool is_sync;     /* on stable storage */
+    bool is_killed;      /* by a fatal INTERRUPT */
+    bool has_flushed;    /* it has waited for the commit of earlier changes */
+    bool is_sync;        /* on stable storage */
+    bool waits_for_size; /* or has waited, which it does only once (dirty/pages.h) */
 };
 
 /* `bytes` of the struct that has it in front; all zeros behind it. */

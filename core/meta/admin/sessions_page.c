@@ -88,7 +88,7 @@ static void list_open_files(struct dfs_meta *meta, uint64_t id, uint64_t after, 
     uint32_t count = 0;
 
     for (uint32_t i = 0; session != NULL && i < session->pins.count; i++) {
-        const uint64_t entry = session->pins.at[i].entry;
+        const uint64_t entry = session->pins.at[i]->key.entry;
         uint32_t at = count;
 
         if (entry <= after)

@@ -165,20 +165,6 @@ enum dfs_status meta_patch(struct dfs_meta *meta, const struct meta_upload *uplo
     return DFS_NOT_FOUND;
 }
 
-/* The slice that begins at `from`, or the hole up to the next one, which has block 0. */
-static struct meta_slice slice_at(const struct dfs_meta *meta, const struct meta_version *version, uint64_t from,
-                                  uint64_t to)
-{
-    struct meta_slices slices = meta_slices_of(meta, version, from, to);
-    struct meta_slice slice;
-
-    if (!meta_slices_next(&slices, &slice))
-        slice = (struct meta_slice){.offset = to};
-    return slice.offset == from
-               ? slice
-               : (struct meta_slice){.offset = from, .length = (uint32_t)dfs_min(slice.offset - from, UINT32_MAX)};
-}
-
 /* Replaces the longest stretches of the patch on which both versions agree. */
 static void compact_range(struct build *build, const struct dfs_w_patch *patch, uint64_t position)
 {
@@ -186,8 +172,8 @@ static void compact_range(struct build *build, const struct dfs_w_patch *patch, 
     const uint64_t end = dfs_min(patch->to, dfs_min(patching->onto->size_bytes, patching->base->size_bytes));
 
     for (uint64_t at = patch->from, first = at; at < end;) {
-        const struct meta_slice now = slice_at(build->meta, patching->onto, at, end);
-        const struct meta_slice then = slice_at(build->meta, patching->base, at, end);
+        const struct meta_slice now = meta_slice_at(build->meta, patching->onto, at, end);
+        const struct meta_slice then = meta_slice_at(build->meta, patching->base, at, end);
         /* A large hole was punched after the range had been chosen. */
         const bool agrees = now.block == then.block && now.skip == then.skip &&
                             (now.block != 0 || now.length <= meta_fragment_bytes(build->meta));

@@ -55,6 +55,19 @@ bool meta_slices_next(struct meta_slices *slices, struct meta_slice *ret_slice)
     return true;
 }
 
+struct meta_slice meta_slice_at(const struct dfs_meta *meta, const struct meta_version *version, uint64_t from,
+                                uint64_t to)
+{
+    struct meta_slices slices = meta_slices_of(meta, version, from, to);
+    struct meta_slice slice;
+
+    if (!meta_slices_next(&slices, &slice))
+        slice = (struct meta_slice){.offset = to};
+    return slice.offset == from
+               ? slice
+               : (struct meta_slice){.offset = from, .length = (uint32_t)dfs_min(slice.offset - from, UINT32_MAX)};
+}
+
 struct meta_sums meta_version_sums(const struct dfs_meta *meta, const struct meta_version *version)
 {
     struct meta_slices slices = meta_slices_of(meta, version, 0, UINT64_MAX);

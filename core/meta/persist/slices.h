@@ -22,6 +22,10 @@ struct meta_slices meta_slices_of(const struct dfs_meta *meta, const struct meta
 /* The next one, clipped to the range. false: only a hole is left. */
 bool meta_slices_next(struct meta_slices *slices, struct meta_slice *ret_slice) DFS_MUST_CHECK;
 
+/* The slice that begins at `from`, or the hole up to the next one, which has block 0. Both end by `to`. */
+struct meta_slice meta_slice_at(const struct dfs_meta *meta, const struct meta_version *version, uint64_t from,
+                                uint64_t to);
+
 /* The last block that begins at or before this offset; 0 if there is none. */
 uint32_t meta_version_block_with(const struct dfs_meta *meta, const struct meta_version *version, uint64_t offset);
 

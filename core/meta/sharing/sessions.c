@@ -10,6 +10,7 @@
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/sessions/session_states.h"
+#include "core/meta/sharing/pins.h"
 #include "core/meta/tree/scope.h"
 
 #include <string.h>
@@ -139,43 +140,6 @@ struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_reque
 
 /* RENEW -------------------------------------------------------------------------------------------------- */
 
-/* Pins the version and its entry. Returns whether it is no longer the newest version. */
-static bool pin(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_session *session,
-                const struct dfs_id *file)
-{
-    const struct meta_version *version = meta_namespace_file(meta->ns, file);
-
-    if (version != NULL && version->path != 0 && !meta_claims_cover(meta, peer, 'r', version) &&
-        !meta_claims_cover(meta, peer, 'w', version))
-        return false;
-    /* An unknown ID may be that of a commit in flight. */
-    meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.file = *file});
-    if (version == NULL || version->path == 0)
-        return true;
-    meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = version->entry});
-    const struct meta_version *clones[META_CLONES_FOUND_MAX];
-
-    /* The right to read lasts only as long as one of the clones, and any of them may leave the scope. */
-    for (uint32_t i = meta_claims_clones(meta, peer, version, clones); i-- > 0;)
-        meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){clones[i]->file.id, META_PIN_CLONE});
-    return (version->marks & META_VERSION_NEWEST) == 0;
-}
-
-/* Pins the entry of an open file whose version has left it. Returns whether it has. */
-static bool pin_former_entry(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_session *session,
-                             const struct dfs_id *file, uint64_t entry)
-{
-    const struct meta_version *version = entry == 0 ? NULL : meta_namespace_file(meta->ns, file);
-    const struct meta_version *newest =
-        version == NULL || version->entry == entry ? NULL : meta_namespace_entry(meta->ns, entry);
-
-    if (newest == NULL || newest->path == 0 ||
-        (!meta_claims_cover(meta, peer, 'r', newest) && !meta_claims_cover(meta, peer, 'w', newest)))
-        return false;
-    meta_pins_add(meta->sessions, &session->next_pins, (struct meta_pin_key){.entry = entry});
-    return true;
-}
-
 /* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
 static void revive(const struct dfs_meta *meta, struct meta_session *session)
 {
@@ -238,18 +202,10 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
         meta_pins_clear(meta->sessions, &session->next_pins);
         session->next_page = 0;
     }
-    if (body->pins_count > META_SESSION_PINS_MAX - session->next_pins.files)
+    if (!meta_pins_take_page(meta, request->peer, session, body, &renewed))
         return meta_status(DFS_TOO_LARGE, "this client has too many open files; close some");
-    renewed.changed = dfs_arena_take(&meta->scratch, (size_t)body->pins_count + 1, sizeof *renewed.changed);
-    DFS_ASSERT(renewed.changed != NULL);
-    for (uint32_t i = 0; i < body->pins_count; i++) {
-        const struct dfs_id *file = &body->pins[i].file;
-        const bool has_left =
-            i < body->entries_count && pin_former_entry(meta, request->peer, session, file, body->entries[i].entry);
-
-        if (pin(meta, request->peer, session, file) || has_left)
-            renewed.changed[renewed.changed_count++].value = i;
-    }
+    if (body->is_repeat != 0 && renewed.was_repeated == 0)
+        return meta_answer(meta, request, &renewed);
     /* A list whose first pages went to an earlier leader is incomplete, and replaces nothing. */
     if (body->page == session->next_page) {
         session->next_page++;

@@ -4,11 +4,6 @@
 #include "core/base/list.h"
 #include "core/base/mem.h"
 
-struct pin {
-    struct meta_pin_key key;
-    uint32_t holders;
-};
-
 static int compare(uint64_t a, uint64_t b)
 {
     return (a > b) - (a < b);
@@ -51,7 +46,7 @@ void meta_sessions_init(struct meta_sessions *sessions, uint64_t seed)
     dfs_avl_init(&sessions->holds_by_entry, entry_first);
     dfs_avl_init(&sessions->holds_by_session, session_first);
     dfs_avl_init(&sessions->truncations, truncation_order);
-    dfs_map_init(&sessions->pins, offsetof(struct pin, key), sizeof(struct meta_pin_key), seed);
+    dfs_map_init(&sessions->pins, offsetof(struct meta_pin, key), sizeof(struct meta_pin_key), seed);
 }
 
 void meta_sessions_close(struct meta_sessions *sessions)
@@ -204,33 +199,37 @@ void meta_truncations_remove(struct meta_sessions *sessions, uint64_t session, u
 
 /* Pins --------------------------------------------------------------------------------------------------- */
 
+void meta_pins_share(struct meta_pin_list *list, struct meta_pin *pin)
+{
+    pin->holders++;
+    if (list->count == list->room) {
+        list->room = list->room == 0 ? 16 : 2 * list->room;
+        list->at = dfs_realloc_array(list->at, list->room, sizeof(struct meta_pin *));
+    }
+    list->at[list->count++] = pin;
+    list->files += pin->key.entry == 0;
+}
+
 void meta_pins_add(struct meta_sessions *sessions, struct meta_pin_list *list, struct meta_pin_key key)
 {
-    struct pin *pin = dfs_map_find(&sessions->pins, &key);
+    struct meta_pin *pin = dfs_map_find(&sessions->pins, &key);
 
     if (pin == NULL) {
         pin = dfs_alloc_zero(sizeof *pin);
         pin->key = key;
         dfs_map_insert(&sessions->pins, pin);
     }
-    pin->holders++;
-    if (list->count == list->room) {
-        list->room = list->room == 0 ? 16 : 2 * list->room;
-        list->at = dfs_realloc_array(list->at, list->room, sizeof *list->at);
-    }
-    list->at[list->count++] = key;
-    list->files += key.entry == 0;
+    meta_pins_share(list, pin);
 }
 
 void meta_pins_clear(struct meta_sessions *sessions, struct meta_pin_list *list)
 {
     for (uint32_t i = 0; i < list->count; i++) {
-        struct pin *pin = dfs_map_find(&sessions->pins, &list->at[i]);
-
-        if (--pin->holders == 0)
-            dfs_free(dfs_map_remove(&sessions->pins, &list->at[i]));
+        if (--list->at[i]->holders == 0)
+            dfs_free(dfs_map_remove(&sessions->pins, &list->at[i]->key));
     }
     dfs_free(list->at);
+    dfs_free(list->pages);
     *list = (struct meta_pin_list){.count = 0};
 }
 

@@ -21,11 +21,28 @@ struct meta_pin_key {
 /* The `entry` of a key whose `file` is a clone (tree/clone.h). It does not count as one of the session's files. */
 #define META_PIN_CLONE UINT64_MAX
 
+struct meta_pin {
+    struct meta_pin_key key;
+    uint32_t holders; /* places in lists */
+};
+
+/* A page of a RENEW that the next one may repeat (sharing/pins.h). Each of its files has two pins, the second for its
+ * entry. */
+struct meta_pin_page {
+    uint64_t digest; /* 0: it cannot be repeated */
+    uint32_t first;  /* in the list */
+    uint32_t files;
+    uint64_t versions;      /* the sum of their numbers */
+    dfs_time_ns checked_at; /* mono: when their access was last checked */
+};
+
 struct meta_pin_list {
-    struct meta_pin_key *at;
+    struct meta_pin **at;
     uint32_t count;
     uint32_t room;
     uint32_t files; /* of them */
+    uint32_t pages_count;
+    struct meta_pin_page *pages; /* the first ones, by number */
 };
 
 struct meta_session {
@@ -122,6 +139,7 @@ struct meta_truncation *meta_truncations_add(struct meta_sessions *sessions, str
 void meta_truncations_remove(struct meta_sessions *sessions, uint64_t session, uint64_t entry);
 
 void meta_pins_add(struct meta_sessions *sessions, struct meta_pin_list *list, struct meta_pin_key key);
+void meta_pins_share(struct meta_pin_list *list, struct meta_pin *pin); /* which another list holds */
 void meta_pins_clear(struct meta_sessions *sessions, struct meta_pin_list *list);
 bool meta_pins_have(const struct meta_sessions *sessions, struct meta_pin_key key);
 

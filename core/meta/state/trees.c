@@ -221,19 +221,24 @@ void meta_trees_drop(struct meta_trees *trees, struct meta_tree *tree, struct me
     dfs_free(tree);
 }
 
+/* The first child that ends after `offset`, which the page must do. */
+static const struct meta_page *child_at(const struct meta_page *page, uint64_t offset)
+{
+    struct meta_page *const *child = page->children;
+
+    while ((*child)->to <= offset)
+        child++;
+    return *child;
+}
+
 const struct meta_page *meta_page_seek(const struct meta_page *root, uint64_t offset, uint32_t *ret_place)
 {
     const struct meta_page *page = root;
 
     if (root == NULL || root->to <= offset)
         return NULL;
-    while (page->level > 0) {
-        struct meta_page *const *child = page->children;
-
-        while ((*child)->to <= offset)
-            child++;
-        page = *child;
-    }
+    while (page->level > 0)
+        page = child_at(page, offset);
     for (*ret_place = 0; meta_slice_end(&page->slices[*ret_place]) <= offset;)
         ++*ret_place;
     return page;
@@ -252,6 +257,19 @@ const struct meta_slice *meta_page_slice(const struct meta_page *root, uint64_t 
         page = *child;
     }
     return &page->slices[index];
+}
+
+uint64_t meta_pages_shared_to(const struct meta_page *left, const struct meta_page *right, uint64_t offset)
+{
+    if (left == NULL || right == NULL || left->to <= offset || right->to <= offset)
+        return offset;
+    while (left != right && left->level + right->level > 0) {
+        if (left->level >= right->level)
+            left = child_at(left, offset);
+        else
+            right = child_at(right, offset);
+    }
+    return left == right ? left->to : offset;
 }
 
 struct dfs_w_piece meta_slice_piece(const struct meta_blockmap *map, const struct meta_slice *slice)

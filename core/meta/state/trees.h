@@ -111,6 +111,9 @@ void meta_trees_drop(struct meta_trees *trees, struct meta_tree *tree, struct me
 const struct meta_page *meta_page_seek(const struct meta_page *root, uint64_t offset, uint32_t *ret_place);
 const struct meta_slice *meta_page_slice(const struct meta_page *root, uint64_t index); /* below sums.slices */
 
+/* The end of the largest page that both trees have at `offset`, or `offset` if they share none there. */
+uint64_t meta_pages_shared_to(const struct meta_page *left, const struct meta_page *right, uint64_t offset);
+
 /* The slice as records have it. */
 struct dfs_w_piece meta_slice_piece(const struct meta_blockmap *map, const struct meta_slice *slice);
 struct meta_sums meta_slice_sums(const struct meta_blockmap *map, const struct meta_slice *slice);

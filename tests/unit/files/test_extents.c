@@ -1,6 +1,6 @@
 /*
  * Random writes, holes and truncations of one sliced file, compared with a model, while it is compacted and the
- * metadata server restarts from checkpoints. DFS_FILES_SEEDS chooses the seeds.
+ * metadata server restarts from checkpoints. Another host caches the file. DFS_FILES_SEEDS chooses the seeds.
  */
 #include "tests/support/files_test.h"
 
@@ -17,6 +17,11 @@ static uint8_t model[FILE_BYTES];
 static uint64_t model_bytes;
 static uint64_t seed;
 static uint64_t drawn;
+
+/* What a kernel on bob's host would have cached. */
+static uint8_t cached[FILE_BYTES];
+static bool is_cached[FILE_BYTES];
+static uint64_t kept_bytes; /* over changes, in all runs */
 
 static uint64_t draw(uint64_t below)
 {
@@ -88,6 +93,8 @@ static void start(void)
     r.config.runs_always = r.config.has_kernel = seed % 4 != 0;
     r.config.durability = draw(3) == 0 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
     r.config.bounds.patches = draw(2) == 0 ? 4 : DFS_PATCHES_MAX;
+    r.config.bounds.whole = FILE_BYTES / 10;
+    r.config.bounds.repeat_pins = 1;
     r.config.bounds.compact = draw(2) == 0 ? 10000 : FILE_BYTES;
     r.options.settings.data_transport =
         draw(2) == 0 ? DFS_SETTING_DATA_TRANSPORT_SEALED : DFS_SETTING_DATA_TRANSPORT_TLS;
@@ -116,17 +123,46 @@ static void commit_and_compare(const struct host_file *file)
         assert_balanced(meta_version_root(server(), version), true);
 }
 
+static void drop_cached(struct dfs_w_span span)
+{
+    if (span.from < FILE_BYTES)
+        memset(is_cached + span.from, 0, dfs_min(span.to, FILE_BYTES) - span.from);
+}
+
+/* Every byte that bob was not told to drop is still right. He then caches the whole file. */
+static void check_cache(const struct host_file *viewer)
+{
+    files_rig_pass(&r, DFS_SECONDS);
+    const bool has_changed = memcmp(cached, model, FILE_BYTES) != 0;
+
+    for (size_t i = 0; i < FILE_BYTES; i++) {
+        if (is_cached[i] && (i >= model_bytes || cached[i] != model[i]))
+            fail_msg("seed %llu: byte %zu is stale", (unsigned long long)seed, i);
+        kept_bytes += has_changed && is_cached[i];
+        is_cached[i] = i < model_bytes;
+    }
+    assert_has(viewer, model, model_bytes);
+    memcpy(cached, model, FILE_BYTES);
+}
+
 static void run(void)
 {
     struct host_file file;
+    struct host_file viewer;
 
     start();
+    memset(is_cached, 0, sizeof is_cached);
+    bob->drops = drop_cached;
     assert_ok(host_open(ann, "f", RIG_WRITES, &file));
+    assert_ok(host_open(bob, "f", RIG_READS, &viewer));
     for (unsigned i = 0; i < OPERATIONS; i++) {
         change(&file);
         assert_next_hole_is_zeros(&file, draw(FILE_BYTES));
-        if (draw(3) == 0)
+        if (draw(3) == 0) {
             commit_and_compare(&file);
+            if (r.config.has_kernel && draw(4) == 0)
+                check_cache(&viewer);
+        }
         if (draw(50) == 0)
             assert_has(&file, model, model_bytes);
         if (draw(100) == 0) {
@@ -134,6 +170,7 @@ static void run(void)
             files_rig_pass(&r, 5 * DFS_SECONDS);
         }
     }
+    assert_ok(host_close(&viewer));
     assert_ok(host_close(&file));
     files_rig_pass(&r, 20 * DFS_SECONDS);
     assert_stored(bob, "f", model, model_bytes);
@@ -154,6 +191,7 @@ static void a_sliced_file_matches_the_model_and_leaves_nothing_behind(void **sta
         drawn = 0;
         run();
     }
+    assert_true(kept_bytes > 0 || getenv("DFS_FILES_SEEDS") != NULL);
 }
 
 static void fragment_and_close(const char *path)

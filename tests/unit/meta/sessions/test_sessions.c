@@ -208,6 +208,62 @@ static void a_renewal_tells_which_pins_are_stale(void **state)
     assert_true(one.is_pin_stale);
 }
 
+/* Sends the pin of `first` with a digest, or only the digest. */
+static struct dfs_m_renewed renew_page(uint64_t digest, bool is_repeat)
+{
+    const struct dfs_m_renew renew = {.session = one.session,
+                                      .epoch = one.epoch,
+                                      .stamp = one.stamp,
+                                      .last = 1,
+                                      .pins = &(struct dfs_w_pin){first},
+                                      .pins_count = !is_repeat,
+                                      .entries = &(struct dfs_w_inode){entry},
+                                      .entries_count = !is_repeat,
+                                      .digest = digest,
+                                      .is_repeat = is_repeat};
+    const struct fake_message in = crig_ask(&r, one.conn, DFS_MSG_RENEW, &renew);
+
+    assert_int_equal(in.number, DFS_MSG_RENEWED);
+    one.epoch = in.body->renewed.epoch;
+    one.stamp = in.body->renewed.stamp;
+    return in.body->renewed;
+}
+
+static void a_repeated_page_keeps_its_pins_and_reports_changes(void **state)
+{
+    (void)state;
+    assert_ok(mount_close_session(&two, two.session));
+    assert_true(renew_page(7, false).may_repeat);
+    for (unsigned second = 0; second < 25; second++) {
+        const struct dfs_m_renewed renewed = renew_page(7, true);
+
+        assert_true(renewed.was_repeated && renewed.may_repeat && renewed.changed_count == 0);
+        nrig_live(&r.n, DFS_SECONDS);
+    }
+    assert_ok(crig_put(&r, ann, "dir/file", 10));
+    purge("dir/file");
+    const struct dfs_m_renewed renewed = renew_page(7, true);
+
+    assert_true(renewed.was_repeated && !renewed.may_repeat && renewed.changed_count == 1);
+    nrig_live(&r.n, 5 * DFS_SECONDS);
+    assert_true(is_kept(&first));
+}
+
+static void a_repetition_of_an_unknown_page_changes_nothing(void **state)
+{
+    (void)state;
+    assert_ok(mount_close_session(&two, two.session));
+    assert_true(renew_page(7, false).may_repeat);
+    remove_and_purge();
+    for (unsigned second = 0; second < 5; second++) {
+        assert_false(renew_page(8, true).was_repeated);
+        nrig_live(&r.n, DFS_SECONDS);
+    }
+    assert_true(is_kept(&first));
+    restart(false);
+    assert_false(renew_page(7, true).was_repeated);
+}
+
 static void the_pins_of_a_session_are_limited(void **state)
 {
     static struct dfs_w_pin pins[DFS_PINS_PAGE_MAX];
@@ -320,6 +376,8 @@ int main(void)
         test(a_session_that_never_reports_delays_freeing_until_it_times_out),
         test(a_pin_outside_the_scope_keeps_nothing_and_tells_nothing),
         test(a_renewal_tells_which_pins_are_stale),
+        test(a_repeated_page_keeps_its_pins_and_reports_changes),
+        test(a_repetition_of_an_unknown_page_changes_nothing),
         test(the_pins_of_a_session_are_limited),
         test(a_hidden_version_survives_restarts_until_its_reader_has_reported),
         cmocka_unit_test_setup_teardown(the_format_rises_with_the_first_session_and_stays, set_up, tear_down),
