@@ -36,6 +36,7 @@ int cli_logout(int argc, char **argv);
 int cli_whoami(int argc, char **argv);
 int cli_put(int argc, char **argv);
 int cli_get(int argc, char **argv);
+int cli_cp(int argc, char **argv);
 int cli_ls(int argc, char **argv);
 int cli_stat(int argc, char **argv);
 int cli_mkdir(int argc, char **argv);

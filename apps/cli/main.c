@@ -18,6 +18,7 @@ static const struct cli_command commands[] = {
     {"stat", "PATH", "Show a file's size, version, mode, blocks and replica locations.", cli_stat},
     {"mkdir", "[-p] PATH...", "Create directories.", cli_mkdir},
     {"rmdir", "PATH...", "Remove empty directories.", cli_rmdir},
+    {"cp", "SOURCE... TARGET", "Copy files within the cluster, sharing their blocks.", cli_cp},
     {"mv", "PATH TO", "Rename a file or directory atomically, or move it into TO/.", cli_mv},
     {"ln", "[-s] TARGET PATH", "Create a hard link, or a symbolic link with -s.", cli_ln},
     {"rm", "PATH...", "Move files, or a directory with -r, to the trash.", cli_rm},

@@ -172,6 +172,7 @@ static bool take_client(struct lib_call *call, const struct dfs_client_result *f
     (void)lib_fault(&call->result.fault, from->status, from->words);
     call->result.fault.retry_after_ms = from->retry_after_ns / DFS_MILLISECONDS;
     call->result.count = from->bytes;
+    call->result.copied_bytes = from->copied_bytes;
     if (call->take != NULL)
         call->take(call->take_ctx, from);
     else if (from->status == DFS_OK)

@@ -314,6 +314,21 @@ enum dfs_status dfs_put_stream(struct dfs *dfs, dfs_reader *read, void *ctx, con
                                const struct dfs_put_options *how, struct dfs_entry *ret_entry,
                                struct dfs_fault *ret_fault);
 
+/* Also share blocks of which the source uses only a part. Readers of the copy can then get the rest of them, such as
+ * bytes that were overwritten or truncated. */
+#define DFS_COPY_SHARE_ALL 1u
+
+/*
+ * Copies a regular file atomically. The copy shares the blocks of the source, so no data moves, except that of blocks
+ * that are less protected than new ones or used only in part. Without the feature "extents", all data moves. `how` is
+ * as for an upload, with the source in the place of the local file. Extended attributes and properties are not copied.
+ *
+ * DFS_BAD_REQUEST  the source is a symbolic link, FIFO or socket.
+ * DFS_TOO_LARGE    more than 8,192 ranges between holes would have to move.
+ */
+enum dfs_status dfs_copy(struct dfs *dfs, const char *path, const char *to_path, unsigned flags,
+                         const struct dfs_put_options *how, struct dfs_entry *ret_entry, struct dfs_fault *ret_fault);
+
 /* Downloads -------------------------------------------------------------------------------------------------------- */
 
 struct dfs_get_options {
@@ -676,6 +691,7 @@ struct dfs_result {
     int local_error;       /* errno if the local file caused the failure; -1 if it changed while being read */
     struct dfs_file *file; /* from dfs_start_open; you must close it */
     struct dfs_properties *properties; /* can be kept in the same way as `page` */
+    uint64_t copied_bytes;             /* after a copy: the part of `count` that could not be shared */
 };
 
 /* Called exactly once for each started call, on the connection's thread, so it must not block. It may be called before
@@ -687,6 +703,8 @@ typedef void dfs_done(void *ctx, struct dfs_result *result);
  * a local file open it immediately, so `ulimit -n` limits how many can be in progress. */
 uint64_t dfs_start_put_file(struct dfs *dfs, const char *local, const char *path, const struct dfs_put_options *how,
                             dfs_done *done, void *done_ctx);
+uint64_t dfs_start_copy(struct dfs *dfs, const char *path, const char *to_path, unsigned flags,
+                        const struct dfs_put_options *how, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_put_buffer(struct dfs *dfs, const void *bytes, size_t count, const char *path,
                               const struct dfs_put_options *how, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_put_stream(struct dfs *dfs, dfs_reader *read, void *ctx, const char *path,

@@ -105,8 +105,8 @@ static void lend_sink(struct lib_call *call, const struct dfs_local_sink_ops *op
 
 /* Storing ------------------------------------------------------------------------------------------------------------ */
 
-static struct lib_call *put_new(struct dfs *dfs, const char *path, const struct dfs_put_options *how, dfs_done *done,
-                                void *done_ctx)
+struct lib_call *lib_put_new(struct dfs *dfs, const char *path, const struct dfs_put_options *how, dfs_done *done,
+                             void *done_ctx)
 {
     struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_PUT, path, NULL, done, done_ctx);
     struct dfs_put_options options = {.size = 0};
@@ -203,7 +203,7 @@ static uint64_t put_local_start(struct lib_call *call, const char *name, const s
 uint64_t dfs_start_put_file(struct dfs *dfs, const char *local, const char *path, const struct dfs_put_options *how,
                             dfs_done *done, void *done_ctx)
 {
-    struct lib_call *call = put_new(dfs, path, how, done, done_ctx);
+    struct lib_call *call = lib_put_new(dfs, path, how, done, done_ctx);
     struct dfs_client_put *put = &call->argument.put;
     struct dfs_local_info info = {.seekable = false};
     char words[DFS_WORDS_BYTES_MAX] = "";
@@ -221,7 +221,7 @@ uint64_t dfs_start_put_file(struct dfs *dfs, const char *local, const char *path
 uint64_t lib_start_put_descriptor(struct dfs *dfs, int descriptor, const char *name, const char *path,
                                   const struct dfs_put_options *how, dfs_done *done, void *done_ctx)
 {
-    struct lib_call *call = put_new(dfs, path, how, done, done_ctx);
+    struct lib_call *call = lib_put_new(dfs, path, how, done, done_ctx);
     struct dfs_local_info info = {.seekable = false};
 
     if (!is_refused(call))
@@ -232,7 +232,7 @@ uint64_t lib_start_put_descriptor(struct dfs *dfs, int descriptor, const char *n
 uint64_t lib_start_put_source(struct dfs *dfs, const struct dfs_local_source_ops *ops, void *ctx, uint64_t bytes,
                               const char *path, const struct dfs_put_options *how, dfs_done *done, void *done_ctx)
 {
-    struct lib_call *call = put_new(dfs, path, how, done, done_ctx);
+    struct lib_call *call = lib_put_new(dfs, path, how, done, done_ctx);
 
     if (!is_refused(call))
         note_local(call, dfs_local_source_custom(dfs_real_local(dfs->real), ops, ctx, true, &call->local), NULL);
@@ -242,7 +242,7 @@ uint64_t lib_start_put_source(struct dfs *dfs, const struct dfs_local_source_ops
 uint64_t dfs_start_put_buffer(struct dfs *dfs, const void *bytes, size_t count, const char *path,
                               const struct dfs_put_options *how, dfs_done *done, void *done_ctx)
 {
-    struct lib_call *call = put_new(dfs, path, how, done, done_ctx);
+    struct lib_call *call = lib_put_new(dfs, path, how, done, done_ctx);
 
     call->source_bytes = bytes;
     call->bytes_count = count;
@@ -254,7 +254,7 @@ uint64_t dfs_start_put_buffer(struct dfs *dfs, const void *bytes, size_t count, 
 uint64_t dfs_start_put_stream(struct dfs *dfs, dfs_reader *read, void *ctx, const char *path,
                               const struct dfs_put_options *how, dfs_done *done, void *done_ctx)
 {
-    struct lib_call *call = put_new(dfs, path, how, done, done_ctx);
+    struct lib_call *call = lib_put_new(dfs, path, how, done, done_ctx);
 
     call->read = read;
     call->stream_ctx = ctx;

@@ -91,6 +91,7 @@ struct lib_call {
     union {
         struct dfs_client_put put;
         struct dfs_client_get get;
+        struct dfs_client_clone clone;
 #define X(number, NAME, name, ...) struct dfs_m_##name name;
         DFS_REQUEST_MAP(X)
 #undef X
@@ -160,6 +161,10 @@ bool lib_call_means_folder(struct lib_call *call);
  * false: the program has not set `size`, or its mode has other bits than those of permissions. */
 bool lib_take_attributes(const struct dfs_attributes *attributes, uint32_t mode, uint32_t *ret_sets,
                          struct dfs_w_attributes *ret_attributes);
+
+/* A PUT to `path` with these options, which still needs its source. */
+struct lib_call *lib_put_new(struct dfs *dfs, const char *path, const struct dfs_put_options *how, dfs_done *done,
+                             void *done_ctx);
 
 /* Fills in the result of a call that has succeeded, from the message that metadata sent. */
 void lib_take_message(struct lib_call *call, const struct dfs_client_result *from);

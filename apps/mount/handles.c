@@ -1,6 +1,7 @@
 /* Requests on open files. */
 #include "apps/mount/requests.h"
 
+#include "apps/mount/place.h"
 #include "core/base/mem.h"
 
 #include <errno.h>
@@ -16,6 +17,7 @@ static struct dfs_files_access access_of(fuse_req_t request, const struct fuse_f
                                      .writes = (file->flags & O_ACCMODE) != O_RDONLY,
                                      .appends = (file->flags & O_APPEND) != 0,
                                      .truncates = (file->flags & O_TRUNC) != 0,
+                                     .syncs = (file->flags & O_DSYNC) != 0,
                                      .is_unprivileged = fuse_req_ctx(request)->uid != 0};
 }
 
@@ -176,6 +178,43 @@ static void on_write(fuse_req_t request, fuse_ino_t node, const char *bytes, siz
     dfs_buf_unref(copy);
 }
 
+/* After EOPNOTSUPP, the kernel reads and writes the range itself. */
+static void reply_copied(struct mount_call *call, const struct dfs_files_result *result)
+{
+    if (result->status == DFS_REFUSED)
+        (void)fuse_reply_err(call->request, EOPNOTSUPP);
+    else if (result->status != DFS_OK)
+        mount_reply_status(call, result);
+    else
+        (void)fuse_reply_write(call->request, result->count);
+}
+
+/* The kernel syncs only what it writes itself. */
+static bool may_be_synchronous(const struct mount *mount)
+{
+    struct mount_entry entry;
+
+    return !mount_find(mount->place, &entry) || strcmp(entry.device, mount->device) != 0 || entry.is_synchronous;
+}
+
+static void on_copy_file_range(fuse_req_t request, fuse_ino_t from_node, off_t from_offset,
+                               struct fuse_file_info *from_file, fuse_ino_t node, off_t offset,
+                               struct fuse_file_info *file, size_t bytes, int flags)
+{
+    const struct mount *mount = fuse_req_userdata(request);
+    const struct dfs_files_copy argument = {.from_handle = from_file->fh,
+                                            .from_offset = (uint64_t)from_offset,
+                                            .handle = file->fh,
+                                            .offset = (uint64_t)offset,
+                                            .bytes = bytes};
+
+    (void)from_node, (void)node, (void)flags;
+    if (bytes < DFS_FILES_BOUNDS.clone || may_be_synchronous(mount))
+        (void)fuse_reply_err(request, EOPNOTSUPP);
+    else
+        mount_call_start(mount_call_of(request, reply_copied), DFS_FILES_COPY, &argument);
+}
+
 /* No space is reserved. Without this, posix_fallocate would write a zero into each block, over other hosts' writes. */
 static void on_fallocate(fuse_req_t request, fuse_ino_t node, int mode, off_t offset, off_t bytes,
                          struct fuse_file_info *file)
@@ -250,6 +289,7 @@ void mount_handles_register(struct fuse_lowlevel_ops *ops)
     ops->create = on_create;
     ops->read = on_read;
     ops->write = on_write;
+    ops->copy_file_range = on_copy_file_range;
     ops->fallocate = on_fallocate;
     ops->lseek = on_lseek;
     ops->flush = on_flush;

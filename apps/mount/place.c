@@ -51,6 +51,7 @@ static bool parse(const char *line, struct mount_entry *entry)
     (void)sscanf(behind, " - %63s", type);
     entry->is_dfs = strcmp(type, "fuse.dfs") == 0;
     entry->writes_behind = strstr(strrchr(behind, ' '), MOUNT_WRITE_BEHIND_MARK) != NULL;
+    entry->is_synchronous = strstr(strrchr(behind, ' '), ",sync") != NULL;
     return true;
 }
 

@@ -21,6 +21,7 @@ struct mount_entry {
     char device[24]; /* "0:52", as in /sys/class/bdi */
     bool is_dfs;
     bool writes_behind;
+    bool is_synchronous; /* the option "sync", which a remount can change */
 };
 
 /* Reads the next entry of a /proc/PID/mountinfo. false: there is none. */

@@ -64,6 +64,8 @@
 /* Ranges that one commit changes: in total, which bounds its journal records, and in one message. */
 #define DFS_PATCHES_MAX 8192
 #define DFS_PATCHES_PAGE_MAX 1024
+#define DFS_CLONE_PATCHES_MAX 16384 /* of a clone, which also has at most so many sources */
+#define DFS_SOURCES_PAGE_MAX 512
 /* Ranges in one EXTENTS_PAGE. */
 #define DFS_SPANS_PAGE_MAX 1024
 /* Names of one file. A commit recalls the leases of all their directories. */

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/client/backup.h"
+#include "core/client/clone.h"
 #include "core/client/get_block.h"
 #include "core/client/put_block.h"
 #include "core/client/small.h"
@@ -24,6 +25,8 @@ bool dfs_client_progress(const struct dfs_client *client, uint64_t id, uint64_t 
 
     if (command == NULL)
         return false;
+    if (dfs_client_commands_find(&client->commands, command->delegate) != NULL)
+        command = dfs_client_commands_find(&client->commands, command->delegate);
     *ret_done_bytes = command->done_bytes;
     *ret_total_bytes = command->total_bytes;
     return true;
@@ -113,6 +116,9 @@ static void on_command(struct dfs_client *client, uint64_t id, uint32_t code, co
     case DFS_CLIENT_TAKE_BACKUP:
         dfs_client_backup_start(client, id, argument);
         return;
+    case DFS_CLIENT_CLONE:
+        dfs_client_clone_start(client, id, argument);
+        return;
     case DFS_CLIENT_PUT_GREW:
         dfs_client_answer(&client->commands, id, dfs_client_put_grew(client, argument) ? DFS_OK : DFS_NOT_FOUND, NULL);
         return;
@@ -178,6 +184,7 @@ struct dfs_client *dfs_client_new(const struct dfs_client_config *config, const 
     dfs_client_budget_init(&client->budget, config);
     dfs_client_transfers_init(&client->transfers, env);
     dfs_client_commands_init(&client->commands, env, config, &client->clock);
+    dfs_client_clones_init(client);
     dfs_client_identity_init(&client->identity, env, config, &client->clock, &client->commands, &client->links,
                              on_identity_changed);
     dfs_client_session_init(&client->session, env, config, &client->clock, &client->links, &client->identity);
@@ -193,6 +200,7 @@ void dfs_client_free(struct dfs_client *client)
     if (client == NULL)
         return;
     dfs_client_commands_close(&client->commands);
+    dfs_client_clones_close(client);
     dfs_client_identity_close(&client->identity);
     dfs_client_spares_clear(&client->spares, false);
     dfs_client_session_close(&client->session);
@@ -259,9 +267,11 @@ dfs_time_ns dfs_client_step(struct dfs_client *client, const struct dfs_event *e
     step_event(client, event);
     if (late == 0)
         dfs_client_clock_fire(&client->clock);
-    dfs_client_buffers_resume(&client->budget);
-    dfs_client_commands_start_blocks(&client->commands, &client->budget);
-    dfs_links_resume_due(&client->links);
+    do {
+        dfs_client_buffers_resume(&client->budget);
+        dfs_client_commands_start_blocks(&client->commands, &client->budget);
+        dfs_links_resume_due(&client->links);
+    } while (dfs_client_clones_run(client));
     deadline = dfs_time_add(dfs_heap_next(&client->clock.timers), client->stall.total_ns);
     if (late > 0)
         deadline = dfs_time_max(deadline, event->mono + STALL_GRACE_NS);

@@ -63,6 +63,7 @@ enum dfs_client_command {
     DFS_CLIENT_KEEP,
     DFS_CLIENT_PUT_GREW,    /* dfs_client_put_grew; NOT_FOUND: the PUT has ended */
     DFS_CLIENT_TAKE_BACKUP, /* dfs_client_backup */
+    DFS_CLIENT_CLONE,       /* dfs_client_clone */
 
     /* One command for each REQUEST of core/wire/schema.h: DFS_CLIENT_STAT, ... The argument is the struct of the message
      * (NULL: all zeros); the client fills in `operation`. BAD_REQUEST: a field exceeds its limit. REFUSED: the metadata
@@ -129,6 +130,23 @@ struct dfs_client_put {
     bool is_patch;
     const struct dfs_w_patch *patches;
     uint32_t patches_count;
+    const struct dfs_w_source *sources; /* one for each CLONE patch; copied. Then DFS_CLONE_PATCHES_MAX applies */
+    uint32_t sources_count;
+};
+/*
+ * Stores the concatenation of some ranges of other versions in one commit, and is answered as a PUT is. It shares their
+ * blocks where the server allows that, and downloads and uploads the rest, which is everything in a cluster without
+ * extents. NOT_FOUND: a source is gone. BAD_REQUEST: it is too short. TOO_LARGE: too many separate ranges.
+ */
+struct dfs_client_clone {
+    /* The target and its conditions. The clone fills in the source, the size and the patches. `from` names the sources
+     * in messages. With is_patch, the ranges go to `offset` of what `edit` describes; REFUSED without extents. */
+    struct dfs_client_put put;
+    uint64_t offset;
+    const struct dfs_w_source *sources; /* DFS_CLONE_PATCHES_MAX at most; copied */
+    uint32_t sources_count;
+    bool
+        shares_all; /* also blocks that a range uses only in part, whose other bytes the target's readers can then get */
 };
 /* More of the source of a PUT is there. Each whole block is sent. */
 struct dfs_client_put_grew {
@@ -183,10 +201,11 @@ struct dfs_client_result {
     /* PUT, GET, LOOK and changes of names: what is at the path now. Of a GET it has no texts. NULL: metadata did not say it. */
     const struct dfs_w_item *item;
     uint64_t bytes;        /* PUT, GET: of the file, or range */
+    uint64_t copied_bytes; /* CLONE: those that were not shared */
     bool may_be_committed; /* a PUT has failed after it sent its commit, which may have taken effect or still may */
 };
 
-/* Progress of a running PUT or GET, for a progress bar; false when no such command runs. */
+/* Progress of a running PUT, GET or CLONE, for a progress bar; false when no such command runs. */
 bool dfs_client_progress(const struct dfs_client *client, uint64_t id, uint64_t *ret_done_bytes,
                          uint64_t *ret_total_bytes);
 
@@ -199,7 +218,7 @@ void dfs_client_put_gave(struct dfs_client *client, uint64_t id);
 /* Whether a running PUT syncs its blocks, by request or by the cluster's setting. false while that is not known. */
 bool dfs_client_put_is_sync(const struct dfs_client *client, uint64_t id);
 
-/* The file ID of a running PUT. false: it has none yet, or no such PUT runs. */
+/* The file ID of a running PUT or CLONE. false: it has none yet, or no such PUT runs. */
 bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct dfs_id *ret_file);
 
 /* What a running GET reads, without texts. NULL: no such command runs, or it is not known yet, or metadata did not say it. */

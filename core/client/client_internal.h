@@ -2,12 +2,14 @@
  * client_internal.h - struct dfs_client: its modules, each with its own struct and header.
  *
  *     client.c                         events and commands, dealt to the modules
+ *     clone.h                          a command that consists of others
  *     put.h get.h backup.h small.h     the kinds of commands: they use all that is below
  *     spares.h                         upload plans that were requested in advance
  *     session.h node.h                 connections to metadata and to data servers
  *     identity.h cause.h               the token, and logins; why no server serves
  *     command.h                        the commands under way
  *     budget.h local.h page.h plan_cache.h surplus.h timer.h text.h
+ *     clone_plan.h inner.h
  *
  * A module includes only headers below its own line. What it reports upwards goes through a callback that it was given.
  */
@@ -37,6 +39,7 @@ struct dfs_client {
     struct client_spares spares;
     struct client_nodes nodes;
     struct client_plan_cache plans;
+    struct client_clones *clones;
     const char *warning;  /* static text; NULL: none so far */
     bool stores_unsealed; /* the newest PUT got no key, and the warning was traced */
 };

@@ -2,6 +2,7 @@
 #include "core/client/command.h"
 
 #include "core/base/assert.h"
+#include "core/client/inner.h"
 #include "core/env/trace.h"
 
 void dfs_client_commands_init(struct client_commands *commands, const struct dfs_env *env,
@@ -177,8 +178,10 @@ void dfs_client_command_forget(struct client_command *command)
 
 static void answer(const struct client_commands *commands, uint64_t id, const struct dfs_client_result *result)
 {
+    const struct dfs_env *env = dfs_client_env_for(id, commands->env, commands->inner);
+
     if (id != 0)
-        commands->env->local->answer(commands->env->ctx, id, result);
+        env->local->answer(env->ctx, id, result);
 }
 
 void dfs_client_command_end(struct client_command *command, const struct dfs_client_result *result)

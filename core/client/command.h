@@ -1,7 +1,7 @@
 /*
  * command.h - the commands under way: their answers, their progress, and which of them may start a block.
  *
- * A command is the first member (`base`) of the struct of its kind: a PUT, a GET, a login or a request of small.c. The kind owns that memory.
+ * A command is the first member (`base`) of the struct of its kind: a PUT, a GET, a clone, a login or a request of small.c. The kind owns that memory.
  * Each command is answered once; then, or when it is forgotten, it is off all lists here.
  */
 #ifndef DFS_CORE_CLIENT_COMMAND_H
@@ -21,6 +21,7 @@
 
 struct client_commands {
     const struct dfs_env *env;
+    const struct dfs_env *inner; /* inner.h */
     const struct dfs_client_config *config;
     struct client_clock *clock;
     struct dfs_list all;
@@ -56,7 +57,8 @@ struct client_command {
     struct dfs_list ready; /* commands->ready */
     struct client_commands *commands;
     const struct client_command_kind *kind;
-    uint64_t id; /* 0: nobody waits for an answer */
+    uint64_t id;       /* 0: nobody waits for an answer */
+    uint64_t delegate; /* the inner PUT that does its work, or 0 */
     struct client_timer give_up;
     dfs_time_ns progress_at;
     bool needs_no_slot;

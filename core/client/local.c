@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/client/inner.h"
 
 #define NO_SLOT UINT32_MAX
 
@@ -97,7 +98,7 @@ static uint64_t transfer_start(struct client_local *local, struct dfs_buf *buf, 
 void dfs_client_pull(struct client_local *local, uint64_t source, uint64_t offset, struct dfs_buf *buf,
                      size_t buf_offset, size_t length, uint32_t tag)
 {
-    const struct dfs_env *env = local->transfers->env;
+    const struct dfs_env *env = dfs_client_env_for(source, local->transfers->env, local->transfers->inner);
     const uint64_t token = transfer_start(local, buf, tag);
 
     env->local->pull(env->ctx, source, offset, buf, buf_offset, length, token);
@@ -106,7 +107,7 @@ void dfs_client_pull(struct client_local *local, uint64_t source, uint64_t offse
 void dfs_client_push(struct client_local *local, uint64_t sink, uint64_t offset, struct dfs_buf *buf, size_t buf_offset,
                      size_t length)
 {
-    const struct dfs_env *env = local->transfers->env;
+    const struct dfs_env *env = dfs_client_env_for(sink, local->transfers->env, local->transfers->inner);
     const uint64_t token = transfer_start(local, buf, 0);
 
     env->local->push(env->ctx, sink, offset, buf, buf_offset, length, token);
@@ -114,7 +115,7 @@ void dfs_client_push(struct client_local *local, uint64_t sink, uint64_t offset,
 
 void dfs_client_finish(struct client_local *local, uint64_t sink, bool commit)
 {
-    const struct dfs_env *env = local->transfers->env;
+    const struct dfs_env *env = dfs_client_env_for(sink, local->transfers->env, local->transfers->inner);
     const uint64_t token = transfer_start(local, NULL, 0);
 
     env->local->finish(env->ctx, sink, commit, token);

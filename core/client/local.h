@@ -11,6 +11,7 @@
 
 struct client_transfers {
     const struct dfs_env *env;
+    const struct dfs_env *inner; /* inner.h */
     struct client_transfer **slots;
     uint32_t slots_count;
     uint32_t slots_room;

@@ -80,6 +80,7 @@ static void put_free(struct client_put *put)
     dfs_free(put->path);
     dfs_free(put->lost);
     dfs_free(put->patches);
+    dfs_free(put->sources);
     dfs_free(put->stored);
     dfs_free(put->receipts);
     dfs_wipe(&put->seal_key, sizeof put->seal_key);
@@ -872,6 +873,8 @@ bool dfs_client_put_file(const struct dfs_client *client, uint64_t id, struct df
 {
     struct client_command *command = dfs_client_commands_find(&client->commands, id);
 
+    if (command != NULL && command->delegate != 0)
+        command = dfs_client_commands_find(&client->commands, command->delegate);
     if (command == NULL || command->kind != &put_kind || put_of(command)->phase == CLIENT_PUT_OPENING)
         return false;
     *ret_file = put_of(command)->file;
@@ -971,6 +974,9 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     if (wanted->patches_count > 0)
         put->patches = memcpy(dfs_alloc(put->patches_count * sizeof *put->patches), wanted->patches,
                               put->patches_count * sizeof *put->patches);
+    if (wanted->sources_count > 0)
+        put->sources = memcpy(dfs_alloc(wanted->sources_count * sizeof *put->sources), wanted->sources,
+                              wanted->sources_count * sizeof *put->sources);
     if (wanted->parts_count > 0)
         put->parts = dfs_client_parts_new(wanted);
     put->losses_since = DFS_NEVER;
@@ -986,7 +992,8 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     /* The version has to be known before a message is chosen. */
     put->open.least = wanted->in_folder || put->parts != NULL ? DFS_PROTOCOL_5 : wanted->sets != 0 ? DFS_PROTOCOL_1 : 0;
     if (wanted->entry != 0 || wanted->is_patch)
-        put->open.least = wanted->edit.kind == DFS_EDIT_REBASE ? DFS_PROTOCOL_7 : DFS_PROTOCOL_6;
+        put->open.least =
+            wanted->edit.kind == DFS_EDIT_REBASE || put->sources != NULL ? DFS_PROTOCOL_7 : DFS_PROTOCOL_6;
     put->commit.least = put->open.least;
     put->wants_spare = wanted->is_awaited && put->parts == NULL && put->size_wanted <= CLIENT_SPARE_BYTES &&
                        (put->size_wanted > 0 || client->session.version >= DFS_PROTOCOL_7);

@@ -61,7 +61,8 @@ struct client_put {
     bool is_patch;
     struct dfs_w_patch *patches;
     uint32_t patches_count;
-    bool cut_by_size; /* the size is unknown: blocks of block_size, the last one may be shorter */
+    struct dfs_w_source *sources; /* of the CLONE patches; NULL: there are none */
+    bool cut_by_size;             /* the size is unknown: blocks of block_size, the last one may be shorter */
 
     /* What time may mend */
     dfs_time_ns begun_at;

@@ -35,10 +35,26 @@ static struct dfs_w_run *add_parts(const struct client_put *put, struct dfs_m_pu
     return runs;
 }
 
+/* Sources take room in the page too. */
+static size_t patches_per_page(const struct client_put *put)
+{
+    return put->sources != NULL ? DFS_SOURCES_PAGE_MAX : DFS_PATCHES_PAGE_MAX;
+}
+
+/* How many of the first `count` patches are clones. */
+static uint32_t sources_of(const struct client_put *put, uint32_t count)
+{
+    uint32_t sources = 0;
+
+    for (uint32_t i = 0; put->sources != NULL && i < count; i++)
+        sources += put->patches[i].source == DFS_PATCH_CLONE;
+    return sources;
+}
+
 static bool is_last_page(const struct client_put *put)
 {
     return (put->committed + 1) * DFS_RECEIPT_PAGE_MAX >= put->receipts_count &&
-           (put->committed + 1) * DFS_PATCHES_PAGE_MAX >= put->patches_count;
+           (put->committed + 1) * patches_per_page(put) >= put->patches_count;
 }
 
 static void commit_send(struct client_request *request)
@@ -46,8 +62,9 @@ static void commit_send(struct client_request *request)
     struct client_put *put = dfs_container_of(request, struct client_put, commit);
     const size_t first = dfs_min(put->committed * DFS_RECEIPT_PAGE_MAX, put->receipts_count);
     const uint32_t count = (uint32_t)dfs_min(put->receipts_count - first, DFS_RECEIPT_PAGE_MAX);
-    const uint32_t first_patch = (uint32_t)dfs_min(put->committed * DFS_PATCHES_PAGE_MAX, put->patches_count);
-    const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, DFS_PATCHES_PAGE_MAX);
+    const uint32_t first_patch = (uint32_t)dfs_min(put->committed * patches_per_page(put), put->patches_count);
+    const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, patches_per_page(put));
+    const uint32_t first_source = sources_of(put, first_patch);
     const bool is_once = !put->rereadable && put->client->session.version >= DFS_PROTOCOL_5;
     struct dfs_m_put_commit m = {.is_extended = dfs_client_put_is_new(put) || is_once,
                                  .file = put->file,
@@ -64,7 +81,9 @@ static void commit_send(struct client_request *request)
                                  .edit = put->edit,
                                  .first_patch = first_patch,
                                  .patches = patches > 0 ? put->patches + first_patch : NULL,
-                                 .patches_count = patches};
+                                 .patches_count = patches,
+                                 .sources = put->sources != NULL ? put->sources + first_source : NULL,
+                                 .sources_count = sources_of(put, first_patch + patches) - first_source};
     struct dfs_w_run *runs = put->parts != NULL && is_last_page(put) ? add_parts(put, &m) : NULL;
 
     put->commits_sent += m.last;

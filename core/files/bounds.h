@@ -23,6 +23,8 @@
     X(patches, 8192, 4, \
       "Maximum number of separate ranges in one commit. At half as many, a mount uploads them early.") \
     X(compact, 4194304, 1000, "Maximum number of bytes that a mount rewrites at a time when it compacts a file.") \
+    X(clone, 4194304, 1, \
+      "A mount shares blocks for a `copy_file_range` of at least this many bytes. The kernel copies shorter ranges.") \
     X(read_whole, 131072, 1, \
       "Files up to this size are downloaded whole when a mount reads any part of them. The default is the kernel's " \
       "read size.") \

@@ -5,6 +5,7 @@
 #include "core/files/cache/ahead.h"
 #include "core/files/dirty/backpressure.h"
 #include "core/files/commit/compact.h"
+#include "core/files/calls/copy.h"
 #include "core/files/calls/defaults.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/drain.h"
@@ -299,6 +300,9 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         return;
     case DFS_FILES_WRITE:
         dfs_files_on_write(files, id, argument);
+        return;
+    case DFS_FILES_COPY:
+        dfs_files_on_copy(files, id, argument);
         return;
     case DFS_FILES_FLUSH:
     case DFS_FILES_SYNC:

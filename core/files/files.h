@@ -123,7 +123,10 @@ enum dfs_files_command {
     DFS_FILES_DRAIN,
     /* No argument -> is_posix, has_acls. Before a mount opens anything, completes its configuration with the cluster's defaults. */
     DFS_FILES_ADOPT_DEFAULTS,
-    DFS_FILES_SET_CALLER /* dfs_files_caller: whose commands follow, at first root's; no answer */
+    DFS_FILES_SET_CALLER, /* dfs_files_caller: whose commands follow, at first root's; no answer */
+    /* dfs_files_copy -> count. As a WRITE of the source's bytes, but shares their blocks. REFUSED: nothing was copied,
+     * and the caller should read and write instead, which also reveals any error. */
+    DFS_FILES_COPY
 };
 
 struct dfs_files_caller {
@@ -151,6 +154,7 @@ struct dfs_files_access {
     bool writes;
     bool appends; /* O_APPEND; each WRITE still says whether it appends */
     bool truncates;
+    bool syncs;           /* O_DSYNC, for COPY; after a WRITE, the caller sends SYNC */
     bool is_unprivileged; /* truncating clears set-user-ID, and set-group-ID if the group may execute the file */
 };
 struct dfs_files_make {
@@ -232,6 +236,13 @@ struct dfs_files_read {
     uint64_t handle;
     uint64_t offset;
     size_t bytes;
+};
+struct dfs_files_copy {
+    uint64_t from_handle;
+    uint64_t from_offset;
+    uint64_t handle;
+    uint64_t offset;
+    uint64_t bytes;
 };
 struct dfs_files_write {
     uint64_t handle;

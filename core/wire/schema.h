@@ -322,9 +322,11 @@
     REQUEST(233, DOMAINS, domains, V7, "An operator asks which data servers share a host or a file system.", \
             DOMAINS_PAGE, ADMIN, DFS_QUIET, "list hosts") \
     REPLY(234, DOMAINS_PAGE, domains_page, V7, "A paginated list of the hosts and file systems of data servers.") \
-    /* Version 7: differences between versions */ \
+    /* Version 7: differences between versions, and clones */ \
     REQUEST(235, COMPARE, compare, V7, "A client asks in which ranges two versions of a file differ.", \
-            EXTENTS_PAGE, INTENT, DFS_QUIET, "compare versions")
+            EXTENTS_PAGE, INTENT, DFS_QUIET, "compare versions") \
+    REQUEST(236, PLAN_CLONE, plan_clone, V7, "A client asks which bytes of a clone it must copy, and cannot share.", \
+            EXTENTS_PAGE, INTENT, DFS_QUIET, "copy")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -873,14 +875,16 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * the last page are the file; `from` is the path of the versions that they name, empty: the path of the upload. size_bytes, blocks and digest are those of
  * the file. properties: of the new version; those of the one before it are not kept. once: the client cannot send lost blocks again. The final page is answered
  * by PUT_DONE_2. edit: of an upload with `at` or `is_patch`. patches: a page of them, from number first_patch on; size_bytes, blocks and
- * digest are then those of the uploaded bytes. */
+ * digest are then those of the uploaded bytes. sources: one for each CLONE patch of the page, with its length. REFUSED:
+ * one has a block that PLAN_CLONE would list even with shares_all. */
 #define DFS_FIELDS_M_PUT_COMMIT_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, epoch) \
     DFS_BOOL(NUM, S, last) DFS_U64(NUM, S, size_bytes) DFS_U32(NUM, S, blocks) DFS_U32(NUM, S, digest) \
     LIST(S, receipts, receipt, DFS_RECEIPT_PAGE_MAX) NUM(S, sets, uint32_t, 4, 0, DFS_SETS_ALL) PART(S, attributes, attributes) \
     TEXT(S, from, DFS_PATH_BYTES_MAX) LIST(S, runs, run, DFS_RUNS_PAGE_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
     DFS_BOOL(NUM, S, once) PART(S, edit, edit) \
-    DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX)
+    DFS_U32(NUM, S, first_patch) LIST(S, patches, patch, DFS_PATCHES_PAGE_MAX) \
+    LIST(S, sources, source, DFS_SOURCES_PAGE_MAX)
 /* As PUT_DONE. item: as it is now, if this version is still the current one, or the commit was an edit; otherwise zeros.
  * previous: the version to which an edit was applied; zeros in the reply to a repeated commit.
  * may_compact: enough has changed that the client should ask EXTENTS for fragmented ranges. words: may explain a refusal.
@@ -1215,12 +1219,20 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 #define DFS_FIELDS_M_DOMAINS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, next) LIST(S, servers, domain, DFS_SERVERS_PAGE_MAX)
 
-/* Version 7: differences between versions --------------------------------------------------------------------------- */
+/* Version 7: differences between versions, and clones --------------------------------------------------------------- */
 
 /* Outside the listed ranges, both versions have the same bytes up to the end of the shorter one. Inside them, they may
  * too, because stored blocks are compared, not their content. NOT_FOUND: one of the versions is gone. */
 #define DFS_FIELDS_M_COMPARE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) ID(S, other) DFS_U64(NUM, S, offset)
+
+/* Lists the ranges that cannot be shared, as offsets in the concatenation of the sources, from `offset` on. Without
+ * shares_all, these include blocks that their source does not use completely. Two ranges are joined if at most
+ * join_bytes and no hole lie between them. NOT_FOUND: a source is gone. BAD_REQUEST: it is shorter, or no regular file.
+ * REFUSED without DFS_FEATURE_EXTENTS. */
+#define DFS_FIELDS_M_PLAN_CLONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    LIST(S, sources, source, DFS_SOURCES_PAGE_MAX) DFS_U64(NUM, S, offset) \
+    NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) DFS_BOOL(NUM, S, shares_all) DFS_U64(NUM, S, join_bytes)
 
 /* clang-format on */
 

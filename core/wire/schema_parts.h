@@ -126,8 +126,15 @@ enum dfs_spare {
     DFS_SPARE_USE, /* the spare of this operation becomes the described upload; UPLOAD_LOST if it does not suit */
     DFS_SPARE_LAST = DFS_SPARE_USE
 };
-/* Where the bytes of a patch come from: the next ones of the upload, nowhere, or the same offsets of `base`. */
-enum dfs_patch_source { DFS_PATCH_UPLOAD, DFS_PATCH_HOLE, DFS_PATCH_BASE, DFS_PATCH_LAST = DFS_PATCH_BASE };
+/* Where the bytes of a patch come from: the next ones of the upload, nowhere, the same offsets of `base`, or the
+ * commit's next source (version 7). */
+enum dfs_patch_source {
+    DFS_PATCH_UPLOAD,
+    DFS_PATCH_HOLE,
+    DFS_PATCH_BASE,
+    DFS_PATCH_CLONE,
+    DFS_PATCH_LAST = DFS_PATCH_CLONE
+};
 /* Which ranges EXTENTS lists: all but holes, those that were stored without a sync, or those worth compacting. */
 enum dfs_spans { DFS_SPANS_DATA, DFS_SPANS_UNSYNCED, DFS_SPANS_FRAGMENTED, DFS_SPANS_LAST = DFS_SPANS_FRAGMENTED };
 /* CREATE and REPLACE are the flags of setxattr(2). */
@@ -183,7 +190,8 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(STATE, state) X(LEASE, lease) X(EDIT, edit) X(PIN, pin) X(RANGE, range) X(SESSION, session) X(HOLD, hold) \
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
-    X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode)
+    X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
+    X(SOURCE, source)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -399,6 +407,9 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_PATCH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, from, uint64_t, 8, 0, INT64_MAX) NUM(S, to, uint64_t, 8, 0, INT64_MAX) \
     NUM(S, source, uint8_t, 1, 0, DFS_PATCH_LAST)
+/* Bytes of a version that a clone takes. */
+#define DFS_FIELDS_SOURCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, file) NUM(S, offset, uint64_t, 8, 0, INT64_MAX) NUM(S, length, uint64_t, 8, 0, INT64_MAX)
 /* A client older than version 6. The port of `addr` is 0. seen_ms: the wall time of its last message. */
 #define DFS_FIELDS_OLD_CLIENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) ADDR(S, addr) DFS_U16(NUM, S, version) DFS_U64(NUM, S, seen_ms)

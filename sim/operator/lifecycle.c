@@ -90,6 +90,14 @@ const struct sim_bytes *life_content(struct sim_lifecycle *life, const struct si
     return content;
 }
 
+const struct sim_bytes *life_content_of(struct sim_lifecycle *life, const uint8_t *bytes, uint32_t count)
+{
+    const struct sim_bytes *content = life_content(life, NULL, &(struct life_write){.bytes = count}, 1, true);
+
+    memcpy(content->at, bytes, count);
+    return content;
+}
+
 void life_predict(struct sim_lifecycle *life, const struct sim_inodes_change *change)
 {
     life->permitted = sim_inodes_change(&life->model, change, &life->after);
@@ -180,6 +188,8 @@ static void step(struct sim_lifecycle *life)
                  {5, life_change_setting, false},
                  {4, life_read_any, false},
                  {3, life_store_file, false},
+                 {6, life_clone, false},
+                 {4, life_copy_file, false},
                  {3, life_new_directory, false},
                  {2, life_set_quota, false},
                  {1, life_move_directory, false},

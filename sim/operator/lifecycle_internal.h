@@ -88,6 +88,9 @@ struct dfs_w_attributes life_draw_attributes(struct sim_lifecycle *life);
 const struct sim_bytes *life_content(struct sim_lifecycle *life, const struct sim_bytes *base,
                                      const struct life_write *writes, uint32_t count, bool appends);
 
+const struct sim_bytes *life_content_of(struct sim_lifecycle *life, const uint8_t *bytes,
+                                        uint32_t count); /* likewise */
+
 /* Predicts a change. life_outcome then judges its status, and returns whether it has happened. */
 void life_predict(struct sim_lifecycle *life, const struct sim_inodes_change *change);
 bool life_outcome(struct sim_lifecycle *life, enum dfs_status status);
@@ -112,11 +115,15 @@ void life_change_trashed(struct sim_lifecycle *life, enum sim_inodes_verb verb, 
 void life_purge_at(struct sim_lifecycle *life, uint32_t trashed);
 void life_make_room(struct sim_lifecycle *life); /* in the model's trash, for two more versions */
 
+/* lifecycle_clones.c */
+void life_clone(struct sim_lifecycle *life);
+
 /* lifecycle_programs.c: steps of mounts and libdfs. */
 void life_programs_start(struct sim_lifecycle *life, const struct dfs_client_token tokens[2]);
 void life_programs_stop(struct sim_lifecycle *life);
 void life_use_file(struct sim_lifecycle *life);
 void life_store_file(struct sim_lifecycle *life);
+void life_copy_file(struct sim_lifecycle *life);
 void life_new_directory(struct sim_lifecycle *life);
 void life_store_unnamed(struct sim_lifecycle *life);
 uint64_t life_look_up(struct sim_lifecycle *life, struct life_program *program, uint32_t name); /* 0: no such file */
@@ -142,6 +149,7 @@ enum dfs_status life_send_xattr(struct sim_console *console, struct dfs_text pat
 /* lifecycle_survey.c: questions, whose replies are judged. */
 void life_ask(struct sim_lifecycle *life, uint32_t name); /* one random request */
 void life_survey(struct sim_lifecycle *life);             /* lists the versions of all names */
+void life_read(struct sim_lifecycle *life, uint32_t name);
 void life_read_any(struct sim_lifecycle *life);
 void life_read_trashed(struct sim_lifecycle *life, uint32_t trashed);
 bool life_guest_reads(struct sim_lifecycle *life, uint32_t trashed); /* tries by ID, and returns whether it could */

@@ -42,6 +42,7 @@ static struct dfs_files_config config_of(struct sim_lifecycle *life, const struc
     config.has_acls = program->is_mount && life->has_acls;
     config.stage_bytes = STAGE_BYTES;
     config.bounds = DFS_FILES_BOUNDS;
+    config.bounds.clone = 1;
     if (life_draw(life, 4) != 0) {
         config.bounds.whole = 0;
         config.bounds.repeat_pins = 1;
@@ -223,9 +224,34 @@ static struct sim_inodes_change draw_file(struct sim_lifecycle *life, const stru
     return change;
 }
 
-/* As cp does: creates or truncates the file, writes it and closes it. */
+/* Each piece is shared or written, in any order. `source` has this content. */
+static void copy_pieces(struct sim_lifecycle *life, struct life_program *program, uint64_t source, uint64_t handle,
+                        const struct sim_bytes *content)
+{
+    const uint32_t cuts[] = {0, life_draw(life, 2) == 0 ? life_draw(life, content->size) : 0, content->size};
+    const uint32_t first = life_draw(life, 2);
+
+    for (uint32_t i = 0; i < 2; i++) {
+        const uint32_t offset = cuts[i ^ first];
+        const uint32_t bytes = cuts[(i ^ first) + 1] - offset;
+        const struct dfs_files_write write = {.handle = handle, .offset = offset, .bytes = bytes};
+
+        if (bytes == 0)
+            continue;
+        enum dfs_status status = life_draw(life, 4) == 0
+                                     ? DFS_REFUSED
+                                     : SIM_CALL(&program->calls, COPY, copy, source, offset, handle, offset, bytes);
+
+        if (status == DFS_REFUSED)
+            status = sim_program_write(&program->calls, write, content->at + offset);
+        if (sim_program_expect(&program->calls, "copy", status))
+            SIM_EQUAL(life->owner, program->calls.result.count, bytes);
+    }
+}
+
+/* As cp does: creates or truncates the file, writes it or copies the handle `source` (0: none), and closes it. */
 static void store(struct sim_lifecycle *life, struct life_program *program, struct sim_inodes_change change,
-                  struct life_write write)
+                  struct life_write write, uint64_t source)
 {
     struct sim_program *calls = &program->calls;
     const struct dfs_files_name at = walk(life, program, change.name);
@@ -238,7 +264,10 @@ static void store(struct sim_lifecycle *life, struct life_program *program, stru
     const uint64_t handle = calls->result.handle;
 
     if (status == DFS_OK) {
-        write_one(program, handle, write, false);
+        if (source != 0)
+            copy_pieces(life, program, source, handle, change.content);
+        else
+            write_one(program, handle, write, false);
         status = sim_program_close_file(calls, handle);
     }
     if (node != 0) { /* unlike an upload, this changes the inode whatever other names it has */
@@ -253,6 +282,35 @@ static void store(struct sim_lifecycle *life, struct life_program *program, stru
         descriptor_of(life, program)->inode = 0;
 }
 
+void life_copy_file(struct sim_lifecycle *life)
+{
+    struct life_program *program = &life->programs[life_draw(life, 2) == 0 ? LIFE_OWNER_MOUNT : LIFE_GUEST_MOUNT];
+    const enum sim_access access = program->is_guest ? SIM_ACCESS_BOTH : SIM_ACCESS_NONE;
+    const uint32_t from = life_draw_name(life, access, true);
+    const uint32_t name = life_draw_name(life, access, life_draw(life, 2));
+    const struct sim_inode_version source = life->model.names[from];
+    struct life_write write;
+    struct sim_inodes_change change = draw_file(life, program, name, &write);
+
+    if (source.inode == 0 || source.inode == life->model.names[name].inode)
+        return;
+    change.content = life_content_of(life, source.content->at, source.content->size);
+    life_predict(life, &change);
+    if (descriptor_of(life, program)->inode != 0 || may_lose_changes(life, program))
+        return;
+    life_subject(life, "%s copies %s to %s", name_of(program), life->paths[from], life->paths[name]);
+    const uint64_t node = life_look_up(life, program, from);
+
+    if (sim_program_expect(&program->calls, "open", SIM_CALL(&program->calls, OPEN, open, node, {.reads = true}))) {
+        const uint64_t handle = program->calls.result.handle;
+
+        store(life, program, change, write, handle);
+        (void)sim_program_close_file(&program->calls, handle);
+    }
+    end_step(life, program, name);
+    life_read(life, name);
+}
+
 void life_store_file(struct sim_lifecycle *life)
 {
     struct life_program *program = &life->programs[life_draw(life, SIM_INODES_DESCRIPTORS)];
@@ -265,7 +323,7 @@ void life_store_file(struct sim_lifecycle *life)
     if (descriptor_of(life, program)->inode != 0 || may_lose_changes(life, program))
         return;
     life_subject(life, "%s stores %s", name_of(program), life->paths[name]);
-    store(life, program, change, write);
+    store(life, program, change, write, 0);
     end_step(life, program, name);
 }
 
@@ -305,7 +363,7 @@ void life_new_directory(struct sim_lifecycle *life)
 
     (void)sim_program_expect(&program->calls, "mkdir",
                              SIM_CALL(&program->calls, MAKE_FOLDER, make, at.parent, at.name, .mode = 0755));
-    store(life, program, change, write);
+    store(life, program, change, write, 0);
     if (life_draw(life, 3) != 0) {
         end_step(life, program, LIFE_NESTED);
         return;
@@ -396,13 +454,22 @@ static void open_file(struct sim_lifecycle *life, struct life_program *program)
     sim_program_forget(calls);
 }
 
-static const struct sim_bytes *content_with(const struct sim_lifecycle *life, const uint8_t *bytes, uint32_t count)
+/* A copy has the bytes of its source, so several contents may match. Then it is one that the descriptor may see. */
+static const struct sim_bytes *content_read(struct sim_lifecycle *life, const struct life_program *program)
 {
+    const struct sim_program *calls = &program->calls;
+    const struct sim_bytes *found = NULL;
+    struct dfs_why why;
+
     for (uint32_t i = 0; i < life->contents_count; i++) {
-        if (life->contents[i]->size == count && memcmp(life->contents[i]->at, bytes, count) == 0)
-            return life->contents[i];
+        if (life->contents[i]->size != calls->bytes_count ||
+            memcmp(life->contents[i]->at, calls->bytes, calls->bytes_count) != 0)
+            continue;
+        found = life->contents[i];
+        if (sim_inodes_judge_read(&life->model, place_of(life, program), found, &why))
+            break;
     }
-    return NULL;
+    return found;
 }
 
 static void read_file(struct sim_lifecycle *life, struct life_program *program)
@@ -418,8 +485,7 @@ static void read_file(struct sim_lifecycle *life, struct life_program *program)
     if ((status == DFS_DENIED || status == expired) && descriptor_of(life, program)->may_be_denied)
         return;
     if (sim_program_expect(calls, "read", status) &&
-        !sim_inodes_judge_read(&life->model, place_of(life, program),
-                               content_with(life, calls->bytes, calls->bytes_count), &why))
+        !sim_inodes_judge_read(&life->model, place_of(life, program), content_read(life, program), &why))
         sim_console_mismatch(life->owner, "%s", why.text);
 }
 

@@ -206,7 +206,7 @@ void life_read_trashed(struct sim_lifecycle *life, uint32_t trashed)
     read_version(life, at->name, at->number, &at->version);
 }
 
-static void read_current(struct sim_lifecycle *life, uint32_t name)
+void life_read(struct sim_lifecycle *life, uint32_t name)
 {
     life_subject(life, "reading %s", life->paths[name]);
     read_version(life, name, 0, &life->model.names[name]);
@@ -217,14 +217,14 @@ void life_read_any(struct sim_lifecycle *life)
     if (life->model.trash_count > 0 && life_draw(life, 3) == 0)
         life_read_trashed(life, life_draw(life, life->model.trash_count));
     else
-        read_current(life, life_draw_name(life, SIM_ACCESS_NONE, true));
+        life_read(life, life_draw_name(life, SIM_ACCESS_NONE, true));
 }
 
 void life_read_all(struct sim_lifecycle *life)
 {
     life_survey(life);
     for (uint32_t name = 0; name < SIM_INODES_NAMES; name++)
-        read_current(life, name);
+        life_read(life, name);
     for (uint32_t i = 0; i < life->model.trash_count; i++)
         life_read_trashed(life, i);
 }

@@ -15,8 +15,8 @@ static bool gives_node(uint32_t code)
 
 static void take_result(struct sim_program *program, const struct dfs_files_result *result)
 {
-    program->result =
-        (struct dfs_files_result){.status = result->status, .attributes = result->attributes, .handle = result->handle};
+    program->result = (struct dfs_files_result){
+        .status = result->status, .attributes = result->attributes, .handle = result->handle, .count = result->count};
     (void)snprintf(program->words, sizeof program->words, "%s", result->words);
     program->xattrs.count = result->xattrs.count;
     if (result->xattrs.count > 0)

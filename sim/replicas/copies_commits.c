@@ -57,10 +57,10 @@ static void composed(struct sim_copies *copies, struct sim_version *version, con
     }
 }
 
-/* A patch by path that has no base consists of just its uploaded blocks, like any other file. */
+/* A patch by path that has no base and no sources consists of just its uploaded blocks, like any other file. */
 static bool is_edit(const struct dfs_m_put_commit *m)
 {
-    return m->edit.kind != DFS_EDIT_NONE || m->edit.keep_bytes > 0;
+    return m->edit.kind != DFS_EDIT_NONE || m->edit.keep_bytes > 0 || m->sources_count > 0;
 }
 
 /* Blocks that were uploaded for a composed file. */
@@ -78,7 +78,7 @@ static void on_composed(struct sim_copies *copies, struct sim_version *version, 
         }
         take_receipt(copies, &version->own[index], &m->receipts[i]);
     }
-    if (m->last && is_edit(m))
+    if (m->last && version->is_edit)
         sim_edits_asked(copies, version, &m->edit);
     else if (m->last)
         composed(copies, version, m);
@@ -101,7 +101,7 @@ void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_se
         version->is_edit = true;
         sim_version_resize(version, 0); /* of earlier pages */
     }
-    if (m->is_extended && (m->runs_count > 0 || version->own != NULL || is_edit(m))) {
+    if (m->is_extended && (m->runs_count > 0 || version->own != NULL || version->is_edit)) {
         on_composed(copies, version, m);
         return;
     }

@@ -72,6 +72,10 @@ static const struct dfs_layout files_link = LAYOUT(NUM(node), NUM(to_parent), ST
 #define TYPE struct dfs_files_seek
 static const struct dfs_layout files_seek = LAYOUT(NUM(handle), NUM(offset), NUM(wants_hole));
 #undef TYPE
+#define TYPE struct dfs_files_copy
+static const struct dfs_layout files_copy =
+    LAYOUT(NUM(handle), NUM(offset), NUM(from_handle), NUM(from_offset), NUM(bytes));
+#undef TYPE
 #define TYPE struct dfs_files_get_xattrs
 static const struct dfs_layout files_get_xattrs = LAYOUT(NUM(node), NUM(class));
 #undef TYPE
@@ -134,6 +138,10 @@ static const struct dfs_layout client_put =
            NUM(block_size_bytes), NUM(rereadable), NUM(in_folder), LIST(parts, client_part), STRING(from), NUM(grows),
            NUM(entry), NUM(session), NAMED(edit, dfs_layout_edit), NUM(is_patch), LIST(patches, dfs_layout_patch));
 #undef TYPE
+#define TYPE struct dfs_client_clone
+static const struct dfs_layout client_clone =
+    LAYOUT(PART(put, client_put), NUM(offset), LIST(sources, dfs_layout_source), NUM(shares_all));
+#undef TYPE
 #define TYPE struct dfs_client_put_grew
 static const struct dfs_layout client_put_grew = LAYOUT(NUM(command), NUM(bytes), NUM(is_whole));
 #undef TYPE
@@ -163,7 +171,7 @@ static const struct dfs_layout files_config = LAYOUT(
     NUM(has_writeback_cache), NUM(bounds.handles), NUM(bounds.nodes), NUM(bounds.memory_file), NUM(bounds.stream),
     NUM(bounds.whole), NUM(bounds.fill), NUM(bounds.patches), NUM(bounds.compact), NUM(bounds.read_whole),
     NUM(bounds.folder_page), NUM(bounds.plans), NUM(bounds.ahead_files), NUM(bounds.behind), NUM(bounds.repeat_pins),
-    NUM(writes_behind), NUM(is_posix), NUM(adopts_mode), NUM(has_acls), PART(client, client_config));
+    NUM(bounds.clone), NUM(writes_behind), NUM(is_posix), NUM(adopts_mode), NUM(has_acls), PART(client, client_config));
 #undef TYPE
 #define TYPE struct dfs_auth_config
 static const struct dfs_layout auth_config = LAYOUT(
@@ -222,6 +230,7 @@ static const struct script_command commands[] = {
     CLIENT(PUT, client_put, "path= rereadable=1"),
     CLIENT(PUT_GREW, client_put_grew, ""),
     CLIENT(GET, client_get, "path= last=-1"),
+    CLIENT(CLONE, client_clone, "path="),
     CLIENT(CANCEL, client_cancel, ""),
     CLIENT(CLOSE, none, ""),
     CLIENT(KEEP, none, ""),
@@ -252,6 +261,7 @@ static const struct script_command commands[] = {
     FILES(MAKE_SPECIAL, files_make, "parent=1 name= mode=0644 kind=4"),
     FILES(LINK, files_link, "to_parent=1 to_name="),
     FILES(SEEK, files_seek, ""),
+    FILES(COPY, files_copy, ""),
     FILES(GET_XATTRS, files_get_xattrs, ""),
     FILES(SET_XATTR, files_xattr, "name="),
     FILES(ADOPT_DEFAULTS, none, ""),

@@ -192,15 +192,9 @@ static void note_written(struct write *write, bool overwrites, bool extends)
 
     if (wanted->is_unprivileged && dfs_files_is_direct(dirty->files, handle))
         dfs_files_clear_set_id(dirty);
-    handle->change = dirty->change;
-    if (overwrites && !handle->has_overwritten) {
-        handle->has_overwritten = true;
-        dirty->edits.keeps_previous = true;
-    }
+    dfs_files_dirty_note_handle(dirty, handle, overwrites, extends || wanted->appends);
     if (wanted->appends)
         dfs_files_appends_add(dirty, handle->number, wanted->bytes);
-    if ((extends || wanted->appends) && handle->has_committed)
-        dirty->timed_change = dirty->change; /* as with `job > file` */
     dfs_files_write_is_complete(handle);
     dirty->may_be_gathered = wanted->appends && dfs_files_is_direct(dirty->files, handle) &&
                              wanted->bytes >= GATHER_BUFFERS && wanted->bytes < PAGE_MAX_BYTES;

@@ -50,6 +50,11 @@ static void enter(struct files_dirty *dirty, enum files_dirty_phase next, const 
     dfs_files_dirty_due(dirty);
 }
 
+void dfs_files_writeback_enter(struct files_dirty *dirty, enum files_dirty_phase next, const char *why)
+{
+    enter(dirty, next, why);
+}
+
 /* What is wanted --------------------------------------------------------------------------------------------------- */
 
 bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node)

@@ -27,6 +27,9 @@ void dfs_files_writeback_discard(struct files_dirty *dirty, enum dfs_status stat
  * stay. Any other changes cannot be told apart, and are discarded. */
 void dfs_files_writeback_retract(struct files_handle *handle);
 
+/* For an upload that another module runs. `why` names the path of the gate. */
+void dfs_files_writeback_enter(struct files_dirty *dirty, enum files_dirty_phase next, const char *why);
+
 /* Does what is to be done next, and frees the dirty file if nobody needs it any more. */
 void dfs_files_writeback_advance(struct files_dirty *dirty);
 

@@ -415,6 +415,24 @@ void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to)
     content_changed(dirty);
 }
 
+void dfs_files_dirty_touch(struct files_dirty *dirty, uint64_t end)
+{
+    dirty->size_bytes = most(dirty->size_bytes, end);
+    fix_offsets(dirty, end);
+    content_changed(dirty);
+}
+
+void dfs_files_dirty_note_handle(struct files_dirty *dirty, struct files_handle *handle, bool overwrites, bool extends)
+{
+    handle->change = dirty->change;
+    if (overwrites && !handle->has_overwritten) {
+        handle->has_overwritten = true;
+        dirty->edits.keeps_previous = true;
+    }
+    if (extends && handle->has_committed)
+        dirty->timed_change = dirty->change; /* as with `job > file` */
+}
+
 void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes)
 {
     DFS_ASSERT(size_bytes >= dirty->size_bytes);

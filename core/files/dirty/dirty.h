@@ -211,8 +211,12 @@ enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct df
 void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes);
 void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes);      /* a longer new base stays longer */
 void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to); /* within the file */
+void dfs_files_dirty_touch(struct files_dirty *dirty, uint64_t end); /* as a write up to `end` that stages nothing */
 void dfs_files_dirty_set(struct files_dirty *dirty, uint32_t sets, const struct dfs_w_attributes *attributes);
 void dfs_files_dirty_lose(struct files_dirty *dirty, uint64_t from, uint64_t to, enum dfs_status status);
+
+/* The last change was made through this handle. It has replaced stored bytes, or made the file longer. */
+void dfs_files_dirty_note_handle(struct files_dirty *dirty, struct files_handle *handle, bool overwrites, bool extends);
 
 /* Moves the edits so far to `ret_edits`, for an upload; and takes them back when that has failed. */
 void dfs_files_dirty_snapshot(struct files_dirty *dirty, struct files_edits *ret_edits);

@@ -238,19 +238,14 @@ static void start(struct files_upload *upload, const struct files_plan *plan, co
     dfs_files_call_start(&files->adapter, &upload->call, DFS_CLIENT_PUT, &put, on_done);
 }
 
-enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind,
+static struct files_upload *upload_new(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind,
                                        bool is_sync,
                                        void (*done)(struct files_upload *, const struct dfs_client_result *))
 {
     struct dfs_files *files = dirty->files;
-    char path[DFS_PATH_BYTES_MAX + 1];
-    const enum dfs_status status = dfs_files_path_of(&files->nodes, dirty->node, "", path);
-
-    DFS_ASSERT(dirty->upload == NULL && (plan == NULL) == (kind == DFS_EDIT_NONE));
-    if (status != DFS_OK && !dfs_files_by_entry(dirty))
-        return status;
     struct files_upload *upload = dfs_alloc_zero(sizeof *upload);
 
+    DFS_ASSERT(dirty->upload == NULL && (plan == NULL) == (kind == DFS_EDIT_NONE));
     upload->dirty = dirty;
     upload->by_entry = dfs_files_by_entry(dirty);
     upload->is_sync = is_sync || files->config.durability == DFS_DURABILITY_SYNC;
@@ -265,8 +260,48 @@ enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct f
     dirty->upload = upload;
     if (plan != NULL)
         snapshot(upload, plan, kind);
+    return upload;
+}
+
+enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind,
+                                       bool is_sync,
+                                       void (*done)(struct files_upload *, const struct dfs_client_result *))
+{
+    struct dfs_files *files = dirty->files;
+    char path[DFS_PATH_BYTES_MAX + 1];
+    const enum dfs_status status = dfs_files_path_of(&files->nodes, dirty->node, "", path);
+
+    if (status != DFS_OK && !dfs_files_by_entry(dirty))
+        return status;
+    struct files_upload *upload = upload_new(dirty, plan, kind, is_sync, done);
+
     start(upload, plan, dfs_files_path_said(&files->nodes, dirty->node, path));
     if (plan == NULL)
         tell(upload);
     return DFS_OK;
+}
+
+void dfs_files_upload_clone(struct files_dirty *dirty, const struct dfs_w_source *source, uint64_t offset,
+                            void (*done)(struct files_upload *, const struct dfs_client_result *))
+{
+    struct dfs_files *files = dirty->files;
+    char path[DFS_PATH_BYTES_MAX + 1];
+    const struct files_plan plan = {.is_patch = true,
+                                    .edit = {.keep_bytes = dirty->base_bytes, .least_bytes = dirty->size_bytes}};
+    struct files_upload *upload = upload_new(dirty, &plan, DFS_EDIT_SPILL, true, done);
+    const struct dfs_client_clone clone = {.put = {.path = dfs_files_path_said(&files->nodes, dirty->node, path),
+                                                   .ack = files->config.ack,
+                                                   .durability = DFS_DURABILITY_SYNC,
+                                                   .entry = dirty->node->entry,
+                                                   .session = files->session.id,
+                                                   .edit = edit_of(upload, &plan),
+                                                   .is_patch = true},
+                                           .offset = offset,
+                                           .sources = source,
+                                           .sources_count = 1};
+
+    DFS_ASSERT(upload->by_entry);
+    upload->session = files->session.id;
+    dfs_files_call_start(&files->adapter, &upload->call, DFS_CLIENT_CLONE, &clone, on_done);
+    upload->number = upload->call.number;
 }

@@ -14,6 +14,7 @@
 struct files_upload {
     struct files_dirty *dirty;
     struct files_call call;
+    uint64_t number; /* of a clone's call, also after its end */
     struct files_pipe pipe;
     void (*done)(struct files_upload *upload, const struct dfs_client_result *result); /* frees it */
     bool by_entry;
@@ -43,6 +44,9 @@ struct files_upload {
 enum dfs_status
 dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind, bool is_sync,
                        void (*done)(struct files_upload *, const struct dfs_client_result *)) DFS_MUST_CHECK;
+/* Makes dirty->upload a spill that has the base, its truncations and the source at `offset`, but no staged bytes. */
+void dfs_files_upload_clone(struct files_dirty *dirty, const struct dfs_w_source *source, uint64_t offset,
+                            void (*done)(struct files_upload *, const struct dfs_client_result *));
 void dfs_files_upload_grew(struct files_upload *upload); /* more may have been written */
 /* Whether the servers sync the blocks of this running upload. false until the metadata server has said so. */
 bool dfs_files_upload_syncs(const struct files_upload *upload);

@@ -15,11 +15,13 @@ struct post {
     union {
         struct dfs_client_put put;
         struct dfs_client_get get;
+        struct dfs_client_clone clone;
         struct dfs_client_cancel cancel;
         struct dfs_client_put_grew grew;
     } argument;
     struct dfs_client_part *parts;
     struct dfs_w_patch *patches;
+    struct dfs_w_source source; /* a clone has only one */
     char *path;
     void *request; /* the argument of a request */
 };
@@ -298,6 +300,13 @@ static void argument_set(struct post *post, enum dfs_client_command code, const 
     case DFS_CLIENT_GET:
         post->argument.get = *(const struct dfs_client_get *)argument;
         post->argument.get.path = keep(post, post->argument.get.path);
+        return;
+    case DFS_CLIENT_CLONE:
+        post->argument.clone = *(const struct dfs_client_clone *)argument;
+        DFS_ASSERT(post->argument.clone.sources_count == 1);
+        post->argument.clone.put.path = keep(post, post->argument.clone.put.path);
+        post->source = post->argument.clone.sources[0];
+        post->argument.clone.sources = &post->source;
         return;
     case DFS_CLIENT_PUT_GREW:
         post->argument.grew = *(const struct dfs_client_put_grew *)argument;

@@ -53,7 +53,7 @@ static void add_name(struct meta_composition *to, uint32_t *room, const struct d
     to->runs[to->runs_count++] = (struct meta_run){.file = *file, .first = index, .count = 1};
 }
 
-static void add_old(struct meta_composition *to, uint32_t *room, const struct meta_block *block)
+void meta_compose_add_block(struct meta_composition *to, uint32_t *room, const struct meta_block *block)
 {
     to->has_async = to->has_async || block->file->durability == DFS_DURABILITY_ASYNC;
     to->synced += block->file->durability != DFS_DURABILITY_ASYNC;
@@ -132,7 +132,8 @@ enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_peer *peer
             return DFS_NOT_FOUND;
         }
         for (uint32_t k = 0; k < run->count; k++)
-            add_old(ret, &room, meta_blockmap_block(meta->map, meta_version_block(meta, version, run->first + k)));
+            meta_compose_add_block(ret, &room,
+                                   meta_blockmap_block(meta->map, meta_version_block(meta, version, run->first + k)));
     }
     return durability_fault(upload, ret, ret_words);
 }
@@ -148,7 +149,7 @@ static void add_composed(const struct dfs_meta *meta, const struct meta_upload *
 
         for (uint32_t k = run->first; k < run->first + run->count && to->blocks < end; k++) {
             if (owner != NULL) {
-                add_old(to, room, meta_blockmap_block(meta->map, meta_file_at(&owner->file, k)));
+                meta_compose_add_block(to, room, meta_blockmap_block(meta->map, meta_file_at(&owner->file, k)));
             } else {
                 add_own(to, upload, k, 1);
                 add_name(to, room, &upload->file, k);
@@ -179,7 +180,8 @@ enum dfs_status meta_compose_splice(struct dfs_meta *meta, const struct meta_upl
     }
     add_composed(meta, upload, &joined, &room, composition, composition->blocks - splice.before_own);
     for (uint32_t i = splice.first; i < end; i++)
-        add_old(&joined, &room, meta_blockmap_block(meta->map, meta_version_block(meta, splice.from, i)));
+        meta_compose_add_block(&joined, &room,
+                               meta_blockmap_block(meta->map, meta_version_block(meta, splice.from, i)));
     for (uint32_t i = composition->own - splice.before_own; i < composition->own; i++) {
         add_own(&joined, upload, i, 1);
         add_name(&joined, &room, &upload->file, i);

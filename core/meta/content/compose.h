@@ -38,6 +38,9 @@ const struct meta_version *meta_compose_base(const struct dfs_meta *meta, const 
  * Also if the upload is to be durable and such a block was stored without a sync: clients then store the whole file. */
 enum dfs_status meta_compose(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_upload *upload,
                              const struct dfs_m_put_commit *body, struct meta_composition *ret, const char **ret_words);
+/* Appends a block of an older version. `room` is that of `runs`, and begins at 0. */
+void meta_compose_add_block(struct meta_composition *to, uint32_t *room, const struct meta_block *block);
+
 /* The blocks of a version from `first` on, to be inserted before the last `before_own` blocks of a composition. */
 struct meta_splice {
     const struct meta_version *from;

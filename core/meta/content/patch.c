@@ -20,41 +20,65 @@ struct build {
     uint64_t block_position;
 };
 
+static bool sources_fit(const struct dfs_m_put_commit *body)
+{
+    uint32_t count = 0;
+
+    for (const struct dfs_w_patch *patch = body->patches; patch != NULL && patch < body->patches + body->patches_count;
+         patch++) {
+        if (patch->source == DFS_PATCH_CLONE &&
+            (count == body->sources_count || body->sources[count++].length != patch->to - patch->from))
+            return false;
+    }
+    return count == body->sources_count;
+}
+
 enum dfs_status meta_patches_take(struct meta_upload *upload, const struct dfs_m_put_commit *body)
 {
-    if (body->first_patch > upload->patches_count || body->first_patch + body->patches_count > DFS_PATCHES_MAX ||
-        (body->patches_count > 0 && !upload->is_patch))
+    if (body->first_patch > upload->patches_count || body->first_patch + body->patches_count > DFS_CLONE_PATCHES_MAX ||
+        (body->patches_count > 0 && !upload->is_patch) || !sources_fit(body))
         return DFS_BAD_REQUEST;
-    /* A page may be repeated. */
-    for (uint32_t i = upload->patches_count - body->first_patch; i < body->patches_count; i++) {
+    for (uint32_t i = 0, sources = 0; i < body->patches_count; i++) {
         const struct dfs_w_patch *patch = &body->patches[i];
 
+        sources += patch->source == DFS_PATCH_CLONE;
+        if (body->first_patch + i < upload->patches_count) /* a page may be repeated */
+            continue;
         if (patch->from >= patch->to ||
             (upload->patches_count > 0 && patch->from < upload->patches[upload->patches_count - 1].to))
             return DFS_BAD_REQUEST;
         upload->patches = dfs_grow_array(upload->patches, upload->patches_count, sizeof *upload->patches);
         upload->patches[upload->patches_count++] = *patch;
+        if (patch->source != DFS_PATCH_CLONE)
+            continue;
+        upload->sources = dfs_grow_array(upload->sources, upload->sources_count, sizeof *upload->sources);
+        upload->sources[upload->sources_count++] = body->sources[sources - 1];
     }
     return DFS_OK;
 }
 
-static void add_version(struct build *build, const struct meta_version *version, uint64_t to, bool is_last)
+/* Adds what the version has from `from` on, up to the offset `to` of the new one. Pages are reused if nothing moves. */
+static void add_version(struct build *build, const struct meta_version *version, uint64_t from, uint64_t to,
+                        bool is_last)
 {
     struct meta_slice slice;
 
     if (version == NULL || to <= build->at)
         return;
-    struct meta_slices slices = meta_slices_of(build->meta, version, build->at, to);
-
-    if (meta_version_is_sliced(version))
-        meta_builder_add_range(build->tree, meta_version_root(build->meta, version), build->at, to, is_last);
-    while (!meta_version_is_sliced(version) && meta_slices_next(&slices, &slice))
+    if (meta_version_is_sliced(version) && from == build->at) {
+        meta_builder_add_range(build->tree, meta_version_root(build->meta, version), from, to, is_last);
+        return;
+    }
+    for (struct meta_slices slices = meta_slices_of(build->meta, version, from, from + (to - build->at));
+         meta_slices_next(&slices, &slice);) {
+        slice.offset = build->at + (slice.offset - from);
         meta_builder_add_slice(build->tree, slice);
+    }
 }
 
 static void add_unchanged(struct build *build, uint64_t to, bool is_last)
 {
-    add_version(build, build->patching.onto, dfs_min(to, build->patching.keep_bytes), is_last);
+    add_version(build, build->patching.onto, build->at, dfs_min(to, build->patching.keep_bytes), is_last);
     build->at = to;
 }
 
@@ -138,7 +162,8 @@ enum dfs_status meta_patch(struct dfs_meta *meta, const struct meta_upload *uplo
     const uint64_t kept = patching.onto == NULL ? 0 : dfs_min(patching.onto->size_bytes, patching.keep_bytes);
     const uint64_t uploaded = composition->size_bytes;
     uint64_t position = 0;
-    uint64_t spilled = 0;
+    const struct dfs_w_source *source = upload->sources;
+    uint64_t reused = 0;
 
     if (!build_begin(&build, composition, ret_words))
         return DFS_BAD_REQUEST;
@@ -150,14 +175,20 @@ enum dfs_status meta_patch(struct dfs_meta *meta, const struct meta_upload *uplo
             add_uploaded(&build, patch->to, position);
             position += patch->to - patch->from;
         } else if (patch->source == DFS_PATCH_BASE) {
-            add_version(&build, patching.base, patch->to, false);
-            spilled += patch->to - patch->from;
+            add_version(&build, patching.base, patch->from, patch->to, false);
+            reused += patch->to - patch->from;
+        } else if (patch->source == DFS_PATCH_CLONE) {
+            const uint64_t before = build.tree->sums.data_bytes;
+
+            add_version(&build, meta_namespace_file(meta->ns, &source->file), source->offset, patch->to, false);
+            reused += build.tree->sums.data_bytes - before;
+            source++;
         }
         build.at = patch->to;
     }
     add_unchanged(&build, dfs_max(kept, patching.least_bytes), position == uploaded);
     add_uploaded(&build, build.at + uploaded - position, position);
-    composition->debt = debt_after(&build, uploaded + spilled);
+    composition->debt = debt_after(&build, uploaded + reused);
     composition->has_async = build.tree->sums.async_bytes > 0;
     if (!composition->has_async || upload->durability != DFS_DURABILITY_SYNC)
         return build_end(&build, composition, ret_words);

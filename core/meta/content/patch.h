@@ -16,8 +16,9 @@ struct meta_patching {
     uint64_t least_bytes;
 };
 
-/* Turns the composition of the uploaded bytes into that of the new version. BAD_REQUEST: the patches do not fit the
- * upload or the size. TOO_LARGE. NOT_FOUND: the upload is to be durable, but bytes would remain that are not. */
+/* Turns the composition of the uploaded bytes into that of the new version. Sources must have passed
+ * meta_cloning_check. BAD_REQUEST: the patches do not fit the upload or the size. TOO_LARGE. NOT_FOUND: the upload is
+ * to be durable, but bytes would remain that are not. */
 enum dfs_status meta_patch(struct dfs_meta *meta, const struct meta_upload *upload, struct meta_patching patching,
                            struct meta_composition *composition, const char **ret_words) DFS_MUST_CHECK;
 

@@ -241,14 +241,14 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
 }
 
 /* A version may reuse blocks of one that has not been given its choice of replication. */
-static bool may_have_weaker_blocks(const struct dfs_meta *meta, const struct dfs_m_put_commit *body,
-                                   const struct meta_version *version)
+static bool may_have_weaker_blocks(const struct dfs_meta *meta, const struct meta_upload *upload,
+                                   const struct dfs_m_put_commit *body, const struct meta_version *version)
 {
     if (version->file.choice == 0 || !meta_version_is_sliced(version))
         return version->file.choice != 0 && (version->file.flags & META_FILE_COMPOSED) != 0;
     const struct meta_version *base = meta_namespace_file(meta->ns, &body->edit.base);
 
-    return base != NULL && base->file.choice != version->file.choice;
+    return upload->sources_count > 0 || (base != NULL && base->file.choice != version->file.choice);
 }
 
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
@@ -281,7 +281,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     if (body->properties_count > 0)
         (void)meta_note(meta, version, body->properties, body->properties_count);
     meta_append(meta, META_RECORD_OUTCOME, &outcome);
-    if (version != NULL && may_have_weaker_blocks(meta, body, version))
+    if (version != NULL && may_have_weaker_blocks(meta, upload, body, version))
         (void)meta_replication_choose(meta, version, version->file.choice);
     if (upload->entry == 0 && version != NULL)
         version->marks |= META_VERSION_SEEN; /* by its writer */

@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/cloning.h"
 #include "core/meta/content/compose.h"
 #include "core/meta/content/edit.h"
 #include "core/meta/content/expiry.h"
@@ -526,6 +527,22 @@ static enum dfs_status numbers_check(const struct dfs_meta *meta, const struct m
     return DFS_OK;
 }
 
+static enum dfs_status patch(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *wanted,
+                             struct meta_composition *composition, const char **ret_words)
+{
+    const struct dfs_w_edit *edit = &wanted->body->edit;
+    bool is_whole = false;
+    const enum dfs_status status =
+        upload->sources_count > 0 ? meta_cloning_check(meta, wanted->peer, upload, edit, &is_whole, ret_words) : DFS_OK;
+
+    if (status != DFS_OK)
+        return status;
+    if (!is_whole)
+        return meta_edit_patch(meta, wanted->peer, upload, edit, wanted->previous, composition, ret_words);
+    meta_cloning_compose(meta, upload, composition);
+    return DFS_OK;
+}
+
 /* Composes the new version on top of `wanted->previous`, commits it and answers. */
 static void commit_composed(struct dfs_meta *meta, const struct asker *asker, struct meta_upload *upload,
                             struct meta_commit *wanted)
@@ -546,7 +563,7 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
     if (status == DFS_OK)
         fault = whole_fault(upload, body, &composition);
     if (status == DFS_OK && fault == NULL && upload->is_patch)
-        status = meta_edit_patch(meta, asker->peer, upload, &body->edit, wanted->previous, &composition, &words);
+        status = patch(meta, upload, wanted, &composition, &words);
     else if (status == DFS_OK && fault == NULL && upload->entry != 0)
         status = meta_edit_apply(meta, upload, &body->edit, wanted->previous, &composition, &words);
     wanted->composition = &composition;

@@ -60,6 +60,7 @@ void meta_uploads_end(struct meta_uploads *uploads, struct meta_upload *upload)
     dfs_free(upload->copies);
     dfs_free(upload->vain);
     dfs_free(upload->patches);
+    dfs_free(upload->sources);
     dfs_free(upload);
 }
 

@@ -58,6 +58,7 @@ struct meta_vain_copy {
 };
 
 struct dfs_w_patch;
+struct dfs_w_source;
 struct meta_account;
 
 struct meta_upload {
@@ -92,6 +93,8 @@ struct meta_upload {
     bool is_overtaken;  /* its session has committed a later upload to the same entry */
     struct dfs_w_patch *patches;
     uint32_t patches_count;
+    uint32_t sources_count;
+    struct dfs_w_source *sources; /* of the CLONE patches, in their order */
     bool
         answers_early; /* its client is told of a majority of copies while others are on their way (DFS_GRANT_WRITE_QUORUM) */
     uint32_t secret;     /* the client seals its blocks with a key that comes from this data secret; 0: it does not */

@@ -411,6 +411,28 @@ static void use_replication(const char *folder)
     GOOD(dfs_remove(dfs, path, 0, &fault));
 }
 
+static void copy_files(const char *folder)
+{
+    const struct dfs_put_options absent = {.size = sizeof absent, .if_absent = true};
+    char a[100], b[100], bytes[4];
+    struct dfs_entry first, entry;
+    struct dfs_fault fault;
+    size_t count;
+
+    snprintf(a, sizeof a, "%s/copies/a", folder);
+    snprintf(b, sizeof b, "%s/copies/b", folder);
+    CHECK(dfs_copy(dfs, a, b, 0, NULL, NULL, NULL) == DFS_NOT_FOUND);
+    GOOD(dfs_put_buffer(dfs, "123", 3, a, NULL, &first, &fault));
+    CHECK(dfs_copy(dfs, a, b, 2, NULL, NULL, NULL) == DFS_BAD_USAGE);
+    GOOD(dfs_copy(dfs, a, b, 0, &absent, &entry, &fault));
+    CHECK(entry.size_bytes == 3 && entry.entry != first.entry);
+    CHECK(dfs_copy(dfs, a, b, DFS_COPY_SHARE_ALL, &absent, NULL, NULL) == DFS_EXISTS);
+    GOOD(dfs_remove(dfs, a, 0, &fault));
+    GOOD(dfs_get_buffer(dfs, b, bytes, sizeof bytes, &count, NULL, NULL, &fault));
+    CHECK(count == 3 && memcmp(bytes, "123", 3) == 0);
+    GOOD(dfs_remove(dfs, b, 0, &fault));
+}
+
 static void use_hard_links(const char *folder)
 {
     const struct dfs_attributes early = {.size = sizeof early, .sets = DFS_SETS_MODIFIED, .modified_ns = (uint64_t)-5};
@@ -529,6 +551,7 @@ static void *use_all(void *ctx)
     use_quotas(folder);
     use_replication(folder);
     use_hard_links(folder);
+    copy_files(folder);
     use_xattrs(folder);
     use_holes(folder, bytes);
     free(bytes);

@@ -1,0 +1,64 @@
+/* Copies within the cluster. */
+#include "apps/lib/lib.h"
+
+#include "core/base/mem.h"
+
+struct copy {
+    struct dfs_client_clone clone;
+    struct dfs_w_source source;
+};
+
+static bool on_source(struct lib_call *call, const struct dfs_client_result **result)
+{
+    static const struct dfs_client_result special = {
+        .status = DFS_BAD_REQUEST, .words = "the source is a symbolic link, FIFO or socket, not a regular file"};
+    const struct dfs_w_item *item = (*result)->item;
+    struct copy *copy = call->request;
+
+    call->next = NULL;
+    if ((*result)->status != DFS_OK)
+        return false;
+    if (item->kind != DFS_KIND_FILE) {
+        *result = &special;
+        return false;
+    }
+    copy->source = (struct dfs_w_source){.file = item->file, .length = item->size_bytes};
+    if (call->keeps_attributes) {
+        copy->clone.put.sets = DFS_SETS_ALL;
+        copy->clone.put.attributes = item->attributes;
+    }
+    call->code = DFS_CLIENT_CLONE;
+    call->argument.clone = copy->clone;
+    return true;
+}
+
+uint64_t dfs_start_copy(struct dfs *dfs, const char *path, const char *to_path, unsigned flags,
+                        const struct dfs_put_options *how, dfs_done *done, void *done_ctx)
+{
+    struct lib_call *call = lib_put_new(dfs, to_path, how, done, done_ctx);
+    struct copy *copy = dfs_alloc_zero(sizeof *copy);
+
+    if ((flags & ~DFS_COPY_SHARE_ALL) != 0)
+        lib_call_refuse(call, DFS_BAD_USAGE, "dfs_copy: unknown `flags`");
+    call->texts[2] = lib_copy_text(path);
+    copy->clone = (struct dfs_client_clone){.put = call->argument.put,
+                                            .sources = &copy->source,
+                                            .sources_count = 1,
+                                            .shares_all = (flags & DFS_COPY_SHARE_ALL) != 0};
+    copy->clone.put.from = call->texts[2];
+    call->request = copy;
+    call->code = DFS_CLIENT_LOOK;
+    call->argument.look = (struct dfs_m_look){.path = dfs_text_of(call->texts[2]), .kind = DFS_KIND_FILE};
+    call->next = on_source;
+    return lib_call_start(call);
+}
+
+enum dfs_status dfs_copy(struct dfs *dfs, const char *path, const char *to_path, unsigned flags,
+                         const struct dfs_put_options *how, struct dfs_entry *ret_entry, struct dfs_fault *ret_fault)
+{
+    struct lib_wait wait;
+
+    if (lib_wait_begin(&wait, dfs))
+        (void)dfs_start_copy(dfs, path, to_path, flags, how, lib_wake, &wait);
+    return lib_wait_end(&wait, ret_entry, NULL, NULL, ret_fault);
+}
