@@ -101,7 +101,7 @@ void sim_commits_on_commit(struct sim_run *run, void *state, const struct sim_se
         version->is_edit = true;
         sim_version_resize(version, 0); /* of earlier pages */
     }
-    if (m->is_extended && (m->runs_count > 0 || version->own != NULL || version->is_edit)) {
+    if (m->is_extended && (m->runs_count > 0 || version->is_edit || version->own != NULL)) {
         on_composed(copies, version, m);
         return;
     }
