@@ -429,8 +429,9 @@ void dfs_files_dirty_note_handle(struct files_dirty *dirty, struct files_handle 
         handle->has_overwritten = true;
         dirty->edits.keeps_previous = true;
     }
-    if (extends && handle->has_committed)
-        dirty->timed_change = dirty->change; /* as with `job > file` */
+    /* As with `job > file`. libdfs commits only when it is asked to. */
+    if (extends && handle->has_committed && dirty->files->config.runs_always)
+        dirty->timed_change = dirty->change;
 }
 
 void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes)
