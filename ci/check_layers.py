@@ -19,9 +19,9 @@ PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copi
         "copies/repair_queues",
         "journal/epochs", "nodes/keyring", "nodes/lateness", "nodes/placement", "nodes/room", "state/blockmap", "state/folders", "state/index", "state/layouts", "state/namespace",
         "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/tally",
-        "state/usage", "state/walk")  # decision files of core/meta
-META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "access", "tree", "sessions", "admit",
-        "content", "names", "sharing", "admin")  # folders of core/meta: each uses those before it
+        "state/usage", "state/walk", "state/past", "state/rows", "state/snapshots")  # decision files of core/meta
+META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "access", "tree", "sessions",
+        "snapshots", "admit", "content", "names", "sharing", "admin")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",

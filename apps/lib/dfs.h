@@ -139,7 +139,8 @@ enum dfs_status {
     DFS_SESSION_ENDED,  /* mounts only: the session has timed out or was ended */
     DFS_LOCKED,         /* mounts only: another process holds a conflicting lock */
     DFS_TOO_MANY_LINKS, /* the file already has 1024 names */
-    DFS_NO_XATTR        /* no such extended attribute */
+    DFS_NO_XATTR,       /* no such extended attribute */
+    DFS_READ_ONLY       /* the path is in a snapshot */
 };
 
 enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM };

@@ -44,6 +44,7 @@ int dfs_errno(enum dfs_status status)
         {DFS_LOCKED, EAGAIN},
         {DFS_TOO_MANY_LINKS, EMLINK},
         {DFS_NO_XATTR, ENODATA},
+        {DFS_READ_ONLY, EROFS},
     };
 
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)

@@ -66,6 +66,10 @@
 #define DFS_PATCHES_PAGE_MAX 1024
 #define DFS_CLONE_PATCHES_MAX 16384 /* of a clone, which also has at most so many sources */
 #define DFS_SOURCES_PAGE_MAX 512
+#define DFS_SNAPSHOT_NAME_BYTES_MAX 64
+#define DFS_SCHEDULE_NAME_BYTES_MAX 47 /* its snapshots add "-20261228T040000Z" */
+#define DFS_SNAPSHOTS_PAGE_MAX 256
+#define DFS_KEEP_MS_MAX (UINT64_C(100) * 366 * 24 * 3600 * 1000) /* of a snapshot, and the period of a schedule */
 /* Ranges in one EXTENTS_PAGE. */
 #define DFS_SPANS_PAGE_MAX 1024
 /* Names of one file. A commit recalls the leases of all their directories. */

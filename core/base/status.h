@@ -71,7 +71,8 @@
     X(SESSION_ENDED, 3, "the mount's session has timed out or was ended; close and reopen its files") \
     X(LOCKED, 3, "another process holds a conflicting lock") \
     X(TOO_MANY_LINKS, 3, "a file can have at most 1024 hard links") \
-    X(NO_XATTR, 3, "no such extended attribute")
+    X(NO_XATTR, 3, "no such extended attribute") \
+    X(READ_ONLY, 3, "snapshots are read-only")
 
 enum dfs_status {
 #define X(name, exit_code, words) DFS_##name,

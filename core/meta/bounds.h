@@ -71,7 +71,7 @@
     X(trims, 32, 1, "Maximum number of over-replicated blocks whose surplus replicas are being deleted at a time.") \
     X(looks, 256, 1, \
       "Maximum number of under- or over-replicated blocks that the metadata server examines per event loop " \
-      "iteration.") \
+      "iteration, and of earlier names that it saves or examines for snapshots.") \
     X(graces, 4096, 1, \
       "Maximum number of blocks that the metadata server adds to the repair queue per event loop iteration, after " \
       "the waiting time repair_grace has expired.")

@@ -47,6 +47,8 @@
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/lock_states.h"
 #include "core/meta/sessions/session_states.h"
+#include "core/meta/snapshots/schedules.h"
+#include "core/meta/snapshots/take.h"
 
 #include <string.h>
 
@@ -146,6 +148,7 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_members_init(meta);
     meta_hello_init(meta);
     meta_backup_init(meta);
+    meta->taking = dfs_alloc_zero(sizeof *meta->taking);
     return meta;
 }
 
@@ -186,6 +189,7 @@ void dfs_meta_free(struct dfs_meta *meta)
     dfs_free(meta->discovery);
     dfs_free(meta->own_disk);
     dfs_free(meta->handover);
+    dfs_free(meta->taking);
     meta_servers_close(meta);
     meta_recovery_close(meta);
     meta_standby_close(meta);
@@ -316,6 +320,7 @@ static void on_serving(struct dfs_meta *meta)
     meta_members_start(meta);
     meta_clients_start(meta);
     meta_replication_start(meta);
+    meta_snapshots_start(meta);
     if (meta->restored && meta_restored_orphan_hidden(meta))
         meta_after_sync(meta, end_restore, &(struct meta_after){.id = {{0}}}); /* a crash until then repeats it */
     else
@@ -578,6 +583,8 @@ static dfs_time_ns on_time(struct dfs_meta *meta)
         next = dfs_time_min(next, meta_dispatch_parked(meta));
         next = dfs_time_min(next, meta_reservations_step(meta));
         meta_leases_step(meta);
+        next = dfs_time_min(next, meta_schedules_step(meta));
+        next = dfs_time_min(next, meta_snapshots_step(meta));
         next = dfs_time_min(next, meta_expiry_step(meta));
         next = dfs_time_min(next, meta_backup_step(meta));
         next = dfs_time_min(next, meta_replication_step(meta));

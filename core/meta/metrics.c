@@ -84,6 +84,22 @@ static void emit_quotas(const struct dfs_meta *meta,
          census.percent);
 }
 
+static void emit_snapshots(const struct meta_namespace *ns,
+                           void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    const struct meta_snapshot *newest = meta_snapshots_newest(&ns->snapshots);
+
+    emit(ctx, "dfs_meta_snapshots", "Snapshots of directories.", ns->snapshots.by_tick.count);
+    emit(ctx, "dfs_meta_snapshot_schedules", "Schedules of snapshots.", ns->snapshots.schedules.count);
+    emit(ctx, "dfs_meta_snapshot_newest_seconds", "Time of the newest snapshot, in Unix seconds; 0 if there is none.",
+         newest != NULL ? newest->created_ms / 1000 : 0);
+    emit(ctx, "dfs_meta_snapshot_rows", "Earlier states of names that snapshots keep in memory.",
+         ns->rows.by_slot.count);
+    emit(ctx, "dfs_meta_snapshot_bytes",
+         "Total size of the versions that only snapshots keep, except those of files that were edited in place.",
+         meta_total_saturated(ns->retained_bytes));
+}
+
 static void emit_checks(const struct dfs_meta *meta,
                         void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
 {
@@ -154,11 +170,12 @@ static void emit_cluster(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_usable_bytes", "Bytes of file data that can still be stored, allowing for replication.",
          meta_rooms_usable(&meta->nodes->rooms, meta->config.replication));
     emit(ctx, "dfs_meta_trash_bytes", "Total size of the versions in the trash.",
-         meta_total_saturated(meta->ns->trash_bytes));
+         meta_total_saturated(meta->ns->trash_bytes - meta->ns->retained_bytes));
     emit(ctx, "dfs_meta_files_current", "Files, without older versions and the trash.",
          meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless);
     emit_estimates(meta, emit, ctx);
     emit_quotas(meta, emit, ctx);
+    emit_snapshots(meta->ns, emit, ctx);
     emit_checks(meta, emit, ctx);
 }
 
@@ -166,7 +183,8 @@ static void emit_files(const struct dfs_meta *meta,
                        void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
 {
     emit(ctx, "dfs_meta_files", "File versions, including those in the trash.", meta->ns->versions.count);
-    emit(ctx, "dfs_meta_files_in_trash", "Deleted and replaced versions in the trash.", meta->ns->trash.count);
+    emit(ctx, "dfs_meta_files_in_trash", "Deleted and replaced versions in the trash.",
+         meta->ns->trash.count - meta->ns->retained);
     emit(ctx, "dfs_meta_blocks", "Blocks of completely uploaded files.", meta->map->blocks.count);
 }
 

@@ -326,7 +326,15 @@
     REQUEST(235, COMPARE, compare, V7, "A client asks in which ranges two versions of a file differ.", \
             EXTENTS_PAGE, INTENT, DFS_QUIET, "compare versions") \
     REQUEST(236, PLAN_CLONE, plan_clone, V7, "A client asks which bytes of a clone it must copy, and cannot share.", \
-            EXTENTS_PAGE, INTENT, DFS_QUIET, "copy")
+            EXTENTS_PAGE, INTENT, DFS_QUIET, "copy") \
+    /* Version 7: snapshots */ \
+    REQUEST(237, SET_SNAPSHOT, set_snapshot, V7, "A client creates or deletes a snapshot of a directory.", \
+            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "snapshot of") \
+    REQUEST(238, SET_SCHEDULE, set_schedule, V7, "An operator sets or removes a schedule of snapshots.", \
+            CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "schedule of") \
+    REQUEST(239, SNAPSHOTS, snapshots, V7, "A client lists snapshots or their schedules.", \
+            SNAPSHOTS_PAGE, INTENT, DFS_QUIET, "list snapshots") \
+    REPLY(240, SNAPSHOTS_PAGE, snapshots_page, V7, "A paginated list of snapshots or schedules.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -646,7 +654,8 @@
  * every block survives. misplaced: blocks that could be spread over more of them.
  * release: of the sender (core/wire/release.h). metadata_releases, auth_releases: one for each of `metadata` and `auth`.
  * data_releases: counts the data servers that are not evicted. disk: the sender's. metadata_disks: one for each of `metadata`.
- * unwritable_bytes: the part of capacity_bytes, beside own_bytes, on disks that accept no writes and so report no free space. */
+ * unwritable_bytes: the part of capacity_bytes, beside own_bytes, on disks that accept no writes and so report no free space.
+ * snapshot_ms: wall time of the newest snapshot. retained_bytes: the sizes of the versions that only snapshots keep. */
 #define DFS_RELEASES_MAX 16
 #define DFS_FIELDS_M_HEALTH_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_HEALTH_2_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -664,7 +673,8 @@
     LIST(S, engine, service, DFS_METADATA_MAX) LIST(S, control_hosts, host, DFS_METADATA_MAX) \
     DFS_U32(NUM, S, release) LIST(S, metadata_releases, number, DFS_METADATA_MAX) \
     LIST(S, auth_releases, number, DFS_METADATA_MAX) LIST(S, data_releases, release_count, DFS_RELEASES_MAX) \
-    PART(S, disk, disk) LIST(S, metadata_disks, disk, DFS_METADATA_MAX) DFS_U64(NUM, S, unwritable_bytes)
+    PART(S, disk, disk) LIST(S, metadata_disks, disk, DFS_METADATA_MAX) DFS_U64(NUM, S, unwritable_bytes) \
+    DFS_U32(NUM, S, snapshots) DFS_U32(NUM, S, schedules) DFS_U64(NUM, S, snapshot_ms) DFS_U64(NUM, S, retained_bytes)
 
 /* Lists the blocks that belong to no file, with one group for each epoch. Needs mode 'a' on the whole cluster. */
 #define DFS_FIELDS_M_LOST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U64(NUM, S, after)
@@ -799,20 +809,24 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 /* What is at a path; "" is the root. Answered by LOOKED. */
 #define DFS_FIELDS_M_LOOK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
+    LIST(S, within, past, 1)
 /* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name. */
 #define DFS_FIELDS_M_LOOKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    PART(S, item, item) DFS_BOOL(NUM, S, is_async) PART(S, state, state) PART(S, lease, lease)
+    PART(S, item, item) DFS_BOOL(NUM, S, is_async) PART(S, state, state) PART(S, lease, lease) \
+    LIST(S, pasts, past, 1)
 /* What lies in a folder, behind the name `after`; that of a folder ends in '/'. */
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
+    LIST(S, within, past, 1)
 /* states: one for each item, for clients of version 6. folder: the directory itself, without its name.
  * is_filtered: the scope may hide some names. */
 #define DFS_FIELDS_M_FOLDER_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, items, item, DFS_LIST_PAGE_MAX) \
     LIST(S, states, state, DFS_LIST_PAGE_MAX) PART(S, lease, lease) \
-    PART(S, folder, item) PART(S, folder_state, state) DFS_BOOL(NUM, S, is_filtered)
+    PART(S, folder, item) PART(S, folder_state, state) DFS_BOOL(NUM, S, is_filtered) \
+    LIST(S, pasts, past, DFS_LIST_PAGE_MAX)
 /* Makes a folder or a symbolic link. Like the next three it is answered by MADE.
  * entry: an inode number from WRITE_LEASED, or 0. A directory that is made with one comes with its write lease.
  * umasked: the bits that the umask has removed from the mode. A default ACL of the parent gives them back. */
@@ -926,7 +940,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
 
 /* What was noted of a version of a file; version 0: the current one. */
 #define DFS_FIELDS_M_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version)
+    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, version) \
+    LIST(S, within, past, 1)
 /* has_sealing: the metadata server fills the fields after it. secrets: the numbers of the data secrets under which
  * blocks of the version are sealed, ascending. lost_secrets: those among them that were declared lost. */
 #define DFS_FIELDS_M_PROPERTIES_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1083,7 +1098,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * its ACLs. clears_set_group: setting an access ACL also clears the set-group-ID bit. */
 #define DFS_FIELDS_M_XATTRS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
-    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_BOOL(NUM, S, may_pass)
+    DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_BOOL(NUM, S, may_pass) \
+    LIST(S, within, past, 1)
 #define DFS_FIELDS_M_XATTRS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES)
 #define DFS_FIELDS_M_SET_XATTR(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1233,6 +1249,35 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 #define DFS_FIELDS_M_PLAN_CLONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, sources, source, DFS_SOURCES_PAGE_MAX) DFS_U64(NUM, S, offset) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) DFS_BOOL(NUM, S, shares_all) DFS_U64(NUM, S, join_bytes)
+
+/* Version 7: snapshots ---------------------------------------------------------------------------------------------- */
+
+/*
+ * Requests that read a path also find it below `.snapshots` (snapshot.h). Those with the list `within` may instead start
+ * at a directory of a snapshot. Their path is then relative to it, and `at` is the inode number that it was shown with.
+ * Replies about a snapshot have one PAST for each item. Requests by file ID need nothing more: the server looks for a
+ * snapshot in which the client may read that version.
+ */
+
+/* Needs 'w' on the directory, and 'a' for a protected snapshot. keep_ms 0: it does not expire. adds_tick: the name gets
+ * "-TICK" appended. tick: deletes only that one; 0: any. The reply's version is the tick, and its words may warn. */
+#define DFS_FIELDS_M_SET_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, deletes) \
+    NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) DFS_BOOL(NUM, S, is_protected) DFS_BOOL(NUM, S, adds_tick) \
+    DFS_U64(NUM, S, tick)
+/* Needs 'a' on the directory. every_ms 0: removes the schedule, but not its snapshots. */
+#define DFS_FIELDS_M_SET_SCHEDULE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_PATH_BYTES_MAX) \
+    NUM(S, every_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX)
+/* Lists what the index of the directory has, even if a real name hides the index, or the schedules that cover the
+ * directory. is_all: those of all directories that the client may read instead. after, after_name: as in the previous
+ * reply; zeros at first. A page may be empty. */
+#define DFS_FIELDS_M_SNAPSHOTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_all) DFS_BOOL(NUM, S, of_schedules) DFS_U64(NUM, S, after) \
+    TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1)
+#define DFS_FIELDS_M_SNAPSHOTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, more) DFS_U64(NUM, S, after) TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1) ID(S, cluster) \
+    LIST(S, snapshots, snapshot, DFS_SNAPSHOTS_PAGE_MAX) LIST(S, schedules, schedule, DFS_SNAPSHOTS_PAGE_MAX)
 
 /* clang-format on */
 

@@ -148,11 +148,13 @@ enum dfs_xattr_action {
 /* In the order of the words of the setting mount_mode. */
 enum dfs_mount_mode { DFS_MOUNT_DEFAULT, DFS_MOUNT_POSIX };
 /* Features produce files that older clients cannot handle. EXTENTS: versions may consist of slices and holes.
- * ACLS: files may have ACLs, and every mount that starts enforces them. */
+ * ACLS: files may have ACLs, and every mount that starts enforces them.
+ * SNAPSHOTS: directories may have snapshots; it implies EXTENTS. */
 #define DFS_FEATURE_EXTENTS 1u
 #define DFS_FEATURE_ACLS 2u
-#define DFS_FEATURES_ALL (DFS_FEATURE_EXTENTS | DFS_FEATURE_ACLS)
-#define DFS_FEATURES_DEFAULT DFS_FEATURE_EXTENTS /* of a new cluster */
+#define DFS_FEATURE_SNAPSHOTS 4u
+#define DFS_FEATURES_ALL (DFS_FEATURE_EXTENTS | DFS_FEATURE_ACLS | DFS_FEATURE_SNAPSHOTS)
+#define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS) /* of a new cluster */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
  * started its servers yet. LEAVING: it is being removed. Other bits are stored for the control agents. */
@@ -191,7 +193,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
-    X(SOURCE, source)
+    X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -410,6 +412,21 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 /* Bytes of a version that a clone takes. */
 #define DFS_FIELDS_SOURCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) NUM(S, offset, uint64_t, 8, 0, INT64_MAX) NUM(S, length, uint64_t, 8, 0, INT64_MAX)
+/* Where an item of a snapshot is. tick: of the snapshot, or DFS_TICK_INDEX (snapshot.h). folder: the number of the
+ * directory itself, or of the one that contains the file. These two address it in requests. entry: its inode number in
+ * the live tree. until: neither it nor anything below it changed before this tick. */
+#define DFS_FIELDS_PAST(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, tick, uint64_t, 8, 1, UINT64_MAX) DFS_U64(NUM, S, folder) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, until)
+/* path: of the directory that has it. folder: the number that the requested directory has in it, for the part PAST.
+ * due_ms: the wall time at which it expires if the service is not interrupted; 0: never. */
+#define DFS_FIELDS_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_SNAPSHOT_NAME_BYTES_MAX) DFS_U64(NUM, S, tick) \
+    DFS_U64(NUM, S, folder) TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, created_ms) DFS_U64(NUM, S, due_ms) \
+    DFS_BOOL(NUM, S, is_protected)
+/* failure: why its last run made no snapshot; empty: it did. */
+#define DFS_FIELDS_SCHEDULE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_SCHEDULE_NAME_BYTES_MAX) DFS_U64(NUM, S, every_ms) \
+    DFS_U64(NUM, S, keep_ms) TEXT(S, failure, DFS_WORDS_BYTES_MAX)
 /* A client older than version 6. The port of `addr` is 0. seen_ms: the wall time of its last message. */
 #define DFS_FIELDS_OLD_CLIENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) ADDR(S, addr) DFS_U16(NUM, S, version) DFS_U64(NUM, S, seen_ms)

@@ -15,7 +15,23 @@ enum meta_reach {
     META_REACH_NAME,      /* the directory that contains the path */
     META_REACH_DIRECTORY, /* the names in the directory at the path */
     META_REACH_TREE,      /* everything at or below the path */
-    META_REACH_INODE      /* nothing, if the request gives an entry or a file ID; otherwise as NAME */
+    META_REACH_INODE,     /* nothing, if the request gives an entry or a file ID; otherwise as NAME */
+    META_REACH_SNAPSHOT   /* as TREE, but the request goes on without them after a while (snapshots/take.h) */
+};
+
+/* Whether a path that is only read may lead into a snapshot. */
+enum meta_in_snapshot {
+    META_LIVE_ONLY,
+    META_ALSO_PAST,
+    META_ALSO_PAST_PREFIX /* only what precedes its last slash is resolved, and needs the scope */
+};
+
+/* A directory in a snapshot, or the index of a live one (tree/view.h). */
+struct meta_view {
+    uint64_t tick;     /* 0: none; or DFS_TICK_INDEX */
+    uint64_t folder;   /* its number */
+    uint64_t inode;    /* as clients see it */
+    bool checks_modes; /* the index omits snapshots that would let a mount skip a directory that was private */
 };
 
 /* A path in a request. The pointers lead into the request's body, where admission replaces a relative path with the
@@ -26,13 +42,16 @@ struct meta_target {
     const struct dfs_id *file; /* names a version instead of the path, unless it is NULL or zero */
     const char *modes;         /* that the scope must allow, such as "rw"; "": none */
     enum meta_reach reach;
-    enum dfs_kind kind; /* what the request expects or creates there */
-    bool changes;       /* a mount may have cached what changes, so all leases are recalled */
-    bool adds_name;     /* the path must be valid, and fit in the name table */
-    bool is_prefix;     /* the path is the beginning of paths, and may end in '/' */
-    bool may_be_file;   /* `at` may be a file, if the path is empty */
-    bool may_pass;      /* a scope on something below the path is enough */
-    bool is_in_reply;   /* MADE answers a retry with what is at this path */
+    enum meta_in_snapshot past;
+    const struct dfs_w_past *within; /* the path is relative to this; NULL: it is not */
+    enum dfs_kind kind;              /* what the request expects or creates there */
+    bool changes;                    /* a mount may have cached what changes, so all leases are recalled */
+    bool touches;                    /* it changes something that no mount caches, but snapshots keep */
+    bool adds_name;                  /* the path must be valid, and fit in the name table */
+    bool is_prefix;                  /* the path is the beginning of paths, and may end in '/' */
+    bool may_be_file;                /* `at` may be a file, if the path is empty */
+    bool may_pass;                   /* a scope on something below the path is enough */
+    bool is_in_reply;                /* MADE answers a retry with what is at this path */
 };
 
 enum meta_session_rule {
@@ -70,6 +89,12 @@ struct meta_request {
     struct meta_session *session;
     struct meta_version *version;       /* that target.file names */
     const struct meta_outcome *earlier; /* of the same operation */
+    /* The target is in a snapshot, at `in_view` below `view`. Its path is then the one that scopes know, without
+     * ".snapshots/NAME", and `typed` is the one that the client sent. */
+    struct meta_view view;
+    struct dfs_text in_view;
+    struct dfs_text typed;
+    bool has_given_up; /* waiting for write leases */
 };
 
 /* The target that has this path, or NULL. The second one counts only if the request may write there. */

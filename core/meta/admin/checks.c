@@ -17,6 +17,7 @@
 #include "core/meta/access/hello.h"
 #include "core/meta/content/put.h"
 #include "core/meta/sessions/session.h"
+#include "core/meta/snapshots/take.h"
 #include "core/meta/tree/usage.h"
 #include "core/meta/state/layouts.h"
 
@@ -166,7 +167,8 @@ uint64_t meta_lost_blocks(const struct dfs_meta *meta)
 
         /* A newer version of the file may share the block. */
         removed += (version->trash != 0 || (version->file.flags & META_FILE_EXPIRING) != 0) &&
-                   meta_layouts_holders(meta->layouts, number) == 0;
+                   meta_layouts_holders(meta->layouts, number) == 0 &&
+                   !meta_rows_pin(&meta->ns->rows, &version->file.id);
         number = ((const struct meta_queued *)meta_pool_at(&repair->queued, block->queued))->next;
     }
     return repair->lost > removed ? repair->lost - removed : 0;
@@ -702,6 +704,26 @@ static void check_quotas(const struct saying *saying)
             census.nearly_full, META_QUOTA_NEARLY_FULL_PERCENT, census.fullest);
 }
 
+static void check_snapshots(const struct saying *saying)
+{
+    const struct meta_snapshots *snapshots = &saying->meta->ns->snapshots;
+    const char *limit = meta_snapshots_full(saying->meta);
+    const char *failure = NULL;
+    uint32_t failed = 0;
+
+    for (const struct meta_schedule *at = meta_schedules_after(snapshots, 0, ""); at != NULL;
+         at = meta_schedules_after(snapshots, at->folder, at->name)) {
+        failed += at->failure != NULL;
+        failure = at->failure != NULL ? at->failure : failure;
+    }
+    if (failure != NULL)
+        say(saying, META_CHECK_SCHEDULE_FAILED, NULL,
+            "%u of %zu schedules made no snapshot (see dfs snapshot list): %s", failed, snapshots->schedules.count,
+            failure);
+    if (limit != NULL)
+        say(saying, META_CHECK_SNAPSHOT_LIMIT, NULL, "%s", limit);
+}
+
 void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
 {
     uint32_t labels = 0;
@@ -716,6 +738,7 @@ void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)
     check_auth(&saying);
     check_clients(&saying);
     check_quotas(&saying);
+    check_snapshots(&saying);
     check_replication(&saying);
     /* After those: an answer has room for a limited number of checks. */
     for (uint32_t i = 0; i < meta->nodes->count; i++)

@@ -81,6 +81,8 @@
     X(CLOCKS_DIFFER, "correct the clock that is wrong, and run NTP on all control hosts; logins depend on them") \
     X(OLD_CLIENT, "upgrade the mounts and libdfs programs of that account") \
     X(QUOTA_NEARLY_FULL, "delete files and empty the trash, or raise the limit with dfs quota set") \
+    X(SCHEDULE_FAILED, "delete snapshots with dfs snapshot delete, or shorten --keep of the directory's schedules") \
+    X(SNAPSHOT_LIMIT, "find old snapshots with dfs snapshot list, and delete them") \
     X(NO_BACKUP, "back up the metadata nightly with dfs meta backup FILE") \
     X(BACKUP_HOST_GONE, "run dfs cluster backup on another control host, and enable dfs-backup.timer there") \
     X(OLD_BACKUP, "back up the metadata nightly with dfs meta backup FILE")
@@ -108,7 +110,7 @@ bool meta_has_control_hosts(const struct dfs_meta *meta);
 typedef void (*meta_check_say)(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words);
 void meta_checks(const struct dfs_meta *meta, meta_check_say say, void *ctx);
 
-/* Blocks of files that are not removed, without a copy on any data server that is here. */
+/* Blocks of files that are not removed or are in a snapshot, without a copy on any data server that is here. */
 uint64_t meta_lost_blocks(const struct dfs_meta *meta);
 
 #endif

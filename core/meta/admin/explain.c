@@ -6,23 +6,26 @@
 #include "core/meta/copies/transfers.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/view.h"
 
 #define BLOCKS_MAX 64 /* of a page: the message's own limit */
 
 struct meta_intent meta_intent_explain(struct dfs_m_explain *body)
 {
-    return (struct meta_intent){.target = {.path = &body->path, .modes = "r"}};
+    return (struct meta_intent){.target = {.path = &body->path, .modes = "r", .past = META_ALSO_PAST}};
 }
 
 struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *request,
                                    const struct dfs_m_explain *body)
 {
-    const struct meta_version *version = meta_version_asked(meta, body->path, 0);
+    const struct meta_version *version;
+    struct meta_seen seen;
+    const enum dfs_status status = meta_version_requested(meta, request, 0, &version, &seen);
     struct dfs_m_explain_page page = {.more = 0};
     uint32_t i = body->first_block;
 
-    if (version == NULL)
-        return meta_status(DFS_NOT_FOUND, NULL);
+    if (status != DFS_OK)
+        return meta_status(status, NULL);
     page.blocks = dfs_arena_take(&meta->scratch, BLOCKS_MAX, sizeof *page.blocks);
     DFS_ASSERT(page.blocks != NULL);
     for (; i < meta_version_blocks(meta, version) && page.blocks_count < BLOCKS_MAX; i++) {

@@ -9,14 +9,18 @@
 
 #include <string.h>
 
+static uint32_t format_of(uint32_t features)
+{
+    if ((features & DFS_FEATURE_SNAPSHOTS) != 0)
+        return META_FORMAT_SNAPSHOTS;
+    return (features & DFS_FEATURE_ACLS) != 0 ? META_FORMAT_ACLS : META_FORMAT_SESSIONS;
+}
+
 struct meta_intent meta_intent_features(struct dfs_m_features *body)
 {
     if (body->enable == 0)
         return (struct meta_intent){.is_admin = true};
-    return (struct meta_intent){.is_admin = true,
-                                .appends = META_APPENDS_ALWAYS,
-                                .format =
-                                    (body->enable & DFS_FEATURE_ACLS) != 0 ? META_FORMAT_ACLS : META_FORMAT_SESSIONS};
+    return (struct meta_intent){.is_admin = true, .appends = META_APPENDS_ALWAYS, .format = format_of(body->enable)};
 }
 
 static void enable(struct dfs_meta *meta, const struct meta_request *request, uint32_t features)
@@ -28,6 +32,8 @@ static void enable(struct dfs_meta *meta, const struct meta_request *request, ui
         meta_audit(meta, request->peer, "feature enabled", "extents", strlen("extents"));
     if ((features & DFS_FEATURE_ACLS) != 0)
         meta_audit(meta, request->peer, "feature enabled", "acls", strlen("acls"));
+    if ((features & DFS_FEATURE_SNAPSHOTS) != 0)
+        meta_audit(meta, request->peer, "feature enabled", "snapshots", strlen("snapshots"));
 }
 
 static void list(const struct meta_old_clients *clients, struct dfs_w_old_client ret_listed[DFS_OLD_CLIENTS_MAX])
@@ -44,12 +50,13 @@ struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *
                                     const struct dfs_m_features *body)
 {
     const struct meta_clients *clients = meta->clients;
+    const uint32_t wanted = body->enable | ((body->enable & DFS_FEATURE_SNAPSHOTS) != 0 ? DFS_FEATURE_EXTENTS : 0);
     struct dfs_w_old_client listed[2][DFS_OLD_CLIENTS_MAX];
 
     if ((body->enable & ~DFS_FEATURES_ALL) != 0)
         return meta_status(DFS_REFUSED, "unknown feature; upgrade the metadata servers");
-    if ((body->enable & ~meta->records->features) != 0)
-        enable(meta, request, body->enable & ~meta->records->features);
+    if ((wanted & ~meta->records->features) != 0)
+        enable(meta, request, wanted & ~meta->records->features);
     list(&clients->without_extents, listed[0]);
     list(&clients->without_acls, listed[1]);
     return meta_answer(meta, request,

@@ -10,6 +10,7 @@
 #include "core/meta/persist/sharing.h"
 #include "core/meta/state/walk.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/view.h"
 
 /* A path on the wire. */
 #define PATH_BYTES 3
@@ -73,16 +74,17 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
 
 /* Whole files are counted, the others are named: DATA_LOST, BLOCK_LOST (the writer sent a block that does not open), BLOCK_CORRUPT, BLOCK_MISSING
  * (copies are missing), OK (whole, but replicas are misplaced). */
-static void path_check(struct dfs_meta *meta, const struct meta_path *path, struct dfs_m_fsck_page *page)
+static void path_check(struct dfs_meta *meta, const struct meta_version *version, struct dfs_text path,
+                       struct dfs_m_fsck_page *page)
 {
-    const struct verdict verdict = file_check(meta, meta_path_current(meta->ns, path), page);
+    const struct verdict verdict = version != NULL ? file_check(meta, version, page) : (struct verdict){.lost = true};
     struct dfs_w_fsck_path *named;
 
-    page->files += !meta_version_is_reserved(meta_path_current(meta->ns, path));
+    page->files += version == NULL || !meta_version_is_reserved(version);
     if (!verdict.lost && !verdict.under && !verdict.corrupt && !verdict.misplaced)
         return;
     named = &page->paths[page->paths_count++];
-    named->path = meta_path_text(meta, path);
+    named->path = path;
     named->status = verdict.lost      ? DFS_DATA_LOST
                     : verdict.closed  ? DFS_BLOCK_LOST
                     : verdict.corrupt ? DFS_BLOCK_CORRUPT
@@ -90,44 +92,99 @@ static void path_check(struct dfs_meta *meta, const struct meta_path *path, stru
                                       : DFS_OK;
 }
 
+struct checking {
+    struct dfs_meta *meta;
+    struct dfs_m_fsck_page page;
+    size_t bytes;
+    struct dfs_text examined; /* the last path */
+};
+
+/* The path is `above`, then a slash if neither is empty, and `below`. false: the page is full. */
+static bool examine(struct checking *checking, const struct meta_version *version, struct dfs_text above,
+                    struct dfs_text below)
+{
+    struct dfs_m_fsck_page *page = &checking->page;
+    const uint32_t bytes = above.count + (above.count > 0 && below.count > 0) + below.count;
+
+    checking->bytes += PATH_BYTES + bytes;
+    page->more = page->files == DFS_LIST_PAGE_MAX - 1 || page->blocks >= checking->meta->config.bounds.fsck_blocks ||
+                 checking->bytes > META_PAGE_BYTES_MAX - DFS_PATH_BYTES_MAX;
+    if (page->more != 0)
+        return false;
+    char *text = dfs_arena_take(&checking->meta->scratch, bytes + 1u, 1);
+
+    DFS_ASSERT(text != NULL);
+    memcpy(text, above.at, above.count);
+    text[above.count] = '/';
+    memcpy(text + bytes - below.count, below.at, below.count);
+    checking->examined = (struct dfs_text){text, bytes};
+    path_check(checking->meta, version, checking->examined, page);
+    return true;
+}
+
+static void check_live(struct checking *checking, const struct meta_peer *peer, const struct dfs_m_fsck *body)
+{
+    const struct meta_namespace *ns = checking->meta->ns;
+    const struct dfs_text folder = meta_folder_of(body->prefix);
+    const struct dfs_text *from = body->after.count > 0 ? &body->after : &folder;
+    struct meta_walk walk;
+
+    for (meta_walk_seek(&walk, ns, from->at, from->count, body->after.count > 0);
+         meta_walk_is_inside(&walk, folder.at, folder.count); meta_walk_next(&walk)) {
+        if (dfs_scope_allows(peer->claims.scope, 'r', walk.text, walk.text_bytes) &&
+            !examine(checking, meta_path_current(ns, walk.path), dfs_text_of(""),
+                     (struct dfs_text){walk.text, (uint32_t)walk.text_bytes}))
+            return;
+    }
+}
+
+/* false: a path is too long for the reply. */
+static bool check_past(struct checking *checking, const struct meta_request *request, struct dfs_text after)
+{
+    const struct dfs_meta *meta = checking->meta;
+    const struct dfs_text folder = meta_folder_of(request->typed);
+    struct meta_view_walk walk;
+    struct meta_seen seen;
+
+    if (after.count == 0 && meta_view_find(meta, request->view, request->in_view, DFS_KIND_FILE, &seen))
+        (void)examine(checking, meta_past_version(meta->ns, &seen.past), folder, dfs_text_of(""));
+    if (!meta_view_find(meta, request->view, request->in_view, DFS_KIND_FOLDER, &seen))
+        return true;
+    after = after.count > folder.count ? (struct dfs_text){after.at + folder.count + 1, after.count - folder.count - 1}
+                                       : dfs_text_of("");
+    for (bool more = meta_view_walk_seek(&walk, meta, seen.view, after, false); more;) {
+        if (folder.count + 1 + walk.text_bytes > DFS_PATH_BYTES_MAX)
+            return false;
+        more = examine(checking, meta_past_version(meta->ns, &walk.seen.past), folder,
+                       (struct dfs_text){walk.text, (uint32_t)walk.text_bytes}) &&
+               meta_view_walk_next(&walk);
+    }
+    return true;
+}
+
 struct meta_intent meta_intent_fsck(struct dfs_m_fsck *body)
 {
     return (struct meta_intent){
-        .target = {.path = &body->prefix, .modes = "r", .is_prefix = true, .reach = META_REACH_TREE}};
+        .target = {
+            .path = &body->prefix, .modes = "r", .is_prefix = true, .reach = META_REACH_TREE, .past = META_ALSO_PAST}};
 }
 
 struct meta_result meta_on_fsck(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_fsck *body)
 {
-    const struct dfs_text folder = meta_folder_of(body->prefix);
-    const struct dfs_text *from = body->after.count > 0 ? &body->after : &folder;
-    struct dfs_m_fsck_page page = {.more = 0};
-    const struct meta_path *examined = NULL;
-    struct meta_walk walk;
-    size_t bytes = 0;
+    struct checking checking = {.meta = meta};
+    struct dfs_m_fsck_page *page = &checking.page;
 
-    page.paths = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page.paths);
-    DFS_ASSERT(page.paths != NULL);
-    for (meta_walk_seek(&walk, meta->ns, from->at, from->count, body->after.count > 0);
-         meta_walk_is_inside(&walk, folder.at, folder.count); meta_walk_next(&walk)) {
-        if (!dfs_scope_allows(request->peer->claims.scope, 'r', walk.text, walk.text_bytes))
-            continue;
-        bytes += PATH_BYTES + walk.text_bytes;
-        if (page.files == DFS_LIST_PAGE_MAX - 1 || page.blocks >= meta->config.bounds.fsck_blocks ||
-            bytes > META_PAGE_BYTES_MAX - DFS_PATH_BYTES_MAX) {
-            page.more = 1;
-            break;
-        }
-        path_check(meta, walk.path, &page);
-        examined = walk.path;
-    }
+    page->paths = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page->paths);
+    DFS_ASSERT(page->paths != NULL);
+    if (request->view.tick == 0)
+        check_live(&checking, request->peer, body);
+    else if (!check_past(&checking, request, body->after))
+        return meta_status(DFS_TOO_LARGE, META_VIEW_PATH_TOO_LONG);
     /* The next page begins after the last path examined, so that one has to be named, whole or not. A misplaced one is
      * named again, because a last entry with OK is only this mark. */
-    if (page.more != 0 && examined != NULL) {
-        const struct dfs_text last = meta_path_text(meta, examined);
-
-        if (page.paths_count == 0 || page.paths[page.paths_count - 1].status == DFS_OK ||
-            !dfs_text_equal(page.paths[page.paths_count - 1].path, last))
-            page.paths[page.paths_count++] = (struct dfs_w_fsck_path){.path = last, .status = DFS_OK};
-    }
-    return meta_answer(meta, request, &page);
+    if (page->more != 0 && checking.examined.count > 0 &&
+        (page->paths_count == 0 || page->paths[page->paths_count - 1].status == DFS_OK ||
+         !dfs_text_equal(page->paths[page->paths_count - 1].path, checking.examined)))
+        page->paths[page->paths_count++] = (struct dfs_w_fsck_path){.path = checking.examined, .status = DFS_OK};
+    return meta_answer(meta, request, page);
 }

@@ -382,6 +382,16 @@ static void add_room(const struct dfs_meta *meta, struct dfs_m_health_done *done
     done->usable_bytes = meta_rooms_usable(&meta->nodes->rooms, meta->config.replication);
 }
 
+static void add_snapshots(const struct meta_namespace *ns, struct dfs_m_health_done *done)
+{
+    const struct meta_snapshot *newest = meta_snapshots_newest(&ns->snapshots);
+
+    done->snapshots = (uint32_t)ns->snapshots.by_tick.count;
+    done->schedules = (uint32_t)ns->snapshots.schedules.count;
+    done->snapshot_ms = newest != NULL ? newest->created_ms : 0;
+    done->retained_bytes = meta_total_saturated(ns->retained_bytes);
+}
+
 /* The metadata servers, if several share a journal. */
 static void add_metadata(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
 {
@@ -489,6 +499,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
         if (notes[i](meta, words))
             said[done.notes_count++].words = keep(arena, words);
     meta_checks(meta, add_check, &found);
+    add_snapshots(meta->ns, &done);
     done.checks_count = found.count;
     done.health = dfs_text_of(words_of(meta, lost, found.fails));
     add_room(meta, &done);

@@ -8,9 +8,12 @@
 #include "core/meta/sessions/features.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/write_lease.h"
+#include "core/meta/snapshots/take.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/save.h"
 #include "core/meta/tree/scope.h"
+#include "core/meta/tree/view.h"
 
 /* Each stage returns false after it has answered or parked the request. */
 
@@ -46,6 +49,12 @@ static enum dfs_status find_session(struct dfs_meta *meta, struct meta_request *
     return DFS_OK;
 }
 
+/* No request but a read can name such an entry. */
+static bool is_in_snapshot(const struct meta_target *target)
+{
+    return target->at != NULL && dfs_entry_is_past(*target->at);
+}
+
 static enum dfs_status find_targets(struct dfs_meta *meta, struct meta_request *request)
 {
     const struct meta_intent *intent = &request->intent;
@@ -56,9 +65,20 @@ static enum dfs_status find_targets(struct dfs_meta *meta, struct meta_request *
     }
     if (intent->target.file != NULL && intent->target.path == NULL)
         return DFS_NOT_FOUND;
+    if (intent->target.past != META_LIVE_ONLY && intent->target.path != NULL)
+        return meta_resolve_past(meta, request);
+    if (is_in_snapshot(&intent->target) || is_in_snapshot(&intent->to))
+        return DFS_READ_ONLY;
     const enum dfs_status status = meta_resolve(meta, request->peer, &intent->target);
 
     return status != DFS_OK ? status : meta_resolve(meta, request->peer, &intent->to);
+}
+
+static bool refuse_read_only(struct dfs_meta *meta, const struct meta_request *request)
+{
+    return finish(
+        meta, request,
+        meta_status(request->peer->version >= DFS_PROTOCOL_7 ? DFS_READ_ONLY : DFS_DENIED, DFS_READ_ONLY_WORDS));
 }
 
 /* Finds the session and the targets. A change that was made before they went is still answered as it was then. */
@@ -72,6 +92,8 @@ static bool resolve(struct dfs_meta *meta, struct meta_request *request)
         return true;
     if (request->earlier != NULL)
         return finish(meta, request, meta_status(request->earlier->status, NULL));
+    if (status == DFS_READ_ONLY)
+        return refuse_read_only(meta, request);
     if (request->intent.operation != NULL)
         meta_outcome_refused(meta, request->intent.operation, status, 0);
     if (status == DFS_DENIED)
@@ -82,8 +104,10 @@ static bool resolve(struct dfs_meta *meta, struct meta_request *request)
 static bool is_allowed(const struct dfs_meta *meta, const struct meta_request *request,
                        const struct meta_target *target)
 {
-    if (has_file_id(target))
-        return meta_claims_name(meta, request->peer, target->modes, request->version) != NULL;
+    if (has_file_id(target)) {
+        DFS_ASSERT(strcmp(target->modes, "r") == 0);
+        return meta_claims_may_read(meta, request->peer, request->version);
+    }
     if (target->path == NULL)
         return true;
     const struct dfs_text path = target->is_prefix ? meta_folder_of(*target->path) : *target->path;
@@ -135,10 +159,21 @@ static bool wait_until(struct dfs_meta *meta, const struct meta_request *request
     return until == 0;
 }
 
-static bool recall_for_read(struct dfs_meta *meta, const struct meta_request *request, uint64_t session,
+static bool recall_for_snapshot(struct dfs_meta *meta, struct meta_request *request)
+{
+    const dfs_time_ns until = meta_snapshot_recall(meta, *request->intent.target.path);
+
+    request->has_given_up = until != 0 && meta_snapshot_has_waited(meta, request->intent.operation);
+    return request->has_given_up ||
+           wait_until(meta, request, until, "waiting for a mount with --write-behind to store its changes");
+}
+
+static bool recall_for_read(struct dfs_meta *meta, struct meta_request *request, uint64_t session,
                             const struct meta_target *target)
 {
-    if (target->path == NULL || target->changes || has_file_id(target) ||
+    if (target->reach == META_REACH_SNAPSHOT)
+        return recall_for_snapshot(meta, request);
+    if (target->path == NULL || target->changes || has_file_id(target) || request->view.tick != 0 ||
         (target->reach == META_REACH_INODE && target->at != NULL && *target->at != 0))
         return true;
     return wait_until(meta, request, meta_recall_for_read(meta, session, target),
@@ -151,7 +186,7 @@ static struct dfs_text changed_path(const struct meta_target *target)
     return target->changes ? *target->path : (struct dfs_text){.count = 0};
 }
 
-static bool recall_leases(struct dfs_meta *meta, const struct meta_request *request)
+static bool recall_leases(struct dfs_meta *meta, struct meta_request *request)
 {
     const struct meta_intent *intent = &request->intent;
     const uint64_t session = intent->session != NULL ? *intent->session : 0;
@@ -182,6 +217,27 @@ static bool check_new_name(struct dfs_meta *meta, const struct meta_request *req
     return true;
 }
 
+static bool check_writable(struct dfs_meta *meta, const struct meta_request *request)
+{
+    return (!meta_target_is_read_only(meta, &request->intent.target) &&
+            !meta_target_is_read_only(meta, &request->intent.to)) ||
+           refuse_read_only(meta, request);
+}
+
+static bool save(struct dfs_meta *meta, const struct meta_target *target, uint32_t *budget)
+{
+    return !(target->changes || target->touches) || meta_save(meta, *target->path, budget);
+}
+
+/* This comes last, so that no snapshot can be taken between the rows and the change. */
+static bool save_rows(struct dfs_meta *meta, const struct meta_request *request)
+{
+    uint32_t budget = meta->config.bounds.looks;
+
+    return (save(meta, &request->intent.target, &budget) && save(meta, &request->intent.to, &budget)) ||
+           wait_until(meta, request, meta->now, "saving the file's other names for a snapshot; try again");
+}
+
 bool meta_admit(struct dfs_meta *meta, struct meta_request *request)
 {
     const struct meta_intent *intent = &request->intent;
@@ -193,16 +249,17 @@ bool meta_admit(struct dfs_meta *meta, struct meta_request *request)
         return false;
     if (request->earlier != NULL)
         return intent->answers_retry || replay(meta, request);
-    return check_journal(meta, request) && recall_leases(meta, request) &&
+    return check_writable(meta, request) && check_journal(meta, request) && recall_leases(meta, request) &&
            check_new_name(meta, request, &intent->target,
                           "invalid path: it must be UTF-8 without control characters, and no name in it may be "
                           "empty, \".\" or \"..\"") &&
-           check_new_name(meta, request, &intent->to, "invalid destination path");
+           check_new_name(meta, request, &intent->to, "invalid destination path") && save_rows(meta, request);
 }
 
 bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request, const struct meta_intent *intent)
 {
     DFS_ASSERT(intent->target.file == NULL && !intent->target.adds_name);
     request->intent = *intent;
-    return check_scope(meta, request) && check_journal(meta, request) && recall_leases(meta, request);
+    return check_scope(meta, request) && check_writable(meta, request) && check_journal(meta, request) &&
+           recall_leases(meta, request) && save_rows(meta, request);
 }

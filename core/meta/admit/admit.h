@@ -1,9 +1,10 @@
 /*
  * admit.h - the one path by which a client's request reaches its handler.
  *
- * The stages run in this order: token, session, resolution of paths, scope, earlier outcome, journal space, journal
- * format, leases, new names. Each takes what it needs from the request's intent (access/request.h), and may answer or
- * park the request. The handler only decides and appends. Its result goes to finish.h.
+ * The stages run in this order: token, session, resolution of paths, scope, earlier outcome, read-only paths, journal
+ * space, journal format, leases, new names, rows for snapshots. Each takes what it needs from the request's intent
+ * (access/request.h), and may answer or park the request. The handler only decides and appends. Its result goes to
+ * finish.h.
  *
  * Each REQUEST of core/wire/schema.h and each row below has two functions, so a missing one fails to link:
  *
@@ -38,7 +39,7 @@ DFS_REQUEST_MAP(REQUEST)
 bool meta_admit(struct dfs_meta *meta, struct meta_request *request) DFS_MUST_CHECK;
 
 /* For a handler that learns its intent from the server's state: replaces the intent, whose paths must be whole, and
- * runs the stages for scope, journal and leases. false: the request was answered or parked. */
+ * runs the stages for scope, journal, leases and snapshots. false: the request was answered or parked. */
 bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request,
                       const struct meta_intent *intent) DFS_MUST_CHECK;
 

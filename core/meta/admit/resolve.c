@@ -1,6 +1,8 @@
 #include "core/meta/admit/resolve.h"
 
+#include "core/base/minmax.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/view.h"
 
 #include <string.h>
 
@@ -40,4 +42,93 @@ enum dfs_status meta_resolve(struct dfs_meta *meta, const struct meta_peer *peer
     }
     *path = (struct dfs_text){.at = text, .count = (uint32_t)bytes + path->count};
     return DFS_OK;
+}
+
+/* Snapshots ---------------------------------------------------------------------------------------------- */
+
+/* `text` has META_VIEW_PATH_BYTES, and begins with the path of the view's directory. */
+static void enter_view(struct meta_request *request, struct meta_view view, struct dfs_text in_view, char *text,
+                       size_t bytes)
+{
+    struct dfs_text below = in_view;
+
+    if (view.tick == DFS_TICK_INDEX) { /* scopes do not know the name of the snapshot */
+        const char *slash = below.count == 0 ? NULL : memchr(below.at, '/', below.count);
+
+        below = slash == NULL ? dfs_text_of("")
+                              : (struct dfs_text){slash + 1, below.count - (uint32_t)(slash + 1 - below.at)};
+    }
+    if (bytes > 0 && below.count > 0)
+        text[bytes++] = '/';
+    if (below.count > 0)
+        memcpy(text + bytes, below.at, below.count);
+    request->view = view;
+    request->in_view = in_view;
+    request->typed = *request->intent.target.path;
+    *request->intent.target.path = (struct dfs_text){text, (uint32_t)bytes + below.count};
+}
+
+static char *take_text(struct dfs_meta *meta)
+{
+    char *text = dfs_arena_take(&meta->scratch, META_VIEW_PATH_BYTES, 1);
+
+    DFS_ASSERT(text != NULL);
+    return text;
+}
+
+/* Only mounts name an index by its number. */
+static enum dfs_status resolve_within(struct dfs_meta *meta, struct meta_request *request)
+{
+    const struct meta_namespace *ns = meta->ns;
+    const struct meta_target *target = &request->intent.target;
+    const struct dfs_w_past *within = target->within;
+    const struct meta_snapshot *snapshot = meta_snapshots_find(&ns->snapshots, within->tick);
+    const struct meta_folder *folder = meta_folders_find(&ns->folders, within->folder);
+    struct meta_view view = {
+        .tick = within->tick, .folder = within->folder, .inode = target->at != NULL ? *target->at : 0};
+    char *text = take_text(meta);
+    size_t bytes = 0;
+
+    if (within->tick == DFS_TICK_INDEX && folder != NULL && meta_folder_is_shown(folder)) {
+        view = meta_view_of_index(folder);
+        view.checks_modes = true;
+        bytes = folder->path == 0 ? 0 : meta_path_write(ns, meta_path_at(&ns->paths, folder->path), text);
+    } else if (snapshot == NULL || !meta_past_path(ns, snapshot, within->folder, text, &bytes)) {
+        return DFS_NOT_FOUND;
+    }
+    enter_view(request, view, *target->path, text, bytes);
+    return DFS_OK;
+}
+
+enum dfs_status meta_resolve_past(struct dfs_meta *meta, struct meta_request *request)
+{
+    const struct meta_target *target = &request->intent.target;
+    struct meta_view index;
+    size_t above;
+
+    if (target->within != NULL)
+        return resolve_within(meta, request);
+    const enum dfs_status status = meta_resolve(meta, request->peer, target);
+    struct dfs_text path = *target->path;
+
+    while (target->past == META_ALSO_PAST_PREFIX && path.count > 0 && path.at[path.count - 1] != '/')
+        path.count--;
+    path = target->is_prefix ? meta_folder_of(path) : path;
+    if (status != DFS_OK || request->peer->version < DFS_PROTOCOL_7 || (target->at != NULL && *target->at != 0) ||
+        !meta_view_split(meta, path, &index, &above))
+        return status;
+    const uint32_t skipped = (uint32_t)dfs_min(above + strlen(DFS_SNAPSHOTS_NAME "/"), path.count);
+
+    enter_view(request, index, (struct dfs_text){path.at + skipped, path.count - skipped},
+               memcpy(take_text(meta), path.at, above), above - (above > 0));
+    return DFS_OK;
+}
+
+bool meta_target_is_read_only(const struct dfs_meta *meta, const struct meta_target *target)
+{
+    struct meta_view index;
+    size_t above;
+
+    return target->path != NULL && (target->changes || target->touches || target->adds_name) &&
+           (target->at == NULL || *target->at == 0) && meta_view_split(meta, *target->path, &index, &above);
 }

@@ -1,5 +1,5 @@
 /*
- * resolve.h - turns a path that is relative to an entry (`at`) into a whole one.
+ * resolve.h - turns a path that is relative to an entry (`at`) into a whole one, and finds paths in snapshots.
  */
 #ifndef DFS_CORE_META_ADMIT_RESOLVE_H
 #define DFS_CORE_META_ADMIT_RESOLVE_H
@@ -10,5 +10,11 @@
  * scope covers, if there is one. NOT_FOUND; NOT_A_FOLDER; TOO_LARGE. */
 enum dfs_status meta_resolve(struct dfs_meta *meta, const struct meta_peer *peer,
                              const struct meta_target *target) DFS_MUST_CHECK;
+
+/* The same for a target that may be in a snapshot. If it is, this fills in the request's view. */
+enum dfs_status meta_resolve_past(struct dfs_meta *meta, struct meta_request *request) DFS_MUST_CHECK;
+
+/* Whether the target is to be changed, but its whole path leads into a snapshot. */
+bool meta_target_is_read_only(const struct dfs_meta *meta, const struct meta_target *target);
 
 #endif

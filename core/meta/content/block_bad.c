@@ -8,7 +8,7 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/state/layouts.h"
-#include "core/meta/tree/scope.h"
+#include "core/meta/tree/view.h"
 
 /* Errors that a bad copy can cause. A server that is slow or away is judged by its heartbeats instead. */
 static bool blames_copy(uint8_t status)
@@ -37,7 +37,7 @@ struct meta_result meta_on_block_bad(struct dfs_meta *meta, struct meta_request 
                            "the report of a corrupt replica was rejected: the block or its data server is unknown");
     /* Versions at other paths may have the block too. The complaint alone changes little: the data server reads the copy. */
     if (version->path != 0 && meta_layouts_holders(meta->layouts, number) == 0 &&
-        !meta_claims_cover(meta, request->peer, 'r', version))
+        !meta_claims_may_read(meta, request->peer, version))
         return meta_denied(meta);
     copy = meta_blockmap_find(meta->map, number, node);
     if (copy != 0 && blames_copy(body->status)) {

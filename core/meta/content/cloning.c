@@ -5,6 +5,7 @@
 #include "core/meta/persist/slices.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
+#include "core/meta/tree/view.h"
 
 #include <string.h>
 
@@ -51,7 +52,7 @@ enum dfs_status meta_source_find(const struct dfs_meta *meta, const struct meta_
     if (version == NULL || version->path == 0)
         return DFS_NOT_FOUND;
     *ret_words = "the account may not read the source";
-    if (!meta_claims_cover(meta, peer, 'r', version))
+    if (!meta_claims_may_read(meta, peer, version))
         return DFS_DENIED;
     *ret_words = "the source is not a regular file";
     if (!meta_version_is_regular(version))

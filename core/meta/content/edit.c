@@ -8,6 +8,7 @@
 #include "core/meta/persist/sharing.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/state/past.h"
 #include "core/meta/tree/read.h"
 
 #include <string.h>
@@ -221,9 +222,10 @@ enum dfs_status meta_edit_patch(struct dfs_meta *meta, const struct meta_peer *p
 
     *ret_words = "cannot store only the changes to this file, because its previous version no longer exists";
     if (edit->kind == DFS_EDIT_COMPACT) {
-        /* What the trash or a backup keeps is never rewritten. */
+        /* What the trash, a backup or a snapshot keeps is never rewritten, because the bytes come from a client. */
         if (base == NULL || !meta_version_is_sliced(newest) ||
-            (newest->trash != 0 && !meta_version_is_hidden(newest)) || meta_backup_may_have(meta, newest->serial))
+            (newest->trash != 0 && !meta_version_is_hidden(newest)) || meta_backup_may_have(meta, newest->serial) ||
+            meta_past_has_version(meta->ns, newest, NULL, NULL))
             return DFS_NOT_FOUND;
         return meta_patch_compact(meta, upload, (struct meta_patching){newest, base, INT64_MAX, INT64_MAX}, composition,
                                   ret_words);

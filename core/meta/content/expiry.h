@@ -16,7 +16,7 @@ dfs_time_ns meta_expiry_step(struct dfs_meta *meta);
  * group of records; what the caller appends then belongs to it. */
 void meta_version_expire(struct dfs_meta *meta, struct meta_version *version);
 
-/* The same for people: while there are sessions, it is only hidden until none of them needs it. */
+/* The same for people: it is only hidden while a snapshot has it, or a session may need it. */
 void meta_version_purge(struct dfs_meta *meta, struct meta_version *version);
 
 /* Renews the lease of an upload, for a request on this connection. */

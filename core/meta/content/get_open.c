@@ -16,6 +16,7 @@
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
+#include "core/meta/tree/view.h"
 
 #include <stdio.h>
 
@@ -190,26 +191,28 @@ static const char *page_of(const struct dfs_meta *meta, const struct meta_peer *
 
 struct meta_intent meta_intent_get_open(struct dfs_m_get_open *body)
 {
-    return (struct meta_intent){.target = {.path = &body->path, .file = &body->file, .modes = "r"}};
+    return (struct meta_intent){
+        .target = {.path = &body->path, .file = &body->file, .modes = "r", .past = META_ALSO_PAST}};
 }
 
 struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *request,
                                     const struct dfs_m_get_open *body)
 {
     const bool has_id = request->version != NULL;
-    const struct meta_version *version =
-        has_id ? request->version : meta_version_asked(meta, body->path, body->version);
+    const struct meta_version *version = request->version;
+    struct meta_seen seen;
+    const enum dfs_status status =
+        has_id ? DFS_OK : meta_version_requested(meta, request, body->version, &version, &seen);
     struct dfs_w_slice slices[DFS_PLACEMENT_PAGE_MAX];
     meta_block_no blocks[DFS_PLACEMENT_PAGE_MAX] = {0};
 
-    if (version == NULL)
-        return meta_status(DFS_NOT_FOUND, NULL);
+    if (status != DFS_OK)
+        return meta_status(status, NULL);
     if ((version->file.flags & META_FILE_LINK) != 0)
         return meta_status(DFS_BAD_REQUEST, "this is a symbolic link; request its target instead");
     /* A client sends the first encoding also before it knows the server's version. */
     struct dfs_m_get_plan plan = {.is_extended = body->is_extended || request->peer->version >= DFS_PROTOCOL_5,
                                   .file = version->file.id,
-                                  .version = version->version,
                                   .size_bytes = version->size_bytes,
                                   .blocks = meta_version_blocks(meta, version),
                                   .digest = version->digest,
@@ -228,6 +231,11 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
     for (uint32_t i = 0; i < plan.plan_count; i++)
         meta->counters.granted_bytes +=
             plan.is_sliced != 0 ? slices[i].length : meta_blockmap_block(meta->map, blocks[i])->length_bytes;
-    meta_item_of_version(meta, request->peer, version, meta_claims_name(meta, request->peer, "r", version), &plan.item);
+    if (has_id || request->view.tick == 0)
+        meta_item_of_version(meta, request->peer, version, meta_claims_name(meta, request->peer, "r", version),
+                             &plan.item);
+    else
+        meta_seen_describe(meta, &seen, &plan.item, &(struct dfs_w_state){0}, &(struct dfs_w_past){0});
+    plan.version = plan.item.version;
     return meta_answer(meta, request, &plan);
 }

@@ -124,10 +124,11 @@ static const char *explain(const struct change *change, const struct dfs_w_quota
     }
     if (quota->is_account != 0 && change->pending_bytes > 0)
         (void)snprintf(pending, sizeof pending, ", uploading %s", meta_size_words(change->pending_bytes, size));
-    (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s (%s %s in the trash)",
+    (void)snprintf(words, DFS_WORDS_BYTES_MAX, "quota exceeded: %.140s%s (%s %s in the trash%s)",
                    meta_quota_words(quota, false, state), pending,
                    quota->is_account != 0 ? "including up to" : "not counting",
-                   meta_size_words(quota->trash_bytes, size));
+                   meta_size_words(quota->trash_bytes, size),
+                   quota->is_account != 0 && change->meta->ns->rows.bytes > 0 ? ", and what snapshots keep" : "");
     return words;
 }
 
@@ -360,13 +361,14 @@ enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *
     return DFS_UNAVAILABLE;
 }
 
-/* Of the last version of the file that its path's trash lists; 0: there is none. */
+/* Of the last version of the file that its path's trash lists or a snapshot has; 0: there is none. */
 static uint64_t listed_serial(const struct meta_namespace *ns, const struct meta_version *version)
 {
     for (meta_trash_no no = meta_version_path(ns, version)->trash; no != 0; no = meta_trash_at(ns, no)->older) {
         const struct meta_version *older = meta_version_at(ns, meta_trash_at(ns, no)->version);
 
-        if (older->entry == version->entry && meta_version_is_public(older))
+        if (older->entry == version->entry &&
+            (meta_version_is_public(older) || meta_rows_pin(&ns->rows, &older->file.id)))
             return older->serial;
     }
     return 0;

@@ -47,9 +47,10 @@
     X(26, ATTRIBUTES, attributes) X(27, RUNS, runs) X(28, NAMELESS, nameless) X(29, PROPERTIES, properties) \
     X(30, TERM, term) X(31, BEAT, beat) X(32, TOLD, told) X(33, SESSION, session) X(34, HOLD, hold) \
     X(35, FEATURES, features) X(36, PAGE, page) X(37, ROOT, root) X(38, SETTINGS, settings) X(39, HOSTS, hosts) \
-    X(40, QUOTA, quota) X(41, REPLICATION, replication)
+    X(40, QUOTA, quota) X(41, REPLICATION, replication) X(42, SNAPSHOT, snapshot) X(43, SCHEDULE, schedule) \
+    X(44, ROW, row)
 
-#define META_RECORD_NUMBER_MAX 41
+#define META_RECORD_NUMBER_MAX 44
 #define META_RECORD_OPEN_FIRST 11
 
 /*
@@ -59,11 +60,13 @@
  *   3  directories
  *   4  sealed files
  *   5  sessions, slices, hard links, special files, "user." attributes, stored settings, control hosts and quotas
- *   6  ACLs, other extended attributes, the settings mount_mode and metrics_access, and changes of replication
+ *   6  ACLs, other extended attributes, the settings mount_mode and metrics_access, changes of replication, and
+ *      snapshots
  */
 #define META_FORMAT 6
 #define META_FORMAT_ACLS 6
 #define META_FORMAT_REPLICATION 6
+#define META_FORMAT_SNAPSHOTS 6
 #define META_FORMAT_SESSIONS 5
 #define META_FORMAT_SEALED 4
 #define META_FORMAT_UNSEALED 3
@@ -159,14 +162,15 @@
  * A folder: the only record that is written when it is made, moved or changed, whatever lies in it. An empty folder that lay at its new place is gone. made 0:
  * it is there because of what lies in it, and goes with that. number 1, parent 0: the root, of which only the attributes mean something. touched_ns: when
  * a name came or went in the folder `parent`, and in `from` if that is not 0; 0: none did. newest: the highest number that any folder was
- * given. entry: its inode number; 0: the same as `number`. xattrs: see core/wire/xattrs.h. */
+ * given. entry: its inode number; 0: the same as `number`. xattrs: see core/wire/xattrs.h.
+ * birth: see state/folders.h. */
 #define META_FIELDS_R_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, number) DFS_U64(NUM, S, parent) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, made) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
     DFS_U64(NUM, S, changed_ns) DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, newest) DFS_U64(NUM, S, from) \
     DFS_U64(NUM, S, entry) \
     TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) \
-    DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max)
+    DFS_BOOL(NUM, S, has_quota) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) DFS_U64(NUM, S, birth)
 
 /* The milliseconds to add to changed_s. Older readers ignore them, which only makes a ctime less precise. */
 #define META_CHANGED_MS(NUM, S) NUM(S, changed_ms, uint16_t, 2, 0, 999)
@@ -259,6 +263,24 @@
     TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, files_max) DFS_U64(NUM, S, bytes_max) \
     DFS_BOOL(NUM, S, limits_links) DFS_U64(NUM, S, links_max)
 
+/* As in state/snapshots.h. Of one that is gone, only the tick counts. */
+#define META_FIELDS_R_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, tick, uint64_t, 8, 1, UINT64_MAX) DFS_BOOL(NUM, S, is_gone) DFS_U64(NUM, S, folder) \
+    TEXT(S, name, DFS_SNAPSHOT_NAME_BYTES_MAX) TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, created_ms) \
+    DFS_U64(NUM, S, due_ms) DFS_BOOL(NUM, S, is_protected)
+/* Likewise. every_ms 0: it is gone. */
+#define META_FIELDS_R_SCHEDULE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, folder) TEXT(S, name, DFS_SCHEDULE_NAME_BYTES_MAX) TEXT(S, account, DFS_USER_BYTES_MAX) \
+    NUM(S, every_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) \
+    DFS_U64(NUM, S, period)
+/* As in state/rows.h; `number` is for a directory, and `file` for anything else. Of a row that is gone, only the fields
+ * up to `until` count. */
+#define META_FIELDS_R_ROW(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, parent) TEXT(S, name, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_folder) \
+    NUM(S, until, uint64_t, 8, 1, UINT64_MAX) DFS_BOOL(NUM, S, is_gone) DFS_U64(NUM, S, since) DFS_U64(NUM, S, number) \
+    ID(S, file) DFS_U64(NUM, S, entry) DFS_U64(NUM, S, version) DFS_U64(NUM, S, size_bytes) DFS_U16(NUM, S, names) \
+    NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns) \
+    DFS_U64(NUM, S, changed_ns) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) LIST(S, properties, property, DFS_PROPERTIES_MAX)
 /* As HOSTS_DONE. auth_turn: of the primary auth server. auth_edition: includes every acknowledged change of accounts and
  * keys; 0: editions are not recorded. Older servers drop both fields, which only turns automatic handover off. */
 #define META_FIELDS_R_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

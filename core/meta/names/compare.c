@@ -4,7 +4,7 @@
 #include "core/base/minmax.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/fragments.h"
-#include "core/meta/tree/scope.h"
+#include "core/meta/tree/view.h"
 
 static const struct meta_page *root_of(const struct dfs_meta *meta, const struct meta_version *version)
 {
@@ -53,7 +53,7 @@ struct meta_result meta_on_compare(struct dfs_meta *meta, struct meta_request *r
 
     if (other == NULL || other->path == 0)
         return meta_status(DFS_NOT_FOUND, NULL);
-    if (!meta_claims_cover(meta, request->peer, 'r', other))
+    if (!meta_claims_may_read(meta, request->peer, other))
         return meta_denied(meta);
     if (!meta_version_is_regular(request->version) || !meta_version_is_regular(other))
         return meta_status(DFS_BAD_REQUEST, "only regular files can be compared");

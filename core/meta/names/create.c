@@ -119,6 +119,7 @@ struct meta_intent meta_intent_create(struct dfs_m_create *body)
                                            .modes = "w",
                                            .kind = DFS_KIND_FILE,
                                            .changes = body->publishes != 0,
+                                           .touches = body->is_unnamed == 0,
                                            .adds_name = true}};
 }
 

@@ -7,6 +7,7 @@
 #include "core/meta/state/order.h"
 #include "core/meta/state/walk.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/view.h"
 
 #include <string.h>
 
@@ -46,19 +47,13 @@ static bool is_full(struct listing *listing)
     return true;
 }
 
-/* false: it does not fit any more. `text` is the whole path; that of a folder ends in '/'. */
-static bool add(struct listing *listing, const struct meta_path *path, const char *text, size_t text_bytes)
+/* false: it does not fit any more. `text` is the whole path; that of a folder ends in '/', and it has no version. */
+static bool put(struct listing *listing, const struct meta_version *version, const char *text, size_t text_bytes)
 {
     struct dfs_m_list_page *page = listing->page;
     struct dfs_w_entry *entry = &page->entries[page->entries_count];
     char *copy;
 
-    if (!dfs_scope_allows(listing->peer->claims.scope, 'r', text, text_bytes - path->is_folder))
-        return true;
-    if (!path->is_folder && meta_version_is_reserved(meta_path_current(listing->meta->ns, path))) {
-        listing->looked -= page->entries_count == 0; /* a page without names cannot be continued */
-        return true;
-    }
     listing->bytes += ENTRY_BYTES + text_bytes;
     if (listing->bytes > META_PAGE_BYTES_MAX) {
         page->more = 1;
@@ -68,16 +63,27 @@ static bool add(struct listing *listing, const struct meta_path *path, const cha
     DFS_ASSERT(copy != NULL);
     memcpy(copy, text, text_bytes);
     *entry = (struct dfs_w_entry){.path = {.at = copy, .count = (uint32_t)text_bytes}};
-    if (!path->is_folder) {
-        const struct meta_version *current = meta_path_current(listing->meta->ns, path);
-
-        entry->size_bytes = current->size_bytes;
-        entry->version = current->version;
-        entry->modified_ms = current->created_ms;
-        entry->blocks = meta_version_blocks(listing->meta, current);
+    if (version != NULL) {
+        entry->size_bytes = version->size_bytes;
+        entry->version = version->version;
+        entry->modified_ms = version->created_ms;
+        entry->blocks = meta_version_blocks(listing->meta, version);
     }
     page->entries_count++;
     return true;
+}
+
+static bool add(struct listing *listing, const struct meta_path *path, const char *text, size_t text_bytes)
+{
+    const struct meta_version *current = path->is_folder ? NULL : meta_path_current(listing->meta->ns, path);
+
+    if (!dfs_scope_allows(listing->peer->claims.scope, 'r', text, text_bytes - path->is_folder))
+        return true;
+    if (current != NULL && meta_version_is_reserved(current)) {
+        listing->looked -= listing->page->entries_count == 0; /* a page without names cannot be continued */
+        return true;
+    }
+    return put(listing, current, text, text_bytes);
 }
 
 static void list_tree(struct listing *listing)
@@ -137,11 +143,70 @@ static void list_folder(struct listing *listing)
     }
 }
 
+/* Snapshots ---------------------------------------------------------------------------------------------- */
+
+struct past_listing {
+    struct listing *listing;
+    struct dfs_text rest; /* of the prefix, after its last slash */
+    size_t above;         /* what precedes that, in `text` */
+    char text[DFS_PATH_BYTES_MAX];
+    bool is_too_long;
+};
+
+/* `path` is relative to the directory. false: the page ends here. */
+static bool add_past(struct past_listing *past, const struct meta_seen *seen, struct dfs_text path)
+{
+    struct listing *listing = past->listing;
+
+    if (!begins_with(path.at, path.count, past->rest) || is_full(listing))
+        return false;
+    past->is_too_long = past->above + path.count > sizeof past->text;
+    if (past->is_too_long)
+        return false;
+    memcpy(past->text + past->above, path.at, path.count);
+    if (!put(listing, meta_past_version(listing->meta->ns, &seen->past), past->text, past->above + path.count))
+        return false;
+    listing->page->entries[listing->page->entries_count - 1].version = seen->past.meaning.version;
+    return true;
+}
+
+/* The scope covers the whole directory. false: a path is too long for the reply. */
+static bool list_past(struct listing *listing, const struct meta_request *request)
+{
+    const struct dfs_text after = listing->body->after;
+    const uint32_t above = folder_bytes(request->typed);
+    const bool is_later = after.count > 0 && compare(after, request->typed) >= 0;
+    struct past_listing past = {listing, {request->typed.at + above, request->typed.count - above}, .above = above};
+    char buffer[DFS_PATH_BYTES_MAX + 1];
+    struct meta_view_walk walk;
+    struct meta_seen seen;
+
+    if ((is_later && !begins_with(after.at, after.count, (struct dfs_text){request->typed.at, above})) ||
+        !meta_view_find(listing->meta, request->view, request->in_view, DFS_KIND_FOLDER, &seen))
+        return true;
+    const struct meta_view view = seen.view;
+    struct dfs_text key = is_later ? (struct dfs_text){after.at + above, after.count - above} : past.rest;
+
+    memcpy(past.text, request->typed.at, above);
+    if (listing->body->recursive != 0) {
+        for (bool more = meta_view_walk_seek(&walk, listing->meta, view, key, !is_later); more;)
+            more = add_past(&past, &walk.seen, (struct dfs_text){walk.text, (uint32_t)walk.text_bytes}) &&
+                   meta_view_walk_next(&walk);
+        return !past.is_too_long;
+    }
+    for (bool more = meta_view_next(listing->meta, view, key, !is_later, &seen); more;) {
+        key = meta_seen_key(&seen, buffer);
+        more = add_past(&past, &seen, key) && meta_view_next(listing->meta, view, key, false, &seen);
+    }
+    return !past.is_too_long;
+}
+
 struct meta_intent meta_intent_list(struct dfs_m_list *body)
 {
     return (struct meta_intent){.target = {.path = &body->prefix,
                                            .modes = "r",
                                            .is_prefix = true,
+                                           .past = META_ALSO_PAST_PREFIX,
                                            .reach = body->recursive != 0 ? META_REACH_TREE : META_REACH_NAME}};
 }
 
@@ -153,10 +218,14 @@ struct meta_result meta_on_list(struct dfs_meta *meta, struct meta_request *requ
 
     page.entries = dfs_arena_take(&meta->scratch, (size_t)listing.most + 1, sizeof *page.entries);
     DFS_ASSERT(page.entries != NULL);
-    if (body->recursive != 0)
+    if (request->view.tick != 0) {
+        if (!list_past(&listing, request))
+            return meta_status(DFS_TOO_LARGE, META_VIEW_PATH_TOO_LONG);
+    } else if (body->recursive != 0) {
         list_tree(&listing);
-    else
+    } else {
         list_folder(&listing);
+    }
     if (page.more == 0 || page.entries_count > 0)
         return meta_answer(meta, request, &page);
     return meta_status(DFS_TOO_LARGE,

@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/names/look_past.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
@@ -13,19 +14,23 @@
 
 #include <string.h>
 
-/* An item on the wire without its texts. */
-#define ITEM_BYTES 109
-
 struct meta_intent meta_intent_look(struct dfs_m_look *body)
 {
-    return (struct meta_intent){
-        .session = &body->session,
-        .session_rule = META_SESSION_OPTIONAL,
-        .target = {.path = &body->path, .at = &body->at, .modes = "r", .may_be_file = true, .may_pass = true}};
+    return (struct meta_intent){.session = &body->session,
+                                .session_rule = META_SESSION_OPTIONAL,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "r",
+                                           .past = META_ALSO_PAST,
+                                           .within = body->within_count > 0 ? body->within : NULL,
+                                           .may_be_file = true,
+                                           .may_pass = true}};
 }
 
 struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_look *body)
 {
+    if (request->view.tick != 0)
+        return meta_look_past(meta, request, body);
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
     struct dfs_m_looked looked = {.is_async = 0};
 
@@ -98,7 +103,7 @@ static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer,
         page->states[page->items_count] = meta_state_of_found(meta, &found);
         if (found.version != NULL)
             page->states[page->items_count].is_read_only = !meta_claims_cover(meta, peer, 'w', found.version);
-        bytes += ITEM_BYTES + item->name.count + item->target.count;
+        bytes += META_ITEM_BYTES + item->name.count + item->target.count;
         if (bytes > META_PAGE_BYTES_MAX) {
             page->more = 1;
             return;
@@ -109,16 +114,22 @@ static void page_fill(const struct dfs_meta *meta, const struct meta_peer *peer,
 
 struct meta_intent meta_intent_read_folder(struct dfs_m_read_folder *body)
 {
-    return (struct meta_intent){
-        .session = &body->session,
-        .session_rule = META_SESSION_OPTIONAL,
-        .target = {
-            .path = &body->path, .at = &body->at, .modes = "r", .reach = META_REACH_DIRECTORY, .may_pass = true}};
+    return (struct meta_intent){.session = &body->session,
+                                .session_rule = META_SESSION_OPTIONAL,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "r",
+                                           .reach = META_REACH_DIRECTORY,
+                                           .past = META_ALSO_PAST,
+                                           .within = body->within_count > 0 ? body->within : NULL,
+                                           .may_pass = true}};
 }
 
 struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_request *request,
                                        const struct dfs_m_read_folder *body)
 {
+    if (request->view.tick != 0)
+        return meta_read_past_folder(meta, request, body);
     const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
     const uint32_t most = meta_entries_max(meta, body->limit);
     struct dfs_m_folder_page page = {.more = 0};
@@ -160,8 +171,8 @@ struct meta_result meta_on_space(struct dfs_meta *meta, struct meta_request *req
         .files = meta->ns->versions.count - meta->ns->trash.count - meta->ns->nameless,
         .seals = meta->config.seals,
         .has_trash = 1,
-        .trash_versions = meta->ns->trash.count,
-        .trash_bytes = meta_total_saturated(meta->ns->trash_bytes),
+        .trash_versions = meta->ns->trash.count - meta->ns->retained,
+        .trash_bytes = meta_total_saturated(meta->ns->trash_bytes - meta->ns->retained_bytes),
     };
 
     meta_quotas_for_space(meta, request->peer, body, &done);

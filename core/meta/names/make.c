@@ -54,6 +54,7 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
                                                   : is_new         ? fresh
                                                                    : before->entry,
                                          .newest = is_new ? fresh : 0,
+                                         .birth = is_new ? meta_birth(meta->ns) : before->birth,
                                          .parent = spot.folder,
                                          .name = spot.name,
                                          .made = 1,

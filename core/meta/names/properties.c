@@ -6,8 +6,9 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/snapshots.h"
 #include "core/meta/tree/note.h"
-#include "core/meta/tree/read.h"
+#include "core/meta/tree/view.h"
 
 /* A composed version can have blocks under several secrets, and unsealed ones. The lists have room for all numbers. */
 static void add_sealing(const struct dfs_meta *meta, const struct meta_version *version,
@@ -34,21 +35,27 @@ static void add_sealing(const struct dfs_meta *meta, const struct meta_version *
 
 struct meta_intent meta_intent_properties(struct dfs_m_properties *body)
 {
-    return (struct meta_intent){.target = {.path = &body->path, .modes = "r"}};
+    return (struct meta_intent){.target = {.path = &body->path,
+                                           .modes = "r",
+                                           .past = META_ALSO_PAST,
+                                           .within = body->within_count > 0 ? body->within : NULL}};
 }
 
 struct meta_result meta_on_properties(struct dfs_meta *meta, struct meta_request *request,
                                       const struct dfs_m_properties *body)
 {
-    const struct meta_version *version = meta_version_asked(meta, body->path, body->version);
+    const struct meta_version *version;
+    struct meta_seen seen;
+    const enum dfs_status status = meta_version_requested(meta, request, body->version, &version, &seen);
     struct dfs_w_property all[DFS_PROPERTIES_MAX];
     struct dfs_w_number secrets[DFS_DATA_SECRET_MAX];
     struct dfs_w_number lost_secrets[DFS_DATA_SECRET_MAX];
     struct dfs_m_properties_done done = {.properties = all, .secrets = secrets, .lost_secrets = lost_secrets};
 
-    if (version == NULL)
-        return meta_status(DFS_NOT_FOUND, NULL);
-    done.properties_count = meta_version_properties(meta, version, all);
+    if (status != DFS_OK)
+        return meta_status(status, NULL);
+    done.properties_count = request->view.tick != 0 ? meta_past_properties(meta, &seen.past, all)
+                                                    : meta_version_properties(meta, version, all);
     add_sealing(meta, version, &done);
     return meta_answer(meta, request, &done);
 }
@@ -58,7 +65,7 @@ struct meta_intent meta_intent_set_properties(struct dfs_m_set_properties *body)
     return (struct meta_intent){
         .operation = &body->operation,
         .appends = META_APPENDS_ALWAYS,
-        .target = {.path = &body->path, .modes = "w", .kind = DFS_KIND_FILE, .is_in_reply = true}};
+        .target = {.path = &body->path, .modes = "w", .kind = DFS_KIND_FILE, .touches = true, .is_in_reply = true}};
 }
 
 struct meta_result meta_on_set_properties(struct dfs_meta *meta, struct meta_request *request,

@@ -6,6 +6,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/sessions/recall.h"
+#include "core/meta/snapshots/take.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/trace.h"
@@ -57,7 +58,10 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_r
         *ret_words = "close or sync this new file before renaming it over an existing file";
         return DFS_PRECONDITION_FAILED;
     }
-    return target->folder != NULL && target->folder->first != 0 ? DFS_NOT_EMPTY : DFS_OK;
+    if (target->folder == NULL)
+        return DFS_OK;
+    *ret_words = meta_snapshots_keep_folder(meta, target->folder);
+    return target->folder->first != 0 || *ret_words != NULL ? DFS_NOT_EMPTY : DFS_OK;
 }
 
 static enum dfs_status permit(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_renaming *move,

@@ -7,6 +7,7 @@
 #include "core/meta/persist/sharing.h"
 #include "core/meta/state/trees.h"
 #include "core/meta/tree/read.h"
+#include "core/meta/tree/view.h"
 
 #define BLOCKS_MAX 256 /* of a page: the message's own limit */
 #define BLOCK_BYTES 18 /* on the wire, without copies */
@@ -36,16 +37,14 @@ static void block_stat(struct dfs_meta *meta, meta_block_no number, uint32_t ind
 }
 
 static struct meta_result describe(struct dfs_meta *meta, const struct meta_request *request,
-                                   const struct meta_version *version, uint32_t first_block)
+                                   const struct meta_version *version, uint64_t shown_as, uint32_t first_block)
 {
     struct dfs_m_stat_done done;
     size_t bytes = 0;
 
-    if (version == NULL)
-        return meta_status(DFS_NOT_FOUND, NULL);
     done = (struct dfs_m_stat_done){
         .file = version->file.id,
-        .version = version->version,
+        .version = shown_as,
         .size_bytes = version->size_bytes,
         .created_ms = version->created_ms,
         .block_size_bytes = version->block_size_bytes,
@@ -72,12 +71,19 @@ static struct meta_result describe(struct dfs_meta *meta, const struct meta_requ
 
 struct meta_intent meta_intent_stat(struct dfs_m_stat *body)
 {
-    return (struct meta_intent){.target = {.path = &body->path, .modes = "r"}};
+    return (struct meta_intent){.target = {.path = &body->path, .modes = "r", .past = META_ALSO_PAST}};
 }
 
 struct meta_result meta_on_stat(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_stat *body)
 {
-    return describe(meta, request, meta_version_asked(meta, body->path, body->version), body->first_block);
+    const struct meta_version *version;
+    struct meta_seen seen;
+    const enum dfs_status status = meta_version_requested(meta, request, body->version, &version, &seen);
+
+    if (status != DFS_OK)
+        return meta_status(status, NULL);
+    return describe(meta, request, version, request->view.tick != 0 ? seen.past.meaning.version : version->version,
+                    body->first_block);
 }
 
 struct meta_intent meta_intent_layout(struct dfs_m_layout *body)
@@ -87,5 +93,5 @@ struct meta_intent meta_intent_layout(struct dfs_m_layout *body)
 
 struct meta_result meta_on_layout(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_layout *body)
 {
-    return describe(meta, request, request->version, body->first_block);
+    return describe(meta, request, request->version, request->version->version, body->first_block);
 }

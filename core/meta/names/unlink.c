@@ -5,6 +5,7 @@
 #include "core/meta/content/quota.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/server/parked.h"
+#include "core/meta/snapshots/take.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
 
@@ -19,6 +20,9 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
         return other.version != NULL ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND;
     }
     if (found->folder != NULL && (found->folder->first != 0 || body->path.count == 0))
+        return DFS_NOT_EMPTY;
+    *ret_words = found->folder != NULL ? meta_snapshots_keep_folder(meta, found->folder) : NULL;
+    if (*ret_words != NULL)
         return DFS_NOT_EMPTY;
     if (found->version != NULL && body->if_version != 0 && body->if_version != found->version->version)
         return DFS_PRECONDITION_FAILED;

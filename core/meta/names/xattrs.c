@@ -6,30 +6,59 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/scope.h"
+#include "core/meta/tree/view.h"
 #include "core/wire/acl.h"
 
 struct meta_intent meta_intent_xattrs(struct dfs_m_xattrs *body)
 {
-    return (struct meta_intent){
-        .session = &body->session,
-        .session_rule = META_SESSION_OPTIONAL,
-        .target = {
-            .path = &body->path, .at = &body->at, .modes = "r", .may_be_file = true, .may_pass = body->may_pass}};
+    return (struct meta_intent){.session = &body->session,
+                                .session_rule = META_SESSION_OPTIONAL,
+                                .target = {.path = &body->path,
+                                           .at = &body->at,
+                                           .modes = "r",
+                                           .past = META_ALSO_PAST,
+                                           .within = body->within_count > 0 ? body->within : NULL,
+                                           .may_be_file = true,
+                                           .may_pass = body->may_pass}};
+}
+
+/* false: nothing is there. */
+static bool find_attributes(const struct dfs_meta *meta, const struct meta_request *request,
+                            const struct dfs_m_xattrs *body, struct meta_attributes *ret_attributes,
+                            bool *ret_is_folder)
+{
+    struct meta_seen seen;
+
+    if (request->view.tick == 0) {
+        const struct meta_found found =
+            meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
+
+        *ret_is_folder = found.folder != NULL;
+        if (meta_found_is_any(&found))
+            *ret_attributes = meta_found_attributes(meta, &found);
+        return meta_found_is_any(&found);
+    }
+    if (!meta_view_find(meta, request->view, request->in_view, (enum dfs_kind)body->kind, &seen))
+        return false;
+    *ret_is_folder = seen.past.is_folder;
+    if (seen.view.tick != DFS_TICK_INDEX)
+        *ret_attributes = meta_past_attributes(meta->ns, &seen.past);
+    return true;
 }
 
 struct meta_result meta_on_xattrs(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_xattrs *body)
 {
-    const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
+    struct meta_attributes attributes = {.xattrs = ""};
+    bool is_folder = false;
+    const bool exists = find_attributes(meta, request, body, &attributes, &is_folder);
     const bool only_passes = !meta_scope_allows(request->peer, "r", body->path);
     const unsigned known = request->peer->version >= DFS_PROTOCOL_7 ? DFS_XATTRS_ALL : DFS_XATTRS_USER;
     struct dfs_xattrs_text shown;
 
-    if (only_passes && found.folder == NULL)
+    if (only_passes && !is_folder)
         return meta_denied(meta);
-    if (!meta_found_is_any(&found))
+    if (!exists)
         return meta_status(DFS_NOT_FOUND, NULL);
-    const struct meta_attributes attributes = meta_found_attributes(meta, &found);
-
     dfs_xattrs_select((struct dfs_text){attributes.xattrs, attributes.xattrs_bytes},
                       only_passes ? known & DFS_XATTRS_ACL : known, attributes.mode, &shown);
     return meta_answer(meta, request, &(struct dfs_m_xattrs_done){dfs_xattrs_view(&shown)});

@@ -10,6 +10,7 @@
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/snapshots.h"
 #include "core/meta/persist/trash.h"
 #include "core/meta/state/outcomes.h"
 #include "core/meta/state/properties.h"
@@ -498,6 +499,7 @@ static enum dfs_status apply_folder(struct dfs_meta *meta, const struct meta_r_f
                                                           .xattrs = record->xattrs.at,
                                                           .xattrs_bytes = record->xattrs.count});
     folder->changed_ns = record->changed_ns;
+    folder->birth = record->birth;
     meta_folders_set_limits(folders, folder,
                             record->has_quota != 0 ? (struct meta_limits){record->files_max, record->bytes_max}
                                                    : META_NO_LIMITS);
@@ -620,6 +622,12 @@ enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number
         return DFS_OK;
     case META_RECORD_QUOTA:
         return apply_quota(meta, &record->quota);
+    case META_RECORD_SNAPSHOT:
+        return meta_snapshot_apply(meta, &record->snapshot);
+    case META_RECORD_SCHEDULE:
+        return meta_schedule_apply(meta, &record->schedule);
+    case META_RECORD_ROW:
+        return meta_row_apply(meta, &record->row);
     case META_RECORD_FEATURES:
         meta->records->features = record->features.features;
         return DFS_OK;

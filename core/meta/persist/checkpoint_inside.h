@@ -5,7 +5,7 @@
 #define DFS_CORE_META_PERSIST_CHECKPOINT_INSIDE_H
 
 #include "core/meta/persist/checkpoint.h"
-#include "core/meta/state/namespace.h"
+#include "core/meta/persist/snapshots.h"
 
 #define CHECKPOINT_PHASE_MAP(X) \
     X(IDLE) \
@@ -35,6 +35,9 @@ enum checkpoint_stage {
     STAGE_FOLDERS,
     STAGE_PAGES,
     STAGE_VERSIONS,
+    STAGE_SNAPSHOTS,
+    STAGE_SCHEDULES,
+    STAGE_ROWS,
     STAGE_SESSIONS,
     STAGE_OUTCOMES,
     STAGE_END,
@@ -83,6 +86,10 @@ struct meta_checkpoint {
     struct dfs_id file; /* of the version of which something was written last */
     uint32_t run;       /* of its layout: next to write */
 
+    uint64_t tick;            /* of the last snapshot that was written */
+    uint64_t schedule_folder; /* of the last schedule */
+    char schedule_name[DFS_SCHEDULE_NAME_BYTES_MAX + 1];
+    struct meta_row_cursor row;
     uint64_t session; /* the last one that was written */
     uint64_t hold;    /* the entry of its last hold that was written */
     uint8_t *piece;   /* under construction; header room included */

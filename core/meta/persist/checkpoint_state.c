@@ -326,7 +326,7 @@ static void write_version(struct dfs_meta *meta)
     struct meta_r_file_2 record;
 
     if (checkpoint->version > checkpoint->version_last) {
-        checkpoint->stage = STAGE_SESSIONS;
+        checkpoint->stage = STAGE_SNAPSHOTS;
         return;
     }
     version = meta_version_at(meta->ns, checkpoint->version);
@@ -369,6 +369,52 @@ static void write_version(struct dfs_meta *meta)
     }
     checkpoint->version++;
     version_begin(checkpoint);
+}
+
+static void write_snapshot(struct dfs_meta *meta)
+{
+    const struct meta_snapshot *snapshot = meta_snapshots_from(&meta->ns->snapshots, meta->checkpoint->tick + 1);
+
+    if (snapshot == NULL) {
+        meta->checkpoint->stage = STAGE_SCHEDULES;
+        return;
+    }
+    const struct meta_r_snapshot record = meta_snapshot_record(snapshot);
+
+    piece_put(meta, META_RECORD_SNAPSHOT, &record);
+    meta->checkpoint->tick = snapshot->tick;
+}
+
+static void write_schedule(struct dfs_meta *meta)
+{
+    struct meta_checkpoint *checkpoint = meta->checkpoint;
+    const struct meta_schedule *schedule =
+        meta_schedules_after(&meta->ns->snapshots, checkpoint->schedule_folder, checkpoint->schedule_name);
+
+    if (schedule == NULL) {
+        checkpoint->stage = STAGE_ROWS;
+        return;
+    }
+    const struct meta_r_schedule record = meta_schedule_record(schedule);
+
+    piece_put(meta, META_RECORD_SCHEDULE, &record);
+    checkpoint->schedule_folder = schedule->folder;
+    memcpy(checkpoint->schedule_name, schedule->name, sizeof checkpoint->schedule_name);
+}
+
+static void write_row(struct dfs_meta *meta)
+{
+    const struct meta_row *row = meta_row_cursor_next(&meta->ns->rows, &meta->checkpoint->row);
+    struct dfs_w_property properties[DFS_PROPERTIES_MAX];
+
+    if (row == NULL) {
+        meta->checkpoint->stage = STAGE_SESSIONS;
+        return;
+    }
+    const struct meta_past past = meta_past_of_row(row);
+    const struct meta_r_row record = meta_row_record(meta, &past, properties);
+
+    piece_put(meta, META_RECORD_ROW, &record);
 }
 
 /* Each session is followed by its holds. */
@@ -452,6 +498,15 @@ void meta_checkpoint_write_piece(struct dfs_meta *meta)
         case STAGE_VERSIONS:
             write_version(meta);
             break;
+        case STAGE_SNAPSHOTS:
+            write_snapshot(meta);
+            break;
+        case STAGE_SCHEDULES:
+            write_schedule(meta);
+            break;
+        case STAGE_ROWS:
+            write_row(meta);
+            break;
         case STAGE_SESSIONS:
             write_session(meta);
             break;
@@ -483,6 +538,9 @@ void meta_checkpoint_state_begin(struct dfs_meta *meta)
     checkpoint->folder = 0;
     checkpoint->page = 0;
     checkpoint->page_last = meta->trees->newest;
+    checkpoint->tick = 0;
+    checkpoint->schedule_folder = 0;
+    checkpoint->row = (struct meta_row_cursor){.parent = 0};
     checkpoint->session = 0;
     checkpoint->version = 1;
     checkpoint->version_last = meta->ns->versions.used;

@@ -45,7 +45,8 @@ bool meta_restored_orphan_hidden(struct dfs_meta *meta)
 
     DFS_ASSERT(meta->restored && !meta->ns->replaying);
     for (meta_version_no number = 1; (version = meta_namespace_each(meta->ns, &number)) != NULL;) {
-        if (version->trash == 0 || !meta_version_is_hidden(version))
+        if (version->trash == 0 || !meta_version_is_hidden(version) ||
+            meta_rows_pin(&meta->ns->rows, &version->file.id))
             continue;
         orphan(meta, version);
         has_appended = true;

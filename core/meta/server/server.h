@@ -145,6 +145,7 @@ struct dfs_meta {
     struct meta_wake *wake;
     struct meta_hello *hello;
     struct meta_backup *backup;
+    struct meta_taking *taking;
     struct meta_commands *commands;
 };
 

@@ -5,6 +5,7 @@
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/tree/inode.h"
+#include "core/meta/tree/save.h"
 
 static bool is_held(const struct dfs_meta *meta, uint64_t entry)
 {
@@ -24,6 +25,7 @@ void meta_reservation_settle(struct dfs_meta *meta, uint64_t entry)
         return;
     if (version == NULL || !meta_version_is_reserved(version))
         return;
+    meta_save_above(meta, meta_version_path(meta->ns, version));
     meta_append_group(meta);
     meta_reservation_drop(meta, version);
 }

@@ -82,6 +82,8 @@ void meta_namespace_init(struct meta_namespace *ns, uint64_t seed)
     meta_folders_init(&ns->folders);
     meta_owners_init(&ns->owners, seed);
     meta_accounts_init(&ns->accounts);
+    meta_rows_init(&ns->rows);
+    meta_snapshots_init(&ns->snapshots);
     meta_pool_init(&ns->versions, sizeof(struct meta_version));
     meta_pool_init(&ns->trash, sizeof(struct meta_trash));
     meta_index_init(&ns->files, ns, hash_of_version, chain_of_version);
@@ -94,7 +96,7 @@ uint64_t meta_namespace_bytes(const struct meta_namespace *ns)
 {
     return meta_paths_bytes(&ns->paths) + meta_folders_bytes(&ns->folders) + meta_owners_bytes(&ns->owners) +
            meta_pool_bytes(&ns->versions) + meta_pool_bytes(&ns->trash) +
-           ns->accounts.count * sizeof(struct meta_account) +
+           ns->accounts.count * sizeof(struct meta_account) + ns->rows.bytes + meta_snapshots_bytes(&ns->snapshots) +
            ((uint64_t)ns->files.room + ns->entries.room + ns->aliases.room) * sizeof ns->files.heads[0] +
            ns->due.capacity * sizeof ns->due.entries[0];
 }
@@ -461,6 +463,14 @@ static uint64_t content_bytes(const struct meta_version *version)
     return (version->file.flags & META_FILE_LINK) != 0 || is_shared ? 0 : version->size_bytes;
 }
 
+static void count_retained(struct meta_namespace *ns, const struct meta_version *version, int sign)
+{
+    if (!meta_version_is_retained(ns, version))
+        return;
+    ns->retained += (uint32_t)sign;
+    ns->retained_bytes += sign * (meta_total)content_bytes(version);
+}
+
 static void trash_enter(struct meta_namespace *ns, struct meta_version *version, meta_path_no to, uint64_t removed_ms,
                         dfs_time_ns due)
 {
@@ -476,6 +486,7 @@ static void trash_enter(struct meta_namespace *ns, struct meta_version *version,
     dfs_heap_set(&ns->due, &trash->by_due, due);
     version->trash = number;
     ns->trash_bytes += content_bytes(version);
+    count_retained(ns, version, 1);
 }
 
 static void trash_leave(struct meta_namespace *ns, struct meta_version *version)
@@ -484,6 +495,7 @@ static void trash_leave(struct meta_namespace *ns, struct meta_version *version)
 
     if (version->trash == 0)
         return;
+    count_retained(ns, version, -1);
     trash = meta_trash_at(ns, version->trash);
     if (trash->newer != 0)
         meta_trash_at(ns, trash->newer)->older = trash->older;
@@ -758,10 +770,12 @@ void meta_namespace_expiring(struct meta_namespace *ns, struct meta_version *ver
 
 void meta_namespace_hide(struct meta_namespace *ns, struct meta_version *version)
 {
+    count_retained(ns, version, -1);
     ns->trash_bytes -= content_bytes(version);
     meta_tally_version(ns, version, -1);
     version->marks |= META_VERSION_HIDDEN;
     usage_enter(ns, version);
+    count_retained(ns, version, 1);
     ns->trash_bytes += content_bytes(version);
 }
 
@@ -769,8 +783,10 @@ void meta_namespace_due_set(struct meta_namespace *ns, const struct meta_version
 {
     struct meta_trash *trash = meta_trash_at(ns, version->trash);
 
+    count_retained(ns, version, -1);
     trash->due = due;
     dfs_heap_set(&ns->due, &trash->by_due, due);
+    count_retained(ns, version, 1);
 }
 
 /* Each version that became current at a path had a larger number than the one that it replaced, so this is the order of removals too, and no
@@ -950,6 +966,8 @@ void meta_namespace_close(struct meta_namespace *ns)
     while ((version = meta_namespace_each(ns, &number)) != NULL)
         meta_namespace_drop(ns, version);
     folders_close(ns);
+    meta_rows_close(&ns->rows, &ns->owners);
+    meta_snapshots_close(&ns->snapshots);
     dfs_heap_close(&ns->due);
     meta_index_close(&ns->files);
     meta_index_close(&ns->entries);

@@ -23,6 +23,7 @@
 #include "core/meta/state/owners.h"
 #include "core/meta/state/paths.h"
 #include "core/meta/state/pool.h"
+#include "core/meta/state/snapshots.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -151,6 +152,8 @@ struct meta_namespace {
     struct meta_folders folders;
     struct meta_owners owners;
     struct dfs_avl accounts;
+    struct meta_rows rows;
+    struct meta_snapshots snapshots;
     struct meta_pool versions;
     struct meta_pool trash;
     struct meta_index files;   /* file id -> version */
@@ -159,6 +162,8 @@ struct meta_namespace {
     struct dfs_heap due;       /* meta_trash.by_due */
     uint64_t sequence;         /* the newest version number given */
     meta_total trash_bytes;    /* the sum of the sizes of the versions in the trash */
+    meta_total retained_bytes; /* the part of that, and the number of versions, which only snapshots keep */
+    uint32_t retained;
     /* Current files by the replication of their weakest block. At 0: those without blocks, or lowered on purpose. */
     uint64_t files_by_replicas[DFS_REPLICAS_MAX + 1];
     uint32_t nameless; /* versions */
@@ -248,6 +253,19 @@ static inline struct meta_folder *meta_folder_parent(const struct meta_namespace
 static inline uint64_t meta_version_removed_ms(const struct meta_namespace *ns, const struct meta_version *version)
 {
     return version->trash == 0 ? 0 : meta_trash_at(ns, version->trash)->removed_ms;
+}
+
+/* Whether it is hidden and never due, because rows name it. */
+static inline bool meta_version_is_retained(const struct meta_namespace *ns, const struct meta_version *version)
+{
+    return version->trash != 0 && meta_version_is_hidden(version) &&
+           meta_trash_at(ns, version->trash)->due == DFS_NEVER;
+}
+
+/* For a directory that gets a place now. Without snapshots any birth will do, and 0 needs no new journal format. */
+static inline uint64_t meta_birth(const struct meta_namespace *ns)
+{
+    return ns->snapshots.by_tick.count > 0 ? ns->sequence + 1 : 0;
 }
 
 /* Every version once, in no order that means anything: the first of a number >= *number (begin with 1), which is set behind

@@ -70,27 +70,53 @@ uint64_t meta_properties_bytes(const struct meta_properties *properties)
            (uint64_t)properties->index.room * sizeof properties->index.heads[0];
 }
 
+size_t meta_properties_packed_bytes(const struct meta_property *all, uint32_t count)
+{
+    size_t bytes = 0;
+
+    for (uint32_t i = 0; i < count; i++)
+        bytes += 4u + all[i].name_bytes + all[i].value_bytes;
+    return bytes;
+}
+
+void meta_properties_pack(const struct meta_property *all, uint32_t count, uint8_t *ret_packed)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        memcpy(ret_packed, &all[i].name_bytes, 2);
+        memcpy(ret_packed + 2, &all[i].value_bytes, 2);
+        memcpy(ret_packed + 4, all[i].name, all[i].name_bytes);
+        if (all[i].value_bytes > 0)
+            memcpy(ret_packed + 4 + all[i].name_bytes, all[i].value, all[i].value_bytes);
+        ret_packed += 4u + all[i].name_bytes + all[i].value_bytes;
+    }
+}
+
+uint32_t meta_properties_unpack(const uint8_t *packed, size_t bytes, struct meta_property ret_all[DFS_PROPERTIES_MAX])
+{
+    uint32_t count = 0;
+
+    for (size_t at = 0; at < bytes; count++) {
+        struct meta_property *property = &ret_all[count];
+
+        memcpy(&property->name_bytes, packed + at, 2);
+        memcpy(&property->value_bytes, packed + at + 2, 2);
+        property->name = (const char *)packed + at + 4;
+        property->value = property->name + property->name_bytes;
+        at += 4u + property->name_bytes + property->value_bytes;
+    }
+    return count;
+}
+
 void meta_properties_set(struct meta_properties *properties, meta_version_no version, const struct meta_property *all,
                          uint32_t count)
 {
     const uint32_t before = find(properties, version);
-    struct meta_noted noted = {.version = version, .count = count};
-    uint8_t *at;
+    struct meta_noted noted = {.version = version, .bytes = (uint32_t)meta_properties_packed_bytes(all, count)};
     uint32_t number;
 
     DFS_ASSERT(count <= DFS_PROPERTIES_MAX);
-    for (uint32_t i = 0; i < count; i++)
-        noted.bytes += 4u + all[i].name_bytes + all[i].value_bytes;
     noted.at = count == 0 ? NULL : dfs_alloc(noted.bytes);
-    at = noted.at;
-    for (uint32_t i = 0; i < count; i++) {
-        memcpy(at, &all[i].name_bytes, 2);
-        memcpy(at + 2, &all[i].value_bytes, 2);
-        memcpy(at + 4, all[i].name, all[i].name_bytes);
-        if (all[i].value_bytes > 0)
-            memcpy(at + 4 + all[i].name_bytes, all[i].value, all[i].value_bytes);
-        at += 4u + all[i].name_bytes + all[i].value_bytes;
-    }
+    meta_properties_pack(all, count, noted.at);
     if (before != 0) /* only now: the texts may be those of before */
         drop(properties, before);
     if (count == 0)
@@ -106,16 +132,6 @@ uint32_t meta_properties_get(const struct meta_properties *properties, meta_vers
 {
     const uint32_t number = find(properties, version);
     const struct meta_noted *noted = number == 0 ? NULL : meta_pool_at(&properties->pool, number);
-    const uint8_t *at = noted == NULL ? NULL : noted->at;
 
-    for (uint32_t i = 0; noted != NULL && i < noted->count; i++) {
-        struct meta_property *property = &ret_all[i];
-
-        memcpy(&property->name_bytes, at, 2);
-        memcpy(&property->value_bytes, at + 2, 2);
-        property->name = (const char *)at + 4;
-        property->value = property->name + property->name_bytes;
-        at += 4u + property->name_bytes + property->value_bytes;
-    }
-    return noted == NULL ? 0 : noted->count;
+    return noted == NULL ? 0 : meta_properties_unpack(noted->at, noted->bytes, ret_all);
 }

@@ -18,9 +18,8 @@ struct meta_property {
 struct meta_noted {
     meta_version_no version; /* 0: this slot of the pool is free */
     uint32_t chain;
-    uint32_t count;
     uint32_t bytes;
-    uint8_t *at; /* for each: two lengths of two bytes, the name, the value */
+    uint8_t *at; /* packed */
 };
 
 struct meta_properties {
@@ -39,5 +38,11 @@ void meta_properties_set(struct meta_properties *properties, meta_version_no ver
 /* Returns how many there are; the texts point into this module. */
 uint32_t meta_properties_get(const struct meta_properties *properties, meta_version_no version,
                              struct meta_property ret_all[DFS_PROPERTIES_MAX]);
+
+/* The packed form has for each property two lengths of two bytes, the name and the value. Unpacked texts point into it. */
+#define META_PROPERTIES_PACKED_MAX (DFS_PROPERTIES_BYTES_MAX + 4 * DFS_PROPERTIES_MAX)
+size_t meta_properties_packed_bytes(const struct meta_property *all, uint32_t count);
+void meta_properties_pack(const struct meta_property *all, uint32_t count, uint8_t *ret_packed);
+uint32_t meta_properties_unpack(const uint8_t *packed, size_t bytes, struct meta_property ret_all[DFS_PROPERTIES_MAX]);
 
 #endif

@@ -54,6 +54,7 @@ struct meta_account {
     struct meta_limits limits;
     uint64_t links;     /* the aliases that it has made */
     uint64_t links_max; /* or META_UNLIMITED */
+    uint32_t snapshots; /* the unprotected ones that it has created */
     char name[DFS_USER_BYTES_MAX + 1];
 };
 

@@ -57,6 +57,7 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
         set_aside(meta, there);
     meta_folder_record(meta->ns, folder, &record);
     record.from = record.parent;
+    record.birth = meta_birth(meta->ns);
     record.parent = spot.folder;
     record.name = spot.name;
     record.changed_ns = meta->wall;

@@ -562,7 +562,7 @@ static void check_statuses(void)
 {
 #define NAME(name) CHECK(strcmp(dfs_status_name(DFS_##name), #name) == 0 && dfs_status_words(DFS_##name)[0] != '\0');
 #include <names.h>
-    CHECK(strcmp(dfs_status_name((enum dfs_status)(DFS_NO_XATTR + 1)), "?") == 0);
+    CHECK(strcmp(dfs_status_name((enum dfs_status)(DFS_READ_ONLY + 1)), "?") == 0);
     CHECK(dfs_errno(DFS_TOKEN_WRONG_ISSUER) == EACCES && dfs_errno(DFS_TIMEOUT) == EIO);
 }
 

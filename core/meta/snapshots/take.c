@@ -1,0 +1,170 @@
+#include "core/meta/snapshots/take.h"
+
+#include "core/base/minmax.h"
+#include "core/meta/journal/journal.h"
+#include "core/meta/persist/append.h"
+#include "core/meta/persist/folders.h"
+#include "core/meta/persist/space.h"
+#include "core/meta/sessions/write_lease.h"
+
+#include <string.h>
+
+/* Limits ------------------------------------------------------------------------------------------------- */
+
+static const char *limit_of_kind(const struct meta_snapshots *snapshots, bool is_protected)
+{
+    if (is_protected)
+        return snapshots->protected_count >= META_SNAPSHOTS_MAX
+                   ? "the cluster has 65,536 protected snapshots, which is the limit; delete some"
+                   : NULL;
+    return snapshots->by_tick.count - snapshots->protected_count >= META_SNAPSHOTS_MAX
+               ? "the cluster has 65,536 unprotected snapshots, which is the limit; delete some"
+               : NULL;
+}
+
+static const char *limit_of_rows(const struct meta_namespace *ns)
+{
+    return ns->rows.by_slot.count >= META_ROWS_MANY
+               ? "snapshots keep 50 million earlier names, so only administrators and schedules can create more; "
+                 "delete old snapshots"
+               : NULL;
+}
+
+const char *meta_snapshot_limit(const struct dfs_meta *meta, const struct meta_snapshot_order *order)
+{
+    const struct meta_namespace *ns = meta->ns;
+    const struct meta_account *account = meta_accounts_find(&ns->accounts, order->account, strlen(order->account));
+    const char *words = limit_of_kind(&ns->snapshots, order->is_protected);
+
+    if (words != NULL)
+        return words;
+    if (order->is_protected &&
+        meta_snapshots_count_protected(&ns->snapshots, order->folder->number) >= META_PROTECTED_PER_FOLDER_MAX)
+        return "the directory has 1,024 protected snapshots, which is the limit; delete some, or shorten --keep";
+    if (!order->is_protected && account != NULL && account->snapshots >= META_UNPROTECTED_PER_ACCOUNT_MAX)
+        return "your account has created 256 unprotected snapshots, which is the limit; delete some";
+    return order->is_privileged ? NULL : limit_of_rows(ns);
+}
+
+const char *meta_snapshots_full(const struct dfs_meta *meta)
+{
+    const char *words = limit_of_kind(&meta->ns->snapshots, true);
+
+    words = words != NULL ? words : limit_of_kind(&meta->ns->snapshots, false);
+    return words != NULL ? words : limit_of_rows(meta->ns);
+}
+
+/* Creation and deletion ---------------------------------------------------------------------------------- */
+
+dfs_time_ns meta_snapshot_recall(struct dfs_meta *meta, struct dfs_text path)
+{
+    return meta_recall_for_read(meta, 0, &(struct meta_target){.path = &path, .reach = META_REACH_TREE});
+}
+
+bool meta_snapshot_has_waited(struct dfs_meta *meta, const struct dfs_id *operation)
+{
+    struct meta_taking *taking = meta->taking;
+
+    for (uint32_t i = 0; i < dfs_min(taking->waits_count, META_SNAPSHOT_WAITS); i++) {
+        if (dfs_id_equal(&taking->waits[i].operation, operation))
+            return meta->now - taking->waits[i].since >= META_SNAPSHOT_PATIENCE_NS;
+    }
+    taking->waits[taking->waits_count++ % META_SNAPSHOT_WAITS] = (struct meta_snapshot_wait){*operation, meta->now};
+    return false;
+}
+
+uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_order *order)
+{
+    const struct meta_r_snapshot record = {.tick = meta->ns->sequence + 1,
+                                           .folder = order->folder->number,
+                                           .name = order->name,
+                                           .account = dfs_text_of(order->account),
+                                           .created_ms = meta->wall / DFS_MILLISECONDS,
+                                           .due_ms = order->keep_ms != 0 ? meta_served_ms(meta) + order->keep_ms
+                                                                         : META_FOREVER,
+                                           .is_protected = order->is_protected};
+
+    meta_append_group(meta);
+    meta_append_format(meta, META_FORMAT_SNAPSHOTS);
+    meta_folder_keep(meta, order->folder);
+    meta_append(meta, META_RECORD_SNAPSHOT, &record);
+    return record.tick;
+}
+
+void meta_snapshot_delete(struct dfs_meta *meta, uint64_t tick)
+{
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_SNAPSHOT, &(struct meta_r_snapshot){.tick = tick, .is_gone = 1});
+    /* A running pass is not restarted, or frequent deletions could keep it from ever reaching the last rows. */
+    meta->taking->passes = meta->taking->passes > 0 ? 2 : 1;
+}
+
+const char *meta_snapshots_keep_folder(const struct dfs_meta *meta, const struct meta_folder *folder)
+{
+    const struct meta_schedule *schedule = meta_schedules_after(&meta->ns->snapshots, folder->number, "");
+
+    if (meta_snapshots_of_folder(&meta->ns->snapshots, folder->number, 0) != NULL)
+        return "the directory has snapshots; see dfs snapshot list, and delete them first";
+    if (schedule != NULL && schedule->folder == folder->number)
+        return "the directory has a schedule of snapshots; see dfs snapshot list, and turn it off first";
+    return NULL;
+}
+
+/* In the background -------------------------------------------------------------------------------------- */
+
+void meta_snapshots_start(struct dfs_meta *meta)
+{
+    meta->taking->passes = meta->ns->rows.by_slot.count > 0;
+}
+
+static dfs_time_ns expire(struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
+        const struct meta_snapshot *snapshot = meta_snapshots_due(&meta->ns->snapshots);
+        const uint64_t served_ms = meta_served_ms(meta);
+
+        if (snapshot == NULL)
+            return DFS_NEVER;
+        if (snapshot->due_ms > served_ms)
+            return dfs_time_add(meta->now, dfs_min(snapshot->due_ms - served_ms, DFS_KEEP_MS_MAX) * DFS_MILLISECONDS);
+        meta_snapshot_delete(meta, snapshot->tick);
+    }
+    return meta->now;
+}
+
+static dfs_time_ns sweep(struct dfs_meta *meta)
+{
+    struct meta_taking *taking = meta->taking;
+
+    for (uint32_t i = 0; taking->passes > 0 && i < meta->config.bounds.looks; i++) {
+        const struct meta_row *row = meta_row_cursor_next(&meta->ns->rows, &taking->swept);
+
+        if (row == NULL) {
+            taking->passes--;
+            continue;
+        }
+        const struct meta_past past = meta_past_of_row(row);
+
+        if (meta_past_is_needed(meta->ns, &past))
+            continue;
+        meta_append_group(meta);
+        meta_append(meta, META_RECORD_ROW,
+                    &(struct meta_r_row){.parent = past.parent,
+                                         .name = {taking->swept.key, (uint32_t)past.name_bytes},
+                                         .is_folder = past.is_folder,
+                                         .until = past.meaning.until,
+                                         .is_gone = 1});
+    }
+    return taking->passes > 0 ? meta->now : DFS_NEVER;
+}
+
+dfs_time_ns meta_snapshots_step(struct dfs_meta *meta)
+{
+    if (meta->ns->snapshots.by_tick.count == 0 && meta->taking->passes == 0)
+        return DFS_NEVER;
+    if (meta_no_changes_now(meta) != NULL || meta_journal_is_busy(meta->journal))
+        return DFS_NEVER; /* the event that ends this wakes the server */
+    const dfs_time_ns next = expire(meta);
+
+    return dfs_time_min(next, sweep(meta));
+}
