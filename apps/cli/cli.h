@@ -31,6 +31,16 @@ struct cli_command {
     int (*run)(int argc, char **argv); /* argv[0] is the command's name; the exit code */
 };
 
+struct cli_group {
+    const char *name;
+    const struct cli_command *commands;
+    size_t count;
+    const char *note; /* a sentence for its help */
+};
+
+const struct cli_command *cli_group_find(const struct cli_group *group, const char *name); /* or NULL */
+int cli_group_run(const struct cli_group *group, int argc, char **argv);
+
 int cli_login(int argc, char **argv);
 int cli_logout(int argc, char **argv);
 int cli_whoami(int argc, char **argv);
@@ -62,6 +72,8 @@ int cli_mv(int argc, char **argv);
 int cli_rm(int argc, char **argv);
 int cli_restore(int argc, char **argv);
 int cli_trash(int argc, char **argv);
+int cli_snapshot(int argc, char **argv);
+int cli_mirror(int argc, char **argv);
 int cli_meta(int argc, char **argv);
 int cli_lost(int argc, char **argv);
 int cli_sessions(int argc, char **argv);
@@ -78,6 +90,7 @@ int cli_umount(int argc, char **argv);
 /* The command with this name ("put", "node drain"), for usage lines; NULL: there is none. */
 const struct cli_command *cli_find(const char *name);
 const struct cli_command *cli_node_find(const char *name); /* of `dfs node` */
+const struct cli_command *cli_snapshot_find(const char *name);
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
 

@@ -18,13 +18,18 @@ static const struct cli_command commands[] = {
     {"stat", "PATH", "Show a file's size, version, mode, blocks and replica locations.", cli_stat},
     {"mkdir", "[-p] PATH...", "Create directories.", cli_mkdir},
     {"rmdir", "PATH...", "Remove empty directories.", cli_rmdir},
-    {"cp", "SOURCE... TARGET", "Copy files within the cluster, sharing their blocks.", cli_cp},
+    {"cp", "[-r] SOURCE... TARGET", "Copy files, or directories with -r, within the cluster, sharing their blocks.",
+     cli_cp},
     {"mv", "PATH TO", "Rename a file or directory atomically, or move it into TO/.", cli_mv},
     {"ln", "[-s] TARGET PATH", "Create a hard link, or a symbolic link with -s.", cli_ln},
     {"rm", "PATH...", "Move files, or a directory with -r, to the trash.", cli_rm},
     {"restore", "PATH [--version ID]", "Restore a deleted or replaced version, or a directory with -r.", cli_restore},
     {"trash", "ls|empty [PATH] [--yes]", "List the versions in the trash, or delete them permanently.", cli_trash},
     {"versions", "PATH", "List the versions of a file, including deleted ones.", cli_versions},
+    {"snapshot", "create|list|diff|restore|... DIR", "Take, schedule, compare and restore snapshots of directories.",
+     cli_snapshot},
+    {"mirror", "DIR TARGET --local | --to-profile FILE", "Copy new snapshots to a local directory or another cluster.",
+     cli_mirror},
     {"touch", "PATH...", "Set modification times, or create empty files.", cli_touch},
     {"chmod", "MODE PATH...", "Change the mode, for example to 750 or go-rwx.", cli_chmod},
     {"chown", "USER[:GROUP] PATH...", "Change the owner and group.", cli_chown},
@@ -53,8 +58,8 @@ static const struct cli_command commands[] = {
     {"config", "list|get|set|unset [NAME [VALUE]]", "Show or change cluster-wide settings, without a restart.",
      cli_config},
     {"quota", "list|set|unset [NAME]", "Limit the size and file count of a directory or an account.", cli_quota},
-    {"features", "[enable [extents|acls] [--yes]]", "List or enable the features that old clients do not support.",
-     cli_features},
+    {"features", "[enable [NAME] [--yes]]",
+     "List or enable the features that old programs lack: extents, acls, snapshots.", cli_features},
     {"lost", "ls|rm MARK [--yes]", "List or remove orphaned blocks, which belong to no file.", cli_lost},
     {"meta", "backup|restore FILE | leader [NAME]", "Back up or restore the metadata; show or change the leader.",
      cli_meta},
@@ -74,6 +79,8 @@ const struct cli_command *cli_find(const char *name)
 {
     if (strncmp(name, "node ", 5) == 0)
         return cli_node_find(name + 5);
+    if (strncmp(name, "snapshot ", 9) == 0)
+        return cli_snapshot_find(name + 9);
     for (size_t i = 0; i < COMMANDS; i++)
         if (commands[i].run != NULL && strcmp(commands[i].name, name) == 0)
             return &commands[i];

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FEATURES "extents|acls"
+#define FEATURES "extents|acls|snapshots"
 
 static json_t *client_json(const struct dfs_w_old_client *client)
 {
@@ -34,12 +34,13 @@ static void take_report(void *ctx, const struct dfs_client_result *result)
     if (result->status != DFS_OK || result->number != DFS_MSG_FEATURES_DONE)
         return;
     (void)json_object_update_new(
-        ctx, json_pack("{s:{s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
-                       (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
-                       "since_ms", cli_json_number(done->since_ms), "old_clients",
-                       clients_json(done->clients, done->clients_count), "more_old_clients", done->more != 0,
-                       "mounts_without_acls", clients_json(done->mounts, done->mounts_count),
-                       "more_mounts_without_acls", done->more_mounts != 0));
+        ctx,
+        json_pack("{s:{s:b, s:b, s:b}, s:o, s:o, s:b, s:o, s:b}", "features", "extents",
+                  (done->features & DFS_FEATURE_EXTENTS) != 0, "acls", (done->features & DFS_FEATURE_ACLS) != 0,
+                  "snapshots", (done->features & DFS_FEATURE_SNAPSHOTS) != 0, "since_ms",
+                  cli_json_number(done->since_ms), "old_clients", clients_json(done->clients, done->clients_count),
+                  "more_old_clients", done->more != 0, "mounts_without_acls",
+                  clients_json(done->mounts, done->mounts_count), "more_mounts_without_acls", done->more_mounts != 0));
 }
 
 /* Enables these features, if any, and updates the report. Returns the exit code. */
@@ -100,18 +101,21 @@ static void print_report(json_t *report)
 {
     (void)printf("extents: %s (sparse files, and small writes without rewriting blocks)\n",
                  is_enabled(report, "extents") ? "enabled" : "disabled");
-    (void)printf("acls: %s (POSIX ACLs, which every mount that starts then enforces)\n\n",
+    (void)printf("acls: %s (POSIX ACLs, which every mount that starts then enforces)\n",
                  is_enabled(report, "acls") ? "enabled" : "disabled");
+    (void)printf("snapshots: %s (snapshots of directories; includes extents)\n\n",
+                 is_enabled(report, "snapshots") ? "enabled" : "disabled");
     print_clients(stdout, report);
     print_mounts(stdout, report);
     if (!is_enabled(report, "extents"))
         (void)printf("\nOld clients cannot read files that use extents. Upgrade them, then run: dfs features enable\n");
 }
 
-static int enable_extents(const struct cli_options *cli, bool yes, json_t *report)
+/* `feature` is extents, or implies them. */
+static int enable_extents(const struct cli_options *cli, uint32_t feature, bool yes, json_t *report)
 {
-    if (yes || json_array_size(json_object_get(report, "old_clients")) == 0)
-        return request(cli, DFS_FEATURE_EXTENTS, report);
+    if (yes || is_enabled(report, "extents") || json_array_size(json_object_get(report, "old_clients")) == 0)
+        return request(cli, feature, report);
     print_clients(stderr, report);
     return cli_bad_usage(cli,
                          "nothing was enabled, because these clients could no longer read files that are sparse or "
@@ -163,7 +167,10 @@ int cli_features(int argc, char **argv)
 
     rc = request(&cli, 0, report);
     if (rc == 0 && enables && !is_enabled(report, feature))
-        rc = strcmp(feature, "acls") == 0 ? enable_acls(&cli, yes, report) : enable_extents(&cli, yes, report);
+        rc = strcmp(feature, "acls") == 0
+                 ? enable_acls(&cli, yes, report)
+                 : enable_extents(&cli, strcmp(feature, "extents") == 0 ? DFS_FEATURE_EXTENTS : DFS_FEATURE_SNAPSHOTS,
+                                  yes, report);
     if (rc == 0 && cli.json)
         cli_print_json(json_incref(report));
     else if (rc == 0)

@@ -526,46 +526,20 @@ static const struct cli_command subcommands[] = {
     {"forget", "NAME [--yes] [--revoke]", "Permanently remove a data server or a metadata server.", node_forget},
 };
 
-#define SUBCOMMANDS (sizeof subcommands / sizeof subcommands[0])
-
-static int help(void)
-{
-    (void)printf("usage: dfs node COMMAND [OPTION...] ...\n\n");
-    for (size_t i = 0; i < SUBCOMMANDS; i++)
-        (void)printf("  %-12s %-29s %s\n", subcommands[i].name, subcommands[i].usage, subcommands[i].help);
-    (void)printf("\n"
-                 "NAME is a data server's name, its ID, or the first eight digits of its ID.\n"
-                 "Every command accepts --help, --profile FILE and --json.\n");
-    return 0;
-}
+static const struct cli_group group = {
+    .name = "node",
+    .commands = subcommands,
+    .count = sizeof subcommands / sizeof subcommands[0],
+    .note = "NAME is a data server's name, its ID, or the first eight digits of its ID."};
 
 const struct cli_command *cli_node_find(const char *name)
 {
-    for (size_t i = 0; i < SUBCOMMANDS; i++)
-        if (strcmp(subcommands[i].name, name) == 0)
-            return &subcommands[i];
-    return NULL;
+    return cli_group_find(&group, name);
 }
 
 int cli_node(int argc, char **argv)
 {
-    const struct cli_command *command;
-    const char *names[SUBCOMMANDS];
-
-    if (argc < 2) {
-        (void)fprintf(stderr, "dfs: node: missing subcommand; see dfs node --help\n");
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    }
-    if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0)
-        return help();
-    command = cli_node_find(argv[1]);
-    if (command != NULL)
-        return command->run(argc - 1, argv + 1);
-    for (size_t i = 0; i < SUBCOMMANDS; i++)
-        names[i] = subcommands[i].name;
-    (void)fprintf(stderr, "dfs: node: unknown command \"%s\"%s\n", dfs_quote_text(argv[1]).text,
-                  dfs_words_suggest(argv[1], names, SUBCOMMANDS).text);
-    return dfs_status_exit_code(DFS_BAD_USAGE);
+    return cli_group_run(&group, argc, argv);
 }
 
 /* Older names ------------------------------------------------------------------------------------------------------ */

@@ -1,0 +1,336 @@
+/* dfs snapshot: create, list, delete and schedule, and the table of all subcommands. */
+#include "apps/cli/admin/servers.h"
+#include "apps/cli/snapshot/commands.h"
+#include "core/conf/units.h"
+#include "core/conf/words.h"
+#include "core/wire/snapshot.h"
+
+#include <string.h>
+
+/* A subcommand with the arguments DIR and NAME. */
+struct order {
+    struct cli_options cli;
+    char folder[DFS_PATH_BYTES_MAX + 1];
+    const char *name;
+    uint64_t tick;
+    char warning[DFS_WORDS_BYTES_MAX + 1];
+};
+
+int cli_read_duration(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
+{
+    struct dfs_why why;
+    int64_t ns = 0;
+
+    if (dfs_duration_parse(cli->options.value, &ns, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--%s: %s", option, why.text);
+    if (ns < (int64_t)DFS_SECONDS || (uint64_t)ns / DFS_MILLISECONDS > DFS_KEEP_MS_MAX)
+        return cli_bad_usage(cli, "--%s: the duration must be between 1s and 100 years", option);
+    *ret_ms = (uint64_t)ns / DFS_MILLISECONDS;
+    return -1;
+}
+
+/* `at`: what cli_options_next returned last. Returns -1, or the exit code. */
+static int take_arguments(struct order *order, int at)
+{
+    const struct cli_options *cli = &order->cli;
+
+    if (at == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    const int rc = cli_check_arguments(cli, 2, 2, cli->options.arguments_count == 0 ? "argument DIR" : "argument NAME");
+
+    if (rc >= 0)
+        return rc;
+    if (cli->options.arguments[0][0] == '\0')
+        return cli_bad_usage(cli, "the directory is empty; use / for the top directory");
+    order->name = cli->options.arguments[1];
+    return cli_take_folder(cli, cli->options.arguments[0], order->folder);
+}
+
+static void take_change(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_changed *changed = result->message;
+    struct order *order = ctx;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_CHANGED)
+        return;
+    order->tick = changed->version;
+    if (!dfs_text_equal(changed->words, dfs_text_of(dfs_status_words(DFS_OK))))
+        (void)snprintf(order->warning, sizeof order->warning, "%.*s", (int)changed->words.count, changed->words.at);
+}
+
+/* `done`: such as "created snapshot". Returns the exit code. */
+static int send_order(struct order *order, enum dfs_client_command code, const void *request, const char *done)
+{
+    const char *fault = dfs_snapshot_name_fault(dfs_text_of(order->name));
+    char what[DFS_PATH_BYTES_MAX + 16];
+    char shown[2][CLI_SHOWN_BYTES];
+    struct cli_session session;
+
+    (void)snprintf(what, sizeof what, "SNAPSHOT /%s", order->folder);
+    if (fault != NULL)
+        return cli_fail(what, DFS_BAD_REQUEST, fault);
+    int rc = cli_session_open(&session, &order->cli, true, what);
+
+    if (rc != 0)
+        return rc;
+    rc = cli_session_do(&session, what, code, request, take_change, order);
+    cli_session_close(&session);
+    if (rc != 0)
+        return rc;
+    if (order->warning[0] != '\0')
+        (void)fprintf(stderr, "dfs: warning: %s\n", cli_shown(order->warning, shown[0]));
+    if (order->cli.json)
+        cli_print_json(json_pack("{s:s, s:s, s:o*}", "path", order->folder, "name", order->name, "tick",
+                                 order->tick != 0 ? cli_json_number(order->tick) : NULL));
+    else
+        (void)printf("%s %s of /%s\n", done, cli_shown(order->name, shown[0]), cli_shown(order->folder, shown[1]));
+    return 0;
+}
+
+static int snapshot_create(int argc, char **argv)
+{
+    enum { KEEP, PROTECT };
+    static const struct dfs_option list[] = {
+        [KEEP] = {"keep", 0, "DURATION", "delete it after this time, such as 30d; default: keep it"},
+        [PROTECT] = {"protect", 0, NULL, "only an administrator can delete it; needs administrator rights"},
+        CLI_OPTIONS,
+    };
+    struct dfs_m_set_snapshot request = {.deletes = 0};
+    struct order order = {.tick = 0};
+    int rc = -1;
+    int at;
+
+    cli_options_init(&order.cli, "snapshot create", list, sizeof list / sizeof list[0]);
+    while (rc < 0 && (at = cli_options_next(&order.cli, argc, argv)) >= 0) {
+        request.is_protected |= at == PROTECT;
+        rc = at == KEEP ? cli_read_duration(&order.cli, "keep", &request.keep_ms) : -1;
+    }
+    rc = rc < 0 ? take_arguments(&order, at) : rc;
+    if (rc >= 0)
+        return rc;
+    request.path = dfs_text_of(order.folder);
+    request.name = dfs_text_of(order.name);
+    return send_order(&order, DFS_CLIENT_SET_SNAPSHOT, &request, "created snapshot");
+}
+
+static int snapshot_delete(int argc, char **argv)
+{
+    static const struct dfs_option list[] = {CLI_OPTIONS};
+    struct order order = {.tick = 0};
+
+    cli_options_init(&order.cli, "snapshot delete", list, sizeof list / sizeof list[0]);
+    const int rc = take_arguments(&order, cli_options_next(&order.cli, argc, argv));
+
+    if (rc >= 0)
+        return rc;
+    return send_order(
+        &order, DFS_CLIENT_SET_SNAPSHOT,
+        &(struct dfs_m_set_snapshot){.path = dfs_text_of(order.folder), .name = dfs_text_of(order.name), .deletes = 1},
+        "deleted snapshot");
+}
+
+static int snapshot_schedule(int argc, char **argv)
+{
+    enum { EVERY, KEEP, OFF };
+    static const struct dfs_option list[] = {
+        [EVERY] = {"every", 0, "DURATION", "take a snapshot in each period of this length, such as 1h"},
+        [KEEP] = {"keep", 0, "DURATION", "delete each snapshot after this time, such as 2d"},
+        [OFF] = {"off", 0, NULL, "remove the schedule; its snapshots stay until they expire"},
+        CLI_OPTIONS,
+    };
+    struct dfs_m_set_schedule request = {.every_ms = 0};
+    struct order order = {.tick = 0};
+    bool is_off = false;
+    int rc = -1;
+    int at;
+
+    cli_options_init(&order.cli, "snapshot schedule", list, sizeof list / sizeof list[0]);
+    while (rc < 0 && (at = cli_options_next(&order.cli, argc, argv)) >= 0) {
+        is_off = is_off || at == OFF;
+        if (at != OFF)
+            rc = cli_read_duration(&order.cli, list[at].name, at == EVERY ? &request.every_ms : &request.keep_ms);
+    }
+    rc = rc < 0 ? take_arguments(&order, at) : rc;
+    if (rc >= 0)
+        return rc;
+    if (is_off ? request.every_ms != 0 || request.keep_ms != 0 : request.every_ms == 0 || request.keep_ms == 0)
+        return cli_bad_usage(&order.cli, "give either both --every and --keep, or --off");
+    request.path = dfs_text_of(order.folder);
+    request.name = dfs_text_of(order.name);
+    return send_order(&order, DFS_CLIENT_SET_SCHEDULE, &request, is_off ? "removed schedule" : "set schedule");
+}
+
+/* list ------------------------------------------------------------------------------------------------------------- */
+
+struct schedules {
+    json_t *all;
+    bool more;
+    uint64_t after;
+    char after_name[DFS_SNAPSHOT_NAME_BYTES_MAX + 2];
+};
+
+static void take_schedules(void *ctx, const struct dfs_client_result *result)
+{
+    const struct dfs_m_snapshots_page *page = result->message;
+    struct schedules *schedules = ctx;
+
+    if (result->status != DFS_OK || result->number != DFS_MSG_SNAPSHOTS_PAGE)
+        return;
+    for (uint32_t i = 0; i < page->schedules_count; i++) {
+        const struct dfs_w_schedule *at = &page->schedules[i];
+
+        (void)json_array_append_new(schedules->all,
+                                    json_pack("{s:o, s:o, s:o, s:o, s:o?}", "path", cli_json_text(&at->path), "name",
+                                              cli_json_text(&at->name), "every_ms", cli_json_number(at->every_ms),
+                                              "keep_ms", cli_json_number(at->keep_ms), "failure",
+                                              at->failure.count > 0 ? cli_json_text(&at->failure) : NULL));
+    }
+    schedules->more = page->more != 0;
+    schedules->after = page->after;
+    (void)snprintf(schedules->after_name, sizeof schedules->after_name, "%.*s", (int)page->after_name.count,
+                   page->after_name.at);
+}
+
+static int read_schedules(struct cli_session *session, const char *folder, json_t *all)
+{
+    struct schedules schedules = {.all = all, .more = true};
+    int rc = 0;
+
+    while (rc == 0 && schedules.more) {
+        const struct dfs_m_snapshots request = {.path = dfs_text_of(folder != NULL ? folder : ""),
+                                                .is_all = folder == NULL,
+                                                .of_schedules = 1,
+                                                .after = schedules.after,
+                                                .after_name = dfs_text_of(schedules.after_name)};
+
+        schedules.more = false;
+        rc = cli_session_do(session, "SNAPSHOTS", DFS_CLIENT_SNAPSHOTS, &request, take_schedules, &schedules);
+    }
+    return rc;
+}
+
+static void print_json(const struct cli_snapshots *snapshots, json_t *schedules)
+{
+    json_t *all = json_array();
+
+    for (uint32_t i = 0; i < snapshots->count; i++) {
+        const struct cli_snapshot *at = &snapshots->at[i];
+
+        (void)json_array_append_new(all, json_pack("{s:s, s:s, s:o, s:s, s:o, s:o?, s:b}", "path", at->path, "name",
+                                                   at->name, "tick", cli_json_number(at->tick), "account", at->account,
+                                                   "created_ms", cli_json_number(at->created_ms), "expires_ms",
+                                                   at->due_ms != 0 ? cli_json_number(at->due_ms) : NULL, "protected",
+                                                   at->is_protected));
+    }
+    cli_print_json(json_pack("{s:o, s:O}", "snapshots", all, "schedules", schedules));
+}
+
+static void print_snapshots(const struct cli_snapshots *snapshots)
+{
+    char shown[3][CLI_SHOWN_BYTES];
+    char times[2][CLI_TIME_BYTES];
+    int width = (int)strlen("NAME");
+
+    for (uint32_t i = 0; i < snapshots->count; i++)
+        width = (int)strlen(snapshots->at[i].name) > width ? (int)strlen(snapshots->at[i].name) : width;
+    if (snapshots->count == 0)
+        (void)printf("no snapshots\n");
+    else
+        (void)printf("%-*s  %-19s  %-19s  %-9s  %-12s  %s\n", width, "NAME", "CREATED", "EXPIRES", "PROTECTED",
+                     "ACCOUNT", "DIRECTORY");
+    for (uint32_t i = 0; i < snapshots->count; i++) {
+        const struct cli_snapshot *at = &snapshots->at[i];
+
+        (void)printf("%-*s  %-19s  %-19s  %-9s  %-12s  /%s\n", width, cli_shown(at->name, shown[0]),
+                     cli_time(at->created_ms, times[0]), at->due_ms != 0 ? cli_time(at->due_ms, times[1]) : "never",
+                     at->is_protected ? "yes" : "no", cli_shown(at->account, shown[1]), cli_shown(at->path, shown[2]));
+    }
+}
+
+static struct dfs_unit_text duration_of(json_t *schedule, const char *key)
+{
+    return dfs_duration_text((int64_t)(cli_number_of(schedule, key) * DFS_MILLISECONDS));
+}
+
+static void print_schedules(json_t *schedules)
+{
+    char shown[2][CLI_SHOWN_BYTES];
+
+    for (size_t i = 0; i < json_array_size(schedules); i++) {
+        json_t *at = json_array_get(schedules, i);
+
+        (void)printf("%sschedule %s of /%s: every %s, kept for %s\n", i == 0 ? "\n" : "",
+                     cli_shown(cli_text_of(at, "name"), shown[0]), cli_shown(cli_text_of(at, "path"), shown[1]),
+                     duration_of(at, "every_ms").text, duration_of(at, "keep_ms").text);
+        if (json_is_string(json_object_get(at, "failure")))
+            (void)printf("  its last run failed: %s\n", cli_shown(cli_text_of(at, "failure"), shown[0]));
+    }
+}
+
+static int show(const struct cli_options *cli, const char *folder)
+{
+    struct cli_snapshots snapshots;
+    struct cli_session session;
+    int rc = cli_session_open(&session, cli, true, "SNAPSHOTS");
+
+    if (rc != 0)
+        return rc;
+    json_t *schedules = json_array();
+
+    rc = cli_snapshots_read(&session, folder, &snapshots);
+    rc = rc == 0 ? read_schedules(&session, folder, schedules) : rc;
+    cli_session_close(&session);
+    if (rc == 0 && cli->json) {
+        print_json(&snapshots, schedules);
+    } else if (rc == 0) {
+        print_snapshots(&snapshots);
+        print_schedules(schedules);
+    }
+    cli_snapshots_close(&snapshots);
+    json_decref(schedules);
+    return rc;
+}
+
+static int snapshot_list(int argc, char **argv)
+{
+    static const struct dfs_option list[] = {CLI_OPTIONS};
+    char folder[DFS_PATH_BYTES_MAX + 1];
+    struct cli_options cli;
+
+    cli_options_init(&cli, "snapshot list", list, sizeof list / sizeof list[0]);
+    if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    int rc = cli_check_arguments(&cli, 0, 1, "argument DIR");
+
+    if (rc < 0 && cli.options.arguments_count == 1)
+        rc = cli_take_folder(&cli, cli.options.arguments[0], folder);
+    return rc >= 0 ? rc : show(&cli, cli.options.arguments_count == 1 ? folder : NULL);
+}
+
+/* The table -------------------------------------------------------------------------------------------------------- */
+
+static const struct cli_command subcommands[] = {
+    {"create", "DIR NAME [--keep 30d] [--protect]", "Take a snapshot, which appears as DIR/.snapshots/NAME.",
+     snapshot_create},
+    {"list", "[DIR]", "List the snapshots and schedules that cover DIR, or all that you may read.", snapshot_list},
+    {"delete", "DIR NAME", "Delete a snapshot, and free the data that only it keeps.", snapshot_delete},
+    {"schedule", "DIR NAME --every 1h --keep 2d | --off", "Take protected snapshots periodically.", snapshot_schedule},
+    {"diff", "DIR OLD NEW", "List the paths that differ between two snapshots.", cli_snapshot_diff},
+    {"restore", "DIR NAME [PATH]", "Return DIR, or PATH within it, to the state of a snapshot.", cli_snapshot_restore},
+    {"du", "DIR", "Show how much data each snapshot has that the next one lacks.", cli_snapshot_du},
+};
+
+static const struct cli_group group = {.name = "snapshot",
+                                       .commands = subcommands,
+                                       .count = sizeof subcommands / sizeof subcommands[0],
+                                       .note = "DIR is a directory in the cluster; / is the top directory."};
+
+const struct cli_command *cli_snapshot_find(const char *name)
+{
+    return cli_group_find(&group, name);
+}
+
+int cli_snapshot(int argc, char **argv)
+{
+    return cli_group_run(&group, argc, argv);
+}
