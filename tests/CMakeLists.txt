@@ -71,6 +71,7 @@ endif()
 # Programs that measure: bench/bench_net.c becomes tests/bench/bench_net in the build folder. Nobody runs them as tests.
 file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_*.c)
 set(link_bench_meta dfs_test_support)
+set(link_bench_snapshots dfs_test_support)
 set(link_bench_disk dfs_net_real)
 set(link_bench_net dfs_net_real)
 

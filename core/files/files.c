@@ -19,6 +19,7 @@
 #include "core/files/dirty/pages.h"
 #include "core/files/behind/queue.h"
 #include "core/files/calls/read.h"
+#include "core/files/calls/read_only.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/calls/seek.h"
 #include "core/files/cache/session.h"
@@ -262,6 +263,10 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         return;
     if (!is_accepted(files, code, argument)) {
         dfs_files_answer_status(files, id, DFS_ABORTED, FILES_STOPPING_WORDS);
+        return;
+    }
+    if (dfs_files_changes_snapshot(files, code, argument)) {
+        dfs_files_answer_status(files, id, DFS_READ_ONLY, DFS_READ_ONLY_WORDS);
         return;
     }
     switch (code) {

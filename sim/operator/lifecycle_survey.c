@@ -147,8 +147,8 @@ static void read_content(struct sim_lifecycle *life, uint32_t name, uint64_t num
 static void read_property(struct sim_lifecycle *life, uint32_t name, uint64_t number,
                           const struct sim_inode_version *version)
 {
-    const struct dfs_m_properties_done *done =
-        SIM_REQUEST(life->owner, status_of(version), PROPERTIES, properties, dfs_text_of(life->paths[name]), number);
+    const struct dfs_m_properties_done *done = SIM_REQUEST(life->owner, status_of(version), PROPERTIES, properties,
+                                                           .path = dfs_text_of(life->paths[name]), .version = number);
     char value[16];
 
     (void)snprintf(value, sizeof value, "%u", version->property);

@@ -9,7 +9,6 @@
  * it has handed out, its own headers included. Ends with 1 when a block takes META_BENCH_LIMIT or more.
  */
 #include <inttypes.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +23,7 @@
 #include "core/meta/tree/usage.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/namespace.h"
-#include "tests/support/shared_rig.h"
+#include "tests/support/timed_rig.h"
 
 /* Bytes a block with three copies, of files of one block with paths of PATH_BYTES. */
 #define META_BENCH_LIMIT 290
@@ -45,13 +44,6 @@ static double now_ns(void)
 
     (void)clock_gettime(CLOCK_MONOTONIC, &at);
     return (double)at.tv_sec * 1e9 + (double)at.tv_nsec;
-}
-
-static uint64_t held_bytes(void)
-{
-    const struct mallinfo2 info = mallinfo2();
-
-    return info.uordblks + info.hblkhd;
 }
 
 static uint64_t mix(uint64_t z)
@@ -147,7 +139,7 @@ static void usage_measure(uint64_t files)
 static double measure(uint64_t blocks, uint32_t blocks_a_file)
 {
     const uint64_t files = blocks / blocks_a_file;
-    const uint64_t before = held_bytes();
+    const uint64_t before = timed_held_bytes();
     const double begin = now_ns();
 
     meta_namespace_init(&ns, 7);
@@ -155,7 +147,7 @@ static double measure(uint64_t blocks, uint32_t blocks_a_file)
     for (uint64_t i = 0; i < files; i++)
         file_add(i, blocks_a_file);
     const double build_ns = (now_ns() - begin) / (double)files;
-    const double bytes = (double)(held_bytes() - before) / (double)(files * blocks_a_file);
+    const double bytes = (double)(timed_held_bytes() - before) / (double)(files * blocks_a_file);
     const double own =
         (double)(meta_namespace_bytes(&ns) + meta_blockmap_bytes(&map)) / (double)(files * blocks_a_file);
 
@@ -202,96 +194,19 @@ static void rename_measure(uint32_t files)
 /* Growth: a whole server, with fake peers and a disk that discards writes ---------------------------------- */
 
 #define GROWTH_FACTOR 10
-#define GROWTH_NODES 6
 #define GROWTH_TURNS 100
 #define FILES_PER_REPORT 100
 
-struct server {
-    struct shared_rig rig;
-    dfs_conn client;
-    uint64_t files;
-    double cpu_ns;
-    double longest_step_ns;
-    double checkpoint_bytes;
-    uint64_t journal_bytes_max; /* in the shared journal */
-};
-
-static struct server *charged;
-static const struct dfs_disk_ops *fake_disk;
-static double clock_cost_ns;
-
-static double cpu_ns(void)
-{
-    struct timespec at;
-
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &at);
-    return (double)at.tv_sec * 1e9 + (double)at.tv_nsec;
-}
-
-/* The time of the fake peers and of the clock is constant, and would hide a rise. */
-static dfs_time_ns timed_step(void *machine, const struct dfs_event *event)
-{
-    const double begin = cpu_ns();
-    const dfs_time_ns deadline = nrig_step(machine, event);
-    const double took = cpu_ns() - begin - clock_cost_ns;
-
-    charged->cpu_ns += took;
-    if (took > charged->longest_step_ns)
-        charged->longest_step_ns = took;
-    return deadline;
-}
-
-static void discard_writes(void *ctx, const struct dfs_disk_op *op)
-{
-    struct dfs_disk_op empty = *op;
-
-    if (op->verb == DFS_DISK_WRITE && strstr(op->name, "checkpoint") != NULL)
-        charged->checkpoint_bytes += (double)op->length;
-    empty.length = 0;
-    fake_disk->submit(ctx, &empty);
-}
-
-static void server_init(struct server *server)
-{
-    static const struct dfs_disk_ops disk = {.submit = discard_writes};
-    struct nodes_rig *n = &server->rig.c.n;
-
-    crig_init(&server->rig.c);
-    n->config.checkpoint_every_bytes = 0;
-    n->f.disk_capacity_bytes = n->f.disk_free_bytes = UINT64_C(1) << 40;
-    for (unsigned i = 0; i < GROWTH_NODES; i++)
-        n->nodes[i].capacity_bytes = n->nodes[i].free_bytes = UINT64_C(1) << 44;
-    fake_disk = n->f.env.disk;
-    n->f.env.disk = &disk;
-}
-
-static void server_start(struct server *server)
+/* Afterwards a second passes. */
+static void server_fill(struct timed_server *server, uint64_t files)
 {
     struct nodes_rig *n = &server->rig.c.n;
-
-    server_init(server);
-    crig_start(&server->rig.c, GROWTH_NODES);
-    server->client = crig_client(&server->rig.c, 1, "rw:/");
-    fake_attach(&n->f, n->meta, timed_step);
-}
-
-/* Each file takes PUT_OPEN, a report from three data servers, and PUT_COMMIT. Then a second passes. */
-static void server_fill(struct server *server, uint64_t files)
-{
-    struct nodes_rig *n = &server->rig.c.n;
-    struct fake_conn *client = fake_conn_of(&n->f, server->client);
     char path[64];
 
-    charged = server;
+    timed_charge(server);
     for (uint64_t i = 0; i < files; i++) {
-        path_of(server->files++, path);
-        if (crig_put(&server->rig.c, server->client, path, 4096) != DFS_OK) {
-            fprintf(stderr, "bench_meta: cannot create a file: %s\n", server->rig.c.words);
-            exit(1);
-        }
-        client->out_at = client->out_count = 0;
-        for (unsigned k = 0; k < GROWTH_NODES; k++)
-            nrig_fold(n, k);
+        path_of(server->files, path);
+        timed_put(server, path);
         if (n->f.env.log != NULL && i % FILES_PER_REPORT == 0) {
             server->journal_bytes_max = dfs_max(server->journal_bytes_max, meta_servers_room_used(n->meta));
             shrig_report(&server->rig);
@@ -302,14 +217,14 @@ static void server_fill(struct server *server, uint64_t files)
 }
 
 /* Prints its figures, and returns its memory per file. */
-static double server_finish(struct server *server)
+static double server_finish(struct timed_server *server)
 {
     const double files = (double)server->files;
     const uint64_t checkpoint_bytes = server->rig.c.n.meta->checkpoint->newest_bytes;
-    const uint64_t before = held_bytes();
+    const uint64_t before = timed_held_bytes();
 
     crig_close(&server->rig.c);
-    const double bytes = (double)(before - held_bytes()) / files;
+    const double bytes = (double)(before - timed_held_bytes()) / files;
 
     printf("%10.0f files, each: %.0f bytes of memory, %.2f us of CPU, %.0f checkpoint bytes written; "
            "last checkpoint %" PRIu64 " MB, longest step %.1f ms\n",
@@ -321,15 +236,12 @@ static double server_finish(struct server *server)
 /* The two servers take turns, so that other load on the machine affects both alike. */
 static int growth_measure(uint64_t files)
 {
-    static struct server small;
-    static struct server large;
-    const unsigned samples = 1000000;
-    const double begin = cpu_ns();
+    static struct timed_server small;
+    static struct timed_server large;
 
-    for (unsigned i = 0; i < samples; i++)
-        clock_cost_ns = (cpu_ns() - begin) / samples;
-    server_start(&small);
-    server_start(&large);
+    timed_calibrate();
+    timed_start(&small, 0);
+    timed_start(&large, 0);
     for (unsigned turn = 0; turn < GROWTH_TURNS; turn++) {
         server_fill(&small, files / GROWTH_TURNS);
         server_fill(&large, files / GROWTH_TURNS * GROWTH_FACTOR);
@@ -343,7 +255,7 @@ static int growth_measure(uint64_t files)
 }
 
 /* Returns the checkpoint bytes per file that were written until the server had so many. */
-static double etcd_cost_at(struct server *server, uint64_t files)
+static double etcd_cost_at(struct timed_server *server, uint64_t files)
 {
     const struct dfs_meta *meta = server->rig.c.n.meta;
 
@@ -360,14 +272,14 @@ static double etcd_cost_at(struct server *server, uint64_t files)
 /* Bytes do not depend on the load of the machine, so one server gives both figures. */
 static int etcd_growth_measure(uint64_t files)
 {
-    static struct server server;
+    static struct timed_server server;
     struct dfs_settings defaults;
 
     dfs_settings_init(&defaults);
-    charged = &server;
-    server_init(&server);
+    timed_charge(&server);
+    timed_init(&server);
     server.rig.c.n.config.journal_room_bytes = (uint64_t)defaults.journal_room_bytes;
-    shrig_start(&server.rig, GROWTH_NODES, CONTROL_ETCD_QUOTA_BYTES);
+    shrig_start(&server.rig, TIMED_NODES, CONTROL_ETCD_QUOTA_BYTES);
     shrig_scale(&server.rig, (double)files / 1e6);
     server.client = crig_client(&server.rig.c, 1, "rw:/");
     const double small = etcd_cost_at(&server, files);

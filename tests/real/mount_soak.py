@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 
@@ -66,16 +67,29 @@ def test_system_trees() -> None:
                 expect(not changes, f"the copy of {tree} differs: {changes}")
 
 
+def transactions(postgres: Postgres) -> int:
+    return postgres.number("SELECT count(*) FROM pgbench_history")
+
+
+def work(postgres: Postgres, count: int) -> int:
+    """Waits for so many more transactions, and returns how many are committed at least."""
+    goal = transactions(postgres) + count
+    wait_until(lambda: transactions(postgres) >= goal, 60, "pgbench makes progress")
+    return goal
+
+
+def check_database(postgres: Postgres, committed: int) -> None:
+    with postgres.running():
+        postgres.good("pg_amcheck", "--install-missing", "--heapallindexed", "--parent-check")
+        expect(transactions(postgres) >= committed, "committed transactions were lost")
+        sums = {postgres.number(f"SELECT sum({column}) FROM pgbench_{table}") for column, table in (
+            ("abalance", "accounts"), ("bbalance", "branches"), ("tbalance", "tellers"), ("delta", "history"))}
+        expect(len(sums) == 1, f"the balances disagree: {sums}")
+    postgres.good("pg_checksums", "--check")
+
+
 def test_postgres() -> None:
     """pgbench runs while a data server and the leader are killed. Then the database recovers on a fresh mount."""
-    def transactions() -> int:
-        return postgres.number("SELECT count(*) FROM pgbench_history")
-
-    def work() -> int:
-        goal = transactions() + 1000
-        wait_until(lambda: transactions() >= goal, 60, "pgbench makes progress")
-        return goal
-
     if not etcd_rig.is_installed():
         raise harness.Skipped("etcd is not installed")
     with Cluster(data=4, metadata=2, config=[harness.EVICTS]) as cluster:
@@ -85,20 +99,37 @@ def test_postgres() -> None:
             with postgres.running(crashes=True):
                 postgres.good("pgbench", "--initialize", "--scale=2")
                 with postgres.background(signal.SIGTERM, "pgbench", "--no-vacuum", "--client=4", "--time=86400"):
-                    work()
+                    work(postgres, 1000)
                     cluster.kill("d1")
-                    work()
+                    work(postgres, 1000)
                     killed(cluster)
-                    committed = work()
+                    committed = work(postgres, 1000)
                     expect(b"ERROR:" not in read(postgres.log), f"a query failed: {postgres.log_tail()}")
         with Mount(cluster):
-            with postgres.running():
-                postgres.good("pg_amcheck", "--install-missing", "--heapallindexed", "--parent-check")
-                expect(transactions() >= committed, "committed transactions were lost")
-                sums = {postgres.number(f"SELECT sum({column}) FROM pgbench_{table}") for column, table in (
-                    ("abalance", "accounts"), ("bbalance", "branches"), ("tbalance", "tellers"), ("delta", "history"))}
-                expect(len(sums) == 1, f"the balances disagree: {sums}")
-            postgres.good("pg_checksums", "--check")
+            check_database(postgres, committed)
+
+
+def test_postgres_snapshots() -> None:
+    """Each of 20 snapshots that are taken under pgbench, with a failover among them, is a database that recovers."""
+    if not etcd_rig.is_installed():
+        raise harness.Skipped("etcd is not installed")
+    with Cluster(data=3, metadata=2, config=[harness.NEVER_EVICTS]) as cluster:
+        os.chmod(cluster.top, 0o711)
+        with Mount(cluster) as mount:
+            postgres, committed = Postgres(mount.file("db"), cluster.file("postgres.log")), []
+            with postgres.running(crashes=True):
+                postgres.good("pgbench", "--initialize")
+                with postgres.background(signal.SIGTERM, "pgbench", "--no-vacuum", "--client=4", "--time=86400"):
+                    for number in range(20):
+                        committed.append(work(postgres, 100))
+                        cluster.good("snapshot", "create", "db", f"s{number}")
+                        if number == 9:
+                            killed(cluster)
+            for number, goal in enumerate(committed):
+                copy = cluster.file("copy")
+                subprocess.run(["cp", "-a", mount.file(f"db/.snapshots/s{number}"), copy], check=True)
+                check_database(postgres.at(copy), goal)
+                shutil.rmtree(copy)
 
 
 def test_writeback() -> None:

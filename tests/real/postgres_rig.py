@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import glob
 import os
 import pwd
@@ -35,6 +36,13 @@ class Postgres:
             os.chown(directory, user.pw_uid, user.pw_gid)
             self.options.update(user=user.pw_uid, group=user.pw_gid, extra_groups=[])
         self.good("initdb", "--data-checksums", "--wal-segsize=1")
+
+    def at(self, directory: str) -> Postgres:
+        """A server for a copy of the database."""
+        other = copy.copy(self)
+        other.directory = directory
+        other.options = {**self.options, "env": {**self.options["env"], "PGDATA": directory, "PGHOST": directory}}
+        return other
 
     def run(self, name: str, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([os.path.join(self.programs, name), *words], capture_output=True, text=True,

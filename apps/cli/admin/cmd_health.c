@@ -292,6 +292,19 @@ static void print_backup_age(uint64_t backup_ms, bool has_control_hosts)
                  units[unit].name, count == 1 ? "" : "s");
 }
 
+static void print_snapshots(json_t *snapshots)
+{
+    const unsigned long long count = number_of(snapshots, "count");
+    const unsigned long long schedules = number_of(snapshots, "schedules");
+    char newest[CLI_TIME_BYTES];
+    char size[CLI_SIZE_BYTES];
+
+    if (count > 0 || schedules > 0)
+        (void)printf("history  %llu snapshot%s, newest %s; %llu schedule%s; %s in deleted or replaced files\n", count,
+                     cli_plural(count), cli_time(number_of(snapshots, "newest_ms"), newest), schedules,
+                     cli_plural(schedules), cli_size(number_of(snapshots, "retained_bytes"), size));
+}
+
 /* domains  6 hosts, of which 2 may fail; 2 zones, of which 1 may fail */
 static void print_domains(json_t *domains, const char *condition)
 {
@@ -506,6 +519,7 @@ static void print_health(json_t *health)
         (void)printf("balance  %s left to move to emptier data servers; cancel with dfs rebalance --stop\n",
                      cli_size(cli_number_of(json_object_get(health, "rebalance"), "left_bytes"), size));
     }
+    print_snapshots(json_object_get(health, "snapshots"));
     if (json_object_get(health, "last_backup_ms") != NULL)
         print_backup_age(number_of(health, "last_backup_ms"), json_array_size(hosts) > 0);
     print_versions(json_object_get(health, "versions"));

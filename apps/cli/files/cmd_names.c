@@ -75,17 +75,25 @@ int cli_mkdir(int argc, char **argv)
 
 static const struct dfs_option rmdir_list[] = {CLI_OPTIONS};
 
+/* The server gives a reason of its own if snapshots keep the directory. */
+static void on_rmdir(void *ctx, struct dfs_result *result)
+{
+    if (result->fault.status == DFS_NOT_EMPTY && strstr(result->fault.words, dfs_status_words(DFS_NOT_EMPTY)) != NULL)
+        result->fault =
+            (struct dfs_fault){.status = DFS_NOT_EMPTY,
+                               .words = "the directory is not empty; use dfs rm -r to remove it with its contents"};
+    cli_job_done(ctx, result);
+}
+
 static void start_rmdir(struct cli_session *session, struct paths *paths, struct transfer_job *job)
 {
     (void)paths;
-    job->job.id = dfs_start_remove_folder(session->dfs, job->file->path, cli_job_done, &job->job);
+    job->job.id = dfs_start_remove_folder(session->dfs, job->file->path, on_rmdir, &job->job);
 }
 
 int cli_rmdir(int argc, char **argv)
 {
-    static const struct transfer_words words[] = {
-        {DFS_NOT_EMPTY, "the directory is not empty; use dfs rm -r to remove it with its contents"}, {DFS_OK, NULL}};
-    struct paths paths = {.verb = "RMDIR", .start = start_rmdir, .words = words, .only_folders = true};
+    struct paths paths = {.verb = "RMDIR", .start = start_rmdir, .only_folders = true};
     int rc;
 
     cli_options_init(&paths.cli, "rmdir", rmdir_list, sizeof rmdir_list / sizeof rmdir_list[0]);

@@ -53,6 +53,11 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
     (void)json_object_set_new(health, "notes", notes);
     if (done->checked == 0)
         return;
+    (void)json_object_set_new(health, "snapshots",
+                              json_pack("{s:o, s:o, s:o, s:o}", "count", dfs_json_number(done->snapshots), "schedules",
+                                        dfs_json_number(done->schedules), "newest_ms",
+                                        dfs_json_number(done->snapshot_ms), "retained_bytes",
+                                        dfs_json_number(done->retained_bytes)));
     json_t *checks = json_array();
     size_t failures = 0;
 

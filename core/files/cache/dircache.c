@@ -3,6 +3,10 @@
 #include "core/base/assert.h"
 #include "core/base/minmax.h"
 
+#include <string.h>
+
+#define PAST_CACHED_NS DFS_SECONDS
+
 #include <stdio.h>
 
 dfs_duration_ns dfs_files_lease_left(const struct dfs_files *files, const struct files_node *folder)
@@ -18,8 +22,18 @@ dfs_duration_ns dfs_files_lease_left(const struct dfs_files *files, const struct
     return until > files->clock.now ? until - files->clock.now : 0;
 }
 
+/* A snapshot never changes, so it needs no lease. It may be deleted, though, or the account may lose its scope. */
+static dfs_duration_ns past_left(const struct dfs_files *files, const struct files_node *node)
+{
+    const dfs_duration_ns age_ns = files->clock.now - node->cached_at;
+
+    return node->is_named && age_ns < PAST_CACHED_NS ? PAST_CACHED_NS - age_ns : 0;
+}
+
 dfs_duration_ns dfs_files_dircache_left(const struct dfs_files *files, const struct files_node *node)
 {
+    if (dfs_files_node_is_past(node))
+        return past_left(files, node);
     if (!node->is_named || node->cache != node->parent->lease.cache || dfs_files_node_is_behind(node) ||
         files->clock.now - node->cached_at >= FILES_CACHED_MAX_NS)
         return 0;
@@ -40,7 +54,9 @@ void dfs_files_dircache_set_complete(const struct dfs_files *files, struct files
 
 bool dfs_files_dircache_lacks(const struct dfs_files *files, const struct files_name *name)
 {
-    return dfs_files_dircache_is_complete(files, name->parent) && dfs_files_node_at(&files->nodes, name) == NULL;
+    /* No listing has the index, and no lease is recalled when it appears. */
+    return dfs_files_dircache_is_complete(files, name->parent) && dfs_files_node_at(&files->nodes, name) == NULL &&
+           strcmp(name->text, DFS_SNAPSHOTS_NAME) != 0;
 }
 
 void dfs_files_dircache_drop(struct files_node *folder)

@@ -46,20 +46,23 @@ static bool cache_item(const struct files_request *request, const struct dfs_m_f
     struct dfs_files *files = request->files;
     const struct dfs_w_item *item = &page->items[index];
     const struct files_sighting seen = {item, &page->states[index], request->turn, request->asked_at};
+    const bool is_hidden = item->kind != DFS_KIND_FOLDER && may_be_hidden(page, index);
     struct files_name name;
 
-    if (files->nodes.by_number.count >= files->nodes.most - files->nodes.most / 4 ||
+    if ((is_hidden && dfs_entry_is_past(item->entry)) ||
+        files->nodes.by_number.count >= files->nodes.most - files->nodes.most / 4 ||
         dfs_files_is_abandoned(files, item->entry, seen.state->is_reserved != 0))
         return false;
     name.parent = request->node;
     name.is_beside = name.is_long = false;
     (void)snprintf(name.text, sizeof name.text, "%.*s", (int)item->name.count, item->name.at);
     /* Without a tag, the node only keeps the name from counting as absent. */
-    struct files_node *node = dfs_files_observe_at(
-        files, &name, &seen, item->kind != DFS_KIND_FOLDER && may_be_hidden(page, index) ? 0 : tag);
+    struct files_node *node = dfs_files_observe_at(files, &name, &seen, is_hidden ? 0 : tag);
     const bool is_placed =
         node != NULL && node->is_named && node->parent == name.parent && strcmp(node->name, name.text) == 0;
 
+    if (node != NULL && index < page->pasts_count)
+        dfs_files_node_take_past(node, &page->pasts[index]);
     if (is_placed) {
         node->is_listed = files->nodes.has_listed = true;
         dfs_files_node_touch(&files->nodes, node);
@@ -94,7 +97,7 @@ void dfs_files_listing_cache(const struct files_request *request, const struct d
         *sweep = (struct files_sweep){tag, folder->lease.gaps};
     if (tag != sweep->tag || page->is_filtered != 0 || !dfs_files_dircache_covers_all(files, folder, request->asked_at))
         sweep->tag = 0;
-    if (tag == 0 || page->states_count != page->items_count)
+    if ((tag == 0 && page->pasts_count == 0) || page->states_count != page->items_count)
         return;
     dfs_files_observe_folder(
         files, folder, &(struct files_sighting){&page->folder, &page->folder_state, request->turn, request->asked_at});
@@ -149,7 +152,9 @@ static void fetch_page(struct dfs_files *files, struct files_node *folder, const
         .after = dfs_text_of(after),
         .limit = (uint32_t)dfs_min(files->config.bounds.folder_page, files->nodes.wanted / AHEAD_FOLDERS + 1),
         .session = dfs_files_request_stamp(request),
-        .at = address.at};
+        .at = address.at,
+        .within = &address.within,
+        .within_count = address.within_count};
 
     request->node = dfs_files_node_use(folder);
     lease->is_fetching = true;
@@ -170,7 +175,7 @@ static void fetch_folders(struct dfs_files *files, const struct files_node *pare
     uint32_t found = 0;
 
     for (uint32_t looks = 0; node != NULL && found < AHEAD_FOLDERS && looks < AHEAD_LOOKS; looks++) {
-        if (node->kind == DFS_KIND_FOLDER && node->cache == parent->lease.cache) {
+        if (node->kind == DFS_KIND_FOLDER && node->cache == parent->lease.cache && !dfs_files_node_is_past(node)) {
             found++;
             if (!node->lease.is_complete) /* otherwise it only needs its lease renewed */
                 dfs_files_prefetch_listing(files, node);

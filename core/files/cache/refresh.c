@@ -424,8 +424,10 @@ static void entry_seen(struct files_request *request, const struct dfs_m_looked 
     node->looked_at = files->clock.now;
     if (!node->is_named || node->turn > seen->turn)
         return;
-    if (looked->lease.entry == node->parent->entry && strlen(node->name) == name.count &&
-        memcmp(node->name, name.at, name.count) == 0 && !node->is_beside)
+    if (dfs_files_node_is_past(node) && looked->item.entry == node->entry)
+        tag_if_current(files, node, seen, 0);
+    else if (looked->lease.entry == node->parent->entry && strlen(node->name) == name.count &&
+             memcmp(node->name, name.at, name.count) == 0 && !node->is_beside)
         tag_if_current(files, node, seen, dfs_files_dircache_accept(request, node->parent, &looked->lease));
     else if (node->parent->lease.changing == 0)
         dfs_files_node_unname(&files->nodes, node);
@@ -529,7 +531,9 @@ void dfs_files_refresh(struct files_request *request, enum files_refresh how)
     const struct dfs_m_look look = {.path = dfs_text_of(address.path),
                                     .kind = node->kind == DFS_KIND_FOLDER ? DFS_KIND_ANY : DFS_KIND_FILE,
                                     .session = request->session,
-                                    .at = address.at};
+                                    .at = address.at,
+                                    .within = &address.within,
+                                    .within_count = address.within_count};
 
     request->refresh = how;
     dfs_files_call_start(&files->adapter, &request->call, DFS_CLIENT_LOOK, &look, on_looked);

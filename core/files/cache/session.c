@@ -138,7 +138,7 @@ static void pin_node(struct dfs_files *files, struct files_node *node)
     const struct files_dirty *dirty = node->dirty;
     struct dfs_id file;
 
-    if (node->pin_round == session->round)
+    if (node->pin_round == session->round || dfs_files_node_is_past(node))
         return;
     node->pin_round = session->round;
     pin(session, &node->file, node->entry, files->config.runs_always && !node->is_frozen ? node->number : 0);

@@ -58,10 +58,13 @@ void dfs_files_xattrs_keep(struct dfs_files *files, struct files_node *node, str
 void dfs_files_xattrs_ask(struct files_request *request, const struct files_address *address,
                           void (*done)(struct files_call *call, const struct dfs_client_result *result))
 {
+    struct dfs_w_past within = address->within;
     const struct dfs_m_xattrs ask = {.path = dfs_text_of(address->path),
                                      .kind = request->node->kind == DFS_KIND_FOLDER ? DFS_KIND_FOLDER : DFS_KIND_FILE,
                                      .session = dfs_files_request_stamp(request),
                                      .at = address->at,
+                                     .within = &within,
+                                     .within_count = address->within_count,
                                      .may_pass = request->files->config.has_acls};
 
     dfs_files_call_start(&request->files->adapter, &request->call, DFS_CLIENT_XATTRS, &ask, done);

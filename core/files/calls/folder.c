@@ -356,7 +356,9 @@ static void ask(struct reading *reading, char *after)
                                              .after = dfs_text_of(after),
                                              .limit = files->config.bounds.folder_page,
                                              .session = dfs_files_request_stamp(&reading->base),
-                                             .at = address.at};
+                                             .at = address.at,
+                                             .within = &address.within,
+                                             .within_count = address.within_count};
 
     dfs_files_call_start(&files->adapter, &reading->base.call, DFS_CLIENT_READ_FOLDER, &wanted, on_page);
 }

@@ -219,7 +219,9 @@ static void ask(struct lookup *lookup, enum dfs_kind kind,
     const struct dfs_m_look look = {.path = dfs_text_of(address.path),
                                     .kind = (uint8_t)kind,
                                     .session = dfs_files_request_stamp(&lookup->base),
-                                    .at = address.at};
+                                    .at = address.at,
+                                    .within = &address.within,
+                                    .within_count = address.within_count};
 
     dfs_files_call_start(&files->adapter, &lookup->base.call, DFS_CLIENT_LOOK, &look, done);
 }
@@ -242,6 +244,8 @@ static void found(struct lookup *lookup, const struct dfs_m_looked *looked)
     state.is_async = looked->is_async; /* the only part that version 5 has */
     struct files_node *node = dfs_files_observe_at(files, &lookup->name, &seen, lookup->name.is_beside ? 0 : tag);
 
+    if (node != NULL && looked->pasts_count > 0)
+        dfs_files_node_take_past(node, looked->pasts);
     if (node == NULL)
         dfs_files_end_status(&lookup->base, DFS_UNAVAILABLE, FILES_TOO_MANY_NODES);
     else

@@ -186,6 +186,8 @@ static void on_done(struct files_call *call, const struct dfs_client_result *res
         return;
     if (!dfs_id_equal(&segment->reader->file, dfs_files_base_of(segment->reader->node)))
         file_changed(segment->reader); /* the old version may have been freed */
+    else if (result->status == DFS_NOT_FOUND && dfs_files_node_is_past(segment->reader->node))
+        segment_failed(segment, DFS_PRECONDITION_FAILED, "the snapshot of the open file was deleted");
     else if (result->status == DFS_NOT_FOUND && segment->reader->files->config.runs_always)
         segment_failed(
             segment, DFS_IO,

@@ -59,6 +59,8 @@ void dfs_files_writeback_enter(struct files_dirty *dirty, enum files_dirty_phase
 
 bool dfs_files_is_durable(const struct dfs_files *files, const struct files_node *node)
 {
+    if (dfs_files_node_is_past(node))
+        return true;
     /* Storing it again creates a version, which a host that only reads must not do. */
     if (node->state.is_async != 0 && node->writers > 0)
         return node->is_synced;

@@ -308,6 +308,10 @@ struct files_node *dfs_files_node_child(const struct files_nodes *nodes, const s
 
     if (after == NULL)
         node = at_least(nodes, folder, "", false);
+    if (node != NULL && node->parent == folder && node->past.tick == DFS_TICK_INDEX) {
+        next = dfs_avl_next(&node->at);
+        node = next != NULL ? dfs_container_of(next, struct files_node, at) : NULL;
+    }
     return node != NULL && node->parent == folder ? node : NULL;
 }
 

@@ -8,6 +8,9 @@
  * finds the file only while the directory exists; otherwise a mount takes it for an ordinary name.
  *
  * A node with hard links is cached under the name that was used last.
+ *
+ * What is in a snapshot, and the index `.snapshots`, have entries of their own that the server cannot look up. Requests
+ * name such a directory by its tick and number, and a file by its directory and name.
  */
 #ifndef DFS_CORE_FILES_STATE_NODES_H
 #define DFS_CORE_FILES_STATE_NODES_H
@@ -17,6 +20,7 @@
 #include "core/base/map.h"
 #include "core/files/files.h"
 #include "core/files/state/fences.h"
+#include "core/wire/snapshot.h"
 
 struct files_comparison;
 struct files_dirty;
@@ -149,6 +153,9 @@ struct files_node {
 
     /* Of a directory. */
     struct files_lease lease;
+    struct {
+        uint64_t tick, folder;
+    } past;            /* as in the part PAST; zeros: it is live */
     uint64_t shown_in; /* the parent in which the kernel last got it, by the kernel's number */
     uint16_t alias;    /* the upper bits of the number that the kernel gets */
     bool is_moving;    /* a lookup has returned it in another parent, and no request has used it since */
@@ -211,6 +218,17 @@ static inline struct files_node *dfs_files_node_sibling(const struct files_node 
 /* Whether programs also use the current content through a sibling, which has pages and a dirty file of its own. */
 bool dfs_files_node_has_twin(const struct files_node *node);
 
+static inline bool dfs_files_node_is_past(const struct files_node *node)
+{
+    return dfs_entry_is_past(node->entry);
+}
+
+static inline void dfs_files_node_take_past(struct files_node *node, const struct dfs_w_past *past)
+{
+    node->past.tick = past->tick;
+    node->past.folder = past->folder;
+}
+
 static inline bool dfs_files_node_is_behind(const struct files_node *node)
 {
     return node->newest_seen > node->version;
@@ -235,7 +253,7 @@ bool dfs_files_name_set(struct files_name *name, struct files_node *parent, cons
 /* The node that was last seen there, or NULL. */
 struct files_node *dfs_files_node_at(const struct files_nodes *nodes, const struct files_name *name);
 
-/* The known names of a directory, in byte order. `after` NULL: the first. Returns NULL at the end. */
+/* The known names of a directory, in byte order, without its index. `after` NULL: the first. Returns NULL at the end. */
 struct files_node *dfs_files_node_child(const struct files_nodes *nodes, const struct files_node *folder,
                                         const struct files_node *after);
 /* The directory may have a name without a node. */

@@ -268,8 +268,16 @@ bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent
 enum dfs_status dfs_files_address(const struct dfs_files *files, const struct files_node *node, const char *name,
                                   struct files_address *ret_address)
 {
+    if (files->config.runs_always && node->kind != DFS_KIND_FOLDER && dfs_files_node_is_past(node)) {
+        name = node->name;
+        node = node->parent;
+    }
+    if (node == NULL)
+        return DFS_NOT_FOUND;
     /* The root is whatever lies at the mounted path, even if that was removed and made again. */
     ret_address->at = files->config.runs_always && node != files->nodes.root ? node->entry : 0;
+    ret_address->within = (struct dfs_w_past){.tick = node->past.tick, .folder = node->past.folder};
+    ret_address->within_count = ret_address->at != 0 && node->past.tick != 0;
     if (ret_address->at == 0)
         return dfs_files_path_of(&files->nodes, node, name, ret_address->path);
     (void)snprintf(ret_address->path, sizeof ret_address->path, "%s", name);

@@ -148,6 +148,8 @@ bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent
 /* How a message names a node, or a name in it. */
 struct files_address {
     uint64_t at;
+    struct dfs_w_past within;
+    uint32_t within_count; /* 1 in a snapshot, which only reads may address */
     char path[DFS_PATH_BYTES_MAX + 1];
 };
 /* `name` "": the node itself. Fails as dfs_files_path_of does. */

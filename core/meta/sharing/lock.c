@@ -12,6 +12,7 @@
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
+#include "core/wire/snapshot.h"
 
 /* A recall is lost with its connection. */
 #define RECALL_AGAIN_NS (250 * DFS_MILLISECONDS)
@@ -92,7 +93,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
     if (!fits(meta, body, keep.count)) /* unlocking can split ranges */
         return DFS_QUOTA_EXCEEDED;
     *ret_words = NULL;
-    if (wanted.count == 0)
+    if (wanted.count == 0 || dfs_entry_is_past(body->entry)) /* such a lock cannot delay a writer */
         return DFS_OK;
     if (version == NULL)
         return DFS_NOT_FOUND;
@@ -179,7 +180,7 @@ static bool commit_truncation(struct dfs_meta *meta, struct meta_request *reques
     char buffer[DFS_PATH_BYTES_MAX];
     struct meta_intent intent = request->intent;
 
-    if (body->wanted->type != DFS_LOCK_EXCLUSIVE)
+    if (body->wanted->type != DFS_LOCK_EXCLUSIVE || dfs_entry_is_past(body->entry))
         return true;
     meta_truncation_retire_superseded(meta, body->session, inode);
     if (inode->size_bytes == 0 || !meta_truncation_is_pending(meta, body->session, inode))

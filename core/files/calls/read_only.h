@@ -1,0 +1,11 @@
+/* read_only.h - nothing in a snapshot can be changed. */
+#ifndef DFS_CORE_FILES_CALLS_READ_ONLY_H
+#define DFS_CORE_FILES_CALLS_READ_ONLY_H
+
+#include "core/files/files_internal.h"
+
+/* Whether the command would change a snapshot. The server would refuse it too, but only after a write or a queued change
+ * has seemed to succeed. */
+bool dfs_files_changes_snapshot(const struct dfs_files *files, uint32_t code, const void *argument);
+
+#endif
