@@ -678,6 +678,22 @@ enum dfs_status dfs_get_replication(struct dfs *dfs, const char *path, const cha
 enum dfs_status dfs_set_replication(struct dfs *dfs, const char *path, unsigned replicas, const char *after,
                                     struct dfs_replication *ret_page, struct dfs_fault *ret_fault);
 
+/* Snapshots -------------------------------------------------------------------------------------------------------- */
+
+#define DFS_SNAPSHOT_PROTECT 1u /* only an administrator may create or delete it */
+
+/*
+ * A snapshot of the directory `path` ("" is the top one) appears as PATH/.snapshots/NAME, where all functions that read
+ * can list and open it. It is deleted after `keep_ms` of service; 0: never.
+ *
+ * DFS_EXISTS           the name is taken, or the directory has a real entry named ".snapshots".
+ * DFS_QUOTA_EXCEEDED   there are too many snapshots.
+ * DFS_REFUSED          the cluster lacks the feature "snapshots".
+ */
+enum dfs_status dfs_create_snapshot(struct dfs *dfs, const char *path, const char *name, uint64_t keep_ms,
+                                    unsigned flags, struct dfs_fault *ret_fault);
+enum dfs_status dfs_delete_snapshot(struct dfs *dfs, const char *path, const char *name, struct dfs_fault *ret_fault);
+
 /* Asynchronous calls ----------------------------------------------------------------------------------------------- */
 
 /* Valid only until `done` returns. */
@@ -770,6 +786,9 @@ uint64_t dfs_start_get_replication(struct dfs *dfs, const char *path, const char
                                    struct dfs_replication *ret_page, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_set_replication(struct dfs *dfs, const char *path, unsigned replicas, const char *after,
                                    struct dfs_replication *ret_page, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_create_snapshot(struct dfs *dfs, const char *path, const char *name, uint64_t keep_ms,
+                                   unsigned flags, dfs_done *done, void *done_ctx);
+uint64_t dfs_start_delete_snapshot(struct dfs *dfs, const char *path, const char *name, dfs_done *done, void *done_ctx);
 uint64_t dfs_start_list_quotas(struct dfs *dfs, uint64_t after, struct dfs_quota_page *ret_page, dfs_done *done,
                                void *done_ctx);
 

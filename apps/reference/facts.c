@@ -7,6 +7,7 @@
 #include "core/meta/meta.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/paths.h"
+#include "core/meta/state/snapshots.h"
 #include "core/meta/tree/exposure.h"
 
 #include <jansson.h>
@@ -56,6 +57,13 @@ static json_t *limits(void)
         {"data_secrets", DFS_DATA_SECRETS_MAX},
         {"mount_names", DFS_FILES_BOUNDS.nodes},
         {"mount_handles", DFS_FILES_BOUNDS.handles},
+        {"snapshot_name", DFS_SNAPSHOT_NAME_BYTES_MAX},
+        {"schedule_name", DFS_SCHEDULE_NAME_BYTES_MAX},
+        {"snapshots", META_SNAPSHOTS_MAX},
+        {"directory_snapshots", META_PROTECTED_PER_FOLDER_MAX},
+        {"account_snapshots", META_UNPROTECTED_PER_ACCOUNT_MAX},
+        {"schedules", META_SCHEDULES_MAX},
+        {"rows", META_ROWS_MANY},
         {"sessions", META_SESSIONS_MAX},
         {"account_sessions", META_SESSIONS_ACCOUNT_MAX},
         {"mount_ranges", DFS_LOCK_RANGES_MAX},

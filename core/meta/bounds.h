@@ -24,13 +24,12 @@
       "Maximum number of lost blocks that the metadata server asks an uploading client to resend in one response. " \
       "The default is the most that one response can hold.") \
     X(checkpoint_piece, 131072, 65, \
-      "Number of bytes of a metadata snapshot that the metadata server serializes per event loop iteration. The " \
+      "Number of bytes of a metadata checkpoint that the metadata server serializes per event loop iteration. The " \
       "default takes about 0.1 ms.") \
     X(checkpoint_writes, 2, 1, \
-      "Maximum number of concurrent disk writes while a metadata snapshot is saved. With a value of 2, the server " \
-      "prepares one part of the snapshot while it writes the previous part.") \
-    X(checkpoint_extents, 2048, 1, \
-      "Maximum number of a file's blocks listed in one record of a checkpoint (metadata snapshot).") \
+      "Maximum number of concurrent disk writes while a metadata checkpoint is saved. With a value of 2, the server " \
+      "prepares one part of the checkpoint while it writes the previous part.") \
+    X(checkpoint_extents, 2048, 1, "Maximum number of a file's blocks listed in one record of a metadata checkpoint.") \
     X(page_items, 32, 8, "Maximum number of entries in one page of a file's extent tree.") \
     X(fragments, 256, 2, "A file with no more extents than this is compacted only to free space.") \
     X(list_looks, 8192, 1, \

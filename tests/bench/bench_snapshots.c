@@ -14,10 +14,12 @@
 #include <string.h>
 
 #define TURNS 100
+#define DIRECTORIES 1000
 #define OTHER_SNAPSHOTS 100
 #define COMMITS 1000
 #define PARTS 10000
-#define HALF_CLONE_BYTES UINT64_C(5000000000)
+#define LARGE_PARTS 100
+#define LARGE_PART_BYTES 100000000
 
 static struct timed_server plain;
 static struct timed_server server;
@@ -40,7 +42,7 @@ static const char *path_of(uint64_t file)
 {
     static char path[64];
 
-    (void)snprintf(path, sizeof path, "top/d%03u/f%019" PRIu64, (unsigned)(file % 1000), file);
+    (void)snprintf(path, sizeof path, "top/d%03u/f%019" PRIu64, (unsigned)(file % DIRECTORIES), file);
     return path;
 }
 
@@ -88,6 +90,9 @@ static void measure_outside(uint64_t files)
     double bytes[2] = {0, 0};
     char name[16];
 
+    /* A directory that is younger than all snapshots would be dismissed sooner. */
+    (void)fill(&plain, files, DIRECTORIES);
+    (void)fill(&server, files, DIRECTORIES);
     for (unsigned i = 0; i < OTHER_SNAPSHOTS; i++) {
         timed_charge(&plain);
         timed_put(&plain, "other/file");
@@ -157,6 +162,7 @@ static void measure_clone(const char *what, const char *path, struct dfs_w_sourc
     struct dfs_w_patch patches[DFS_SOURCES_PAGE_MAX];
     uint64_t bytes = 0;
 
+    open.is_extended = true;
     open.is_patch = 1;
     server.cpu_ns = 0;
     if (crig_open_2(client.rig, client.conn, &open) != DFS_OK)
@@ -194,12 +200,12 @@ static void measure_clones(void)
 {
     static struct dfs_w_source sources[PARTS];
 
-    for (unsigned i = 0; i < 2; i++) {
-        if (crig_put(client.rig, server.client, i == 0 ? "first" : "second", HALF_CLONE_BYTES) != DFS_OK)
+    for (unsigned i = 0; i < LARGE_PARTS; i++) {
+        if (crig_put(client.rig, server.client, path_of(i), LARGE_PART_BYTES) != DFS_OK)
             abort();
-        sources[i] = source_of(i == 0 ? "first" : "second");
+        sources[i] = source_of(path_of(i));
     }
-    measure_clone("a clone of 10 GB, without new blocks: CPU", "large", sources, 2);
+    measure_clone("a clone of 10 GB, without new blocks: CPU", "large", sources, LARGE_PARTS);
     for (unsigned i = 0; i < PARTS; i++)
         sources[i] = source_of(path_of(i));
     measure_clone("a clone of 10,000 parts, without new blocks: CPU", "parts", sources, PARTS);

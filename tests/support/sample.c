@@ -17,7 +17,7 @@ static uint64_t mix(uint64_t *state)
 /* New statuses and kinds must not change the samples, or the goldens of released messages would prove nothing. */
 static uint64_t sample_max(const struct dfs_field *field)
 {
-    if (field->max == DFS_STATUS_COUNT - 1)
+    if (field->max == DFS_STATUS_COUNT - 1 && strcmp(field->name, "status") == 0)
         return DFS_LOCKED;
     return field->max == DFS_KIND_LAST && field->min == 0 && strcmp(field->name, "kind") == 0 ? DFS_KIND_LINK
                                                                                               : field->max;

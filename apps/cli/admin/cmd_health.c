@@ -373,9 +373,9 @@ static void print_metadata(json_t *servers, json_t *journal)
         else if (json_is_false(json_object_get(server, "responding")))
             (void)printf("not responding for %llu s\n", (unsigned long long)silent_s);
         else
-            (void)printf("standby, %llu journal writes behind the leader%s\n", number_of(server, "behind"),
-                         json_is_null(json_object_get(server, "unsaved")) ? ", has not written a metadata snapshot yet"
-                                                                          : "");
+            (void)printf(
+                "standby, %llu journal writes behind the leader%s\n", number_of(server, "behind"),
+                json_is_null(json_object_get(server, "unsaved")) ? ", has not written a metadata checkpoint yet" : "");
     }
     (void)printf("journal  %s of %s used; %llu of %llu etcd members responding\n",
                  cli_size(cli_number_of(journal, "bytes"), sizes[0]),

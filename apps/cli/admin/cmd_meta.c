@@ -70,7 +70,7 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
                       from);
     if (restored.is_inconsistent)
         (void)fprintf(stderr,
-                      "dfs: warning: %s has a checkpoint (metadata snapshot) but not the journal files (batches-*) "
+                      "dfs: warning: %s has a metadata checkpoint but not the journal files (batches-*) "
                       "that belong to it. Files that changed while the checkpoint was being written may be missing; "
                       "look for them in the trash. If possible, restore from a complete copy of the data directory.\n",
                       from);

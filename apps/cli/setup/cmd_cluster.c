@@ -65,7 +65,7 @@ static const struct dfs_option cluster_list[] = {
     [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "init: the private key of the first certificate in --ca"},
     [CLUSTER_NO_FEATURES] =
         {"no-features", 0, NULL,
-         "init: leave extents off until dfs features enable, so that clients of 0.2 can read all files"},
+         "init: leave extents and snapshots off, so that clients of 0.2 can read all files; see dfs features"},
     [CLUSTER_EXPIRES] = {"expires", 0, "TIME", "lifetime of the join token; default: " TOKEN_LIFE},
     [CLUSTER_REPLACE] = {"replace", 0, "NAME", "token: for dfs node join --replace, as the existing data server NAME"},
     [CLUSTER_OUT] = {"out", 0, "DIR", "metadata, auth: write the new server's files to this new directory"},

@@ -63,7 +63,7 @@
     X(JOURNAL_MEMBERS, \
       "start the etcd members that are down; dfs still works, but will stop if etcd loses its majority") \
     X(JOURNAL_FULL, "start the metadata servers that are down, or remove them with dfs node forget: old journal " \
-                    "entries are deleted only after enough servers have written a metadata snapshot") \
+                    "entries are deleted only after enough servers have written a metadata checkpoint") \
     X(ETCD_FULL, META_REMEDY_ETCD_FULL) \
     X(ETCD_NEARLY_FULL, "start etcd with " META_HISTORY_FLAG " and run etcdctl defrag --cluster, or raise etcd's " \
                         "--quota-backend-bytes") \

@@ -55,13 +55,20 @@ static bool is_in_snapshot(const struct meta_target *target)
     return target->at != NULL && dfs_entry_is_past(*target->at);
 }
 
+/* For those who cannot read the snapshots that keep it, a version has expired. */
+static bool exists_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version)
+{
+    return version->path != 0 &&
+           (!meta_version_is_retained(meta->ns, version) || meta_claims_may_read(meta, peer, version));
+}
+
 static enum dfs_status find_targets(struct dfs_meta *meta, struct meta_request *request)
 {
     const struct meta_intent *intent = &request->intent;
 
     if (has_file_id(&intent->target)) {
         request->version = meta_namespace_file(meta->ns, intent->target.file);
-        return request->version != NULL && request->version->path != 0 ? DFS_OK : DFS_NOT_FOUND;
+        return request->version != NULL && exists_for(meta, request->peer, request->version) ? DFS_OK : DFS_NOT_FOUND;
     }
     if (intent->target.file != NULL && intent->target.path == NULL)
         return DFS_NOT_FOUND;

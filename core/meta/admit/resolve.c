@@ -18,6 +18,8 @@ enum dfs_status meta_resolve(struct dfs_meta *meta, const struct meta_peer *peer
     const struct meta_folder *folder = meta_folders_find_entry(&meta->ns->folders, *at);
     const struct meta_version *version = folder != NULL ? NULL : meta_namespace_entry(meta->ns, *at);
 
+    if (version != NULL && meta_version_is_retained(meta->ns, version))
+        return DFS_NOT_FOUND;
     if (version != NULL && (!target->may_be_file || path->count > 0))
         return DFS_NOT_A_FOLDER;
     if (version != NULL) {

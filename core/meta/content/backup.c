@@ -152,9 +152,8 @@ void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
     if (dfs_id_is_zero(&backup->operation) || backup->pinned)
         return;
     if (status != DFS_OK) {
-        answer_status(
-            meta, &backup->begin, DFS_IO,
-            "backup failed: the metadata server cannot write a checkpoint (metadata snapshot); check its log");
+        answer_status(meta, &backup->begin, DFS_IO,
+                      "backup failed: the metadata server cannot write a metadata checkpoint; check its log");
         backup_end(meta);
         return;
     }
@@ -210,7 +209,7 @@ struct meta_result meta_on_backup(struct dfs_meta *meta, struct meta_request *re
         meta_epochs_judge(meta->epochs, ask->mark, ask->batch, meta->journal->synced) != META_EPOCHS_FOLLOWS)
         return meta_status(
             DFS_OLDER_JOURNAL,
-            "cannot send a metadata snapshot to this standby: the standby has changes that the leader's journal "
+            "cannot send a metadata checkpoint to this standby: the standby has changes that the leader's journal "
             "lacks");
     if (is_taken(meta, &ask->operation))
         return meta_status(DFS_UNAVAILABLE, "another backup is in progress; wait for it to finish");

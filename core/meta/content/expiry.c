@@ -177,14 +177,14 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
         if (due >= meta->clients->reported_at)
             return DFS_NEVER; /* a session may have opened it unreported; meta_sessions_step wakes the server */
         struct meta_version *version = meta_version_at(meta->ns, meta_namespace_due(meta->ns)->version);
-        const bool is_in_snapshot = meta_rows_pin(&meta->ns->rows, &version->file.id);
+        const bool is_open = is_pinned(meta, version);
 
-        if (!is_in_snapshot && !is_pinned(meta, version))
+        if (!is_open && !meta_rows_pin(&meta->ns->rows, &version->file.id))
             meta_version_expire(meta, version);
         else if (!meta_version_is_hidden(version))
             meta_version_purge(meta, version);
         else /* the removal of its last row makes it due again */
-            meta_namespace_due_set(meta->ns, version, is_in_snapshot ? DFS_NEVER : meta->now + PINNED_AGAIN_NS);
+            meta_namespace_due_set(meta->ns, version, is_open ? meta->now + PINNED_AGAIN_NS : DFS_NEVER);
     }
     return meta->now;
 }

@@ -53,7 +53,7 @@ static enum dfs_status on_header(struct meta_archive *archive)
     if (strcmp(archive->entry.name, META_RESTORED_NAME) != 0)
         return begin_file(archive);
     if (!archive->has_checkpoint || !archive->has_journal)
-        return invalid(archive, "the backup lacks the metadata snapshot (checkpoint-*) or the journal");
+        return invalid(archive, "the backup lacks the metadata checkpoint (checkpoint-*) or the journal");
     archive->is_complete = true;
     return DFS_OK;
 }

@@ -136,7 +136,7 @@ static void set_broken(struct meta_mirror *mirror, enum dfs_status status)
     if (!mirror->broken)
         dfs_trace_note(mirror->env, status,
                        "cannot write this server's local copy of the journal; check the disk. The server will try "
-                       "again after its next metadata snapshot");
+                       "again after its next metadata checkpoint");
     mirror->broken = true;
 }
 

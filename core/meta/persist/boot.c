@@ -629,7 +629,7 @@ static void boot_open(struct dfs_meta *meta)
 
     if (boot->checkpoints_count > 0 && boot->loaded == 0 && scan->expected == 1) {
         meta_fail(meta, DFS_IO,
-                  "all metadata snapshots are corrupt, and the older journal files that could replace them are gone; "
+                  "all metadata checkpoints are corrupt, and the older journal files that could replace them are gone; "
                   "restore a backup (dfs meta restore)");
         return;
     }
@@ -643,7 +643,7 @@ static void boot_open(struct dfs_meta *meta)
     }
     if (meta->restored && boot->loaded_segment != 0 && boot->segments_count == 0) {
         meta_fail(meta, DFS_IO,
-                  "the journal of changes since the last checkpoint (metadata snapshot) is missing; restore another "
+                  "the journal of changes since the last metadata checkpoint is missing; restore another "
                   "backup");
         return;
     }

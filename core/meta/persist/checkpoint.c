@@ -248,9 +248,8 @@ static void give_up(struct dfs_meta *meta, const char *why)
 {
     struct meta_checkpoint *checkpoint = meta->checkpoint;
 
-    dfs_trace_note(
-        &meta->env, DFS_IO,
-        "cannot write a checkpoint (metadata snapshot); check the disk. Changes are still recorded in the journal");
+    dfs_trace_note(&meta->env, DFS_IO,
+                   "cannot write a metadata checkpoint; check the disk. Changes are still recorded in the journal");
     answers_forget(checkpoint);
     enter(meta, CHECKPOINT_GIVING_UP, why);
     submit_temporary(meta, DFS_DISK_REMOVE);
@@ -317,7 +316,7 @@ void meta_checkpoint_step(struct dfs_meta *meta)
             checkpoint_begin(meta);
         } else if (meta->journal->coming.phase == META_SEGMENT_NONE) {
             dfs_trace_note(&meta->env, DFS_IO,
-                           "cannot create the next journal file, so the checkpoint (metadata snapshot) is postponed; "
+                           "cannot create the next journal file, so the metadata checkpoint is postponed; "
                            "check the disk");
             checkpoint_end(meta, DFS_IO, "disk");
         }

@@ -185,7 +185,7 @@ void meta_fetch_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
     case DFS_DISK_SYNC_DIR:
         if (fetch->peer != NULL) /* it may have gone since the last page */
             ask(meta, DFS_MSG_BACKUP_END, &(struct dfs_m_backup_end){.operation = fetch->operation});
-        meta_fail(meta, DFS_SUPERSEDED, "fetched a checkpoint (metadata snapshot) from the leader; resuming from it");
+        meta_fail(meta, DFS_SUPERSEDED, "fetched a metadata checkpoint from the leader; resuming from it");
         return;
     case DFS_DISK_FORGET:
     case DFS_DISK_READ:
@@ -239,7 +239,7 @@ void meta_fetch_on_message(struct dfs_meta *meta, const struct dfs_incoming *in)
     else if (in->number == DFS_MSG_BACKUP_DATA)
         on_data(meta, in->body);
     else if (in->number == DFS_MSG_STATUS && ((const struct dfs_m_status *)in->body)->status == DFS_OLDER_JOURNAL)
-        meta_fail(meta, DFS_OLDER_JOURNAL, "cannot use the leader's metadata snapshot: " META_REMEDY_OTHER_HISTORY);
+        meta_fail(meta, DFS_OLDER_JOURNAL, "cannot use the leader's metadata checkpoint: " META_REMEDY_OTHER_HISTORY);
     else
         again(meta); /* it does not lead, or another backup is being taken */
 }

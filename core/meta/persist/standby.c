@@ -373,7 +373,7 @@ static bool can_follow(struct dfs_meta *meta, const struct dfs_log_done *done)
     }
     if (done->first > standby->next) {
         say(meta, DFS_NOT_FOUND,
-            "the journal entries that this server needs were already deleted; fetching a metadata snapshot from the "
+            "the journal entries that this server needs were already deleted; fetching a metadata checkpoint from the "
             "leader");
         meta_fetch_want(meta);
         return false;

@@ -120,7 +120,7 @@ void meta_snapshots_start(struct dfs_meta *meta)
 static dfs_time_ns expire(struct dfs_meta *meta)
 {
     for (uint32_t i = 0; i < meta->config.bounds.uploads_ended; i++) {
-        const struct meta_snapshot *snapshot = meta_snapshots_due(&meta->ns->snapshots);
+        const struct meta_snapshot *snapshot = meta->ns->snapshots.due;
         const uint64_t served_ms = meta_served_ms(meta);
 
         if (snapshot == NULL)
@@ -160,7 +160,7 @@ static dfs_time_ns sweep(struct dfs_meta *meta)
 
 dfs_time_ns meta_snapshots_step(struct dfs_meta *meta)
 {
-    if (meta->ns->snapshots.by_tick.count == 0 && meta->taking->passes == 0)
+    if (meta->ns->snapshots.due == NULL && meta->taking->passes == 0)
         return DFS_NEVER;
     if (meta_no_changes_now(meta) != NULL || meta_journal_is_busy(meta->journal))
         return DFS_NEVER; /* the event that ends this wakes the server */

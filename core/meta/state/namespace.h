@@ -255,7 +255,7 @@ static inline uint64_t meta_version_removed_ms(const struct meta_namespace *ns, 
     return version->trash == 0 ? 0 : meta_trash_at(ns, version->trash)->removed_ms;
 }
 
-/* Whether it is hidden and never due, because rows name it. */
+/* Whether it would have expired, but rows name it. Only snapshots lead to it then, not its entry or its path. */
 static inline bool meta_version_is_retained(const struct meta_namespace *ns, const struct meta_version *version)
 {
     return version->trash != 0 && meta_version_is_hidden(version) &&

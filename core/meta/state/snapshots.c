@@ -90,6 +90,14 @@ static uint32_t *counter_of(struct meta_snapshots *snapshots, const struct meta_
     return snapshot->is_protected ? &snapshots->protected_count : &snapshot->account->snapshots;
 }
 
+static void note_due(struct meta_snapshots *snapshots)
+{
+    struct dfs_avl_node *node = dfs_avl_first(&snapshots->by_due);
+    struct meta_snapshot *first = SNAPSHOT_OF(node, by_due);
+
+    snapshots->due = first != NULL && first->due_ms != META_FOREVER ? first : NULL;
+}
+
 void meta_snapshots_add(struct meta_snapshots *snapshots, const struct meta_snapshot *snapshot)
 {
     struct meta_snapshot *copy = dfs_alloc(sizeof *copy);
@@ -102,6 +110,7 @@ void meta_snapshots_add(struct meta_snapshots *snapshots, const struct meta_snap
     (void)dfs_avl_insert(&snapshots->by_name, &copy->by_name);
     (void)dfs_avl_insert(&snapshots->by_due, &copy->by_due);
     ++*counter_of(snapshots, copy);
+    note_due(snapshots);
 }
 
 void meta_snapshots_remove(struct meta_snapshots *snapshots, struct meta_snapshot *snapshot)
@@ -112,6 +121,7 @@ void meta_snapshots_remove(struct meta_snapshots *snapshots, struct meta_snapsho
     dfs_avl_remove(&snapshots->by_due, &snapshot->by_due);
     --*counter_of(snapshots, snapshot);
     dfs_free(snapshot);
+    note_due(snapshots);
 }
 
 struct meta_snapshot *meta_snapshots_from(const struct meta_snapshots *snapshots, uint64_t tick)
@@ -179,14 +189,6 @@ struct meta_snapshot *meta_snapshots_newest(const struct meta_snapshots *snapsho
     while (node != NULL && node->right != NULL)
         node = node->right;
     return SNAPSHOT_OF(node, by_tick);
-}
-
-struct meta_snapshot *meta_snapshots_due(const struct meta_snapshots *snapshots)
-{
-    struct dfs_avl_node *node = dfs_avl_first(&snapshots->by_due);
-    struct meta_snapshot *snapshot = SNAPSHOT_OF(node, by_due);
-
-    return snapshot != NULL && snapshot->due_ms != META_FOREVER ? snapshot : NULL;
 }
 
 uint32_t meta_snapshots_count_protected(const struct meta_snapshots *snapshots, uint64_t folder)

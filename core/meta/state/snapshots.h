@@ -51,6 +51,7 @@ struct meta_snapshots {
     struct dfs_avl by_name;   /* within a directory */
     struct dfs_avl by_due;
     struct dfs_avl schedules;
+    struct meta_snapshot *due; /* the one that expires first; NULL: none ever does */
     uint32_t protected_count;
     uint64_t schedule_changes; /* counts them */
 };
@@ -80,8 +81,6 @@ struct meta_snapshot *meta_snapshots_named(const struct meta_snapshots *snapshot
 struct meta_snapshot *meta_snapshots_after(const struct meta_snapshots *snapshots, struct meta_slot slot,
                                            bool or_equal);
 struct meta_snapshot *meta_snapshots_newest(const struct meta_snapshots *snapshots);
-/* The one that expires first. */
-struct meta_snapshot *meta_snapshots_due(const struct meta_snapshots *snapshots);
 
 /* O(snapshots of the directory). */
 uint32_t meta_snapshots_count_protected(const struct meta_snapshots *snapshots, uint64_t folder);

@@ -15,13 +15,28 @@ static bool begin_record(struct dfs_meta *meta, uint32_t *budget)
     return true;
 }
 
+static bool has_snapshots(const struct meta_namespace *ns, meta_folder_no folder)
+{
+    return meta_snapshots_of_folder(&ns->snapshots, meta_folder_at(&ns->folders, folder)->number, 0) != NULL;
+}
+
+/* A quick test for what is outside all snapshots, once its parent was saved. */
+static bool may_be_needed(const struct meta_namespace *ns, const struct meta_path *path)
+{
+    if (path == NULL)
+        return has_snapshots(ns, META_ROOT);
+    return meta_rows_of_folder(&ns->rows, meta_folder_at(&ns->folders, path->folder)->number, 0) != NULL ||
+           (path->is_folder && has_snapshots(ns, path->current));
+}
+
 /* NULL is the root. */
 static bool save_name(struct dfs_meta *meta, const struct meta_path *path, uint32_t *budget)
 {
     struct dfs_w_property properties[DFS_PROPERTIES_MAX];
     struct meta_past past;
 
-    if (!meta_past_live(meta->ns, path, &past) || !meta_past_is_needed(meta->ns, &past))
+    if (!may_be_needed(meta->ns, path) || !meta_past_live(meta->ns, path, &past) ||
+        !meta_past_is_needed(meta->ns, &past))
         return true;
     if (!begin_record(meta, budget))
         return false;
@@ -92,7 +107,8 @@ bool meta_save(struct dfs_meta *meta, struct dfs_text path, uint32_t *budget)
     const struct meta_path *own = meta_namespace_path(ns, path.at, path.count);
     const struct meta_version *file = own != NULL ? meta_path_current(ns, own) : NULL;
 
-    if (folder != NULL && folder->path != 0 && !save_name(meta, meta_path_at(&ns->paths, folder->path), budget))
+    if (folder != NULL && folder->path != 0 && meta_folder_is_shown(folder) &&
+        !save_name(meta, meta_path_at(&ns->paths, folder->path), budget))
         return false;
     for (const struct meta_version *named = file; named != NULL;
          named = meta_namespace_alias(ns, file->entry, named == file ? NULL : named)) {

@@ -85,6 +85,8 @@ uint32_t meta_claims_clones(const struct dfs_meta *meta, const struct meta_peer 
 const struct meta_path *meta_claims_name(const struct dfs_meta *meta, const struct meta_peer *peer, const char *modes,
                                          const struct meta_version *version)
 {
+    if (meta_version_is_retained(meta->ns, version))
+        return NULL;
     const struct meta_path *name = present_name(meta, peer, modes, version);
     const struct meta_version *clones[META_CLONES_FOUND_MAX];
 

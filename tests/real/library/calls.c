@@ -433,6 +433,31 @@ static void copy_files(const char *folder)
     GOOD(dfs_remove(dfs, b, 0, &fault));
 }
 
+static void use_snapshots(const char *folder)
+{
+    char top[100], live[120], old[140], bytes[4];
+    struct dfs_fault fault;
+    struct dfs_file *file;
+    size_t count;
+
+    snprintf(top, sizeof top, "%s/kept", folder);
+    snprintf(live, sizeof live, "%s/a", top);
+    snprintf(old, sizeof old, "%s/.snapshots/s/a", top);
+    GOOD(dfs_put_buffer(dfs, "old", 3, live, NULL, NULL, &fault));
+    CHECK(dfs_create_snapshot(dfs, top, "s", 0, 2, NULL) == DFS_BAD_USAGE);
+    GOOD(dfs_create_snapshot(dfs, top, "s", 0, DFS_SNAPSHOT_PROTECT, &fault));
+    CHECK(dfs_create_snapshot(dfs, top, "s", 0, 0, NULL) == DFS_EXISTS);
+    GOOD(dfs_remove(dfs, live, 0, &fault));
+    CHECK(dfs_open(dfs, old, DFS_OPEN_WRITE, 0, &file, NULL) == DFS_READ_ONLY);
+    GOOD(dfs_open(dfs, old, DFS_OPEN_READ, 0, &file, &fault));
+    GOOD(dfs_read_at(file, 0, bytes, sizeof bytes, &count, &fault));
+    CHECK(count == 3 && memcmp(bytes, "old", 3) == 0);
+    GOOD(dfs_close(file, &fault));
+    GOOD(dfs_delete_snapshot(dfs, top, "s", &fault));
+    CHECK(dfs_delete_snapshot(dfs, top, "s", NULL) == DFS_NOT_FOUND);
+    GOOD(dfs_remove_folder(dfs, top, &fault));
+}
+
 static void use_hard_links(const char *folder)
 {
     const struct dfs_attributes early = {.size = sizeof early, .sets = DFS_SETS_MODIFIED, .modified_ns = (uint64_t)-5};
@@ -552,6 +577,7 @@ static void *use_all(void *ctx)
     use_replication(folder);
     use_hard_links(folder);
     copy_files(folder);
+    use_snapshots(folder);
     use_xattrs(folder);
     use_holes(folder, bytes);
     free(bytes);

@@ -1,9 +1,9 @@
 /* The limits of snapshots in docs/reference/limits.md, and requests that meet the other limits within a snapshot. */
-#include "tests/support/sessions_test.h"
-
 #include "core/meta/admin/checks.h"
 #include "core/meta/snapshots/take.h"
 #include "core/wire/snapshot.h"
+#include "tests/support/sessions_test.h"
+
 #include "tests/support/limits_test.h"
 
 static struct fake_mount admin;
@@ -165,6 +165,31 @@ static void the_deepest_path_is_read_after_its_removal(void **state)
     assert_status(r.status, DFS_TOO_LARGE);
 }
 
+/* Entries are easy to guess, and the version still lies in the trash of the directory that was moved. */
+static void a_purged_file_is_readable_only_through_its_snapshot(void **state)
+{
+    struct fake_mount outsider = {.rig = &r, .client = 5, .scope = "rw:/public"};
+    const struct dfs_m_get_open by_id = {.is_extended = true, .file = first};
+
+    (void)state;
+    assert_ok(snapshot(&one, "", "s", false));
+    assert_ok(crig_remove(&r, ann, "dir/file", 0));
+    (void)crig_ask(&r, ann, DFS_MSG_PURGE,
+                   &(struct dfs_m_purge){.operation = crig_operation(&r), .path = dfs_text_of("dir/file")});
+    assert_ok(mount_close_session(&one, one.session));
+    assert_ok(mount_close_session(&two, two.session));
+    assert_ok(mount_close_session(&admin, admin.session));
+    assert_ok(crig_rename(&r, ann, "dir", "public"));
+    nrig_live(&r.n, DFS_SECONDS);
+    mount_connect(&outsider);
+    (void)mount_look(&outsider, entry, "");
+    assert_status(r.status, DFS_NOT_FOUND);
+    (void)crig_ask(&r, outsider.conn, DFS_MSG_GET_OPEN, &by_id);
+    assert_status(r.status, DFS_NOT_FOUND);
+    (void)crig_ask(&r, one.conn, DFS_MSG_GET_OPEN, &by_id);
+    assert_ok(r.status);
+}
+
 static void a_numbered_name_ends_between_characters(void **state)
 {
     char name[DFS_SNAPSHOT_NAME_BYTES_MAX + 1] = "";
@@ -189,6 +214,7 @@ int main(void)
         snapshot_test(a_full_directory_fails_its_schedule_visibly),
         snapshot_test(a_file_with_the_most_links_is_saved_under_each_name),
         snapshot_test(the_deepest_path_is_read_after_its_removal),
+        snapshot_test(a_purged_file_is_readable_only_through_its_snapshot),
         cmocka_unit_test(a_numbered_name_ends_between_characters),
     };
 

@@ -36,7 +36,7 @@ static void begin(void)
     restart(false);
     nrig_live(&r.n, 2 * DFS_LEASE_NS); /* a new leader waits for the leases of its predecessor */
     two = mount_start(&r, 4, "rwa:/");
-    (void)crig_ask(&r, two.conn, DFS_MSG_FEATURES, &(struct dfs_m_features){.enable = DFS_FEATURE_EXTENTS});
+    (void)crig_ask(&r, two.conn, DFS_MSG_FEATURES, &(struct dfs_m_features){.enable = DFS_FEATURES_DEFAULT});
     assert_ok(r.status);
     assert_ok(crig_put(&r, ann, "other/file", MOUNT_BLOCK_BYTES));
     assert_ok(crig_put(&r, ann, "other/file", MOUNT_BLOCK_BYTES)); /* for the trash */
@@ -173,6 +173,13 @@ static void complete(uint32_t number, union dfs_any_message *body)
         body->set_quota.path = dfs_text_of("other");
         body->set_quota.sets_files = 1;
         body->set_quota.files_max = 9;
+        break;
+    case DFS_MSG_SET_SNAPSHOT:
+        body->set_snapshot.path = body->set_snapshot.name = dfs_text_of("other");
+        break;
+    case DFS_MSG_SET_SCHEDULE:
+        body->set_schedule.path = body->set_schedule.name = dfs_text_of("other");
+        body->set_schedule.every_ms = body->set_schedule.keep_ms = DFS_KEEP_MS_MAX;
         break;
     case DFS_MSG_SET_SETTING:
         body->set_setting.name = dfs_text_of("trash_keep");
