@@ -450,7 +450,7 @@ static void use_snapshots(const char *folder)
     GOOD(dfs_remove(dfs, live, 0, &fault));
     CHECK(dfs_open(dfs, old, DFS_OPEN_WRITE, 0, &file, NULL) == DFS_READ_ONLY);
     GOOD(dfs_open(dfs, old, DFS_OPEN_READ, 0, &file, &fault));
-    GOOD(dfs_read_at(file, 0, bytes, sizeof bytes, &count, &fault));
+    GOOD(dfs_read_at(file, bytes, sizeof bytes, 0, &count, &fault));
     CHECK(count == 3 && memcmp(bytes, "old", 3) == 0);
     GOOD(dfs_close(file, &fault));
     GOOD(dfs_delete_snapshot(dfs, top, "s", &fault));
