@@ -32,6 +32,7 @@ extern const struct sim_checker sim_checker_limits;
 extern const struct sim_checker sim_checker_zones;
 extern const struct sim_checker sim_checker_tree;
 extern const struct sim_checker sim_checker_references;
+extern const struct sim_checker sim_checker_snapshots;
 extern const struct sim_checker sim_checker_close_to_open;
 extern const struct sim_checker sim_checker_close_told;
 extern const struct sim_checker sim_checker_append_once;

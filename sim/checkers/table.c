@@ -19,6 +19,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_zones,
     &sim_checker_tree,
     &sim_checker_references,
+    &sim_checker_snapshots,
     &sim_checker_close_to_open,
     &sim_checker_close_told,
     &sim_checker_append_once,

@@ -506,6 +506,14 @@ bool sim_ledger_has_stored(const struct sim_ledger *ledger, const struct dfs_id 
     return about != NULL && *(const uint32_t *)sim_about_part(about, ledger->part) != 0;
 }
 
+uint64_t sim_ledger_key_of(const struct sim_ledger *ledger, const struct dfs_id *file)
+{
+    struct sim_about *about = sim_files_find(&ledger->files, file);
+    const uint32_t put = about == NULL ? 0 : *(const uint32_t *)sim_about_part(about, ledger->part);
+
+    return put == 0 || append_of(ledger, put) != NULL ? 0 : put_at(ledger, put)->key;
+}
+
 bool sim_ledger_has_changed(const struct sim_ledger *ledger, const char *name)
 {
     for (size_t count = strlen(name); count > 0; count--) {

@@ -215,6 +215,9 @@ void sim_ledger_stands(struct sim_ledger *ledger, const char *path, uint64_t ver
 /* Has a PUT or APPEND of the workload stored this file? Programs store files too. */
 bool sim_ledger_has_stored(const struct sim_ledger *ledger, const struct dfs_id *file);
 
+/* The key of that file's content. 0: it is not known, or the file consists of several contents. */
+uint64_t sim_ledger_key_of(const struct sim_ledger *ledger, const struct dfs_id *file);
+
 /* Has an operation that is no program asked for a change of this path, or of a folder around it? */
 bool sim_ledger_has_changed(const struct sim_ledger *ledger, const char *name);
 

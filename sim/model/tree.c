@@ -405,8 +405,13 @@ static void rename_to(struct sim_tree *tree, struct sim_tree_names *names, const
     place_at(tree, place, &spot);
 }
 
+static bool must_stay(const struct sim_tree *tree, uint32_t folder, enum dfs_status told)
+{
+    return !is_empty(tree, folder) || (tree->nodes[folder].may_have_snapshots && told == DFS_NOT_EMPTY);
+}
+
 static enum dfs_status rename_any(struct sim_tree *tree, struct sim_tree_names *names,
-                                  const struct sim_tree_request *request, uint32_t *ret_place)
+                                  const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place)
 {
     const uint32_t place = sim_tree_find_for(tree, names, request, request->kind);
     const bool is_folder = place != SIM_TREE_NONE && tree->nodes[place].kind == DFS_KIND_FOLDER;
@@ -434,7 +439,7 @@ static enum dfs_status rename_any(struct sim_tree *tree, struct sim_tree_names *
             return is_there_folder ? DFS_IS_A_FOLDER : DFS_NOT_A_FOLDER;
         if (tree->nodes[place].holders != 0 && tree->nodes[there].holders == 0)
             return DFS_PRECONDITION_FAILED;
-        if (is_there_folder && !is_empty(tree, there))
+        if (is_there_folder && must_stay(tree, there, told))
             return DFS_NOT_EMPTY;
     }
     rename_to(tree, names, request, place, there);
@@ -547,7 +552,7 @@ static enum dfs_status unlink_any(struct sim_tree *tree, struct sim_tree_names *
         return DFS_NOT_FOUND;
     if (place == SIM_TREE_NONE)
         return tree->nodes[any].kind == DFS_KIND_FOLDER ? DFS_IS_A_FOLDER : DFS_NOT_A_FOLDER;
-    if (tree->nodes[place].kind == DFS_KIND_FOLDER && (place == SIM_TREE_ROOT || !is_empty(tree, place)))
+    if (tree->nodes[place].kind == DFS_KIND_FOLDER && (place == SIM_TREE_ROOT || must_stay(tree, place, told)))
         return DFS_NOT_EMPTY;
     if (tree->nodes[place].kind != DFS_KIND_FOLDER && is_other_version(&tree->nodes[place], request, told))
         return DFS_PRECONDITION_FAILED;
@@ -653,6 +658,20 @@ static enum dfs_status commit(struct sim_tree *tree, struct sim_tree_names *name
     return DFS_OK;
 }
 
+static enum dfs_status snapshot(struct sim_tree *tree, struct sim_tree_names *names,
+                                const struct sim_tree_request *request)
+{
+    const uint32_t place = sim_tree_find(tree, names, request->path, DFS_KIND_ANY);
+
+    if (place == SIM_TREE_NONE)
+        return DFS_NOT_FOUND;
+    if (tree->nodes[place].kind != DFS_KIND_FOLDER)
+        return DFS_NOT_A_FOLDER;
+    tree->nodes[place].made = true;
+    tree->nodes[place].may_have_snapshots = place != SIM_TREE_ROOT;
+    return DFS_OK;
+}
+
 static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *names,
                               const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place)
 {
@@ -670,6 +689,8 @@ static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *name
     case SIM_TREE_LEAVE:
         sim_tree_leave(tree, names, request);
         return DFS_OK;
+    case SIM_TREE_SNAPSHOT:
+        return snapshot(tree, names, request);
     case SIM_TREE_MAKE:
         return make(tree, names, request, ret_place);
     case SIM_TREE_LINK:
@@ -680,7 +701,7 @@ static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *name
     case SIM_TREE_SET_XATTR:
         return set(tree, names, request, told, ret_place);
     case SIM_TREE_RENAME:
-        return rename_any(tree, names, request, ret_place);
+        return rename_any(tree, names, request, told, ret_place);
     case SIM_TREE_UNLINK:
     case SIM_TREE_REMOVE:
         return unlink_any(tree, names, request, told);
@@ -737,7 +758,8 @@ static bool is_within(const struct sim_tree *a, const struct sim_tree *b)
             if (!is_like)
                 break;
             other = &b->nodes[place_in_b[i]];
-            is_like = node->kind == other->kind && node->made == other->made && node->entry == other->entry &&
+            is_like = node->kind == other->kind && node->made == other->made &&
+                      node->may_have_snapshots == other->may_have_snapshots && node->entry == other->entry &&
                       node->holders == other->holders && node->version == other->version &&
                       dfs_id_equal(&node->file, &other->file) && has_attributes_of(node, other) &&
                       node->alias == other->alias && sim_tree_other_names(a, node) == sim_tree_other_names(b, other);

@@ -36,7 +36,8 @@ struct sim_tree_node {
     uint32_t folder; /* the place of the folder in which it lies */
     const char *name;
     enum dfs_kind kind;
-    bool made; /* a folder */
+    bool made;               /* a folder */
+    bool may_have_snapshots; /* or a schedule; the checker `snapshots` knows when they go */
     /* A folder that is not shown any more. If removed versions have kept it, it is the same folder when something lies in it
      * again. */
     bool is_gone;
@@ -82,6 +83,7 @@ enum sim_tree_verb {
     SIM_TREE_CREATE,    /* a mount reserves a name, or opens what is there */
     SIM_TREE_EDIT,      /* an upload becomes the newest version of the entry `at` */
     SIM_TREE_LEAVE,     /* a holder leaves the reservation at `path`, or all of them if that is empty; never answered */
+    SIM_TREE_SNAPSHOT,  /* a directory gets a snapshot or a schedule */
     /* questions */
     SIM_TREE_OPEN, /* an upload begins */
     SIM_TREE_LOOK,

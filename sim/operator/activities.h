@@ -38,4 +38,12 @@ struct sim_succession *sim_succession_new(struct sim_run *run);
 /* Both servers are managed, so an acknowledged change holds for every login. false for NULL. */
 bool sim_succession_is_enforced(const struct sim_succession *succession);
 
+/* snapshots.c: works with snapshots while the workload runs. Adds its listener. */
+struct sim_snapshotter *sim_snapshotter_new(struct sim_run *run);
+void sim_snapshotter_free(struct sim_snapshotter *self); /* may be NULL */
+/* For the final steps, if the scenario has snapshots. Before some steps, the first replaces one of a few snapshots of
+ * the directory. No model learns of them, because they must not affect the live tree. The second deletes them. */
+void sim_snapshots_rotate(struct sim_console *console, const char *path, uint32_t step);
+void sim_snapshots_clear(struct sim_console *console, const char *path);
+
 #endif

@@ -448,6 +448,7 @@ void sim_commands_check(struct sim_console *console, uint32_t count)
         struct file *file = &model.files[draw(&model, PATHS)];
 
         sim_console_subject(console, "command %u", i + 1);
+        sim_snapshots_rotate(console, "", i);
         if (model.has_trash && draw(&model, 4) == 0)
             of_trash[draw(&model, sizeof of_trash / sizeof of_trash[0])](&model, file);
         else
@@ -457,5 +458,6 @@ void sim_commands_check(struct sim_console *console, uint32_t count)
         dfs_free(model.files[i].versions);
     if (console->mismatch[0] == '\0')
         sim_sparse_check(console, model.has_trash);
+    sim_snapshots_clear(console, "");
     sim_console_report(console, "commands");
 }

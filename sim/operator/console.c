@@ -1,5 +1,6 @@
 #include "sim/operator/console.h"
 
+#include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "core/wire/value.h"
 #include "sim/model/content.h"
@@ -79,6 +80,7 @@ static void on_push(void *ctx, uint64_t sink, uint64_t offset, struct dfs_buf *b
 
     console->file.is_unordered |= offset != console->file.written_bytes;
     console->file.written_bytes += length;
+    console->file.crc32c = dfs_crc32c(console->file.crc32c, buf->bytes + buf_offset, length);
     console->simulated->push(ctx, sink, offset, buf, buf_offset, length, token);
 }
 

@@ -15,7 +15,8 @@ struct sim_console_file {
     bool was_read;
     bool is_unordered;
     uint64_t written_bytes;
-    bool is_wrong; /* a GET wrote other bytes */
+    uint32_t crc32c; /* of the written bytes, in the order of the writes */
+    bool is_wrong;   /* a GET wrote other bytes */
     bool is_committed;
 };
 

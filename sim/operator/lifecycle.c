@@ -208,6 +208,7 @@ static void step(struct sim_lifecycle *life)
         total += life->has_acls || !kinds[i].needs_acls ? kinds[i].weight : 0; /* those come last */
     for (uint32_t drawn = life_draw(life, total); drawn >= kinds[kind].weight; kind++)
         drawn -= kinds[kind].weight;
+    sim_snapshots_rotate(life->owner, LIFE_TOP, life->step);
     life_make_room(life);
     if (life_draw(life, FAULT_ONE_IN) == 0)
         life_fault_arm(life);
@@ -250,6 +251,7 @@ void sim_lifecycle_run(struct sim_lifecycle *life, struct sim_console *owner, ui
         life->has_acls = true;
         run_phase(life, acl_steps);
     }
+    sim_snapshots_clear(owner, LIFE_TOP);
     life_settings_restore(life);
     sim_console_report(owner, "lifecycle");
 }

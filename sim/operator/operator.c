@@ -17,6 +17,7 @@ struct sim_operator {
     struct sim_succession *succession;
     struct sim_quota_race *race;
     struct sim_lifecycle *lifecycle;
+    struct sim_snapshotter *snapshotter;
     struct sim_node joiner;
     bool has_finished;
 };
@@ -79,6 +80,8 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
         admin->accounts = sim_accounts_new(run, admin->succession);
     if (words->lifecycle + words->lifecycle_acls > 0)
         admin->lifecycle = sim_lifecycle_new(run);
+    if (words->snapshots_ns > 0)
+        admin->snapshotter = sim_snapshotter_new(run);
     return admin;
 }
 
@@ -89,6 +92,7 @@ void sim_operator_free(struct sim_operator *admin)
     dfs_free(admin->succession);
     sim_quota_race_free(admin->race);
     sim_lifecycle_free(admin->lifecycle);
+    sim_snapshotter_free(admin->snapshotter);
     sim_console_close(&admin->console);
     dfs_free(admin);
 }

@@ -75,7 +75,9 @@ struct sim_version {
     bool uncertain;
     uint64_t number; /* the version number; 0: not known yet */
     struct sim_block *block_own;
-    dfs_time_ns removed_at; /* in the world's time, if `removed` */
+    dfs_time_ns removed_at;  /* in the world's time, if `removed` */
+    uint32_t snapshots;      /* its names in all snapshots */
+    dfs_time_ns unpinned_at; /* when one of those last went, in the world's time; 0: never */
     struct dfs_id file;
     const char *path;       /* its last known path; "": not known yet */
     struct sim_stay *stays; /* from which paths it was moved, the newest first */
@@ -122,6 +124,9 @@ const struct sim_version *sim_copies_version_next(const struct sim_copies *copie
 
 /* The version of this file; NULL: none was seen. */
 const struct sim_version *sim_copies_version_of(const struct sim_copies *copies, const struct dfs_id *file);
+
+/* A snapshot gains or loses a name of this version, if that is known. */
+void sim_copies_pin(struct sim_run *run, const struct dfs_id *file, bool pins);
 
 /* How many replicas the block needs: the setting `replication` at the time of its upload. After an operator's change
  * of replication it is the leader's figure, which the checker `copies` judges, but no less than sim_copies_least. */
@@ -190,7 +195,7 @@ bool sim_copies_is_replaced(struct sim_run *run, const struct sim_disk *disk, co
 bool sim_copies_is_purged(const struct sim_copies *copies, const struct sim_version *version);
 
 /* Whether the copies of this version must be kept now. That is so if it was certainly committed, and was not removed or
- * is still in the trash. */
+ * is still in the trash, or if a snapshot has it. */
 bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *version);
 
 /* Whether faults have destroyed a copy that would otherwise be good: it rotted, its disk was taken away, or its host

@@ -81,6 +81,8 @@ bool sim_copies_are_kept(const struct sim_run *run, const struct sim_version *ve
     const dfs_duration_ns keep = sim_setting_range(run->cluster, DFS_SETTING_AT_trash_keep, version->removed_at).min;
     const dfs_duration_ns slack = run->cluster->log != NULL ? TRASH_SLACK_SHARED_NS : TRASH_SLACK_NS;
 
+    if (version->snapshots > 0)
+        return true;
     if (!version->committed || version->uncertain || sim_copies_is_purged(run->copies, version))
         return false;
     if (version->removed && version->is_hidden && !version->is_seen)

@@ -118,6 +118,16 @@ const struct sim_version *sim_copies_version_of(const struct sim_copies *copies,
     return about != NULL && about->is_heard_of ? &about->version : NULL;
 }
 
+void sim_copies_pin(struct sim_run *run, const struct dfs_id *file, bool pins)
+{
+    struct sim_copies_about *about = about_find(run->copies, file);
+
+    if (about == NULL || (!pins && about->version.snapshots == 0))
+        return;
+    about->version.snapshots += pins ? 1 : UINT32_MAX;
+    about->version.unpinned_at = pins ? about->version.unpinned_at : sim_world_now(run->world);
+}
+
 const struct sim_version *sim_copies_version_next(const struct sim_copies *copies, const struct sim_version *after)
 {
     const struct dfs_list *next = after == NULL ? copies->versions.next : after->of_all.next;

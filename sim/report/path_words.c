@@ -244,7 +244,7 @@ static const struct machine_words machines[] = {
     {"checkpoint",
      "core/meta/persist/checkpoint.c",
      "inside",
-     {{"IDLE", "The metadata server is not writing a checkpoint (metadata snapshot)."},
+     {{"IDLE", "The metadata server is not writing a metadata checkpoint."},
       {"ROTATING", "The metadata server starts a new journal file before it writes the checkpoint."},
       {"CREATING", "The checkpoint file is created."},
       {"WALKING", "The full state is written to the checkpoint file."},

@@ -35,7 +35,7 @@
     X(TRIMMED, "trimmed", "A surplus replica is deleted.") \
     X(SCRUB_DONE, "scrub_done", "A data server completes a scrub of all its blocks.") \
     X(TOKEN_REFUSED, "token_refused", "A server rejects a client's token.") \
-    X(CHECKPOINT, "checkpoint", "The metadata server has written a checkpoint (metadata snapshot).") \
+    X(CHECKPOINT, "checkpoint", "The metadata server has written a metadata checkpoint.") \
     X(MESSAGE, "message", "A message is sent; filter with `from`, `to` and `message`.") \
     X(DISK_OPERATION, "disk_operation", "A host performs a disk operation; filter with `operation`.") \
     X(JOURNAL_OPERATION, "journal_operation", \

@@ -111,6 +111,14 @@ static const struct dfs_conf_key operator_rows[] = {
      .offset = offsetof(struct sim_operator_words, features_ns),
      .min = SIM_MS,
      .help = "The simulated operator enables all features at this time."},
+    {.name = "snapshots",
+     .type = DFS_KEY_DURATION,
+     .offset = offsetof(struct sim_operator_words, snapshots_ns),
+     .min = SIM_MS,
+     .max = 1000 * SIM_MS,
+     .help =
+         "The simulated operator creates, schedules, reads or deletes a snapshot at this average interval. After "
+         "the workload, the operator deletes all snapshots, and takes others during \"commands\" and \"lifecycle\"."},
     {.name = "commands",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_operator_words, commands),

@@ -262,6 +262,7 @@ struct sim_cluster_words {
     X(zones) \
     X(tree) \
     X(references) \
+    X(snapshots) \
     X(close_to_open) \
     X(close_told) \
     X(append_once) \
@@ -303,6 +304,7 @@ struct sim_operator_words {
     int64_t status_ns;
     int64_t accounts_ns;
     int64_t features_ns;
+    int64_t snapshots_ns;
     int64_t commands;
     int64_t quotas;
     int64_t lifecycle;

@@ -1,6 +1,8 @@
 /* The backups are taken while mounts write more than their caches hold, so some contain unfinished writes. */
 #include "sim/swarm/swarm_backups.h"
 
+#include "sim/swarm/swarm_features.h"
+
 #define BACKUPS_PERCENT 4
 #define NEWEST_FIRST_PERCENT 20 /* of those */
 #define BACKUPS 3
@@ -58,6 +60,7 @@ bool sim_swarm_backups(struct swarm *swarm)
     scenario->settle_ns = SLOW_SETTLE_NS;
     add_writers(swarm);
     add_restores(swarm);
+    sim_swarm_snapshots(swarm);
     struct sim_expect *lost = sim_scenario_expect(scenario);
 
     lost->kind = SIM_EXPECT_LOST;

@@ -4,6 +4,7 @@
 
 #define NEW_CLUSTER_PERCENT 70
 #define ENABLED_LATER_PERCENT 60 /* of the others */
+#define SNAPSHOTS_PERCENT 50     /* of the seeds with features */
 #define SPARSE_PERCENT 35
 #define LINKS_PERCENT 70 /* of the seeds with directories or mounts */
 
@@ -38,6 +39,12 @@ static void add_sparse_mix(struct swarm *swarm)
     mix->weights[SIM_OP_GET] = mix->weights[SIM_OP_RANGE_GET] = 1;
 }
 
+void sim_swarm_snapshots(struct swarm *swarm)
+{
+    if (chance(swarm, DRAW_SNAPSHOTS, 0, SNAPSHOTS_PERCENT))
+        swarm->scenario->admin.snapshots_ns = MS(10) * between(swarm, DRAW_SNAPSHOTS, 1, 3, 20);
+}
+
 void sim_swarm_features(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
@@ -61,6 +68,8 @@ void sim_swarm_features(struct swarm *swarm)
         return;
     if (!cluster->features)
         scenario->admin.features_ns = upgraded_ns(scenario) + MS(100) * between(swarm, DRAW_FEATURES, 2, 1, 80);
+
+    sim_swarm_snapshots(swarm);
 
     /* Small files then have deep trees, and are compacted. */
     if (chance(swarm, DRAW_FEATURES, 3, 70))

@@ -7,4 +7,7 @@
 /* The workload and the releases of the hosts must be known. */
 void sim_swarm_features(struct swarm *swarm);
 
+/* For a cluster that has or gets the features. */
+void sim_swarm_snapshots(struct swarm *swarm);
+
 #endif

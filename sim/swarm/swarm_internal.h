@@ -49,7 +49,8 @@ enum draw {
     DRAW_STORM,
     DRAW_FEATURES,
     DRAW_BACKUPS,
-    DRAW_PARTIAL
+    DRAW_PARTIAL,
+    DRAW_SNAPSHOTS
 };
 
 /* Faults beside the main crash. */

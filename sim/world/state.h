@@ -21,6 +21,7 @@ struct sim_operator;
 struct sim_nemesis;
 struct sim_expects;
 struct sim_copies;
+struct sim_snapshots;
 struct sim_coverage;
 struct sim_listeners;
 struct sim_console;
@@ -112,7 +113,8 @@ struct sim_run {
     struct sim_nemesis *nemesis;
     struct sim_expects *expects;
     struct sim_copies *copies;
-    struct sim_coverage *coverage; /* NULL: not wanted */
+    struct sim_snapshots *snapshots; /* NULL: the checker `snapshots`, which owns them, is off */
+    struct sim_coverage *coverage;   /* NULL: not wanted */
     struct sim_listeners *listeners;
     struct sim_fsck *fsck;       /* while the audit runs fsck; otherwise NULL */
     struct sim_console *auditor; /* the client of the audit's last pass; NULL: none */

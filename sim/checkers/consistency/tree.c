@@ -16,6 +16,7 @@
 #include "sim/checkers/consistency/tree_watch.h"
 #include "sim/model/trees.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/replicas/snapshots.h"
 #include "sim/world/exemptions.h"
 
 #include <string.h>
@@ -500,6 +501,24 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
     }
 }
 
+/* A snapshot or a schedule makes its directory explicit. */
+static void on_snapshot(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    struct state *state = arg;
+    const bool is_judged = state->is_on && seen->message->to == sim_cluster_meta_host(run->cluster);
+    const void *body = is_judged ? sim_seen_body(run, seen) : NULL;
+    const struct dfs_m_set_snapshot *snapshot = seen->number == DFS_MSG_SET_SNAPSHOT ? body : NULL;
+    const struct dfs_m_set_schedule *schedule = seen->number == DFS_MSG_SET_SCHEDULE ? body : NULL;
+    struct sim_tree_request asks = {.verb = SIM_TREE_SNAPSHOT};
+
+    (void)when;
+    if (snapshot != NULL ? snapshot->deletes != 0 : schedule == NULL || schedule->every_ms == 0)
+        return;
+    asks.operation = snapshot != NULL ? snapshot->operation : schedule->operation;
+    asks.path = snapshot != NULL ? snapshot->path : schedule->path;
+    asked_add(run, state, seen, &asks, false);
+}
+
 static void on_request(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const uint32_t number = seen->number;
@@ -509,7 +528,8 @@ static void on_request(struct sim_run *run, void *arg, const struct sim_seen *se
 
     (void)when;
     state->is_on &= !run->ledger.has_scopes; /* the checker `lifecycle` takes over */
-    if (!state->is_on || seen->message->to != sim_cluster_meta_host(run->cluster))
+    if (!state->is_on || seen->message->to != sim_cluster_meta_host(run->cluster) ||
+        strcmp(sim_host_name(seen->message->from), SIM_SNAPSHOTTER_HOST) == 0)
         return;
     const void *body = sim_seen_body(run, seen);
 
@@ -849,6 +869,7 @@ static const char *const verbs[] = {
     [SIM_TREE_EXCHANGE] = "exchange",
     [SIM_TREE_SET_XATTR] = "set xattr of",
     [SIM_TREE_XATTRS] = "get xattrs of",
+    [SIM_TREE_SNAPSHOT] = "take a snapshot of",
 };
 
 static void judge(struct sim_run *run, struct state *state, struct asked *asked, const struct sim_tree_answer *answer)
@@ -1089,6 +1110,8 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_EXCHANGE, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_MAKE_SPECIAL, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_SET_XATTR, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_SET_SNAPSHOT, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_snapshot},
+    {.number = DFS_MSG_SET_SCHEDULE, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_snapshot},
     {.number = DFS_MSG_XATTRS, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_XATTRS_DONE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_STATUS, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},

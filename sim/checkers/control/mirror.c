@@ -38,7 +38,7 @@ static void on_checkpoint(struct sim_run *run, void *arg, struct sim_host *host,
     sim_disk_each(sim_host_disk(host), SIM_DURABLE, read_file, &next);
     if (next <= checkpoint->seen)
         sim_run_violation(run, "mirror", host,
-                          "the server wrote a metadata snapshot that depends on the journal up to batch %llu, but "
+                          "the server wrote a metadata checkpoint that depends on the journal up to batch %llu, but "
                           "batch %llu is missing from this server's disk",
                           (unsigned long long)checkpoint->seen, (unsigned long long)next);
 }

@@ -14,6 +14,7 @@
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/persist/sharing.h"
+#include "core/meta/persist/snapshots.h"
 #include "core/meta/persist/versions.h"
 #include "core/meta/state/sessions.h"
 #include "core/meta/state/trees.h"
@@ -28,7 +29,9 @@
 
 #define PART_MAP(X) \
     X(DIRECTORIES, "directories") \
-    X(FILES, "files") X(SERVERS, "data servers") X(SESSIONS, "sessions") X(CONTROL, "settings or control hosts")
+    X(FILES, "files") \
+    X(SNAPSHOTS, "snapshots, schedules or rows") \
+    X(SERVERS, "data servers") X(SESSIONS, "sessions") X(CONTROL, "settings or control hosts")
 enum part {
 #define X(name, words) PART_##name,
     PART_MAP(X)
@@ -76,6 +79,7 @@ static uint64_t directories_digest(const struct dfs_meta *meta)
                                    r.modified_ns,
                                    r.changed_ns,
                                    r.newest,
+                                   r.birth,
                                    hash_text(r.xattrs),
                                    meta_folder_limits(folder).files,
                                    meta_folder_limits(folder).bytes};
@@ -158,6 +162,49 @@ static uint64_t files_digest(const struct dfs_meta *meta)
     return sum;
 }
 
+static uint64_t snapshots_digest(const struct dfs_meta *meta)
+{
+    const struct meta_snapshots *all = &meta->ns->snapshots;
+    uint64_t digest = 0;
+
+    for (const struct meta_snapshot *at = meta_snapshots_from(all, 0); at != NULL;
+         at = meta_snapshots_from(all, at->tick + 1)) {
+        const uint64_t fields[] = {at->tick,   at->folder,       at->created_ms,
+                                   at->due_ms, at->account->key, at->is_protected};
+
+        digest = dfs_hash64(dfs_hash64(digest, at->key, at->key_bytes), fields, sizeof fields);
+    }
+    for (const struct meta_schedule *at = meta_schedules_after(all, 0, ""); at != NULL;
+         at = meta_schedules_after(all, at->folder, at->name)) {
+        const uint64_t fields[] = {at->folder, at->every_ms, at->keep_ms, at->period, at->account->key};
+
+        digest = dfs_hash64(digest + hash_text(dfs_text_of(at->name)), fields, sizeof fields);
+    }
+    return digest;
+}
+
+static uint64_t rows_digest(const struct dfs_meta *meta)
+{
+    struct meta_row_cursor cursor = {.parent = 0};
+    const struct meta_row *row;
+    uint64_t digest = 0;
+
+    while ((row = meta_row_cursor_next(&meta->ns->rows, &cursor)) != NULL) {
+        const struct meta_owner *owner = meta_owner_at(&meta->ns->owners, row->owner);
+        const uint64_t fields[] = {row->parent,
+                                   row->modified_ns,
+                                   row->names,
+                                   owner->mode,
+                                   owner->uid,
+                                   owner->gid,
+                                   dfs_hash64(0, owner->xattrs, owner->xattrs_bytes),
+                                   dfs_hash64(0, row->text, (size_t)row->key_bytes + row->properties_bytes)};
+
+        digest = dfs_hash64(dfs_hash64(digest, &row->meaning, sizeof row->meaning), fields, sizeof fields);
+    }
+    return digest;
+}
+
 static uint64_t servers_digest(const struct dfs_meta *meta)
 {
     uint64_t digest = 0;
@@ -223,7 +270,7 @@ static bool is_sampled(const struct dfs_meta *meta, uint64_t batch)
 {
     uint64_t every = 1;
 
-    while (every * NAMES_PER_BATCH < meta->ns->paths.index.count + meta->ns->trash.count)
+    while (every * NAMES_PER_BATCH < meta->ns->paths.index.count + meta->ns->trash.count + meta->ns->rows.by_slot.count)
         every *= 2;
     return batch % every == 0;
 }
@@ -285,7 +332,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     const struct sample sample = {.batch = batch,
                                   .mark = meta->mark,
                                   .host = host,
-                                  .digests = {directories_digest(meta), files_digest(meta), servers_digest(meta),
+                                  .digests = {directories_digest(meta), files_digest(meta),
+                                              snapshots_digest(meta) + rows_digest(meta), servers_digest(meta),
                                               sessions_digest(meta), control_digest(meta)}};
 
     if (kept->batch == batch && kept->mark == meta->mark)

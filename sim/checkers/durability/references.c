@@ -62,8 +62,8 @@ static bool may_be_forgotten(const struct sim_run *run, const struct sim_version
 
 static bool may_be_needed(const struct sim_run *run, const struct sim_version *version)
 {
-    return version->uncertain || !version->removed || !version->committed ||
-           sim_world_now(run->world) - version->removed_at < patience(run);
+    return version->uncertain || !version->removed || !version->committed || version->snapshots > 0 ||
+           sim_world_now(run->world) - dfs_time_max(version->removed_at, version->unpinned_at) < patience(run);
 }
 
 /* An earlier leader had placed the block, and this replica missed the order to delete it: its repair ended too late, or
