@@ -67,6 +67,7 @@ add_subdirectory(mount)
 set(packages ${CMAKE_CURRENT_SOURCE_DIR}/packages)
 install(FILES ${packages}/dfs-auth.service ${packages}/dfs-meta.service ${packages}/dfs-data@.service
   ${packages}/dfs-backup.service ${packages}/dfs-backup.timer
+  ${packages}/dfs-mirror@.service ${packages}/dfs-mirror@.timer
   DESTINATION lib/systemd/system COMPONENT dfs-server)
 install(FILES ${packages}/dfs.sysusers DESTINATION lib/sysusers.d RENAME dfs.conf COMPONENT dfs-server)
 install(FILES ${packages}/dfs.tmpfiles DESTINATION lib/tmpfiles.d RENAME dfs.conf COMPONENT dfs-server)

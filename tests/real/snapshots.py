@@ -134,7 +134,7 @@ def test_a_writer_cannot_harm_a_protected_snapshot() -> None:
         cluster.bad(3, "NOT_EMPTY", "mv", "home/empty", "home/p", profile=ann)
         cluster.bad(3, "READ_ONLY", "mv", "home/empty", "home/p/.snapshots", profile=ann)
         wait_until(lambda: set(cluster.stored()) == blocks, 60, "only the snapshot's blocks are left")
-        expect(cluster.good("get", "home/p/.snapshots/safe/db", "-", profile=ann) == content, "the snapshot has changed")
+        expect(cluster.good("get", "home/p/.snapshots/safe/db", "-", profile=ann) == content, "it has changed")
 
 
 def test_a_backup_has_readable_snapshots() -> None:

@@ -4,6 +4,7 @@
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/replication.h"
 #include "apps/cli/admin/servers.h"
+#include "apps/cli/snapshot/listing.h"
 #include "apps/common/os/deadline.h"
 #include "apps/common/os/output.h"
 #include "apps/common/setup/service.h"
@@ -11,6 +12,7 @@
 #include "apps/common/status/token.h"
 #include "apps/lib/lib.h"
 #include "core/conf/units.h"
+#include "core/wire/snapshot.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -126,20 +128,66 @@ static void print_fsck(struct fsck *fsck, bool as_json)
                  (unsigned long long)fsck->missing, (unsigned long long)fsck->corrupt);
 }
 
+static int check_prefix(struct cli_session *session, const char *prefix, struct fsck *fsck,
+                        struct cli_progress *progress)
+{
+    char what[DFS_PATH_BYTES_MAX + 16];
+    int rc;
+
+    (void)snprintf(what, sizeof what, "FSCK %s", prefix);
+    fsck->after[0] = '\0';
+    do {
+        const struct dfs_m_fsck ask = {.prefix = dfs_text_of(prefix), .after = dfs_text_of(fsck->after)};
+
+        fsck->more = false;
+        rc = cli_session_do(session, what, DFS_CLIENT_FSCK, &ask, take_fsck, fsck);
+        cli_progress_count(progress, "files checked", fsck->files, DFS_SIZE_UNKNOWN);
+    } while (rc == 0 && fsck->more && session->interrupts == 0);
+    return rc;
+}
+
+static int check_snapshots(struct cli_session *session, struct fsck *fsck, struct cli_progress *progress)
+{
+    char prefix[2 * DFS_PATH_BYTES_MAX];
+    struct tree_snapshots snapshots;
+    int rc = tree_snapshots_of_session(session, &snapshots);
+
+    for (size_t i = 0; rc == 0 && session->interrupts == 0 && i < snapshots.count; i++) {
+        const struct tree_snapshot *at = &snapshots.at[i];
+
+        (void)snprintf(prefix, sizeof prefix, "%s%s" DFS_SNAPSHOTS_NAME "/%s/", at->path,
+                       at->path[0] != '\0' ? "/" : "", at->name);
+        rc = check_prefix(session, prefix, fsck, progress);
+    }
+    tree_snapshots_close(&snapshots);
+    return rc;
+}
+
 int cli_fsck(int argc, char **argv)
 {
+    static const struct dfs_option list[] = {{"snapshots", 0, NULL, "also check every file of every snapshot"},
+                                             CLI_OPTIONS};
     const char *prefix = "";
     struct fsck fsck = {.files = 0};
     struct cli_progress progress;
     struct cli_session session;
     struct cli_options cli;
     char what[DFS_PATH_BYTES_MAX + 16];
-    int rc = take_plain(&cli, "fsck", argc, argv, 0, 1, "argument PREFIX");
+    bool with_snapshots = false;
+    int rc;
 
+    cli_options_init(&cli, "fsck", list, sizeof list / sizeof list[0]);
+    while ((rc = cli_options_next(&cli, argc, argv)) >= 0)
+        with_snapshots = true;
+    if (rc == DFS_OPTIONS_BAD)
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    rc = cli_check_arguments(&cli, 0, 1, "argument PREFIX");
     if (rc >= 0)
         return rc;
     if (cli.options.arguments_count == 1)
         prefix = cli_path(cli.options.arguments[0]);
+    if (with_snapshots && prefix[0] != '\0')
+        return cli_bad_usage(&cli, "--snapshots takes no PREFIX; for one snapshot, name DIR/.snapshots/NAME");
     (void)snprintf(what, sizeof what, "FSCK %s", prefix);
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != 0)
@@ -148,13 +196,9 @@ int cli_fsck(int argc, char **argv)
     fsck.misplaced = json_array();
     fsck.low = json_array();
     cli_progress_begin(&progress, true);
-    do {
-        const struct dfs_m_fsck ask = {.prefix = dfs_text_of(prefix), .after = dfs_text_of(fsck.after)};
-
-        fsck.more = false;
-        rc = cli_session_do(&session, what, DFS_CLIENT_FSCK, &ask, take_fsck, &fsck);
-        cli_progress_count(&progress, "files checked", fsck.files, DFS_SIZE_UNKNOWN);
-    } while (rc == 0 && fsck.more && session.interrupts == 0);
+    rc = check_prefix(&session, prefix, &fsck, &progress);
+    if (rc == 0 && with_snapshots && session.interrupts == 0)
+        rc = check_snapshots(&session, &fsck, &progress);
     cli_progress_end(&progress);
     if (rc == 0 && session.interrupts == 0)
         rc = cli_list_low_files(&session, what, prefix, fsck.low);

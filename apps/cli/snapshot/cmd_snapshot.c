@@ -1,6 +1,7 @@
 /* dfs snapshot: create, list, delete and schedule, and the table of all subcommands. */
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/snapshot/commands.h"
+#include "apps/cli/snapshot/listing.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
 #include "core/wire/snapshot.h"
@@ -162,59 +163,12 @@ static int snapshot_schedule(int argc, char **argv)
 
 /* list ------------------------------------------------------------------------------------------------------------- */
 
-struct schedules {
-    json_t *all;
-    bool more;
-    uint64_t after;
-    char after_name[DFS_SNAPSHOT_NAME_BYTES_MAX + 2];
-};
-
-static void take_schedules(void *ctx, const struct dfs_client_result *result)
-{
-    const struct dfs_m_snapshots_page *page = result->message;
-    struct schedules *schedules = ctx;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_SNAPSHOTS_PAGE)
-        return;
-    for (uint32_t i = 0; i < page->schedules_count; i++) {
-        const struct dfs_w_schedule *at = &page->schedules[i];
-
-        (void)json_array_append_new(schedules->all,
-                                    json_pack("{s:o, s:o, s:o, s:o, s:o?}", "path", cli_json_text(&at->path), "name",
-                                              cli_json_text(&at->name), "every_ms", cli_json_number(at->every_ms),
-                                              "keep_ms", cli_json_number(at->keep_ms), "failure",
-                                              at->failure.count > 0 ? cli_json_text(&at->failure) : NULL));
-    }
-    schedules->more = page->more != 0;
-    schedules->after = page->after;
-    (void)snprintf(schedules->after_name, sizeof schedules->after_name, "%.*s", (int)page->after_name.count,
-                   page->after_name.at);
-}
-
-static int read_schedules(struct cli_session *session, const char *folder, json_t *all)
-{
-    struct schedules schedules = {.all = all, .more = true};
-    int rc = 0;
-
-    while (rc == 0 && schedules.more) {
-        const struct dfs_m_snapshots request = {.path = dfs_text_of(folder != NULL ? folder : ""),
-                                                .is_all = folder == NULL,
-                                                .of_schedules = 1,
-                                                .after = schedules.after,
-                                                .after_name = dfs_text_of(schedules.after_name)};
-
-        schedules.more = false;
-        rc = cli_session_do(session, "SNAPSHOTS", DFS_CLIENT_SNAPSHOTS, &request, take_schedules, &schedules);
-    }
-    return rc;
-}
-
-static void print_json(const struct cli_snapshots *snapshots, json_t *schedules)
+static void print_json(const struct tree_snapshots *snapshots, json_t *schedules)
 {
     json_t *all = json_array();
 
-    for (uint32_t i = 0; i < snapshots->count; i++) {
-        const struct cli_snapshot *at = &snapshots->at[i];
+    for (size_t i = 0; i < snapshots->count; i++) {
+        const struct tree_snapshot *at = &snapshots->at[i];
 
         (void)json_array_append_new(all, json_pack("{s:s, s:s, s:o, s:s, s:o, s:o?, s:b}", "path", at->path, "name",
                                                    at->name, "tick", cli_json_number(at->tick), "account", at->account,
@@ -225,21 +179,21 @@ static void print_json(const struct cli_snapshots *snapshots, json_t *schedules)
     cli_print_json(json_pack("{s:o, s:O}", "snapshots", all, "schedules", schedules));
 }
 
-static void print_snapshots(const struct cli_snapshots *snapshots)
+static void print_snapshots(const struct tree_snapshots *snapshots)
 {
     char shown[3][CLI_SHOWN_BYTES];
     char times[2][CLI_TIME_BYTES];
     int width = (int)strlen("NAME");
 
-    for (uint32_t i = 0; i < snapshots->count; i++)
+    for (size_t i = 0; i < snapshots->count; i++)
         width = (int)strlen(snapshots->at[i].name) > width ? (int)strlen(snapshots->at[i].name) : width;
     if (snapshots->count == 0)
         (void)printf("no snapshots\n");
     else
         (void)printf("%-*s  %-19s  %-19s  %-9s  %-12s  %s\n", width, "NAME", "CREATED", "EXPIRES", "PROTECTED",
                      "ACCOUNT", "DIRECTORY");
-    for (uint32_t i = 0; i < snapshots->count; i++) {
-        const struct cli_snapshot *at = &snapshots->at[i];
+    for (size_t i = 0; i < snapshots->count; i++) {
+        const struct tree_snapshot *at = &snapshots->at[i];
 
         (void)printf("%-*s  %-19s  %-19s  %-9s  %-12s  /%s\n", width, cli_shown(at->name, shown[0]),
                      cli_time(at->created_ms, times[0]), at->due_ms != 0 ? cli_time(at->due_ms, times[1]) : "never",
@@ -267,27 +221,42 @@ static void print_schedules(json_t *schedules)
     }
 }
 
+struct listing {
+    struct remote remote;
+    const char *folder; /* NULL: all */
+    bool json;
+};
+
+static int read_and_print(void *ctx)
+{
+    const struct listing *listing = ctx;
+    struct tree_snapshots snapshots;
+    json_t *schedules = json_array();
+    int rc = 0;
+
+    if (tree_snapshots(&listing->remote, listing->folder, &snapshots) != DFS_OK ||
+        tree_schedules(&listing->remote, listing->folder, schedules) != DFS_OK) {
+        rc = fault_report("SNAPSHOTS", listing->folder != NULL && listing->folder[0] != '\0' ? listing->folder : "/");
+    } else if (listing->json) {
+        print_json(&snapshots, schedules);
+    } else {
+        print_snapshots(&snapshots);
+        print_schedules(schedules);
+    }
+    tree_snapshots_close(&snapshots);
+    json_decref(schedules);
+    return rc;
+}
+
 static int show(const struct cli_options *cli, const char *folder)
 {
-    struct cli_snapshots snapshots;
     struct cli_session session;
     int rc = cli_session_open(&session, cli, true, "SNAPSHOTS");
 
     if (rc != 0)
         return rc;
-    json_t *schedules = json_array();
-
-    rc = cli_snapshots_read(&session, folder, &snapshots);
-    rc = rc == 0 ? read_schedules(&session, folder, schedules) : rc;
+    rc = remote_run(&session, NULL, read_and_print, &(struct listing){{.session = &session}, folder, cli->json});
     cli_session_close(&session);
-    if (rc == 0 && cli->json) {
-        print_json(&snapshots, schedules);
-    } else if (rc == 0) {
-        print_snapshots(&snapshots);
-        print_schedules(schedules);
-    }
-    cli_snapshots_close(&snapshots);
-    json_decref(schedules);
     return rc;
 }
 
@@ -315,7 +284,8 @@ static const struct cli_command subcommands[] = {
     {"list", "[DIR]", "List the snapshots and schedules that cover DIR, or all that you may read.", snapshot_list},
     {"delete", "DIR NAME", "Delete a snapshot, and free the data that only it keeps.", snapshot_delete},
     {"schedule", "DIR NAME --every 1h --keep 2d | --off", "Take protected snapshots periodically.", snapshot_schedule},
-    {"diff", "DIR OLD NEW", "List the paths that differ between two snapshots.", cli_snapshot_diff},
+    {"diff", "DIR OLD [NEW]", "List the paths that differ from a newer snapshot, or from the present.",
+     cli_snapshot_diff},
     {"restore", "DIR NAME [PATH]", "Return DIR, or PATH within it, to the state of a snapshot.", cli_snapshot_restore},
     {"du", "DIR", "Show how much data each snapshot has that the next one lacks.", cli_snapshot_du},
 };

@@ -1,92 +1,134 @@
-/* The list of snapshots, which the server sends in pages. */
-#include "apps/cli/snapshot/commands.h"
+#include "apps/cli/snapshot/listing.h"
+
+#include "apps/cli/admin/servers.h"
 #include "core/base/mem.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-struct reading {
-    struct cli_snapshots *snapshots;
+/* Fills either `list` or `schedules`. */
+struct pages {
+    struct tree_snapshots *list;
+    json_t *schedules;
     bool more;
     uint64_t after;
     char after_name[DFS_SNAPSHOT_NAME_BYTES_MAX + 2];
 };
 
-static void add(struct cli_snapshots *snapshots, const struct dfs_w_snapshot *listed)
+static void add_snapshot(struct tree_snapshots *list, const struct dfs_w_snapshot *listed)
 {
-    snapshots->at = dfs_grow_array(snapshots->at, snapshots->count, sizeof *snapshots->at);
-    struct cli_snapshot *snapshot = &snapshots->at[snapshots->count++];
+    list->at = dfs_grow_array(list->at, list->count, sizeof *list->at);
+    struct tree_snapshot *snapshot = &list->at[list->count++];
 
-    *snapshot = (struct cli_snapshot){.path = dfs_alloc(listed->path.count + 1u),
-                                      .tick = listed->tick,
-                                      .folder = listed->folder,
-                                      .created_ms = listed->created_ms,
-                                      .due_ms = listed->due_ms,
-                                      .is_protected = listed->is_protected != 0};
+    *snapshot = (struct tree_snapshot){.path = dfs_alloc(listed->path.count + 1u),
+                                       .tick = listed->tick,
+                                       .folder = listed->folder,
+                                       .created_ms = listed->created_ms,
+                                       .due_ms = listed->due_ms,
+                                       .is_protected = listed->is_protected != 0};
     (void)snprintf(snapshot->path, listed->path.count + 1u, "%.*s", (int)listed->path.count, listed->path.at);
     (void)snprintf(snapshot->name, sizeof snapshot->name, "%.*s", (int)listed->name.count, listed->name.at);
     (void)snprintf(snapshot->account, sizeof snapshot->account, "%.*s", (int)listed->account.count, listed->account.at);
 }
 
+static json_t *schedule_json(const struct dfs_w_schedule *listed)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o?}", "path", cli_json_text(&listed->path), "name",
+                     cli_json_text(&listed->name), "every_ms", cli_json_number(listed->every_ms), "keep_ms",
+                     cli_json_number(listed->keep_ms), "failure",
+                     listed->failure.count > 0 ? cli_json_text(&listed->failure) : NULL);
+}
+
 static void take_page(void *ctx, const struct dfs_client_result *result)
 {
     const struct dfs_m_snapshots_page *page = result->message;
-    struct reading *reading = ctx;
+    struct pages *pages = ctx;
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_SNAPSHOTS_PAGE)
-        return;
-    for (uint32_t i = 0; i < page->snapshots_count; i++)
-        add(reading->snapshots, &page->snapshots[i]);
-    reading->snapshots->cluster = page->cluster;
-    reading->more = page->more != 0;
-    reading->after = page->after;
-    (void)snprintf(reading->after_name, sizeof reading->after_name, "%.*s", (int)page->after_name.count,
+    if (pages->list != NULL) {
+        pages->list->cluster = page->cluster;
+        for (uint32_t i = 0; i < page->snapshots_count; i++)
+            add_snapshot(pages->list, &page->snapshots[i]);
+    } else {
+        for (uint32_t i = 0; i < page->schedules_count; i++)
+            (void)json_array_append_new(pages->schedules, schedule_json(&page->schedules[i]));
+    }
+    pages->more = page->more != 0;
+    pages->after = page->after;
+    (void)snprintf(pages->after_name, sizeof pages->after_name, "%.*s", (int)page->after_name.count,
                    page->after_name.at);
 }
 
-static int by_tick(const void *a, const void *b)
+static enum dfs_status read_pages(const struct remote *remote, const char *directory, struct pages *pages)
 {
-    const struct cli_snapshot *left = a;
-    const struct cli_snapshot *right = b;
+    enum dfs_status status;
 
-    return (left->tick > right->tick) - (left->tick < right->tick);
+    do {
+        const struct dfs_m_snapshots request = {.path = dfs_text_of(directory != NULL ? directory : ""),
+                                                .is_all = directory == NULL,
+                                                .of_schedules = pages->list == NULL,
+                                                .after = pages->after,
+                                                .after_name = dfs_text_of(pages->after_name)};
+
+        status = remote_call(remote, DFS_CLIENT_SNAPSHOTS, &request, take_page, pages);
+    } while (status == DFS_OK && pages->more);
+    return status;
 }
 
-int cli_snapshots_read(struct cli_session *session, const char *folder, struct cli_snapshots *ret_snapshots)
+enum dfs_status tree_snapshots(const struct remote *remote, const char *directory, struct tree_snapshots *ret_list)
 {
-    struct reading reading = {.snapshots = ret_snapshots, .more = true};
-    char what[DFS_PATH_BYTES_MAX + 16];
-    int rc = 0;
+    *ret_list = (struct tree_snapshots){.at = NULL};
+    return read_pages(remote, directory, &(struct pages){.list = ret_list});
+}
 
-    *ret_snapshots = (struct cli_snapshots){.count = 0};
-    (void)snprintf(what, sizeof what, "SNAPSHOTS /%s", folder != NULL ? folder : "");
-    while (rc == 0 && reading.more) {
-        const struct dfs_m_snapshots request = {.path = dfs_text_of(folder != NULL ? folder : ""),
-                                                .is_all = folder == NULL,
-                                                .after = reading.after,
-                                                .after_name = dfs_text_of(reading.after_name)};
+struct whole {
+    struct remote remote;
+    struct tree_snapshots *list;
+};
 
-        reading.more = false;
-        rc = cli_session_do(session, what, DFS_CLIENT_SNAPSHOTS, &request, take_page, &reading);
+static int read_whole(void *ctx)
+{
+    struct whole *whole = ctx;
+
+    return tree_snapshots(&whole->remote, NULL, whole->list) == DFS_OK ? 0 : fault_report("SNAPSHOTS", "/");
+}
+
+int tree_snapshots_of_session(struct cli_session *session, struct tree_snapshots *ret_list)
+{
+    return remote_run(session, NULL, read_whole, &(struct whole){{.session = session}, ret_list});
+}
+
+void tree_snapshots_close(struct tree_snapshots *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        dfs_free(list->at[i].path);
+    dfs_free(list->at);
+    *list = (struct tree_snapshots){.at = NULL};
+}
+
+const struct tree_snapshot *tree_snapshot_named(const struct tree_snapshots *list, const char *name)
+{
+    const struct tree_snapshot *nearest = NULL;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (strcmp(list->at[i].name, name) == 0 &&
+            (nearest == NULL || strlen(list->at[i].path) > strlen(nearest->path)))
+            nearest = &list->at[i];
+    return nearest;
+}
+
+void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < list->count; i++) {
+        if (strcmp(list->at[i].path, directory) == 0)
+            list->at[count++] = list->at[i];
+        else
+            dfs_free(list->at[i].path);
     }
-    if (ret_snapshots->count > 1)
-        qsort(ret_snapshots->at, ret_snapshots->count, sizeof *ret_snapshots->at, by_tick);
-    return rc;
+    list->count = count;
 }
 
-void cli_snapshots_close(struct cli_snapshots *snapshots)
+enum dfs_status tree_schedules(const struct remote *remote, const char *directory, json_t *array)
 {
-    for (uint32_t i = 0; i < snapshots->count; i++)
-        dfs_free(snapshots->at[i].path);
-    dfs_free(snapshots->at);
-    *snapshots = (struct cli_snapshots){.count = 0};
-}
-
-const struct cli_snapshot *cli_snapshots_named(const struct cli_snapshots *snapshots, const char *name)
-{
-    for (uint32_t i = 0; i < snapshots->count; i++) {
-        if (strcmp(snapshots->at[i].name, name) == 0)
-            return &snapshots->at[i];
-    }
-    return NULL;
+    return read_pages(remote, directory, &(struct pages){.schedules = array});
 }

@@ -1,13 +1,16 @@
-/* dfs cp: copies of files within the cluster. */
+/* dfs cp: copies of files and directories within the cluster. */
 #include "apps/cli/files/paths.h"
+#include "apps/cli/snapshot/copy_tree.h"
+#include "apps/cli/snapshot/tree.h"
 #include "apps/cli/transfer/transfer.h"
 
 #include <stdio.h>
 #include <string.h>
 
-enum { CP_SHARE_ALL, CP_IF_ABSENT, CP_DURABILITY, CP_PARALLEL };
+enum { CP_RECURSIVE, CP_SHARE_ALL, CP_IF_ABSENT, CP_DURABILITY, CP_PARALLEL };
 
 static const struct dfs_option cp_list[] = {
+    [CP_RECURSIVE] = {"recursive", 'r', NULL, "copy directories, with all attributes and hard links"},
     [CP_SHARE_ALL] = {"share-all", 0, NULL,
                       "also share partly used blocks, which reveals their overwritten bytes to readers of the copy"},
     [CP_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the target already exists"},
@@ -22,7 +25,9 @@ struct cp {
     struct cli_options cli;
     struct dfs_put_options how;
     unsigned flags;
+    bool is_recursive;
     struct transfer transfer;
+    struct transfer directories;
 };
 
 static int take_option(struct cp *cp, int at)
@@ -30,7 +35,9 @@ static int take_option(struct cp *cp, int at)
     int word = 0;
     int rc = -1;
 
-    if (at == CP_SHARE_ALL) {
+    if (at == CP_RECURSIVE) {
+        cp->is_recursive = true;
+    } else if (at == CP_SHARE_ALL) {
         cp->flags |= DFS_COPY_SHARE_ALL;
     } else if (at == CP_IF_ABSENT) {
         cp->how.if_absent = true;
@@ -45,7 +52,7 @@ static int take_option(struct cp *cp, int at)
 
 static int refuse_directory(const struct cp *cp, const char *path)
 {
-    return cli_bad_usage(&cp->cli, "\"%s\" ends in a slash; name a file, or copy a directory with cp -a in a mount",
+    return cli_bad_usage(&cp->cli, "\"%s\" ends in a slash; name a file, or copy a directory with -r",
                          dfs_quote_text(path).text);
 }
 
@@ -69,6 +76,55 @@ static int add_file(struct cp *cp, const char *typed, const char *target)
     return -1;
 }
 
+static bool is_out_of_reach(enum dfs_status status)
+{
+    return status == DFS_UNREACHABLE || status == DFS_TIMEOUT || status == DFS_ABORTED;
+}
+
+/* As add_file, for what may be a directory. With "DIR/.", its contents go into the target itself, as with cp. */
+static int add_any(struct cp *cp, struct cli_session *session, char *typed, const char *target)
+{
+    const size_t bytes = strlen(typed);
+    const bool is_contents = bytes >= 2 && strcmp(typed + bytes - 2, "/.") == 0;
+    char path[DFS_PATH_BYTES_MAX + 1];
+    char to_path[PATHS_TARGET_BYTES];
+
+    if (is_contents)
+        typed[bytes - 1] = '\0';
+    int rc = bytes > 0 ? cli_take_folder(&cp->cli, typed, path) : add_file(cp, typed, target);
+
+    if (rc >= 0 || bytes == 0)
+        return rc;
+    const struct dfs_fault found = cli_session_find_folder(session, path);
+
+    if (found.status != DFS_OK && (is_out_of_reach(found.status) || tree_is_directory(typed)))
+        return cli_fail("COPY", found.status,
+                        found.status == DFS_NOT_FOUND ? "the source does not exist" : found.words);
+    if (found.status != DFS_OK)
+        return add_file(cp, typed, target);
+    rc = is_contents || path[0] == '\0' ? cli_take_folder(&cp->cli, target, to_path)
+                                        : paths_target(&cp->cli, target, path, to_path);
+    if (rc >= 0)
+        return rc;
+    if (tree_contains(path, to_path))
+        return cli_bad_usage(&cp->cli, "cannot copy \"/%s\" into itself; choose a target outside it",
+                             dfs_quote_text(path).text);
+    (void)transfer_add(&cp->directories, path, to_path, 0);
+    return -1;
+}
+
+static bool is_only_a_file(struct cli_session *session, const char *path)
+{
+    const struct dfs_m_look look = {.path = dfs_text_of(path), .kind = DFS_KIND_FILE};
+    struct cli_job job;
+
+    if (path[0] == '\0' || cli_session_find_folder(session, path).status != DFS_NOT_FOUND)
+        return false;
+    cli_session_start(session, &job, DFS_CLIENT_LOOK, &look, NULL, NULL);
+    cli_session_wait(session, &job);
+    return job.result.fault.status == DFS_OK;
+}
+
 /* Names the targets as cp does. Returns -1, or the exit code. */
 static int collect(struct cp *cp, struct cli_session *session)
 {
@@ -86,11 +142,14 @@ static int collect(struct cp *cp, struct cli_session *session)
     const struct dfs_fault found =
         is_typed ? (struct dfs_fault){.status = DFS_OK} : cli_session_find_folder(session, folder);
 
-    if (found.status == DFS_UNREACHABLE || found.status == DFS_TIMEOUT || found.status == DFS_ABORTED)
+    if (is_out_of_reach(found.status))
         return cli_fail("COPY", found.status, found.words);
     (void)snprintf(target, sizeof target, "%s%s", folder, found.status == DFS_OK ? "/" : "");
     for (int i = 0; i < sources && rc < 0; i++)
-        rc = add_file(cp, cp->cli.options.arguments[i], target);
+        rc = cp->is_recursive ? add_any(cp, session, cp->cli.options.arguments[i], target)
+                              : add_file(cp, cp->cli.options.arguments[i], target);
+    if (rc < 0 && (sources > 1 || cp->directories.count > 0) && is_only_a_file(session, folder))
+        return cli_bad_usage(&cp->cli, "the target \"%s\" is a file; name a directory", dfs_quote_text(folder).text);
     return rc < 0 ? transfer_check_names(&cp->cli, &cp->transfer, false) : rc;
 }
 
@@ -98,10 +157,9 @@ static void on_folder(void *ctx, struct dfs_result *result)
 {
     const bool is_folder = result->fault.status == DFS_OK && result->entry.is_folder;
 
-    result->fault = is_folder
-                        ? (struct dfs_fault){.status = DFS_IS_A_FOLDER,
-                                             .words = "the source is a directory; to copy it, use cp -a in a mount"}
-                        : (struct dfs_fault){.status = DFS_NOT_FOUND, .words = "the source does not exist"};
+    result->fault = is_folder ? (struct dfs_fault){.status = DFS_IS_A_FOLDER,
+                                                   .words = "the source is a directory; to copy it, use -r"}
+                              : (struct dfs_fault){.status = DFS_NOT_FOUND, .words = "the source does not exist"};
     cli_job_done(ctx, result);
 }
 
@@ -148,6 +206,25 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
                      cli_size(result->copied_bytes, sizes[1]), (unsigned long long)ms);
 }
 
+static int copy_all(struct cp *cp, struct cli_session *session)
+{
+    int worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli.json);
+
+    transfer_say_missing(&cp->transfer, "cp", "copied", NULL, 0);
+    for (size_t i = 0; i < cp->directories.count; i++) {
+        const struct copy_tree copy = {.source = cp->directories.files[i].local,
+                                       .target = cp->directories.files[i].path,
+                                       .durability = cp->how.durability,
+                                       .shares_all = (cp->flags & DFS_COPY_SHARE_ALL) != 0,
+                                       .if_absent = cp->how.if_absent,
+                                       .json = cp->cli.json};
+        const int rc = session->cancelled ? dfs_status_exit_code(DFS_ABORTED) : copy_tree_run(session, &copy);
+
+        worst = rc > worst ? rc : worst;
+    }
+    return worst;
+}
+
 int cli_cp(int argc, char **argv)
 {
     struct cp cp = {.how = {.size = sizeof cp.how}};
@@ -171,11 +248,10 @@ int cli_cp(int argc, char **argv)
     if (rc != 0)
         return rc;
     rc = collect(&cp, &session);
-    if (rc < 0) {
-        rc = transfer_run(&session, &cp.transfer, start_file, file_done, &cp, !cp.cli.json);
-        transfer_say_missing(&cp.transfer, "cp", "copied", NULL, 0);
-    }
+    if (rc < 0)
+        rc = copy_all(&cp, &session);
     cli_session_close(&session);
     transfer_close(&cp.transfer);
+    transfer_close(&cp.directories);
     return rc;
 }

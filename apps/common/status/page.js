@@ -127,7 +127,8 @@ function figures({status, metrics, now_ms}) {
     card("Files", figure(count(metrics.dfs_meta_files_current)),
       pair("Trash", `${size(metrics.dfs_meta_trash_bytes)}, ${plural(metrics.dfs_meta_files_in_trash, "version")}`),
       pair("Snapshots", status.snapshots?.count ?
-        `${count(status.snapshots.count)}, newest ${duration((now_ms - status.snapshots.newest_ms) / 1000)} ago` : "none"),
+        `${count(status.snapshots.count)}, newest ${duration((now_ms - status.snapshots.newest_ms) / 1000)} ago` :
+        "none"),
       pair("Uploads in progress", count(metrics.dfs_meta_uploads_open)),
       pair("Last backup", status.last_backup_ms ? `${duration((now_ms - status.last_backup_ms) / 1000)} ago` : "none")),
     card("Data redundancy", figure(status.losses_survivable > 0 ?

@@ -2,10 +2,10 @@
 #ifndef DFS_CORE_FILES_CALLS_READ_ONLY_H
 #define DFS_CORE_FILES_CALLS_READ_ONLY_H
 
-#include "core/files/files_internal.h"
+#include "core/files/state/request.h"
 
-/* Whether the command would change a snapshot. The server would refuse it too, but only after a write or a queued change
- * has seemed to succeed. */
+/* Whether the command would change a snapshot. The server would refuse it too, but only after a write or a queued
+ * change has seemed to succeed. */
 bool dfs_files_changes_snapshot(const struct dfs_files *files, uint32_t code, const void *argument);
 
 #endif

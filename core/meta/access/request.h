@@ -48,6 +48,7 @@ struct meta_target {
     bool changes;                    /* a mount may have cached what changes, so all leases are recalled */
     bool touches;                    /* it changes something that no mount caches, but snapshots keep */
     bool adds_name;                  /* the path must be valid, and fit in the name table */
+    bool may_hide_index;             /* it may be `.snapshots` itself, in a directory without snapshots of its own */
     bool is_prefix;                  /* the path is the beginning of paths, and may end in '/' */
     bool may_be_file;                /* `at` may be a file, if the path is empty */
     bool may_pass;                   /* a scope on something below the path is enough */

@@ -131,6 +131,10 @@ bool meta_target_is_read_only(const struct dfs_meta *meta, const struct meta_tar
     struct meta_view index;
     size_t above;
 
-    return target->path != NULL && (target->changes || target->touches || target->adds_name) &&
-           (target->at == NULL || *target->at == 0) && meta_view_split(meta, *target->path, &index, &above);
+    if (target->path == NULL || !(target->changes || target->touches || target->adds_name) ||
+        (target->at != NULL && *target->at != 0) || !meta_view_split(meta, *target->path, &index, &above))
+        return false;
+    /* That is how a real entry is restored. Moving its directory into place would have the same effect. */
+    return !target->may_hide_index || above + strlen(DFS_SNAPSHOTS_NAME) != target->path->count ||
+           meta_snapshots_of_folder(&meta->ns->snapshots, index.folder, 0) != NULL;
 }

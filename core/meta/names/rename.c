@@ -95,6 +95,7 @@ struct meta_intent meta_intent_rename(struct dfs_m_rename *body)
                                        .modes = "w",
                                        .changes = true,
                                        .adds_name = true,
+                                       .may_hide_index = body->if_absent != 0 && body->in_folder == 0,
                                        .is_in_reply = true}};
 }
 

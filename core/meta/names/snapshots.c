@@ -238,7 +238,6 @@ static void add_snapshot(struct listing *listing, const struct meta_snapshot *sn
         .is_protected = snapshot->is_protected};
 
     listing->page.after = snapshot->tick;
-    listing->page.after_name = (struct dfs_text){snapshot->key, snapshot->key_bytes};
     if (take_path(listing, snapshot->folder, &shown.path))
         listing->page.snapshots[listing->page.snapshots_count++] = shown;
 }
@@ -248,7 +247,7 @@ static void list_snapshots(struct listing *listing)
     const struct meta_snapshots *snapshots = &listing->meta->ns->snapshots;
     const struct dfs_m_snapshots_page *page = &listing->page;
     const struct meta_snapshot *snapshot;
-    struct meta_seen seen;
+    struct meta_past past;
 
     if (listing->folder == NULL) {
         while (page->after < UINT64_MAX && (snapshot = meta_snapshots_from(snapshots, page->after + 1)) != NULL &&
@@ -256,9 +255,9 @@ static void list_snapshots(struct listing *listing)
             add_snapshot(listing, snapshot, snapshot->folder);
         return;
     }
-    while (meta_view_next(listing->meta, meta_view_of_index(listing->folder), page->after_name, false, &seen) &&
+    while ((snapshot = meta_view_snapshot_after(listing->meta, listing->folder, page->after, &past)) != NULL &&
            !is_full(listing))
-        add_snapshot(listing, meta_snapshots_find(snapshots, seen.view.tick), seen.view.folder);
+        add_snapshot(listing, snapshot, past.meaning.subject.number);
 }
 
 static bool covers(const struct listing *listing, const struct meta_schedule *schedule)

@@ -1,9 +1,9 @@
 /*
  * rows.h - what names meant earlier, as far as snapshots need to know.
  *
- * A row is an immutable copy of one name's state at the ticks since <= T < until. It refers to directories by number and
- * to its version by file ID, so it keeps no directory alive, and a replay may meet rows in any order. A version must not
- * expire while a row names it.
+ * A row is an immutable copy of one name's state at the ticks since <= T < until. It refers to directories by number
+ * and to its version by file ID, so it keeps no directory alive, and a replay may meet rows in any order. A version
+ * must not expire while a row names it.
  */
 #ifndef DFS_CORE_META_STATE_ROWS_H
 #define DFS_CORE_META_STATE_ROWS_H

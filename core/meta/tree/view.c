@@ -79,6 +79,12 @@ static bool descend(const struct meta_namespace *ns, const struct meta_snapshot 
     return exists;
 }
 
+/* The length of a path below the directory, once it is relative to the parent. */
+static size_t with_name(const struct meta_namespace *ns, const struct meta_folder *folder, size_t bytes)
+{
+    return folder->path == 0 ? bytes : name_of(ns, folder)->text_bytes + (bytes > 0 ? 1 + bytes : 0);
+}
+
 static bool index_find(const struct meta_namespace *ns, struct meta_view index, struct dfs_text name,
                        struct meta_seen *ret_seen)
 {
@@ -98,8 +104,7 @@ static bool index_find(const struct meta_namespace *ns, struct meta_view index, 
             ret_seen->name = (struct dfs_text){snapshot->key, snapshot->key_bytes - 1u};
             return true;
         }
-        if (folder->path != 0)
-            below += name_of(ns, folder)->text_bytes + (below > 0 ? 1u : 0);
+        below = with_name(ns, folder, below);
     }
     return false;
 }
@@ -126,6 +131,34 @@ static bool index_next(const struct meta_namespace *ns, struct meta_view index, 
             return true;
         key = (struct dfs_text){first->key, first->key_bytes};
     }
+}
+
+const struct meta_snapshot *meta_view_snapshot_after(const struct dfs_meta *meta, const struct meta_folder *folder,
+                                                     uint64_t tick, struct meta_past *ret_past)
+{
+    const struct meta_namespace *ns = meta->ns;
+    char text[DFS_PATH_BYTES_MAX + 1];
+    const size_t bytes = folder->path == 0 ? 0 : meta_path_write(ns, name_of(ns, folder), text);
+
+    while (tick < UINT64_MAX) {
+        const struct meta_snapshot *first = NULL;
+        struct dfs_text path = {text, 0};
+        size_t below = 0;
+
+        for (const struct meta_folder *at = folder; at != NULL; at = meta_folder_parent(ns, at)) {
+            const struct meta_snapshot *next = meta_snapshots_of_folder(&ns->snapshots, at->number, tick + 1);
+
+            if (next != NULL && (first == NULL || next->tick < first->tick)) {
+                first = next;
+                path = (struct dfs_text){text + bytes - below, (uint32_t)below};
+            }
+            below = with_name(ns, at, below);
+        }
+        if (first == NULL || descend(ns, first, path, false, ret_past))
+            return first;
+        tick = first->tick;
+    }
+    return NULL;
 }
 
 static const struct meta_path *shown_name(const struct meta_namespace *ns, const struct meta_folder *folder,
@@ -172,7 +205,7 @@ bool meta_view_split(const struct dfs_meta *meta, struct dfs_text path, struct m
 
 /* Entries ------------------------------------------------------------------------------------------------ */
 
-/* A kernel allows a directory only one parent, but several indexes may lead to it. Hard links must stay the same file. */
+/* A kernel allows a directory only one parent, but several indexes may lead to it. Hard links must stay one file. */
 static void complete(struct meta_view parent, struct meta_seen *seen)
 {
     const struct meta_past *past = &seen->past;

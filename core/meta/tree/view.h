@@ -28,6 +28,11 @@ bool meta_view_split(const struct dfs_meta *meta, struct dfs_text path, struct m
 /* The index of a directory, even if it is empty or a real entry hides it. */
 struct meta_view meta_view_of_index(const struct meta_folder *folder);
 
+/* The oldest snapshot after the tick that contains the directory, even if another's name hides it; or NULL. *ret_past
+ * is the directory in it. */
+const struct meta_snapshot *meta_view_snapshot_after(const struct dfs_meta *meta, const struct meta_folder *folder,
+                                                     uint64_t tick, struct meta_past *ret_past);
+
 /* These return false if there is no such thing. */
 
 /* `path` is relative to the view, and may be empty. `kind`: as for meta_find. */
@@ -66,8 +71,8 @@ struct meta_view_walk {
     } levels[DFS_PATH_BYTES_MAX / 2 + 3];
 };
 
-/* Both return false past the end. The first moves to the first file whose path is greater than `key`, or with `or_equal`
- * not less. */
+/* Both return false past the end. The first moves to the first file whose path is greater than `key`, or with
+ * `or_equal` not less. */
 bool meta_view_walk_seek(struct meta_view_walk *walk, const struct dfs_meta *meta, struct meta_view view,
                          struct dfs_text key, bool or_equal);
 bool meta_view_walk_next(struct meta_view_walk *walk);

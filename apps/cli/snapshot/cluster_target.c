@@ -1,0 +1,335 @@
+#include "apps/cli/snapshot/cluster_target.h"
+
+#include "apps/cli/snapshot/upload.h"
+#include "apps/lib/lib.h"
+#include "core/base/mem.h"
+#include "core/wire/snapshot.h"
+
+#include <stdio.h>
+
+static struct cluster_target *cluster_of(struct target *target)
+{
+    return dfs_container_of(target, struct cluster_target, target);
+}
+
+static uint8_t kind_of(const char *path)
+{
+    return tree_is_directory(path) ? DFS_KIND_FOLDER : DFS_KIND_FILE;
+}
+
+static bool is_index(const char *path)
+{
+    char plain[TREE_PATH_BYTES];
+    const char *slash = strrchr(tree_path("", path, plain), '/');
+
+    return strcmp(slash != NULL ? slash + 1 : plain, DFS_SNAPSHOTS_NAME) == 0;
+}
+
+/* What a request has made. */
+struct made {
+    bool has_xattrs;                    /* inherited, or kept from the file that it replaces */
+    struct dfs_w_attributes attributes; /* a default ACL narrows the mode, and only a commit sets the time */
+    uint64_t copied_bytes;
+};
+
+static void take_made(void *ctx, const struct dfs_client_result *result)
+{
+    *(struct made *)ctx = (struct made){.has_xattrs = result->item == NULL || lib_result_entry(result).has_xattrs,
+                                        .copied_bytes = result->copied_bytes};
+    if (result->item != NULL)
+        ((struct made *)ctx)->attributes = result->item->attributes;
+}
+
+/* Names ------------------------------------------------------------------------------------------------------------ */
+
+static enum dfs_status unlink_path(const struct cluster_target *to, const char *path)
+{
+    char full[TREE_PATH_BYTES];
+    const struct dfs_m_unlink request = {
+        .path = dfs_text_of(tree_path(to->path, path, full)), .kind = kind_of(path), .in_folder = 1};
+    const enum dfs_status status = remote_call(to->remote, DFS_CLIENT_UNLINK, &request, NULL, NULL);
+
+    return status == DFS_NOT_FOUND || status == DFS_IS_A_FOLDER || status == DFS_NOT_A_FOLDER ? DFS_OK : status;
+}
+
+static enum dfs_status remove_name(struct target *target, const struct change *change)
+{
+    return unlink_path(cluster_of(target), change->path);
+}
+
+/* A request that adds a name. `path` points into `request`. */
+struct addition {
+    enum dfs_client_command code;
+    const void *request;
+    struct dfs_text *path;
+};
+
+/* Only a rename puts a name beside one of the other kind, or in front of the index of snapshots. */
+static enum dfs_status add_beside(const struct cluster_target *to, const char *path, struct addition addition,
+                                  struct made *ret_made)
+{
+    static atomic_uint count;
+    char temporary[TREE_PATH_BYTES];
+    struct dfs_m_rename rename = {.kind = kind_of(path), .to_path = *addition.path, .if_absent = 1};
+    const struct dfs_text prefix = to->staging != NULL ? dfs_text_of(to->staging) : rename.to_path;
+
+    (void)snprintf(temporary, sizeof temporary, "%.*s%s.new-%llx-%x", (int)prefix.count, prefix.at,
+                   to->staging != NULL ? "/" : "", (unsigned long long)dfs_real_wall(), count++);
+    rename.path = *addition.path = dfs_text_of(temporary);
+    const enum dfs_status status = remote_call(to->remote, addition.code, addition.request, take_made, ret_made);
+
+    *addition.path = rename.to_path;
+    return status == DFS_OK ? remote_call(to->remote, DFS_CLIENT_RENAME, &rename, NULL, NULL) : status;
+}
+
+static enum dfs_status replace(const struct cluster_target *to, const char *path, struct addition addition,
+                               struct made *ret_made)
+{
+    enum dfs_status status = remote_call(to->remote, addition.code, addition.request, take_made, ret_made);
+
+    if (status == DFS_READ_ONLY && is_index(path))
+        return add_beside(to, path, addition, ret_made);
+    if (status != DFS_EXISTS || to->if_absent)
+        return status;
+    status = unlink_path(to, path);
+    if (status == DFS_OK)
+        status = remote_call(to->remote, addition.code, addition.request, take_made, ret_made);
+    return status == DFS_EXISTS ? add_beside(to, path, addition, ret_made) : status;
+}
+
+static enum dfs_status link_name(struct target *target, const char *existing, const char *path)
+{
+    const struct cluster_target *to = cluster_of(target);
+    char full[2][TREE_PATH_BYTES];
+    struct dfs_m_link request = {.path = dfs_text_of(tree_path(to->path, existing, full[0])),
+                                 .to_path = dfs_text_of(tree_path(to->path, path, full[1])),
+                                 .in_folder = 1};
+    struct made made;
+
+    return replace(to, path, (struct addition){DFS_CLIENT_LINK, &request, &request.to_path}, &made);
+}
+
+/* EXISTS: a file has the name. */
+static enum dfs_status make_folder(const struct remote *remote, const struct dfs_m_make *request)
+{
+    const struct dfs_m_look look = {.path = request->path, .kind = DFS_KIND_FOLDER};
+    const enum dfs_status status =
+        request->path.count > 0 ? remote_call(remote, DFS_CLIENT_MAKE, request, NULL, NULL) : DFS_OK;
+
+    if (status != DFS_EXISTS)
+        return status;
+    const enum dfs_status found = remote_call(remote, DFS_CLIENT_LOOK, &look, NULL, NULL);
+
+    return found == DFS_NOT_FOUND ? fault_set(DFS_EXISTS, "a file has the name of this directory; remove it") : found;
+}
+
+enum dfs_status cluster_make_directory(const struct remote *remote, const char *path, uint32_t mode)
+{
+    return make_folder(remote, &(struct dfs_m_make){.path = dfs_text_of(path),
+                                                    .kind = DFS_KIND_FOLDER,
+                                                    .attributes = {mode, DFS_NOBODY, DFS_NOBODY, 0}});
+}
+
+static enum dfs_status make_directory(struct target *target, const struct change *change)
+{
+    const struct cluster_target *to = cluster_of(target);
+    char full[TREE_PATH_BYTES];
+    struct dfs_m_make request = {.path = dfs_text_of(tree_path(to->path, change->path, full)),
+                                 .kind = DFS_KIND_FOLDER,
+                                 .attributes = change->new.attributes,
+                                 .in_folder = change->parent != NULL};
+    const enum dfs_status status = make_folder(to->remote, &request);
+    struct made made;
+
+    if (status != DFS_EXISTS && !(status == DFS_READ_ONLY && is_index(change->path)))
+        return status;
+    return add_beside(to, change->path, (struct addition){DFS_CLIENT_MAKE, &request, &request.path}, &made);
+}
+
+/* Attributes ------------------------------------------------------------------------------------------------------- */
+
+/* Sets or removes those of `these` that `others` lacks, or has with another value. */
+static enum dfs_status change_xattrs(const struct cluster_target *to, struct dfs_m_set_xattr request,
+                                     const struct dfs_xattrs_text *these, const struct dfs_xattrs_text *others)
+{
+    struct dfs_text rest = dfs_xattrs_view(these);
+    enum dfs_status status = DFS_OK;
+    struct dfs_xattr xattr;
+    struct dfs_xattr other;
+
+    for (const char *at = rest.at; status == DFS_OK && dfs_xattrs_next(&rest, &xattr); at = rest.at) {
+        request.xattr = (struct dfs_text){at, (uint32_t)(rest.at - at)};
+        if (!dfs_xattrs_find(dfs_xattrs_view(others), xattr.name, &other) || other.value_bytes != xattr.value_bytes ||
+            memcmp(other.value, xattr.value, xattr.value_bytes) != 0)
+            status = remote_call(to->remote, DFS_CLIENT_SET_XATTR, &request, NULL, NULL);
+    }
+    return status;
+}
+
+static enum dfs_status set_attributes(const struct cluster_target *to, const struct change *change, bool has_xattrs)
+{
+    const struct tree live = {.remote = to->remote, .path = to->path};
+    char full[TREE_PATH_BYTES];
+    const struct dfs_m_set_attributes attributes = {.path = dfs_text_of(tree_path(to->path, change->path, full)),
+                                                    .kind = kind_of(change->path),
+                                                    .sets = DFS_SETS_ALL,
+                                                    .attributes = change->new.attributes};
+    struct dfs_m_set_xattr request = {.path = attributes.path, .kind = attributes.kind, .action = DFS_XATTR_REMOVE};
+    struct dfs_xattrs_text present;
+    struct dfs_xattrs_text wanted;
+    enum dfs_status status = tree_xattrs(to->target.source, change->path, &change->new, &wanted);
+
+    if (status == DFS_OK)
+        status = tree_xattrs(&live, change->path, &(struct tree_item){.has_xattrs = has_xattrs}, &present);
+    if (status == DFS_OK) /* removals first, so that no intermediate state exceeds the limits */
+        status = change_xattrs(to, request, &present, &wanted);
+    request.action = DFS_XATTR_SET;
+    if (status == DFS_OK)
+        status = change_xattrs(to, request, &wanted, &present);
+    return status == DFS_OK ? remote_call(to->remote, DFS_CLIENT_SET_ATTRIBUTES, &attributes, NULL, NULL) : status;
+}
+
+static enum dfs_status finish_directory(struct target *target, const struct change *change)
+{
+    return set_attributes(cluster_of(target), change, true);
+}
+
+/* Files ------------------------------------------------------------------------------------------------------------ */
+
+static enum dfs_status store(struct cluster_target *to, const struct build *build, const char *full, bool in_folder,
+                             struct made *ret_made)
+{
+    const struct tree_item *item = &build->change->new;
+    const struct dfs_w_source source = {.file = item->file, .length = item->size_bytes};
+    const struct dfs_client_clone clone = {.put = {.path = full,
+                                                   .durability = to->durability,
+                                                   .precondition = to->if_absent ? DFS_IF_ABSENT : DFS_IF_ANY,
+                                                   .in_folder = in_folder,
+                                                   .sets = DFS_SETS_ALL,
+                                                   .attributes = item->attributes,
+                                                   .separates_links = true},
+                                           .sources = &source,
+                                           .sources_count = 1,
+                                           .shares_all = to->shares_all};
+
+    if (to->staging != NULL)
+        return upload_file(to, build, clone.put, take_made, ret_made);
+    return remote_call(to->remote, DFS_CLIENT_CLONE, &clone, take_made, ret_made);
+}
+
+/* An upload cannot create this name, but it can replace a symbolic link there. */
+static enum dfs_status reserve(const struct cluster_target *to, const struct change *change, const char *full)
+{
+    struct dfs_m_make request = {.path = dfs_text_of(full),
+                                 .kind = DFS_KIND_LINK,
+                                 .attributes = change->new.attributes,
+                                 .target = dfs_text_of("."),
+                                 .in_folder = 1};
+    struct made made;
+
+    return add_beside(to, change->path, (struct addition){DFS_CLIENT_MAKE, &request, &request.path}, &made);
+}
+
+static enum dfs_status build_regular(struct cluster_target *to, const struct build *build, const char *full,
+                                     struct made *ret_made)
+{
+    struct tree_properties properties;
+    enum dfs_status status = tree_properties(to->target.source, build->change->path, &build->change->new, &properties);
+    const struct dfs_m_set_properties request = {
+        .path = dfs_text_of(full), .properties = properties.at, .properties_count = properties.count};
+
+    if (status == DFS_OK)
+        status = store(to, build, full, true, ret_made);
+    if (status == DFS_READ_ONLY && is_index(build->change->path) && reserve(to, build->change, full) == DFS_OK)
+        status = store(to, build, full, true, ret_made);
+    if (status == DFS_IS_A_FOLDER) /* the file belongs beside it */
+        status = store(to, build, full, false, ret_made);
+    to->target.meter.bytes += ret_made->copied_bytes;
+    if (status != DFS_OK || properties.count == 0)
+        return status;
+    return remote_call(to->remote, DFS_CLIENT_SET_PROPERTIES, &request, NULL, NULL);
+}
+
+static enum dfs_status build_special(const struct cluster_target *to, const struct change *change, const char *full,
+                                     struct made *ret_made)
+{
+    const struct tree_item *item = &change->new;
+    struct dfs_m_make_special special = {
+        .path = dfs_text_of(full), .kind = item->kind, .attributes = item->attributes, .in_folder = 1};
+
+    if (item->kind != DFS_KIND_LINK)
+        return replace(to, change->path, (struct addition){DFS_CLIENT_MAKE_SPECIAL, &special, &special.path}, ret_made);
+    struct dfs_m_make link = {.path = special.path,
+                              .kind = DFS_KIND_LINK,
+                              .attributes = item->attributes,
+                              .target = dfs_text_of(item->target),
+                              .in_folder = 1};
+
+    return replace(to, change->path, (struct addition){DFS_CLIENT_MAKE, &link, &link.path}, ret_made);
+}
+
+static enum dfs_status build_file(struct target *target, const struct build *build)
+{
+    struct cluster_target *to = cluster_of(target);
+    const struct change *change = build->change;
+    const struct dfs_w_attributes *wanted = &change->new.attributes;
+    struct made made = {.has_xattrs = false};
+    char full[TREE_PATH_BYTES];
+
+    (void)tree_path(to->path, change->path, full);
+    const enum dfs_status status = change->new.kind == DFS_KIND_FILE ? build_regular(to, build, full, &made)
+                                                                     : build_special(to, change, full, &made);
+    const bool has_xattrs = made.has_xattrs || change->new.has_xattrs;
+    const bool is_exact =
+        !has_xattrs && wanted->mode == made.attributes.mode && wanted->modified_ns == made.attributes.modified_ns;
+
+    return status != DFS_OK || is_exact ? status : set_attributes(to, change, made.has_xattrs);
+}
+
+static enum dfs_status look_base(struct target *target, const char *path, struct tree_item *ret_item)
+{
+    return tree_look(&cluster_of(target)->base, path, ret_item);
+}
+
+static enum dfs_status read_base(struct target *target, const char *path, const struct tree_item *item, uint64_t offset,
+                                 uint8_t *ret_bytes, size_t count)
+{
+    return remote_read(cluster_of(target)->remote, path, &item->file, offset, ret_bytes, count);
+}
+
+static enum dfs_status count_base(struct target *target, const char *path, const struct tree_item *item,
+                                  size_t *ret_count)
+{
+    struct tree_listing listing;
+    const enum dfs_status status = tree_list(&cluster_of(target)->base, path, item, &listing);
+
+    *ret_count = listing.count;
+    tree_listing_close(&listing);
+    return status;
+}
+
+struct cluster_target cluster_target(const struct remote *remote, const char *path)
+{
+    static const struct target_ops ops = {.remove = remove_name,
+                                          .make_directory = make_directory,
+                                          .build = build_file,
+                                          .link = link_name,
+                                          .finish_directory = finish_directory,
+                                          .look = look_base,
+                                          .count = count_base,
+                                          .read = read_base};
+
+    return (struct cluster_target){.target.ops = &ops, .remote = remote, .path = path, .shares_all = true};
+}
+
+bool cluster_reset(const struct tree *now, const struct tree *wanted, const char *verb)
+{
+    struct cluster_target to = cluster_target(now->remote, now->path);
+    struct diff diff = {.old = now, .new = wanted, .by_content = true};
+
+    to.durability = DFS_DURABILITY_SYNC;
+    const bool is_good = diff_run(&diff) && apply_run(&diff, &to.target, NULL, verb);
+
+    diff_close(&diff);
+    return is_good;
+}

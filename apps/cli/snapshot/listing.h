@@ -1,0 +1,38 @@
+/* listing.h - the snapshots and schedules of a directory, which the server sends in pages. */
+#ifndef DFS_APPS_CLI_SNAPSHOT_LISTING_H
+#define DFS_APPS_CLI_SNAPSHOT_LISTING_H
+
+#include "apps/cli/snapshot/remote.h"
+
+struct tree_snapshot {
+    char name[DFS_SNAPSHOT_NAME_BYTES_MAX + 1];
+    char account[DFS_USER_BYTES_MAX + 1];
+    char *path; /* of the directory that has it, which may be an ancestor of the one that was asked for */
+    uint64_t tick;
+    uint64_t folder; /* with the tick, addresses the directory that was asked for */
+    uint64_t created_ms;
+    uint64_t due_ms; /* 0: it does not expire */
+    bool is_protected;
+};
+
+struct tree_snapshots {
+    struct tree_snapshot *at; /* oldest first */
+    size_t count;
+    struct dfs_id cluster;
+};
+
+/* Lists the snapshots that contain the directory; NULL: all that the account may read. Close the list also after a
+ * failure. */
+enum dfs_status tree_snapshots(const struct remote *remote, const char *directory, struct tree_snapshots *ret_list);
+/* Lists all, for a caller without threads. Returns 0, or the exit code after printing a failure. */
+int tree_snapshots_of_session(struct cli_session *session, struct tree_snapshots *ret_list);
+void tree_snapshots_close(struct tree_snapshots *list);
+/* The one that DIRECTORY/.snapshots shows under this name, or NULL. */
+const struct tree_snapshot *tree_snapshot_named(const struct tree_snapshots *list, const char *name);
+/* Drops those of the ancestors. */
+void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory);
+
+/* Appends an object for each schedule to `array`. `directory` is as above. */
+enum dfs_status tree_schedules(const struct remote *remote, const char *directory, json_t *array);
+
+#endif

@@ -1,0 +1,171 @@
+#include "apps/cli/snapshot/local_place.h"
+
+#include "core/base/escape.h"
+#include "net_real/local_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#define PROC_PATH_BYTES (TREE_PATH_BYTES + 32)
+
+/* Of NAME, NAME.dfs-file, NAME.dfs-file.dfs-file and so on, files take in order those that are no directories. */
+static void avoid_directories(struct place *place)
+{
+    const size_t ending = strlen(PLACE_SHADOWED);
+    size_t bytes = strlen(place->name);
+    size_t before = 0;
+    struct stat found;
+
+    for (; bytes > ending && memcmp(place->name + bytes - ending, PLACE_SHADOWED, ending) == 0; bytes -= ending)
+        before++;
+    for (place->name[bytes] = '\0'; bytes + ending < sizeof place->name; bytes += ending) {
+        if ((fstatat(place->parent, place->name, &found, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISDIR(found.st_mode)) &&
+            before-- == 0)
+            return;
+        memcpy(place->name + bytes, PLACE_SHADOWED, ending + 1);
+    }
+}
+
+enum dfs_status place_open(int root, const char *path, struct place *ret_place)
+{
+    char local[TREE_PATH_BYTES];
+    char *name = local;
+
+    (void)tree_path("", path, local);
+    (void)dfs_path_unescape(local);
+    ret_place->parent = fcntl(root, F_DUPFD_CLOEXEC, 0);
+    for (char *slash; ret_place->parent >= 0; name = slash + 1) {
+        slash = strchr(name, '/');
+        if (slash != NULL)
+            *slash = '\0';
+        if (strcmp(name, "..") == 0)
+            return fault_set(DFS_BAD_REQUEST, "the server has sent an invalid name");
+        if (slash == NULL)
+            break;
+        const int next = openat(ret_place->parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+        if (next < 0)
+            return fault_errno(name);
+        place_close(ret_place);
+        ret_place->parent = next;
+    }
+    if (ret_place->parent < 0)
+        return fault_errno("dup");
+    (void)snprintf(ret_place->name, sizeof ret_place->name, "%s", name[0] != '\0' ? name : ".");
+    if (!tree_is_directory(path))
+        avoid_directories(ret_place);
+    return DFS_OK;
+}
+
+void place_close(struct place *place)
+{
+    if (place->parent >= 0)
+        (void)close(place->parent);
+    place->parent = -1;
+}
+
+/* For the system calls that take no directory descriptor. */
+static char *proc_path(int parent, const char *name, char ret_path[PROC_PATH_BYTES])
+{
+    (void)snprintf(ret_path, PROC_PATH_BYTES, "/proc/self/fd/%d/%s", parent, name);
+    return ret_path;
+}
+
+static void warn_once(atomic_bool *was_said, const char *what, const char *remedy)
+{
+    const char *reason = strerror(errno);
+
+    if (!atomic_exchange(was_said, true))
+        (void)fprintf(stderr, "dfs: warning: %s were not copied: %s; %s\n", what, reason, remedy);
+}
+
+static enum dfs_status set_xattrs(const char *path, struct dfs_text all, unsigned classes)
+{
+    static atomic_bool was_said;
+    struct dfs_xattr xattr;
+
+    while (dfs_xattrs_next(&all, &xattr)) {
+        if ((dfs_xattr_class(xattr.name) & classes) == 0 ||
+            lsetxattr(path, xattr.name, xattr.value, xattr.value_bytes, 0) == 0)
+            continue;
+        if (errno != ENOTSUP && errno != EPERM)
+            return fault_errno(xattr.name);
+        warn_once(&was_said, "some extended attributes or ACLs", "run as root, on a file system that supports them");
+    }
+    return DFS_OK;
+}
+
+enum dfs_status place_set_attributes(int parent, const char *name, const struct tree_item *item, struct dfs_text xattrs)
+{
+    static atomic_bool was_said;
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, dfs_local_timespec(item->attributes.modified_ns)};
+    mode_t mode = item->attributes.mode;
+    char path[PROC_PATH_BYTES];
+
+    /* DFS_NOBODY is -1, which changes nothing. */
+    if (fchownat(parent, name, item->attributes.uid, item->attributes.gid, AT_SYMLINK_NOFOLLOW) != 0) {
+        if (errno != EPERM && errno != EINVAL)
+            return fault_errno("chown");
+        warn_once(&was_said, "owners", "run as root to keep them");
+        mode &= ~(mode_t)(S_ISUID | S_ISGID);
+    }
+    /* A program must not get the rights of whoever runs the mirror. */
+    if (item->kind == DFS_KIND_FILE && item->attributes.uid == DFS_NOBODY)
+        mode &= ~(mode_t)S_ISUID;
+    if (item->kind == DFS_KIND_FILE && item->attributes.gid == DFS_NOBODY)
+        mode &= ~(mode_t)S_ISGID;
+    enum dfs_status status = set_xattrs(proc_path(parent, name, path), xattrs, DFS_XATTRS_ALL & ~DFS_XATTRS_ACL);
+
+    if (status == DFS_OK) /* last, because an ACL may take write permission away */
+        status = set_xattrs(path, xattrs, DFS_XATTRS_ACL);
+    if (status != DFS_OK)
+        return status;
+    if (item->kind != DFS_KIND_LINK && fchmodat(parent, name, mode, AT_SYMLINK_NOFOLLOW) != 0)
+        return fault_errno("chmod");
+    return utimensat(parent, name, times, AT_SYMLINK_NOFOLLOW) == 0 ? DFS_OK : fault_errno("utimensat");
+}
+
+enum dfs_status place_make_directory(int parent, const char *name)
+{
+    char path[PROC_PATH_BYTES];
+    struct stat found;
+
+    if ((mkdirat(parent, name, 0700) != 0 && errno != EEXIST) ||
+        fstatat(parent, name, &found, AT_SYMLINK_NOFOLLOW) != 0)
+        return fault_errno(name);
+    if (!S_ISDIR(found.st_mode))
+        return fault_set(DFS_NOT_A_FOLDER, "%s is not a directory; remove it", name);
+    (void)lremovexattr(proc_path(parent, name, path), DFS_XATTR_DEFAULT_ACL);
+    (void)lremovexattr(path, DFS_XATTR_ACCESS_ACL);
+    return fchmodat(parent, name, 0700, AT_SYMLINK_NOFOLLOW) == 0 ? DFS_OK : fault_errno(name);
+}
+
+static int remove_entry(const FTSENT *entry)
+{
+    if (entry->fts_info == FTS_D) /* the copy of a read-only directory */
+        return (entry->fts_statp->st_mode & 0700) == 0700
+                   ? 0
+                   : fchmodat(AT_FDCWD, entry->fts_accpath, 0700, AT_SYMLINK_NOFOLLOW);
+    return remove(entry->fts_accpath) == 0 || errno == ENOENT ? 0 : -1;
+}
+
+enum dfs_status place_remove(int parent, const char *name)
+{
+    char path[PROC_PATH_BYTES];
+    char *const roots[] = {proc_path(parent, name, path), NULL};
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    enum dfs_status status = DFS_OK;
+
+    if (walk == NULL)
+        return fault_errno(name);
+    for (const FTSENT *entry; status == DFS_OK && (entry = fts_read(walk)) != NULL;)
+        if (remove_entry(entry) != 0)
+            status = fault_errno(entry->fts_path + strlen(path) - strlen(name));
+    (void)fts_close(walk);
+    return status;
+}

@@ -1,0 +1,21 @@
+/* mirror.h - one run of dfs mirror: copies the new snapshots, verifies, and removes expired copies. */
+#ifndef DFS_APPS_CLI_MIRROR_H
+#define DFS_APPS_CLI_MIRROR_H
+
+#include "apps/cli/snapshot/store.h"
+
+struct mirror_options {
+    const struct remote *source;
+    const char *directory;
+    struct store *store;
+    const char *target; /* for messages */
+    const char *only;   /* the prefix of the snapshots' names */
+    uint64_t keep_ms;   /* 0: forever */
+    bool verifies;
+    bool json;
+};
+
+/* `snapshots`: those of the directory. Returns the exit code. */
+int mirror_run(const struct mirror_options *options, const struct tree_snapshots *snapshots);
+
+#endif

@@ -1,0 +1,545 @@
+#!/usr/bin/env python3
+"""dfs mirror, dfs cp -r, and the diff, du and restore of snapshots. rsync judges whether two trees are equal."""
+
+from __future__ import annotations
+
+import glob
+import json
+import os
+import random
+import shutil
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import time
+from typing import Any
+
+import harness
+from accounts import auth, login
+from harness import Cluster, Skipped, expect, program, run, wait_until
+from mount_rig import Mount, expect_content, read, skip_without_fuse, write
+
+COVERS = ["apps/cli/snapshot/*", "apps/cli/transfer/cmd_cp.c"]
+
+MB = 1000 * 1000
+DOCS = "/usr/share/doc"
+DOCS_FILES = int(os.environ.get("DFS_MIRROR_FILES", "400"))
+DOCS_BYTES = DOCS_FILES * 30000
+KILLS = 20
+ACL = struct.pack("<I", 2) + b"".join(struct.pack("<HHI", tag, rights, who & 0xffffffff) for tag, rights, who in (
+    (1, 6, -1), (2, 4, 1234), (4, 4, -1), (16, 4, -1), (32, 0, -1)))
+
+
+def new_cluster() -> Cluster:
+    return Cluster(data=1, config=[harness.NEVER_EVICTS, "replication=1"])
+
+
+def rsync(*words: str) -> str:
+    if shutil.which("rsync") is None:
+        raise Skipped("rsync is not installed")
+    code, out, err = run("rsync", "-aHAX", "--modify-window=-1", *words)
+    expect(code == 0, f"rsync {' '.join(words)}: exit {code}: {err.decode()}")
+    return str(out.decode(errors="replace"))
+
+
+def expect_equal(original: str, copy: str) -> None:
+    differences = rsync("-nci", "--delete", original + "/", copy + "/")
+    expect(differences == "", f"{copy} differs from {original}:\n{differences[:2000]}")
+
+
+def lines(cluster: Cluster, *words: str) -> list[Any]:
+    return [json.loads(line) for line in cluster.good(*words, "--json").splitlines()]
+
+
+def to(other: Cluster, target: str = "backup") -> tuple[str, ...]:
+    return (target, "--to-profile", other.path("profile.json"))
+
+
+def block_files(cluster: Cluster) -> list[str]:
+    return [path for name in cluster.stored() for path in glob.glob(cluster.path(f"*/{name}"))]
+
+
+def stored_bytes(cluster: Cluster) -> int:
+    return sum(map(os.path.getsize, block_files(cluster)))
+
+
+def add_docs(top: str) -> None:
+    files = size = 0
+    for name in sorted(os.listdir(DOCS)) if os.path.isdir(DOCS) else []:
+        sizes = [os.lstat(f"{at}/{file}").st_size for at, _, names in os.walk(f"{DOCS}/{name}") for file in names]
+        if files + len(sizes) <= DOCS_FILES and size + sum(sizes) <= DOCS_BYTES:
+            rsync(f"{DOCS}/{name}", f"{top}/doc/")
+            files, size = files + len(sizes), size + sum(sizes)
+
+
+def add_oddities(top: str) -> None:
+    os.makedirs(f"{top}/odd/empty")
+    os.makedirs(f"{top}/far")
+    write(f"{top}/odd/linked", b"one inode")
+    os.link(f"{top}/odd/linked", f"{top}/far/linked")
+    write(f"{top}/odd/nothing", b"")
+    write(os.fsdecode(os.fsencode(top) + b"/odd/\xff\n\x1b"), b"an odd name")
+    os.symlink(b"../\xfe", os.fsencode(f"{top}/odd/symlink"))
+    os.mkfifo(f"{top}/odd/fifo")
+    with socket.socket(socket.AF_UNIX) as server:
+        server.bind(f"{top}/odd/socket")
+    with open(f"{top}/odd/sparse", "wb") as file:
+        file.seek(20 * MB)
+        file.write(os.urandom(300000))
+        file.truncate(30 * MB)
+    write(f"{top}/odd/large", os.urandom(3 * MB))
+    os.setxattr(f"{top}/odd/large", "user.tag", b"\0\1")
+    os.setxattr(f"{top}/odd/large", "system.posix_acl_access", ACL)
+    os.setxattr(f"{top}/odd", "system.posix_acl_default", ACL)
+    os.setxattr(f"{top}/far", "user.tag", b"far")
+    os.utime(f"{top}/odd/nothing", ns=(0, -1234567890))
+    if os.geteuid() == 0:
+        os.chown(f"{top}/odd/nothing", 1234, 5678)
+    os.chmod(f"{top}/odd/nothing", 0o4550)
+
+
+def change_oddities(top: str) -> None:
+    os.rename(f"{top}/odd", f"{top}/moved")  # far/linked stays in a directory that no diff reads
+    os.symlink("far", f"{top}/odd")
+    with open(f"{top}/moved/large", "r+b") as file:
+        file.seek(MB)
+        file.write(b"edit")
+    os.removexattr(f"{top}/moved/large", "user.tag")
+    with open(f"{top}/moved/sparse", "r+b") as file:
+        file.truncate(20 * MB + 100000)
+        file.seek(25 * MB)
+        file.write(b"after a new hole")
+    os.rmdir(f"{top}/moved/empty")
+    write(f"{top}/moved/empty", b"was a directory")
+
+
+def change_at_random(top: str, draw: random.Random) -> None:
+    files = sorted(os.path.join(at, name) for at, _, names in os.walk(f"{top}/doc") for name in names)
+    files = [path for path in files if not os.path.islink(path)]
+    for number, path in enumerate(draw.sample(files, min(len(files), 18))):
+        if number % 6 == 0:
+            write(path, draw.randbytes(50000), "ab")
+        elif number % 6 == 1:
+            os.remove(path)
+        elif number % 6 == 2:
+            os.rename(path, f"{top}/doc/renamed-{draw.getrandbits(32)}")
+        elif number % 6 == 3:
+            os.link(path, f"{top}/doc/linked-{draw.getrandbits(32)}")
+        elif number % 6 == 4:
+            os.chmod(path, 0o600)
+        else:
+            os.setxattr(path, "user.round", draw.randbytes(4))
+    directories = sorted(entry.path for entry in os.scandir(f"{top}/doc") if entry.is_dir(follow_symlinks=False))
+    if directories:
+        os.rename(draw.choice(directories), f"{top}/doc/moved-{draw.getrandbits(32)}")
+    write(f"{top}/doc/new-{draw.getrandbits(32)}", draw.randbytes(300000))
+
+
+def start_mirror(cluster: Cluster, *words: str) -> subprocess.Popen[bytes]:
+    process = subprocess.Popen([program("dfs"), "mirror", "data", *words], stdout=subprocess.PIPE,
+                               stderr=subprocess.PIPE, env={**os.environ, "DFS_PROFILE": cluster.path("profile.json")})
+    cluster.children.append(process)
+    return process
+
+
+def kill_mirror(cluster: Cluster, target: tuple[str, ...], after_s: float, *words: str) -> bool:
+    """Whether the run was still going on."""
+    process = start_mirror(cluster, *target, *words)
+    try:
+        process.wait(after_s)
+    except subprocess.TimeoutExpired:
+        process.kill()
+    _, err = process.communicate(timeout=harness.COMMAND_S)
+    expect(process.returncode in (0, -signal.SIGKILL), f"exit {process.returncode}: {err.decode()}")
+    return process.returncode != 0
+
+
+def fill_and_kill(source: Cluster, top: str, targets: list[tuple[str, ...]], expected: str) -> list[str]:
+    """Takes snapshots of a changing tree, and kills each mirror KILLS times. Returns their names."""
+    draw = random.Random(1)
+    names: list[str] = []
+    kills = [0] * len(targets)
+    while min(kills) < KILLS:
+        if names:
+            change_at_random(top, draw)
+        if len(names) == 2:
+            change_oddities(top)
+        names.append(f"s{len(names)}")
+        source.good("snapshot", "create", "data", names[-1])
+        rsync("-S", top + "/", f"{expected}/{names[-1]}/")
+        for at, target in enumerate(targets):
+            # Each run gets longer than the one before, until one finishes, so every phase is hit at any speed.
+            after_s = draw.uniform(0.02, 0.05)
+            while kills[at] < KILLS * len(names) / 4 + 4 and kill_mirror(source, target, after_s):
+                kills[at] += 1
+                after_s *= draw.uniform(1.3, 2.2) if len(names) == 1 else draw.uniform(1.1, 1.7)
+    return names
+
+
+def test_killed_mirrors_survive_the_source() -> None:
+    with new_cluster() as second, new_cluster() as third:
+        local, expected = second.file("local"), second.file("expected")
+        os.mkdir(expected)
+        for cluster in (second, third):
+            cluster.good("features", "enable", "acls", "--yes")
+        with new_cluster() as source:
+            source.good("features", "enable", "acls", "--yes")
+            with Mount(source) as mount:
+                os.makedirs(mount.file("data/doc"))
+                add_docs(mount.file("data"))
+                add_oddities(mount.file("data"))
+                names = fill_and_kill(source, mount.file("data"), [(local, "--local"), to(second)], expected)
+            for target in ((local, "--local"), to(second)):
+                expect(lines(source, "mirror", "data", *target, "--verify")[-1] == {"verified": names[-1]}, "verify")
+
+        expect(sorted(name for name in os.listdir(local) if name[0] != ".") == sorted(names), str(os.listdir(local)))
+        with Mount(second) as mount:
+            for name in names:
+                expect_equal(f"{expected}/{name}", f"{local}/{name}")
+                expect_equal(f"{expected}/{name}", mount.file("backup/tree/.snapshots", name))
+            for top in (f"{local}/s0", mount.file("backup/tree/.snapshots/s0")):
+                expect(os.stat(f"{top}/odd/sparse").st_blocks * 512 < MB, f"{top} has filled the holes")
+
+        # The procedures of docs/mirror.md.
+        last = names[-1]
+        second.good("mirror", "backup/tree", *to(third, "recovered"), "--only", last, "--verify")
+        third.good("cp", "-r", "--share-all", f"recovered/tree/.snapshots/{last}/.", "data")
+        with Mount(third) as mount:
+            expect_equal(f"{expected}/{last}", mount.file("data"))
+            rsync("-S", "--numeric-ids", f"{local}/{last}/", mount.file("from-disk/"))
+            expect_equal(f"{expected}/{last}", mount.file("from-disk"))
+
+
+def test_only_changes_are_transferred() -> None:
+    size = int(os.environ.get("DFS_MIRROR_BYTES", 130 * MB))
+    with new_cluster() as source, new_cluster() as second, Mount(source) as mount:
+        local = source.file("local")
+        source.good("put", source.random_file("large", size), "data/a")
+
+        def mirror(name: str, most: int) -> None:
+            source.good("snapshot", "create", "data", name)
+            for target in ((local, "--local"), to(second)):
+                before = stored_bytes(second)
+                done = source.json("mirror", "data", *target)
+                expect(done["transferred"] <= most, f"{target}: {done}")
+                expect(stored_bytes(second) - before <= 1.01 * most + 100000, "stored too much")
+
+        mirror("first", size)
+        with open(mount.file("data/a"), "r+b") as file:
+            file.seek(size // 2 + 1)
+            file.write(os.urandom(4096))
+        mirror("edit", MB)
+        os.renames(mount.file("data/a"), mount.file("data/new/b"))
+        mirror("rename", 0)
+        expect(os.path.samefile(f"{local}/edit/a", f"{local}/rename/new/b"), "the renamed file takes space twice")
+        for target in ((local, "--local"), to(second)):
+            source.good("mirror", "data", *target, "--verify")
+        expect(harness.digest(f"{local}/first/a") == harness.digest(source.file("large")), "the base was written to")
+
+
+def test_large_file_resumes_and_runs_exclude_each_other() -> None:
+    with new_cluster() as source, new_cluster() as second:
+        local = source.file("local")
+        source.good("put", source.random_file("large", 119 * MB), "data/a")
+        source.good("snapshot", "create", "data", "s")
+
+        def has_part(target: tuple[str, ...]) -> bool:
+            if target[0] == local:
+                return os.path.isdir(f"{local}/.staging") and len(os.listdir(f"{local}/.staging")) > 1
+            return bool(second.dfs("ls", "backup/staging/")[1].strip())
+
+        for target in ((local, "--local"), to(second)):
+            process = start_mirror(source, *target, "--bandwidth", "20MB/s")
+            wait_until(lambda: has_part(target) or process.poll() is not None, 10, "a part is staged")
+            process.kill()
+            process.wait()
+            done = source.json("mirror", "data", *target) if process.returncode != 0 else {"transferred": 0}
+            expect(done["transferred"] <= 59 * MB, f"{target} started over: {done}")
+            source.good("mirror", "data", *target, "--verify")
+
+        source.good("put", source.random_file("small", 50 * MB), "data/b")
+        source.good("snapshot", "create", "data", "t")
+        for target, has_begun in (((local, "--local"), lambda: os.path.exists(f"{local}/.partial")),
+                                  (to(second), lambda: b'"pid":0' not in second.good("get", "backup/lock", "-"))):
+            process = start_mirror(source, *target, "--bandwidth", "1KB/s")
+            wait_until(has_begun, 10, "the first run has begun")
+            source.bad(3, "LOCKED", "mirror", "data", *target)
+            process.terminate()
+            expect(process.wait(harness.COMMAND_S) == 3, f"an interrupted run has exit code {process.returncode}")
+            source.good("mirror", "data", *target, "--verify")
+
+
+def test_names_retention_and_damage() -> None:
+    with new_cluster() as source, new_cluster() as second:
+        local = source.file("local")
+        targets = ((local, "--local"), to(second))
+        source.good("put", "-", "data/a", stdin=b"old")
+        source.good("put", "-", "data/x/inside", stdin=b"inside")
+        source.good("put", "-", "data/x", stdin=b"beside")
+        source.good("put", "-", "data/x.dfs-file", stdin=b"in the way")
+        source.good("put", "-", "data/y/inside", stdin=b"inside")
+        source.good("set", "data/a", "color=blue")
+        source.good("snapshot", "create", "data", "daily")
+        source.good("snapshot", "create", "data", "other")
+        for target in targets:
+            expect(source.json("mirror", "data", *target, "--only", "d")["copied"] == "daily", "--only")
+        expect_content(f"{local}/daily/x.dfs-file", b"beside")
+        expect_content(f"{local}/daily/x.dfs-file.dfs-file", b"in the way")
+        expect(os.stat(local).st_mode & 0o777 == 0o700, "others can enter the target")
+        expect(b"blue" in second.good("stat", "backup/tree/a"), "a property is lost")
+
+        second.good("put", "-", "backup/tree/stray", stdin=b"stray")
+        source.good("snapshot", "delete", "data", "daily")
+        source.good("put", "-", "data/a", stdin=b"new")
+        source.good("ln", "-s", "nowhere", "link")
+        source.good("rm", "data/x")
+        source.good("mv", "link", "data/x")
+        source.good("snapshot", "create", "data", "daily")
+        time.sleep(1.1)
+        for target in targets:
+            code, out, err = source.dfs("mirror", "data", *target, "--only", "d", "--keep", "1s", "--json")
+            made, removed = map(json.loads, out.splitlines())
+            expect(code == 0 and b"everything is transferred" in err and removed == {"removed": "daily"}, f"{out!r}")
+            expect(made["copied"] == f"daily-{made['tick']}", f"a reused name: {made}")
+        second.bad(3, "NOT_FOUND", "stat", "backup/tree/stray")
+        expect(not os.path.exists(f"{local}/daily"), "the expired copy is still there")
+
+        # Damage is found, a symbolic link in the base is not followed, and what the base lacks is transferred again.
+        base = f"{local}/{made['copied']}"
+        write(f"{base}/a", b"bad")
+        write(f"{base}/y/extra", b"extra")
+        code, _, err = source.dfs("mirror", "data", local, "--local", "--only", "d", "--verify")
+        expect(code == 1 and b"a: the copy differs" in err and b"y/: the copy has extra" in err, f"{code}: {err!r}")
+        os.remove(f"{base}/a")
+        os.rename(f"{base}/y", source.file("outside"))
+        os.symlink(source.file("outside"), f"{base}/y")
+        source.good("put", "-", "data/a/inside", stdin=b"a directory beside a file")
+        source.good("snapshot", "create", "data", "healed")
+        for target in targets:
+            source.good("mirror", "data", *target, "--only", "h", "--verify")
+        expect(os.stat(source.file("outside/inside")).st_nlink == 1, "a symbolic link was followed")
+
+
+def account(cluster: Cluster, name: str, scope: str) -> str:
+    """Returns its profile."""
+    password, profile = cluster.file("password"), str(cluster.file(f"{name}/profile.json"))
+    write(password, b"correct horse\n")
+    expect(auth(cluster, "user", "add", name, "--scope", scope, "--password-file", password)[0] == 0, "user add")
+    expect(login(cluster, name, password, profile)[0] == 0, "login")
+    return profile
+
+
+def test_least_rights_and_takeover() -> None:
+    with new_cluster() as source, new_cluster() as second:
+        reader = account(source, "reader", "r:/data")
+        target = ("mirrors/data", "--to-profile", account(second, "writer", "rw:/mirrors/data"))
+        source.good("put", "-", "data/a", stdin=b"a")
+        source.good("snapshot", "create", "/", "s")
+        source.good("mirror", "data", *target, "--verify", profile=reader)
+        source.bad(3, "DENIED", "mirror", "/", source.file("all"), "--local", profile=reader)
+        source.good("mirror", "/", source.file("all"), "--local", "--verify")
+
+        # A run that hangs loses the lock, and does not go on when it wakes up.
+        source.good("put", source.random_file("large", 20 * MB), "data/a")
+        source.good("snapshot", "create", "/", "t")
+        process = start_mirror(source, *target, "--bandwidth", "1KB/s")
+        wait_until(lambda: b'"done":[[' in second.good("get", "mirrors/data/lock", "-"), 10, "the run has begun")
+        process.send_signal(signal.SIGSTOP)
+        wait_until(lambda: source.dfs("mirror", "data", *target)[0] == 0, 20, "another run takes over")
+        process.send_signal(signal.SIGCONT)
+        _, err = process.communicate(timeout=harness.COMMAND_S)
+        expect(process.returncode == 3 and b"LOCKED" in err, f"exit {process.returncode}: {err!r}")
+        source.good("mirror", "data", *target, "--verify")
+
+
+def copied(cluster: Cluster, *words: str) -> list[str]:
+    return [event["copied"] for event in lines(cluster, "mirror", *words) if "copied" in event]
+
+
+def test_older_snapshots_are_copied_too() -> None:
+    with new_cluster() as cluster:
+        for name in ("v1", "v10", "w"):
+            cluster.good("put", "-", "data/a", stdin=name.encode())
+            cluster.good("snapshot", "create", "data", name)
+        for target in ((cluster.file("local"), "--local"), to(cluster)):
+            expect(copied(cluster, "data", *target, "--only", "w") == ["w"], "--only")
+            events = lines(cluster, "mirror", "data", *target, "--only", "v1", "--verify")
+            expect([event["copied"] for event in events[:2]] == ["v1", "v10"], f"{events}")
+            expect(events[2:] == [{"verified": "v10"}, {"verified": "v1"}], f"{events}")
+        cluster.good("snapshot", "delete", "backup/tree", "v10")
+        expect(copied(cluster, "data", *to(cluster)) == ["v10"], "a deleted copy has not come back")
+        expect(cluster.good("get", "backup/tree/.snapshots/v10/a", "-") == b"v10", "wrong content")
+        time.sleep(1.1)
+        removed = lines(cluster, "mirror", "data", *to(cluster), "--keep", "1s")
+        expect(removed == [{"removed": "v1"}, {"removed": "v10"}], f"{removed}")
+        expect(lines(cluster, "mirror", "data", *to(cluster), "--keep", "1s") == [], "an expired copy has come back")
+
+
+def test_equal_names_of_snapshots() -> None:
+    with new_cluster() as cluster:
+        ann, local = account(cluster, "ann", "rw:/home/ann"), cluster.file("local")
+        cluster.good("put", "-", "home/ann/f", stdin=b"good")
+        cluster.good("snapshot", "create", "home", "nightly", "--protect")
+        cluster.good("put", "-", "home/ann/f", stdin=b"evil", profile=ann)
+        cluster.good("snapshot", "create", "home/ann", "nightly", profile=ann)
+        listed = cluster.json("snapshot", "list", "home/ann")["snapshots"]
+        expect([one["path"] for one in listed] == ["home", "home/ann"], f"{listed}")
+        cluster.bad(3, "hides a protected one of /home", "snapshot", "restore", "home/ann", "nightly")
+        expect(copied(cluster, "home/ann", local, "--local") == ["nightly", f"nightly-{listed[1]['tick']}"], "both")
+        expect_content(f"{local}/nightly/f", b"good")
+
+        # The snapshots of the target's own cluster are no copies.
+        cluster.good("mirror", "home/ann", *to(cluster))
+        cluster.good("snapshot", "create", "/", "weekly")
+        cluster.bad(3, "begins with", "mirror", "backup/tree", cluster.file("back"), "--local", "--only", "weekly")
+
+
+def test_real_entries_named_snapshots() -> None:
+    with new_cluster() as cluster:
+        inside = {"a": "/.snapshots/x", "b": "/.snapshots"}
+        for name in inside:
+            cluster.good("put", "-", f"data/{name}/old", stdin=b"old")
+        cluster.good("snapshot", "create", "data", "without")
+        for name, path in inside.items():
+            cluster.good("put", "-", f"new{path}", stdin=b"real")
+            cluster.good("rm", "-r", "--yes", f"data/{name}")
+            cluster.good("mv", "new", f"data/{name}")
+        cluster.good("snapshot", "create", "data", "with")
+        cluster.good("mirror", "data", *to(cluster), "--verify")
+        cluster.good("snapshot", "restore", "data", "without")
+        cluster.good("snapshot", "restore", "data", "with")
+        for name, path in inside.items():
+            expect(cluster.good("get", f"data/{name}{path}", "-") == b"real", f"{name}{path} was not restored")
+        cluster.bad(3, "READ_ONLY", "mv", "--if-absent", "data/b", "data/.snapshots")
+
+        # A copy cannot have one at its top, but that does not keep newer snapshots from being copied.
+        cluster.good("mirror", "data/a", *to(cluster, "top"), "--only", "without")
+        cluster.good("snapshot", "restore", "data", "without")
+        cluster.good("snapshot", "create", "data", "with-none")
+        code, out, err = cluster.dfs("mirror", "data/a", *to(cluster, "top"), "--only", "with")
+        expect(code == 3 and b'"with" is incomplete' in err and b"copied with-none" in out, f"{code}: {out!r} {err!r}")
+
+
+def test_restore_keeps_what_belongs_to_a_directory() -> None:
+    with new_cluster() as cluster:
+        cluster.good("put", "-", "data/a", stdin=b"a")
+        cluster.good("snapshot", "create", "data", "s")
+        for what, command in (("a quota", ("quota", "set", "data/new", "--size", "1MB")),
+                              ("snapshots of its own", ("snapshot", "create", "data/new", "own"))):
+            cluster.good("put", "-", "data/new/b", stdin=b"b")
+            cluster.good(*command)
+            code, _, err = cluster.dfs("snapshot", "restore", "data", "s")
+            expect(code == 3 and what.encode() in err and b"nothing was changed" in err, f"exit {code}: {err!r}")
+            expect(cluster.good("get", "data/new/b", "-") == b"b", "the directory was emptied")
+            cluster.good("mv", "data/new", f"aside-{command[0]}")
+            cluster.good("snapshot", "restore", "data", "s")
+
+
+def test_unreadable_file() -> None:
+    with new_cluster() as source:
+        local = source.file("local")
+        source.good("put", "-", "data/lost", stdin=b"lost")
+        for block in block_files(source):
+            os.remove(block)
+        source.good("put", "-", "data/good", stdin=b"good")
+        source.good("snapshot", "create", "data", "s")
+        source.set("profile", "request_timeout", "5s")
+        code, _, err = source.dfs("mirror", "data", local, "--local")
+        expect(code == 3 and b"MIRROR lost" in err and b"incomplete" in err, f"exit {code}: {err!r}")
+        expect(not os.path.exists(f"{local}/s"), "an incomplete copy was published")
+        expect_content(f"{local}/.partial/good", b"good")
+        source.good("rm", "data/lost")
+        wait_until(lambda: b"  data/.snapshots/s/lost" in source.dfs("fsck", "--snapshots")[1], 30, "fsck names it")
+
+
+def test_diff_du_restore_and_cp() -> None:
+    with new_cluster() as cluster:
+        cluster.good("features", "enable", "acls", "--yes")
+        with Mount(cluster) as mount:
+            top, before, after = mount.file("data"), cluster.file("before"), cluster.file("after")
+            add_oddities(top)
+            write(f"{top}/shared", b"old")
+            os.link(f"{top}/shared", mount.file("outside"))
+            cluster.good("snapshot", "create", "data", "a")
+            rsync(top + "/", before)
+            change_oddities(top)
+            write(f"{top}/shared", b"new")
+            os.chmod(f"{top}/far", 0o700)
+            cluster.good("snapshot", "create", "data", "b")
+            rsync(top + "/", after)
+
+            diff = cluster.good("snapshot", "diff", "data", "a", "b").decode().splitlines()
+            expect({"M far/", "+ moved/", "+ moved/empty", "- odd/empty/", "+ odd", "M shared"} <= set(diff), f"{diff}")
+            expect(len(diff) == 23 and "M far/linked" not in diff, f"{diff}")
+            expect(cluster.good("snapshot", "diff", "data", "b") == b"", "the live tree differs from its snapshot")
+            expect(lines(cluster, "snapshot", "diff", "data", "b", "a")[0] == {"change": "M", "path": "far/"}, "--json")
+            used = lines(cluster, "snapshot", "du", "data")
+            expect(200000 <= used[0]["bytes"] < MB and used[0]["files"] == 3 and used[1]["bytes"] == 0, f"du: {used}")
+
+            blocks = sorted(cluster.stored())
+            cluster.good("cp", "-r", "--share-all", "data", "copy")
+            cluster.good("cp", "-r", "--share-all", "data/.snapshots/a", "outside", "copy/far")
+            code, out, err = cluster.dfs("snapshot", "restore", "data", "a", "--json")
+            expect((code, err) == (0, b""), f"exit {code}: {err!r}")
+            undo = json.loads(out)["undo"]
+            expect(set(cluster.stored()) <= set(blocks), "restore or cp -r has moved data")
+            expect_equal(before, top)
+            expect_equal(before, mount.file("copy/far/a"))
+            expect(read(mount.file("outside")) == b"new", "restore has written to a hard link outside")
+            cluster.good("snapshot", "restore", "data", undo)
+            expect_equal(after, top)
+            cluster.good("cp", "-r", "data", "second")
+            expect_equal(after, mount.file("second"))
+
+            cluster.good("rm", "-r", "--yes", "data/moved")
+            cluster.good("snapshot", "restore", "data", "b", "moved/large")
+            expect(os.listdir(f"{top}/moved") == ["large"], "restore has not kept to its path")
+            cluster.good("snapshot", "restore", "data", "b", "moved")
+            expect(read(f"{top}/moved/sparse") == read(f"{after}/moved/sparse"), "the directory was not restored")
+
+
+def test_bad_input() -> None:
+    with new_cluster() as cluster:
+        local = cluster.file("local")
+        for path in ("data/a", "other/a", "file"):
+            cluster.good("put", "-", path, stdin=b"x")
+        cluster.bad(3, "has no snapshots", "mirror", "data", local, "--local")
+        cluster.good("snapshot", "create", "/", "s")
+        cluster.bad(2, "--local or --to-profile", "mirror", "data", local)
+        cluster.bad(2, "--bandwidth", "mirror", "data", local, "--local", "--bandwidth", "fast")
+        cluster.bad(2, "--keep", "mirror", "data", local, "--local", "--keep", "0")
+        cluster.bad(3, "begins with", "mirror", "data", local, "--local", "--only", "t")
+        cluster.bad(3, "NOT_FOUND", "mirror", "missing", local, "--local")
+        cluster.bad(3, "NOT_FOUND", "mirror", "data", f"{local}/unmounted", "--local")
+        expect(not os.path.exists(local), "a refused mirror has made its target")
+        cluster.bad(2, "is no mirror", "mirror", "data", cluster.top, "--local")
+        cluster.bad(2, "is no mirror", "mirror", "data", *to(cluster, "other"))
+        cluster.bad(2, "overlap", "mirror", "data", *to(cluster, "data/backup"))
+        cluster.good("mirror", "data", local, "--local")
+        cluster.bad(2, "is a mirror of", "mirror", "other", local, "--local")
+        write(f"{local}/.state", b"{")
+        cluster.bad(2, "damaged", "mirror", "data", local, "--local")
+
+        cluster.bad(2, "OLD", "snapshot", "diff", "data")
+        cluster.bad(3, 'no snapshot "t"', "snapshot", "diff", "data", "s", "t")
+        cluster.bad(3, 'no snapshot "t"', "snapshot", "restore", "data", "t")
+        cluster.bad(3, 'has no "b"', "snapshot", "restore", "data", "s", "b")
+        cluster.bad(2, "..", "snapshot", "restore", "data", "s", "../other")
+        expect(b"before-restore" not in cluster.good("snapshot", "list"), "a refused restore has taken a snapshot")
+
+        cluster.bad(2, "is a file", "cp", "data/a", "file", "other/a")
+        cluster.bad(2, "is a file", "cp", "-r", "data", "file")
+        cluster.bad(2, "into itself", "cp", "-r", "data", "data/below")
+        cluster.bad(2, "name one of them", "cp", "-r", "data/.snapshots", "all")
+        cluster.bad(3, "use -r", "cp", "data", "copy")
+        cluster.bad(3, "NOT_FOUND", "cp", "-r", "missing/", "copy")
+        cluster.bad(3, "READ_ONLY", "cp", "-r", "data", "other/.snapshots/s")
+        code, _, err = cluster.dfs("cp", "-r", "--if-absent", "data/.", "other")
+        expect(code == 3 and b"EXISTS" in err, f"exit {code}: {err!r}")
+
+
+if __name__ == "__main__":
+    skip_without_fuse()
+    sys.exit(harness.main(sys.modules[__name__]))
