@@ -366,15 +366,34 @@ def test_older_snapshots_are_copied_too() -> None:
         for target in ((cluster.file("local"), "--local"), to(cluster)):
             expect(copied(cluster, "data", *target, "--only", "w") == ["w"], "--only")
             events = lines(cluster, "mirror", "data", *target, "--only", "v1", "--verify")
-            expect([event["copied"] for event in events[:2]] == ["v1", "v10"], f"{events}")
+            expect([event["copied"] for event in events[:2]] == ["v10", "v1"], f"{events}")
             expect(events[2:] == [{"verified": "v10"}, {"verified": "v1"}], f"{events}")
         cluster.good("snapshot", "delete", "backup/tree", "v10")
         expect(copied(cluster, "data", *to(cluster)) == ["v10"], "a deleted copy has not come back")
         expect(cluster.good("get", "backup/tree/.snapshots/v10/a", "-") == b"v10", "wrong content")
         time.sleep(1.1)
+        expect(lines(cluster, "mirror", "data", *to(cluster), "--only", "w", "--keep", "1s") == [], "--only is ignored")
         removed = lines(cluster, "mirror", "data", *to(cluster), "--keep", "1s")
         expect(removed == [{"removed": "v1"}, {"removed": "v10"}], f"{removed}")
         expect(lines(cluster, "mirror", "data", *to(cluster), "--keep", "1s") == [], "an expired copy has come back")
+
+
+def test_first_run_outlasts_old_snapshots() -> None:
+    with new_cluster() as cluster:
+        local = cluster.file("local")
+        cluster.good("put", cluster.random_file("old", MB), "data/a")
+        for name in ("expires", "old1", "old2"):
+            cluster.good("snapshot", "create", "data", name)
+        cluster.good("put", cluster.random_file("new", 20 * MB), "data/a")
+        cluster.good("snapshot", "create", "data", "new")
+        process = start_mirror(cluster, local, "--local", "--bandwidth", "5MB/s", "--json")
+        wait_until(lambda: os.path.exists(f"{local}/.partial") or os.path.exists(f"{local}/new"), 10, "it has begun")
+        process.send_signal(signal.SIGSTOP)
+        cluster.good("snapshot", "delete", "data", "expires")
+        process.send_signal(signal.SIGCONT)
+        out, err = process.communicate(timeout=harness.COMMAND_S)
+        done = [(event["copied"], event["transferred"]) for event in map(json.loads, out.splitlines())]
+        expect(process.returncode == 0 and done[:3] == [("new", 20 * MB), ("old2", MB), ("old1", 0)], f"{done} {err!r}")
 
 
 def test_equal_names_of_snapshots() -> None:
@@ -387,8 +406,9 @@ def test_equal_names_of_snapshots() -> None:
         listed = cluster.json("snapshot", "list", "home/ann")["snapshots"]
         expect([one["path"] for one in listed] == ["home", "home/ann"], f"{listed}")
         cluster.bad(3, "hides a protected one of /home", "snapshot", "restore", "home/ann", "nightly")
-        expect(copied(cluster, "home/ann", local, "--local") == ["nightly", f"nightly-{listed[1]['tick']}"], "both")
+        expect(copied(cluster, "home/ann", local, "--local") == [f"nightly-{listed[1]['tick']}", "nightly"], "both")
         expect_content(f"{local}/nightly/f", b"good")
+        expect([one["bytes"] for one in lines(cluster, "snapshot", "du", "home/ann")] == [4, 0], "du confuses them")
 
         # The snapshots of the target's own cluster are no copies.
         cluster.good("mirror", "home/ann", *to(cluster))
@@ -435,6 +455,19 @@ def test_restore_keeps_what_belongs_to_a_directory() -> None:
             expect(cluster.good("get", "data/new/b", "-") == b"b", "the directory was emptied")
             cluster.good("mv", "data/new", f"aside-{command[0]}")
             cluster.good("snapshot", "restore", "data", "s")
+
+
+def test_restore_fits_a_quota() -> None:
+    with new_cluster() as cluster:
+        large = cluster.random_file("large", 900000)
+        cluster.good("put", large, "data/a")
+        cluster.good("put", "-", "data/z", stdin=b"z")
+        cluster.good("quota", "set", "data", "--size", "1MB")
+        cluster.good("snapshot", "create", "data", "s")
+        cluster.good("put", "-", "data/a", stdin=b"a")
+        cluster.good("put", large, "data/z")
+        cluster.good("snapshot", "restore", "data", "s")
+        expect(cluster.good("snapshot", "diff", "data", "s") == b"", "the restore is incomplete")
 
 
 def test_unreadable_file() -> None:

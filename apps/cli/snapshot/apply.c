@@ -194,11 +194,12 @@ static bool is_in_phase(const struct apply *apply, const struct step *step, enum
     return step->existing == NULL ? phase == BUILD : phase == LINK && (step->via == NULL || step->via->is_built);
 }
 
-/* Steps of equal rank run together. Directories are made from the top, and removed and finished from the bottom. */
+/* Steps of equal rank run together. Directories are made from the top, and removed and finished from the bottom. Files
+ * shrink before others grow, because of quotas. */
 static int64_t rank_of(const struct apply *apply, const struct step *step)
 {
     if (!tree_is_directory(step->change->path))
-        return 0;
+        return apply->phase == BUILD && step->change->new.size_bytes >= step->change->old.size_bytes;
     return apply->phase == MAKE_DIRECTORIES ? step->change->depth : -(int64_t)step->change->depth;
 }
 

@@ -68,19 +68,21 @@ static void print_usage(const struct subject *subject, const char *name, const s
                      cli_shown(name, shown));
 }
 
-static bool measure(const struct subject *subject, const char *name, const char *next)
+static bool measure(const struct subject *subject, const struct tree_snapshot *snapshot,
+                    const struct tree_snapshot *next)
 {
     struct tree old;
     struct tree new;
     struct usage usage = {.diff = {.old = &old, .new = &new, .is_shown = !subject->cli.json}};
-    bool is_good = subject_open(subject, name, &old) && subject_open(subject, next, &new) && diff_run(&usage.diff);
+    bool is_good = subject_open_snapshot(subject, snapshot, &old) && subject_open_snapshot(subject, next, &new) &&
+                   diff_run(&usage.diff);
 
     usage.old = diff_inodes(&usage.diff, true);
     usage.new = diff_inodes(&usage.diff, false);
     is_good =
         is_good && work_run(&(struct work){.count = usage.old.count, .run = count_file, .ctx = &usage, .verb = "DU"});
     if (is_good)
-        print_usage(subject, name, &usage);
+        print_usage(subject, snapshot->name, &usage);
     dfs_free(usage.old.at);
     dfs_free(usage.new.at);
     diff_close(&usage.diff);
@@ -94,7 +96,7 @@ static int run(struct subject *subject)
     if (!subject->cli.json)
         (void)printf("%10s  %8s  %s\n", "SIZE", "FILES", "SNAPSHOT");
     for (size_t i = 0; i < list->count; i++)
-        if (!measure(subject, list->at[i].name, i + 1 < list->count ? list->at[i + 1].name : NULL))
+        if (!measure(subject, &list->at[i], i + 1 < list->count ? &list->at[i + 1] : NULL))
             return dfs_status_exit_code(DFS_IO);
     return 0;
 }

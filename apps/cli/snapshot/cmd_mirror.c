@@ -112,19 +112,6 @@ static enum dfs_status check_any(const struct tree_snapshots *snapshots, const c
     return fault_set(DFS_NOT_FOUND, "the directory has no snapshots; use dfs snapshot create or dfs snapshot schedule");
 }
 
-/* An ancestor's snapshot of a work area is no copy, though it may have the name of one. */
-static enum dfs_status list_source(const struct mirror_options *options, struct tree_snapshots *ret_snapshots)
-{
-    bool is_work_area = false;
-    enum dfs_status status = tree_snapshots(options->source, options->directory, ret_snapshots);
-
-    if (status == DFS_OK)
-        status = store_is_work_area(options->source, options->directory, &is_work_area);
-    if (is_work_area)
-        tree_snapshots_keep_own(ret_snapshots, options->directory);
-    return status == DFS_OK ? check_any(ret_snapshots, options->only) : status;
-}
-
 static int run(void *ctx)
 {
     struct command *command = ctx;
@@ -137,7 +124,7 @@ static int run(void *ctx)
     options.json = command->cli.json;
     options.store = command->is_local ? store_local(options.target) : store_cluster(&command->other, command->target);
     options.store->target->meter.bytes_per_s = (uint64_t)command->bytes_per_s;
-    if (list_source(&options, &snapshots) != DFS_OK)
+    if (mirror_snapshots(&options, &snapshots) != DFS_OK || check_any(&snapshots, options.only) != DFS_OK)
         rc = fault_report("MIRROR", options.directory);
     else if (!command->is_local && check_other(command, &snapshots.cluster) != DFS_OK)
         rc = fault_report("MIRROR", options.target);

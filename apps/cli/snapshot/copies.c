@@ -86,3 +86,20 @@ const struct tree_snapshot *copy_original(const struct copy *copy, const struct 
             return &snapshots->at[i];
     return NULL;
 }
+
+const struct copy *copies_nearest(const struct copies *copies, const struct tree_snapshots *snapshots, uint64_t tick)
+{
+    const struct copy *nearest = NULL;
+    uint64_t least = UINT64_MAX;
+
+    for (size_t i = copies->count; i-- > 0;) {
+        const struct copy *copy = &copies->at[i];
+        const uint64_t distance = copy->tick > tick ? copy->tick - tick : tick - copy->tick;
+
+        if (distance < least && copy_original(copy, snapshots) != NULL) {
+            nearest = copy;
+            least = distance;
+        }
+    }
+    return nearest;
+}

@@ -30,4 +30,7 @@ void copies_drop(struct copies *copies, size_t index);
 /* The snapshot that this is a copy of, or NULL if it is gone. */
 const struct tree_snapshot *copy_original(const struct copy *copy, const struct tree_snapshots *snapshots);
 
+/* Of the copies whose snapshots still exist, the one that is nearest to the tick; or NULL. */
+const struct copy *copies_nearest(const struct copies *copies, const struct tree_snapshots *snapshots, uint64_t tick);
+
 #endif

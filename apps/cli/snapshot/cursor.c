@@ -14,6 +14,13 @@ bool cursor_is_of(const json_t *saved, const char *key)
     return saved_key != NULL && strcmp(saved_key, key) == 0;
 }
 
+bool cursor_begins_with(const json_t *saved, const char *prefix)
+{
+    const char *saved_key = json_string_value(json_object_get(saved, "copy"));
+
+    return saved_key != NULL && strncmp(saved_key, prefix, strlen(prefix)) == 0;
+}
+
 void cursor_reset(struct cursor *cursor, const char *key, size_t count, const json_t *saved)
 {
     const json_t *ranges = cursor_is_of(saved, key) ? json_object_get(saved, "done") : NULL;

@@ -17,6 +17,7 @@ struct cursor {
 
 /* `saved` is a result of cursor_json, or NULL. */
 bool cursor_is_of(const json_t *saved, const char *key);
+bool cursor_begins_with(const json_t *saved, const char *prefix);
 /* Forgets everything, and then takes what `saved` says if it has this key. */
 void cursor_reset(struct cursor *cursor, const char *key, size_t count, const json_t *saved);
 

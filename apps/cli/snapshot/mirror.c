@@ -13,8 +13,9 @@
 struct mirror {
     struct mirror_options is;
     const struct store_ops *ops;
-    const struct tree_snapshots *snapshots;
+    struct tree_snapshots *snapshots;
     struct copies copies;
+    uint64_t failed_tick; /* of a snapshot that this run could not copy; 0: none */
 
     struct cursor cursor;
     json_t *found_cursor;   /* that of the previous run, which is saved again until this one begins a copy */
@@ -139,21 +140,29 @@ static enum dfs_status drop_missing(struct mirror *mirror)
     return mirror->copies.count < count ? save_copies(mirror) : DFS_OK;
 }
 
-/* The newest copy whose snapshot still exists, or NULL. */
-static const struct copy *newest_shared(const struct mirror *mirror, const struct tree_snapshot **ret_snapshot)
+/* Choosing --------------------------------------------------------------------------------------------------------- */
+
+/* An ancestor's snapshot of a work area is no copy, though it may have the name of one. */
+enum dfs_status mirror_snapshots(const struct mirror_options *options, struct tree_snapshots *ret_snapshots)
 {
-    for (size_t i = mirror->copies.count; i-- > 0;) {
-        *ret_snapshot = copy_original(&mirror->copies.at[i], mirror->snapshots);
-        if (*ret_snapshot != NULL)
-            return &mirror->copies.at[i];
-    }
-    *ret_snapshot = NULL;
-    return NULL;
+    bool is_work_area = false;
+    enum dfs_status status = tree_snapshots(options->source, options->directory, ret_snapshots);
+
+    if (status == DFS_OK)
+        status = store_is_work_area(options->source, options->directory, &is_work_area);
+    if (is_work_area)
+        tree_snapshots_keep_own(ret_snapshots, options->directory);
+    return status;
 }
 
-static bool is_chosen(const struct mirror *mirror, const struct tree_snapshot *snapshot)
+static const struct copy *newest_shared(const struct mirror *mirror)
 {
-    return strncmp(snapshot->name, mirror->is.only, strlen(mirror->is.only)) == 0;
+    return copies_nearest(&mirror->copies, mirror->snapshots, UINT64_MAX);
+}
+
+static bool is_chosen(const struct mirror *mirror, const char *name)
+{
+    return strncmp(name, mirror->is.only, strlen(mirror->is.only)) == 0;
 }
 
 /* A copy that --keep has removed must not come back. */
@@ -161,24 +170,69 @@ static bool is_missing(const struct mirror *mirror, const struct tree_snapshot *
 {
     const bool is_old = mirror->is.keep_ms > 0 && snapshot->created_ms + mirror->is.keep_ms < now_ms();
 
-    for (size_t i = 0; i < mirror->copies.count; i++) {
+    for (size_t i = mirror->copies.count; i-- > 0;) {
         const struct copy *copy = &mirror->copies.at[i];
 
         if (!dfs_id_equal(&copy->cluster, &mirror->snapshots->cluster))
             continue;
-        if (is_old ? copy->tick >= snapshot->tick && copy->created_ms >= snapshot->created_ms
-                   : copy->tick == snapshot->tick && copy->created_ms == snapshot->created_ms)
+        if ((copy->tick == snapshot->tick && copy->created_ms == snapshot->created_ms) ||
+            (is_old && is_chosen(mirror, copy->name) && copy->tick > snapshot->tick &&
+             copy->created_ms >= snapshot->created_ms))
             return false;
     }
-    return is_chosen(mirror, snapshot);
+    return is_chosen(mirror, snapshot->name);
+}
+
+/* The beginning of the cursor's key. Returns its length. */
+static size_t key_of(const struct mirror *mirror, const struct tree_snapshot *snapshot, char ret_key[CURSOR_KEY_BYTES])
+{
+    char cluster[DFS_ID_TEXT_BYTES];
+
+    dfs_id_print(&mirror->snapshots->cluster, cluster);
+    return (size_t)snprintf(ret_key, CURSOR_KEY_BYTES, "%s %llu %llu ", cluster, (unsigned long long)snapshot->tick,
+                            (unsigned long long)snapshot->created_ms);
+}
+
+/*
+ * An interrupted copy comes first. Then come the snapshots after the newest shared one, and last those before it, going
+ * backward. So a first copy begins with the newest, since the oldest is about to expire.
+ */
+static const struct tree_snapshot *next_missing(const struct mirror *mirror, uint64_t last_tick)
+{
+    const struct copy *base = newest_shared(mirror);
+    const struct tree_snapshot *next = NULL;
+    char key[CURSOR_KEY_BYTES];
+
+    for (size_t i = 0; i < mirror->snapshots->count && mirror->snapshots->at[i].tick <= last_tick; i++) {
+        const struct tree_snapshot *snapshot = &mirror->snapshots->at[i];
+
+        if (snapshot->tick == mirror->failed_tick || !is_missing(mirror, snapshot))
+            continue;
+        (void)key_of(mirror, snapshot, key);
+        if (cursor_begins_with(mirror->found_cursor, key))
+            return snapshot;
+        if (next == NULL || base == NULL || next->tick < base->tick || mirror->failed_tick != 0)
+            next = snapshot;
+    }
+    return next;
 }
 
 /* Copying ---------------------------------------------------------------------------------------------------------- */
 
+/* The oldest gets the plain name, so that no account can take that of a protected snapshot. */
+static bool has_older_namesake(const struct mirror *mirror, const struct tree_snapshot *snapshot)
+{
+    for (const struct tree_snapshot *older = mirror->snapshots->at; older < snapshot; older++)
+        if (strcmp(older->name, snapshot->name) == 0)
+            return true;
+    return false;
+}
+
 static enum dfs_status choose_name(const struct mirror *mirror, const struct tree_snapshot *snapshot, struct copy *copy)
 {
     memcpy(copy->name, snapshot->name, sizeof copy->name);
-    enum dfs_status status = mirror->ops->find(mirror->is.store, copy->name);
+    enum dfs_status status =
+        has_older_namesake(mirror, snapshot) ? DFS_OK : mirror->ops->find(mirror->is.store, copy->name);
 
     if (status == DFS_OK) {
         (void)dfs_snapshot_name_with_tick(dfs_text_of(snapshot->name), snapshot->tick, copy->name);
@@ -231,14 +285,13 @@ static int transfer(struct mirror *mirror, const struct tree_snapshot *snapshot,
 {
     struct target *target = mirror->is.store->target;
     const uint64_t before = target->meter.bytes;
-    char cluster[DFS_ID_TEXT_BYTES];
     char key[CURSOR_KEY_BYTES];
+    const size_t bytes = key_of(mirror, snapshot, key);
 
     if (!diff_run(diff))
         return say_incomplete(snapshot);
-    dfs_id_print(&copy->cluster, cluster);
-    (void)snprintf(key, sizeof key, "%s %llu %llu %llu %zu", cluster, (unsigned long long)copy->tick,
-                   (unsigned long long)copy->created_ms, (unsigned long long)diff->old->root.past.tick, diff->count);
+    (void)snprintf(key + bytes, sizeof key - bytes, "%llu %zu", (unsigned long long)diff->old->root.past.tick,
+                   diff->count);
     if (begin(mirror, key, diff->count) != DFS_OK)
         return fail(mirror);
     if (!apply_run(diff, target, &mirror->cursor, "MIRROR"))
@@ -253,8 +306,8 @@ static int copy_snapshot(struct mirror *mirror, const struct tree_snapshot *snap
 {
     struct copy copy = {
         .cluster = mirror->snapshots->cluster, .tick = snapshot->tick, .created_ms = snapshot->created_ms};
-    const struct tree_snapshot *shared;
-    const struct copy *base = newest_shared(mirror, &shared);
+    const struct copy *base = copies_nearest(&mirror->copies, mirror->snapshots, snapshot->tick);
+    const struct tree_snapshot *shared = base != NULL ? copy_original(base, mirror->snapshots) : NULL;
     struct tree old = {.remote = NULL};
     struct tree new;
     struct diff diff = {.old = &old,
@@ -316,7 +369,7 @@ static int verify(const struct mirror *mirror)
         const struct tree_snapshot *snapshot = copy_original(&mirror->copies.at[i], mirror->snapshots);
 
         if (snapshot != NULL &&
-            (has_any ? strcmp(snapshot->name, mirror->is.only) == 0 : is_chosen(mirror, snapshot))) {
+            (has_any ? strcmp(snapshot->name, mirror->is.only) == 0 : is_chosen(mirror, snapshot->name))) {
             rc = verify_copy(mirror, &mirror->copies.at[i], snapshot);
             has_any = true;
         }
@@ -326,15 +379,17 @@ static int verify(const struct mirror *mirror)
                : cli_fail("VERIFY", DFS_NOT_FOUND, "the source no longer has any snapshot that was copied; create one");
 }
 
-/* It spares the newest copy and the base of the next. */
+/* Of the copies that --only chooses, it spares the newest, and the base of the next. */
 static int expire(struct mirror *mirror)
 {
     struct copies *copies = &mirror->copies;
-    const struct tree_snapshot *shared;
+    size_t end = copies->count;
 
-    for (size_t i = 0; mirror->is.keep_ms > 0 && i + 1 < copies->count;) {
-        if (copies->at[i].copied_ms + mirror->is.keep_ms >= now_ms() ||
-            newest_shared(mirror, &shared) == &copies->at[i]) {
+    while (end > 0 && !is_chosen(mirror, copies->at[end - 1].name))
+        end--;
+    for (size_t i = 0; mirror->is.keep_ms > 0 && i + 1 < end;) {
+        if (!is_chosen(mirror, copies->at[i].name) || copies->at[i].copied_ms + mirror->is.keep_ms >= now_ms() ||
+            newest_shared(mirror) == &copies->at[i]) {
             i++;
             continue;
         }
@@ -342,36 +397,45 @@ static int expire(struct mirror *mirror)
             return fail(mirror);
         print_event(mirror, "removed", copies->at[i].name);
         copies_drop(copies, i);
+        end--;
         if (save_copies(mirror) != DFS_OK)
             return fail(mirror);
     }
     return 0;
 }
 
-/* One snapshot that cannot be copied must not end all protection, so the newest is still tried if that is cheap. */
+/* Snapshots expire during a long run, so they are listed again after each copy. One that cannot be copied must not end
+ * all protection: the run goes on until a second one fails, unless that means transferring everything again. */
 static int copy_missing(struct mirror *mirror)
 {
-    const struct tree_snapshot *newest = NULL;
-    const struct tree_snapshot *shared;
-    bool is_idle = true;
-    int rc = 0;
+    const uint64_t last_tick = mirror->snapshots->at[mirror->snapshots->count - 1].tick;
+    const struct tree_snapshot *next = next_missing(mirror, last_tick);
+    int worst = 0;
 
-    for (size_t i = 0; i < mirror->snapshots->count; i++) {
-        const struct tree_snapshot *snapshot = &mirror->snapshots->at[i];
-
-        if (!is_missing(mirror, snapshot))
-            continue;
-        is_idle = false;
-        if (rc == 0)
-            rc = copy_snapshot(mirror, snapshot);
-        else
-            newest = snapshot;
-    }
-    if (newest != NULL && !remote_is_stopped() && newest_shared(mirror, &shared) != NULL)
-        (void)copy_snapshot(mirror, newest);
-    if (is_idle && !mirror->is.json)
+    if (next == NULL && !mirror->is.json)
         (void)printf("no new snapshots\n");
-    return rc;
+    for (; next != NULL; next = next_missing(mirror, last_tick)) {
+        const struct copy tried = {
+            .cluster = mirror->snapshots->cluster, .tick = next->tick, .created_ms = next->created_ms};
+        const int rc = copy_snapshot(mirror, next);
+
+        if (rc != 0 && remote_is_stopped())
+            return rc;
+        tree_snapshots_close(mirror->snapshots);
+        if (mirror_snapshots(&mirror->is, mirror->snapshots) != DFS_OK)
+            return fault_report("MIRROR", mirror->is.directory);
+        if (rc == 0)
+            continue;
+        if (newest_shared(mirror) == NULL || mirror->failed_tick != 0)
+            return rc;
+        if (copy_original(&tried, mirror->snapshots) == NULL) {
+            (void)fprintf(stderr, "dfs: mirror: warning: that snapshot was deleted or has expired, and is skipped\n");
+        } else {
+            mirror->failed_tick = tried.tick;
+            worst = rc;
+        }
+    }
+    return worst;
 }
 
 /* Copies also expire first, so that a shorter --keep helps a target that is full. */
@@ -386,7 +450,7 @@ static int run_locked(struct mirror *mirror)
     return rc == 0 ? expire(mirror) : rc;
 }
 
-int mirror_run(const struct mirror_options *options, const struct tree_snapshots *snapshots)
+int mirror_run(const struct mirror_options *options, struct tree_snapshots *snapshots)
 {
     struct mirror mirror = {.is = *options,
                             .ops = options->store->ops,

@@ -1,4 +1,4 @@
-/* mirror.h - one run of dfs mirror: copies the new snapshots, verifies, and removes expired copies. */
+/* mirror.h - one run of dfs mirror: copies the missing snapshots, verifies, and removes expired copies. */
 #ifndef DFS_APPS_CLI_MIRROR_H
 #define DFS_APPS_CLI_MIRROR_H
 
@@ -15,7 +15,10 @@ struct mirror_options {
     bool json;
 };
 
-/* `snapshots`: those of the directory. Returns the exit code. */
-int mirror_run(const struct mirror_options *options, const struct tree_snapshots *snapshots);
+/* The snapshots that can be copied. Close the list also after a failure. */
+enum dfs_status mirror_snapshots(const struct mirror_options *options, struct tree_snapshots *ret_snapshots);
+
+/* Keeps `snapshots`, a result of mirror_snapshots, up to date. Returns the exit code. */
+int mirror_run(const struct mirror_options *options, struct tree_snapshots *snapshots);
 
 #endif

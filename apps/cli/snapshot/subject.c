@@ -49,6 +49,14 @@ static const struct tree_snapshot *hidden_by(const struct tree_snapshots *list, 
     return NULL;
 }
 
+bool subject_open_snapshot(const struct subject *subject, const struct tree_snapshot *snapshot, struct tree *ret_tree)
+{
+    if (tree_open(&subject->remote, subject->directory, snapshot, ret_tree) == DFS_OK)
+        return true;
+    (void)fault_report(subject->verb, subject->directory);
+    return false;
+}
+
 bool subject_open(const struct subject *subject, const char *name, struct tree *ret_tree)
 {
     const struct tree_snapshot *snapshot = name != NULL ? tree_snapshot_named(&subject->snapshots, name) : NULL;
@@ -60,8 +68,8 @@ bool subject_open(const struct subject *subject, const char *name, struct tree *
                         name, snapshot->account, hidden->path);
     else if (name != NULL && snapshot == NULL)
         (void)fault_set(DFS_NOT_FOUND, "there is no snapshot \"%s\" of this directory; see dfs snapshot list", name);
-    else if (tree_open(&subject->remote, subject->directory, snapshot, ret_tree) == DFS_OK)
-        return true;
+    else
+        return subject_open_snapshot(subject, snapshot, ret_tree);
     (void)fault_report(subject->verb, subject->directory);
     return false;
 }

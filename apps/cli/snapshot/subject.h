@@ -23,5 +23,6 @@ int subject_run(struct subject *subject, int argc, char **argv);
 
 /* Opens the snapshot of this name, or with NULL the live tree. Prints a failure. */
 bool subject_open(const struct subject *subject, const char *name, struct tree *ret_tree) DFS_MUST_CHECK;
+bool subject_open_snapshot(const struct subject *subject, const struct tree_snapshot *snapshot, struct tree *ret_tree);
 
 #endif
