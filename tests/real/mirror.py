@@ -341,7 +341,7 @@ def test_least_rights_and_takeover() -> None:
         source.bad(3, "DENIED", "mirror", "/", source.file("all"), "--local", profile=reader)
         source.good("mirror", "/", source.file("all"), "--local", "--verify")
 
-        # A run that hangs loses the lock, and does not go on when it wakes up.
+        # A run that hangs loses the lock, and stops when it is resumed.
         source.good("put", source.random_file("large", 20 * MB), "data/a")
         source.good("snapshot", "create", "/", "t")
         process = start_mirror(source, *target, "--bandwidth", "1KB/s")

@@ -114,7 +114,7 @@ enum dfs_status place_set_attributes(int parent, const char *name, const struct 
         warn_once(&was_said, "owners", "run as root to keep them");
         mode &= ~(mode_t)(S_ISUID | S_ISGID);
     }
-    /* A program must not get the rights of whoever runs the mirror. */
+    /* A file without an owner must not become set-ID for the user who runs the mirror. */
     if (item->kind == DFS_KIND_FILE && item->attributes.uid == DFS_NOBODY)
         mode &= ~(mode_t)S_ISUID;
     if (item->kind == DFS_KIND_FILE && item->attributes.gid == DFS_NOBODY)

@@ -404,8 +404,8 @@ static int expire(struct mirror *mirror)
     return 0;
 }
 
-/* Snapshots expire during a long run, so they are listed again after each copy. One that cannot be copied must not end
- * all protection: the run goes on until a second one fails, unless that means transferring everything again. */
+/* Snapshots expire during a long run, so they are listed again after each copy. One bad snapshot must not block all
+ * later ones, so the run continues until a second failure, unless that would transfer everything again. */
 static int copy_missing(struct mirror *mirror)
 {
     const uint64_t last_tick = mirror->snapshots->at[mirror->snapshots->count - 1].tick;

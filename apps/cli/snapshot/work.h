@@ -14,8 +14,8 @@ struct work {
     const _Atomic uint64_t *transferred; /* bytes, also for the bar; may be NULL */
 };
 
-/* Prints each failure and goes on, unless so many come in a row that the cause is evidently not the files. Returns
- * whether all succeeded. */
+/* Prints each failure and continues, but stops after many consecutive ones, which suggest an outage. Returns whether
+ * all succeeded. */
 bool work_run(const struct work *work);
 
 #endif

@@ -16,7 +16,7 @@ enum meta_reach {
     META_REACH_DIRECTORY, /* the names in the directory at the path */
     META_REACH_TREE,      /* everything at or below the path */
     META_REACH_INODE,     /* nothing, if the request gives an entry or a file ID; otherwise as NAME */
-    META_REACH_SNAPSHOT   /* as TREE, but the request goes on without them after a while (snapshots/take.h) */
+    META_REACH_SNAPSHOT   /* as TREE, but the request proceeds without them after a timeout (snapshots/take.h) */
 };
 
 /* Whether a path that is only read may lead into a snapshot. */
