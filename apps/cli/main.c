@@ -28,7 +28,7 @@ static const struct cli_command commands[] = {
     {"versions", "PATH", "List the versions of a file, including deleted ones.", cli_versions},
     {"snapshot", "create|list|diff|restore|... DIR", "Take, schedule, compare and restore snapshots of directories.",
      cli_snapshot},
-    {"mirror", "DIR TARGET --local | --to-profile FILE", "Copy new snapshots to a local directory or another cluster.",
+    {"mirror", "DIR TARGET --local | --to-profile FILE", "Copy snapshots to a local directory or another cluster.",
      cli_mirror},
     {"touch", "PATH...", "Set modification times, or create empty files.", cli_touch},
     {"chmod", "MODE PATH...", "Change the mode, for example to 750 or go-rwx.", cli_chmod},

@@ -121,30 +121,23 @@ static bool is_open_at(const struct sim_posix_history *history, const struct sim
     return open->result == SIM_POSIX_OK;
 }
 
-/* A mount commits each change at once while programs use the current content through two kernel inodes. */
-static bool may_write_through(const struct sim_posix_history *history, const struct sim_posix_call *change)
+/* The earliest open, with these flags among those in `mask`, of a descriptor that the host still has for the file. */
+static uint64_t open_since(const struct sim_posix_history *history, const struct sim_posix_call *change, uint32_t mask,
+                           uint32_t flags)
 {
-    if (!sim_posix_edits(change->request.kind))
-        return false;
-    for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
+    for (const struct sim_posix_call *call = history->calls; call < change; call++) {
         if (call->request.kind == SIM_POSIX_OPEN && call->host == change->host && call->entry == change->entry &&
-            call->node != change->node && call->began <= change->ended && is_open_at(history, call, change->began))
-            return true;
+            (call->request.flags & mask) == flags && is_open_at(history, call, change->began))
+            return call->began;
     }
-    return false;
+    return SIM_POSIX_NEVER;
 }
 
-/* A read-only descriptor keeps a kernel inode at its old content if another host replaces the file. */
-static bool may_have_old_content(const struct sim_posix_history *history, const struct sim_posix_call *change)
+static bool may_be_replaced_since(const struct sim_posix_history *history, const struct sim_posix_call *change,
+                                  uint64_t since)
 {
     const struct sim_posix_call *end = history->calls + history->calls_count;
-    uint64_t since = SIM_POSIX_NEVER;
 
-    for (const struct sim_posix_call *call = history->calls; call < change && since == SIM_POSIX_NEVER; call++) {
-        if (call->request.kind == SIM_POSIX_OPEN && call->host == change->host && call->entry == change->entry &&
-            (call->request.flags & SIM_POSIX_WRITES) == 0 && is_open_at(history, call, change->began))
-            since = call->began;
-    }
     for (const struct sim_posix_call *call = history->calls; call < end; call++) {
         const enum sim_posix_kind kind = call->request.kind;
         const bool may_replace = kind == SIM_POSIX_PUT || kind == SIM_POSIX_TRUNCATE ||
@@ -159,6 +152,27 @@ static bool may_have_old_content(const struct sim_posix_history *history, const 
             return true;
     }
     return false;
+}
+
+/* A read-only descriptor keeps a kernel inode at its old content if another host replaces the file. */
+static bool may_have_old_content(const struct sim_posix_history *history, const struct sim_posix_call *change)
+{
+    return may_be_replaced_since(history, change, open_since(history, change, SIM_POSIX_WRITES, 0));
+}
+
+/* A mount commits each change at once while programs use the current content through two inodes. An open creates the
+ * second one, or an append does while a descriptor that can read has the old content. */
+static bool may_write_through(const struct sim_posix_history *history, const struct sim_posix_call *change)
+{
+    if (!sim_posix_edits(change->request.kind))
+        return false;
+    for (const struct sim_posix_call *call = history->calls; call < history->calls + history->calls_count; call++) {
+        if (call->request.kind == SIM_POSIX_OPEN && call->host == change->host && call->entry == change->entry &&
+            call->node != change->node && call->began <= change->ended && is_open_at(history, call, change->began))
+            return true;
+    }
+    return open_since(history, change, SIM_POSIX_APPENDS, SIM_POSIX_APPENDS) != SIM_POSIX_NEVER &&
+           may_be_replaced_since(history, change, open_since(history, change, SIM_POSIX_READS, SIM_POSIX_READS));
 }
 
 /* The timer commits a write that extends the file, if its descriptor has committed before. */

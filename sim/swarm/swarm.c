@@ -28,6 +28,8 @@
 
 /* With one stream, a client or a data server transfers one block at a time, and the workload builds up a backlog. */
 #define STREAMS_FEW 2
+#define WAN_STREAMS_FEW 4
+#define WAN_INVENTORY_PAGE_MIN 8
 
 /* With few held responses, a connection serves only that many requests per journal sync, and a backlog builds up too. */
 #define ANSWERS_FEW 4
@@ -335,6 +337,17 @@ static void unlike_hosts(struct swarm *swarm)
 
 /* The scenario ------------------------------------------------------------------------------------------------------------ */
 
+/* Each block of an upload and each page of an inventory takes several round trips between sites. */
+static void allow_for_distance(struct sim_scenario *scenario)
+{
+    struct dfs_settings *settings = &scenario->cluster.settings;
+
+    if (settings->parallel < WAN_STREAMS_FEW)
+        scenario->settle_ns = SLOW_SETTLE_NS;
+    if (settings->inventory_page < WAN_INVENTORY_PAGE_MIN) /* a failover would outlast the operator's commands */
+        settings->inventory_page = WAN_INVENTORY_PAGE_MIN;
+}
+
 void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
 {
     (void)snprintf(scenario->name, sizeof scenario->name, "swarm-%llu", (unsigned long long)seed);
@@ -371,6 +384,8 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_releases(&swarm);
     sim_swarm_features(&swarm);
     sim_swarm_control(&swarm);
+    if (scenario->cluster.sites > 1)
+        allow_for_distance(scenario);
 }
 
 /* A run does not have to explain why a drawn fault or step had no effect: only entries with a line must have one. */

@@ -8,7 +8,7 @@ enum { MIRROR_TO_PROFILE, MIRROR_LOCAL, MIRROR_ONLY, MIRROR_KEEP, MIRROR_BANDWID
 static const struct dfs_option mirror_list[] = {
     [MIRROR_TO_PROFILE] = {"to-profile", 0, "FILE", "TARGET is a directory in the cluster of this profile"},
     [MIRROR_LOCAL] = {"local", 0, NULL, "TARGET is a local directory"},
-    [MIRROR_ONLY] = {"only", 0, "PREFIX", "copy only snapshots whose names begin with PREFIX"},
+    [MIRROR_ONLY] = {"only", 0, "PREFIX", "copy, and with --keep remove, only snapshots whose names begin with PREFIX"},
     [MIRROR_KEEP] = {"keep", 0, "DURATION", "remove copies made longer ago, except the newest; default: keep all"},
     [MIRROR_BANDWIDTH] = {"bandwidth", 0, "RATE", "read at most this fast from the source, such as 10MB/s"},
     [MIRROR_VERIFY] = {"verify", 0, NULL, "then compare every byte of the newest copy with its snapshot"},

@@ -173,6 +173,22 @@ static bool is_confined_unnoticed(const struct sim_run *run, const struct dfs_m_
     return unnamed > 0 && probers > 0 && can_probe(run, data);
 }
 
+/* Probes fail in the same way if the probers cannot connect to older servers, which may well reach each other. */
+static bool names_other_ends(const struct sim_run *run, const struct dfs_m_health_done *health, uint32_t data)
+{
+    const struct sim_node *nodes = run->cluster->data;
+    uint32_t others = 0;
+
+    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
+        if (i == data || !sim_host_is_up(nodes[i].host))
+            continue;
+        if (can_probe(run, i) && !names(health, &nodes[i].id))
+            return false;
+        others += !can_probe(run, i);
+    }
+    return others > 0 && !can_probe(run, data) && is_unreachable(run, data);
+}
+
 static void check_server(struct sim_run *run, const struct state *state, const struct dfs_m_health_done *health,
                          uint32_t data)
 {
@@ -182,7 +198,8 @@ static void check_server(struct sim_run *run, const struct state *state, const s
 
     if (failure == NULL && is_confined_unnoticed(run, health, data))
         failure = "it cannot connect to its peers";
-    if (failure != NULL && !names(health, &node->id))
+    if (failure != NULL && !names(health, &node->id) &&
+        !SIM_EXEMPT(run, HEALTH_OTHER_END, names_other_ends(run, health, data)))
         sim_run_violation(run, "health", leader, "the status does not name d%u after a minute, although %s", data + 1,
                           failure);
     if (sim_findings(health, "SERVER_UNREACHABLE", &node->id) > 0 && is_surely_reachable(run, data))
