@@ -64,6 +64,7 @@ enum dfs_client_command {
     DFS_CLIENT_PUT_GREW,    /* dfs_client_put_grew; NOT_FOUND: the PUT has ended */
     DFS_CLIENT_TAKE_BACKUP, /* dfs_client_backup */
     DFS_CLIENT_CLONE,       /* dfs_client_clone */
+    DFS_CLIENT_ACCESS_KEY,  /* dfs_client_access_key: asks auth, and is answered with ACCESS_KEY_DONE */
 
     /* One command for each REQUEST of core/wire/schema.h: DFS_CLIENT_STAT, ... The argument is the struct of the message
      * (NULL: all zeros); the client fills in `operation`. BAD_REQUEST: a field exceeds its limit. REFUSED: the metadata
@@ -88,6 +89,10 @@ struct dfs_client_token {
     const char *user;
     const char *secret; /* a password, or a credential of KEEP */
     bool is_credential;
+    bool is_renewal; /* of the same account and scope, so connections may finish their work with the old token */
+};
+struct dfs_client_access_key {
+    const char *key; /* "": only the gateway's root */
 };
 /* A part of a composed file: blocks of an older version, or one new block. */
 struct dfs_client_part {
@@ -132,6 +137,13 @@ struct dfs_client_put {
     uint32_t patches_count;
     const struct dfs_w_source *sources; /* one for each CLONE patch; copied. Then DFS_CLONE_PATCHES_MAX applies */
     uint32_t sources_count;
+    /* As in PUT_OPEN_2; NULL: none. With any of these four, metadata older than version 7: REFUSED. */
+    bool is_object;
+    bool discards;
+    const char *required;
+    const char *consumed;
+    const struct dfs_w_property *properties; /* of the new version; copied */
+    uint32_t properties_count;
 };
 /*
  * Stores the concatenation of some ranges of other versions in one commit, and is answered as a PUT is. It shares their
@@ -156,6 +168,8 @@ struct dfs_client_put_grew {
     uint32_t sets;
     struct dfs_w_attributes attributes;
     struct dfs_w_edit edit;
+    const struct dfs_w_property *properties; /* with is_whole; copied */
+    uint32_t properties_count;
 };
 /* All but the first need `file`. They use cached plans, so the result's item may be stale, and read exact ranges. */
 enum dfs_get_use {

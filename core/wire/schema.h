@@ -334,7 +334,13 @@
             CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "schedule of") \
     REQUEST(239, SNAPSHOTS, snapshots, V7, "A client lists snapshots or their schedules.", \
             SNAPSHOTS_PAGE, INTENT, DFS_QUIET, "list snapshots") \
-    REPLY(240, SNAPSHOTS_PAGE, snapshots_page, V7, "A paginated list of snapshots or schedules.")
+    REPLY(240, SNAPSHOTS_PAGE, snapshots_page, V7, "A paginated list of snapshots or schedules.") \
+    /* Version 7: the S3 gateway */ \
+    REQUEST(241, LIST_OBJECTS, list_objects, V7, "A gateway lists the files and directories that are S3 objects.", \
+            OBJECTS_PAGE, INTENT, DFS_QUIET, "list") \
+    REPLY(242, OBJECTS_PAGE, objects_page, V7, "A paginated list of objects.") \
+    MESSAGE(243, ACCESS_KEY, access_key, V7, "A gateway asks the auth server about an S3 access key.") \
+    MESSAGE(244, ACCESS_KEY_DONE, access_key_done, V7, "The secret of an access key, and a token for its account.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */
@@ -806,15 +812,16 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * against the resulting path. A change whose session has ended is refused with SESSION_ENDED.
  */
 
-/* What is at a path; "" is the root. Answered by LOOKED. */
+/* What is at a path; "" is the root. Answered by LOOKED. is_object: the reply also has properties and is_explicit. */
 #define DFS_FIELDS_M_LOOK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    LIST(S, within, past, 1)
-/* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name. */
+    LIST(S, within, past, 1) DFS_BOOL(NUM, S, is_object)
+/* is_async: the file has blocks, and was stored with durability "async". lease: on the directory that has the name.
+ * is_explicit: the directory stays when it is empty. */
 #define DFS_FIELDS_M_LOOKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, item, item) DFS_BOOL(NUM, S, is_async) PART(S, state, state) PART(S, lease, lease) \
-    LIST(S, pasts, past, 1)
+    LIST(S, pasts, past, 1) LIST(S, properties, property, DFS_PROPERTIES_MAX) DFS_BOOL(NUM, S, is_explicit)
 /* What lies in a folder, behind the name `after`; that of a folder ends in '/'. */
 #define DFS_FIELDS_M_READ_FOLDER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
@@ -829,12 +836,14 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     LIST(S, pasts, past, DFS_LIST_PAGE_MAX)
 /* Makes a folder or a symbolic link. Like the next three it is answered by MADE.
  * entry: an inode number from WRITE_LEASED, or 0. A directory that is made with one comes with its write lease.
- * umasked: the bits that the umask has removed from the mode. A default ACL of the parent gives them back. */
+ * umasked: the bits that the umask has removed from the mode. A default ACL of the parent gives them back.
+ * is_object, required: see "the S3 gateway" below. */
 #define DFS_FIELDS_M_MAKE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FOLDER, DFS_KIND_LINK) \
     PART(S, attributes, attributes) TEXT(S, target, DFS_TARGET_BYTES_MAX) DFS_BOOL(NUM, S, in_folder) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
-    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777)
+    DFS_U64(NUM, S, entry) NUM(S, umasked, uint16_t, 2, 0, 0777) \
+    DFS_BOOL(NUM, S, is_object) TEXT(S, required, DFS_PATH_BYTES_MAX + 1)
 /* sets: DFS_SETS_... entry: only if this is still at the path; 0: whatever is there. */
 #define DFS_FIELDS_M_SET_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) DFS_U64(NUM, S, entry) \
@@ -846,10 +855,11 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     TEXT(S, to_path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, if_absent) DFS_BOOL(NUM, S, in_folder) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_U64(NUM, S, to_at)
 /* Removes a file or link (kind FILE), which goes to the trash, or an empty folder. in_folder: the folder around it stays, even if it becomes empty.
- * if_version: only this version; 0: any. */
+ * if_version: only this version; 0: any. is_object, discards: see "the S3 gateway" below. */
 #define DFS_FIELDS_M_UNLINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FILE, DFS_KIND_FOLDER) \
-    DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at)
+    DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
+    DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards)
 /* item: as it is now; zeros after a refusal and after UNLINK. is_new: CREATE has made the file. lease: on a new directory, or on the parent of that file.
  * unlinked: the entry of a file that has lost this name, and has `names_left` others; 0: none, or this is a retry.
  * touched_ns: the time that the change has given the directories around it; 0: not known. */
@@ -866,7 +876,7 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * commit; `path` and the precondition are then not used. is_patch: see the part EDIT; REFUSED without DFS_FEATURE_EXTENTS.
  * rewrites: the version of which the upload has unchanged bytes, whose replication and encryption it keeps; or zeros.
  * separates_links: other hard links of the file at `path` keep their content. fills_reservation: with IF_ABSENT, a name
- * that a mount has only reserved counts as absent. */
+ * that a mount has only reserved counts as absent. is_object and the fields after it: see "the S3 gateway" below. */
 #define DFS_FIELDS_M_PUT_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) \
     DFS_U64(NUM, S, size_bytes) NUM(S, ack, uint8_t, 1, 0, DFS_ACK_LAST) \
@@ -875,7 +885,9 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     ID(S, file) NUM(S, placed, uint32_t, 4, 0, DFS_BLOCKS_PER_FILE_MAX) DFS_U32(NUM, S, secret) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     DFS_BOOL(NUM, S, is_patch) NUM(S, spare, uint8_t, 1, 0, DFS_SPARE_LAST) ID(S, rewrites) \
-    DFS_BOOL(NUM, S, separates_links) DFS_BOOL(NUM, S, fills_reservation)
+    DFS_BOOL(NUM, S, separates_links) DFS_BOOL(NUM, S, fills_reservation) \
+    DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) TEXT(S, required, DFS_PATH_BYTES_MAX + 1) \
+    TEXT(S, consumed, DFS_PATH_BYTES_MAX)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret
  * from which metadata has derived it. tag_keys: as in PUT_PLACED_2. */
 #define DFS_FIELDS_M_PUT_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -1278,6 +1290,39 @@ enum dfs_replication_action { DFS_REPLICATION_ASK, DFS_REPLICATION_SET, DFS_REPL
 #define DFS_FIELDS_M_SNAPSHOTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) DFS_U64(NUM, S, after) TEXT(S, after_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1) ID(S, cluster) \
     LIST(S, snapshots, snapshot, DFS_SNAPSHOTS_PAGE_MAX) LIST(S, schedules, schedule, DFS_SNAPSHOTS_PAGE_MAX)
+
+/* Version 7: the S3 gateway ---------------------------------------------------------------------------------------- */
+
+/*
+ * is_object in PUT_OPEN_2: the commit acts like a rename onto the path, so it creates a new inode, which takes its owner
+ * and mode from the replaced file or from its directory. In MAKE: the directory takes them from its parent, and one that
+ * exists becomes explicit (EXISTS only if it is already). New parents do the same in both. In UNLINK: only a regular
+ * file is found, and a directory that is not empty becomes implied.
+ *
+ * required: this path must exist when the change is applied, or it fails with NOT_FOUND. It names a directory if it
+ * ends in '/', and otherwise a regular file. consumed: the same for a file that the commit also removes, without the
+ * trash. discards: the version that is replaced or removed does not go to the trash.
+ */
+
+/* Lists, in byte order, the paths that begin with `prefix` and come after `after`: regular files and explicit
+ * directories, whose paths end in '/'. Unless it is recursive, any directory beyond the prefix stands for all that is
+ * below it. skips_below: also leaves out the paths that begin with `after`. names: the properties to return. */
+#define DFS_FIELDS_M_LIST_OBJECTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, prefix, DFS_PATH_BYTES_MAX + 1) TEXT(S, after, DFS_PATH_BYTES_MAX + 1) DFS_BOOL(NUM, S, skips_below) \
+    DFS_BOOL(NUM, S, recursive) NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) \
+    LIST(S, names, note, DFS_OBJECT_PROPERTIES_MAX)
+/* With `more`, the next page has `next` as its `after`, and skips_below 0. A page may be empty. */
+#define DFS_FIELDS_M_OBJECTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, more) TEXT(S, next, DFS_PATH_BYTES_MAX + 1) LIST(S, objects, object, DFS_LIST_PAGE_MAX)
+/* token: the gateway's own. An empty key asks only for the root. Answered by ACCESS_KEY_DONE. DENIED: the account is no
+ * gateway. NOT_FOUND: there is no such key for this gateway. */
+#define DFS_FIELDS_M_ACCESS_KEY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    SECRET(S, token, DFS_TOKEN_BYTES_MAX) TEXT(S, key, DFS_ACCESS_KEY_BYTES_MAX)
+/* root: the directory of the gateway's buckets, without a '/' at either end. token: for the key's account, with this
+ * scope, and bound to the gateway's certificate. It cannot be renewed. For an empty key, expires_s is the time now. */
+#define DFS_FIELDS_M_ACCESS_KEY_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    TEXT(S, root, DFS_PATH_BYTES_MAX) TEXT(S, account, DFS_USER_BYTES_MAX) SECRET(S, secret, DFS_ACCESS_KEY_BYTES_MAX) \
+    TEXT(S, scope, DFS_SCOPE_BYTES_MAX) DFS_U64(NUM, S, expires_s) SECRET(S, token, DFS_TOKEN_BYTES_MAX)
 
 /* clang-format on */
 

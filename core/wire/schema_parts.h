@@ -193,7 +193,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     X(SLICE, slice) X(SPAN, span) X(PATCH, patch) X(OLD_CLIENT, old_client) \
     X(DISK, disk) X(ADDRESS, address) X(HOST, host) X(SETTING, setting) X(SERVICE, service) X(QUOTA, quota) \
     X(RELEASE_COUNT, release_count) X(LINKS, links) X(FILE_CLASS, file_class) X(DOMAIN, domain) X(INODE, inode) \
-    X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule)
+    X(SOURCE, source) X(PAST, past) X(SNAPSHOT, snapshot) X(SCHEDULE, schedule) X(OBJECT, object)
 
 #define DFS_FIELDS_BLOCK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) \
@@ -427,6 +427,9 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
 #define DFS_FIELDS_SCHEDULE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_SCHEDULE_NAME_BYTES_MAX) DFS_U64(NUM, S, every_ms) \
     DFS_U64(NUM, S, keep_ms) TEXT(S, failure, DFS_WORDS_BYTES_MAX)
+/* An entry of OBJECTS_PAGE. The item's name is its whole path, and that of a directory ends in '/'. */
+#define DFS_FIELDS_OBJECT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    PART(S, item, item) LIST(S, properties, property, DFS_OBJECT_PROPERTIES_MAX)
 /* A client older than version 6. The port of `addr` is 0. seen_ms: the wall time of its last message. */
 #define DFS_FIELDS_OLD_CLIENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) ADDR(S, addr) DFS_U16(NUM, S, version) DFS_U64(NUM, S, seen_ms)
