@@ -24,6 +24,7 @@ META = ("journal", "state", "server", "nodes", "persist", "copies", "members", "
         "snapshots", "admit", "content", "names", "sharing", "admin")  # folders of core/meta: each uses those before it
 DATA = ("server", "store", "net", "member", "blocks")  # folders of core/data: each uses those before it
 FILES = ("state", "dirty", "cache", "commit", "locks", "behind", "calls")  # of core/files: each uses those before it
+S3 = ("format", "server", "operations")  # of core/s3: each uses those before it
 SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload", "operator", "script", "checkers",
        "run", "report", "swarm", "job",
        "search", "risk", "drill", "real", "bench", "commands")  # directories of sim: each uses those before it
@@ -47,6 +48,10 @@ ARROWS = {
     **{f"core/files/{folder}": ("core/base", "core/env", "core/wire", "core/client",
                                 *(f"core/files/{lower}" for lower in FILES[:level]))
        for level, folder in enumerate(FILES)},
+    "core/s3": ("core/base", "core/env", "core/wire", "core/client", "core/s3"),  # the gateway, on top of clients
+    **{f"core/s3/{folder}": ("core/base", "core/env", "core/wire", "core/client",
+                             *(f"core/s3/{lower}" for lower in S3[:level]))
+       for level, folder in enumerate(S3)},
     "core/setup": ("core",),  # settings to configurations: the one place that knows both; apps and sim use it
     "apps/options": ("core/base", "core/conf"),  # of the command line; dfs-sim reads its own in the same way
     "net_real": ("core/base", "core/env"),
@@ -65,12 +70,14 @@ ARROWS = {
 # Single headers that a layer may include beside its arrows.
 EXCEPTIONS = {
     # Everyone checks tokens; the client also logs in.
-    "core/auth/token.h": ("core/meta/server", "core/meta/access", "core/data/member", "core/client"),
+    "core/auth/token.h": ("core/meta/server", "core/meta/access", "core/data/member", "core/client",
+                          "core/s3/server"),
     "core/auth/auth_client.h": ("core/client",),
     # The interface that a host needs of a server, with its settings.
     "core/data/data.h": tuple(f"core/data/{folder}" for folder in DATA),
     "core/files/files.h": ("core/files/state",),
     "core/files/files_internal.h": ("core/files/state", "core/files/cache", "core/files/commit"),
+    "core/s3/s3.h": ("core/s3/server",),
     "core/meta/meta.h": ("core/meta/server",),
     # `dfs mount` lists the options of mount.dfs, and finds its mounts.
     "apps/mount/options.h": ("apps/cli",),
@@ -110,6 +117,7 @@ FAMILIES = (
 ONLY = {
     "jwt.h": ("core/auth/jws_libjwt?.c",),
     "jansson.h": ("core/conf/*", "core/auth/token_jwt.c", "apps/*", "sim/*", "tests/*"),
+    "expat.h": ("core/s3/format/xml.c",),
     "uv.h": ("net_real/*", "apps/*", "tests/*"),
     "microhttpd.h": ("apps/*",),
     "curl/curl.h": ("net_real/etcd/*",),

@@ -100,10 +100,10 @@
 #define DFS_KID_BYTES_MAX 64            /* key id in a token header */
 #define DFS_PEM_BYTES_MAX 1024          /* a P-256 public key is 178 */
 #define DFS_CERTIFICATE_BYTES_MAX \
-    16384                       /* a certificate of ours has 900, one of a company up to 3,000, and a chain has few */
-#define DFS_ACCESS_KEY_BYTES_MAX 128    /* the ID of an S3 access key, and its secret */
-#define DFS_OBJECT_PROPERTIES_MAX 4     /* that LIST_OBJECTS returns for each file */
-#define DFS_WORDS_BYTES_MAX 256 /* the sentence that explains a status */
+    16384 /* a certificate of ours has 900, one of a company up to 3,000, and a chain has few */
+#define DFS_ACCESS_KEY_BYTES_MAX 128 /* the ID of an S3 access key, and its secret */
+#define DFS_OBJECT_PROPERTIES_MAX 4  /* that LIST_OBJECTS returns for each file */
+#define DFS_WORDS_BYTES_MAX 256      /* the sentence that explains a status */
 #define DFS_CHECK_NAME_BYTES_MAX 32  /* the name of a health check, such as LOST_BLOCKS */
 #define DFS_ZONE_BYTES_MAX 64        /* a zone's name */
 #define DFS_HOST_NAME_BYTES_MAX 64   /* the name of a data server's host */
