@@ -97,7 +97,7 @@ struct dfs_s3_view {
     const char *request_id;
 };
 
-void dfs_s3_view(const struct dfs_s3 *s3, uint64_t exchange, struct dfs_s3_view *ret_view);
+void dfs_s3_view(const struct dfs_s3 *s3, uint64_t id, struct dfs_s3_view *ret_view);
 
 /* NULL: the gateway can serve. Otherwise a sentence that says why not, valid until the next step. *ret_is_final: it
  * will not change by itself, as after a refused login. */

@@ -43,6 +43,7 @@
     X(NO_UPLOAD, "NoSuchUpload", 404, "The upload does not exist; it may have been completed or aborted.") \
     X(BAD_METHOD, "MethodNotAllowed", 405, "This method is not allowed here.") \
     X(BUCKET_NOT_EMPTY, "BucketNotEmpty", 409, "The bucket still has objects, symbolic links or snapshots.") \
+    X(CONFLICT, "ConditionalRequestConflict", 409, "Another request has changed the object meanwhile; try again.") \
     X(PRECONDITION_FAILED, "PreconditionFailed", 412, "A condition of the request does not hold.") \
     X(INVALID_RANGE, "InvalidRange", 416, "The range lies beyond the end of the object.") \
     X(INTERNAL, "InternalError", 500, "The request failed; try again.") \

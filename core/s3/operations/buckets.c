@@ -1,0 +1,162 @@
+/* Buckets, which are the directories below the gateway's root. */
+#include "core/s3/operations/lookup.h"
+#include "core/s3/operations/operations.h"
+#include "core/s3/operations/walk.h"
+#include "core/s3/server/body.h"
+
+#include <stdio.h>
+
+#define BUCKETS_PAGE_MAX 10000
+
+static void on_created(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    char location[S3_PATH_BYTES];
+
+    if (result->status != DFS_OK && result->status != DFS_EXISTS) {
+        s3_fail(exchange, s3_error_of_change(exchange, result));
+        return;
+    }
+    (void)snprintf(location, sizeof location, "/%s", exchange->head.bucket);
+    s3_add_field(exchange, "Location", location);
+    s3_respond(exchange, 200);
+}
+
+static struct s3_error visit_configuration(void *ctx, const char *path, const char *text)
+{
+    (void)ctx, (void)text;
+    if (strcmp(path, "LocationConstraint") == 0 || strcmp(path, "Tags") == 0) /* any region, and no tag */
+        return S3_FINE;
+    return s3_error(S3_NOT_IMPLEMENTED, "Buckets have no tags or other configuration.");
+}
+
+void s3_create_bucket(struct s3_exchange *exchange)
+{
+    const struct dfs_m_make make = {.path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER, .is_object = 1};
+
+    if (!s3_bucket_name_is_valid(exchange->head.bucket))
+        s3_fail_code(exchange, S3_INVALID_BUCKET_NAME);
+    else if (exchange->body.payload.length == 0 ||
+             s3_body_parse(exchange, "CreateBucketConfiguration", visit_configuration, NULL))
+        s3_ask(exchange, DFS_CLIENT_MAKE, &make, on_created);
+}
+
+static void on_deleted(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK)
+        s3_respond(exchange, 204);
+    else
+        s3_fail(exchange,
+                s3_is_absent(result->status) ? s3_error(S3_NO_BUCKET, NULL) : s3_error_of_change(exchange, result));
+}
+
+void s3_delete_bucket(struct s3_exchange *exchange)
+{
+    s3_ask(exchange, DFS_CLIENT_UNLINK,
+           &(struct dfs_m_unlink){.path = dfs_text_of(exchange->place.path), .kind = DFS_KIND_FOLDER}, on_deleted);
+}
+
+static void respond_head(struct s3_exchange *exchange)
+{
+    s3_add_field(exchange, "x-amz-bucket-region", "us-east-1");
+    s3_respond(exchange, 200);
+}
+
+void s3_head_bucket(struct s3_exchange *exchange)
+{
+    s3_look_bucket(exchange, &exchange->place, respond_head);
+}
+
+static void respond_location(struct s3_exchange *exchange)
+{
+    (void)s3_begin_xml(exchange, "LocationConstraint");
+    s3_respond_xml(exchange, "LocationConstraint");
+}
+
+void s3_get_bucket_location(struct s3_exchange *exchange)
+{
+    s3_look_bucket(exchange, &exchange->place, respond_location);
+}
+
+static void respond_versioning(struct s3_exchange *exchange)
+{
+    (void)s3_begin_xml(exchange, "VersioningConfiguration");
+    s3_respond_xml(exchange, "VersioningConfiguration");
+}
+
+void s3_get_bucket_versioning(struct s3_exchange *exchange)
+{
+    s3_look_bucket(exchange, &exchange->place, respond_versioning);
+}
+
+/* ListBuckets ------------------------------------------------------------------------------------------------------ */
+
+struct listing {
+    struct s3_walk walk;
+    size_t root_bytes; /* with its '/' */
+    uint32_t left;
+    bool is_truncated;
+    char last[S3_PATH_BYTES];
+};
+
+static bool visit_bucket(struct s3_exchange *exchange, const char *path)
+{
+    struct listing *listing = (struct listing *)exchange->work;
+    struct s3_text *xml = &exchange->response.text;
+    char name[S3_PATH_BYTES];
+
+    strcpy(name, path + listing->root_bytes);
+    name[strcspn(name, "/")] = '\0';
+    if (exchange->found.item.kind != DFS_KIND_FOLDER || !s3_bucket_name_is_usable(name))
+        return true;
+    listing->is_truncated = listing->left-- == 0;
+    if (listing->is_truncated)
+        return false;
+    strcpy(listing->last, path + listing->root_bytes);
+    s3_text_add(xml, "<Bucket>");
+    s3_text_element(xml, "Name", name);
+    s3_time_element(xml, "CreationDate", exchange->found.item.changed_ns);
+    s3_text_add(xml, "</Bucket>");
+    return true;
+}
+
+static void respond_buckets(struct s3_exchange *exchange)
+{
+    const struct listing *listing = (const struct listing *)exchange->work;
+    struct s3_text *xml = &exchange->response.text;
+
+    s3_text_add(xml, "</Buckets>");
+    if (listing->is_truncated)
+        s3_token_element(xml, "ContinuationToken", listing->last);
+    if (s3_parameter(exchange, "prefix") != NULL)
+        s3_text_element(xml, "Prefix", s3_parameter(exchange, "prefix"));
+    s3_respond_xml(exchange, "ListAllMyBucketsResult");
+}
+
+void s3_list_buckets(struct s3_exchange *exchange)
+{
+    struct listing *listing = s3_work_new(exchange, sizeof *listing, (struct s3_work){0});
+    const char *prefix = s3_parameter_or_empty(exchange, "prefix");
+    struct s3_walk *walk = &listing->walk;
+
+    if (!s3_check_listing(exchange) || !s3_read_limit(exchange, "max-buckets", BUCKETS_PAGE_MAX, &listing->left) ||
+        !s3_read_token(exchange, s3_parameter_or_empty(exchange, "continuation-token"), listing->last))
+        return;
+    struct s3_text *xml = s3_begin_xml(exchange, "ListAllMyBucketsResult");
+
+    s3_owner_element(exchange, xml, "Owner");
+    s3_text_add(xml, "<Buckets>");
+    strcpy(walk->prefix, s3_root(exchange));
+    strcat(walk->prefix, walk->prefix[0] != '\0' ? "/" : "");
+    listing->root_bytes = strlen(walk->prefix);
+    if (listing->root_bytes + strlen(prefix) > DFS_PATH_BYTES_MAX ||
+        (prefix[0] != '\0' && !s3_bucket_name_is_usable(prefix))) {
+        respond_buckets(exchange);
+        return;
+    }
+    s3_walk_after(walk, walk->prefix, listing->last);
+    strcat(walk->prefix, prefix);
+    walk->limit = DFS_LIST_PAGE_MAX;
+    walk->visit = visit_bucket;
+    walk->end = respond_buckets;
+    s3_walk_start(exchange);
+}

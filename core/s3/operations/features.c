@@ -1,0 +1,51 @@
+#include "core/s3/operations/features.h"
+
+#include "core/s3/format/checksum.h"
+
+#include <string.h>
+
+#define AMZ "x-amz-"
+
+/* Without their prefix. */
+static const char known[] =
+    "date content-sha256 decoded-content-length trailer sdk-checksum-algorithm checksum-algorithm checksum-mode "
+    "checksum-type tagging tagging-directive metadata-directive mp-object-size copy-source copy-source-range "
+    "copy-source-if-match copy-source-if-none-match copy-source-if-modified-since copy-source-if-unmodified-since "
+    "security-token user-agent api-version te request-payer bypass-governance-retention optional-object-attributes";
+
+/* Clients send these values by default, and they ask for nothing. */
+static const struct dfs_s3_field defaults[] = {
+    {"acl", "private bucket-owner-full-control"},
+    {"storage-class", "STANDARD"},
+    {"bucket-object-lock-enabled", "false False"},
+    {"object-ownership", "BucketOwnerEnforced"},
+    {"server-side-encryption-bucket-key-enabled", "false False"},
+};
+
+bool s3_field_is_supported(const struct dfs_s3_field *field, bool seals)
+{
+    if (!s3_starts_with(field->name, AMZ))
+        return true;
+    const char *name = field->name + strlen(AMZ);
+
+    if (s3_starts_with(name, "meta-") || s3_list_has(known, ' ', name) ||
+        s3_algorithm_find(field->name) != S3_NO_ALGORITHM)
+        return true;
+    for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++) {
+        if (strcmp(name, defaults[i].name) == 0)
+            return field->value[0] == '\0' || s3_list_has(defaults[i].value, ' ', field->value);
+    }
+    return seals && strcmp(name, "server-side-encryption") == 0 && strcmp(field->value, "AES256") == 0;
+}
+
+bool s3_parameter_is_general(const char *name)
+{
+    return s3_starts_with(name, "X-Amz-") || s3_parameter_is_field(name) ||
+           s3_list_has("x-id AWSAccessKeyId Expires Signature", ' ', name);
+}
+
+bool s3_parameter_is_subresource(const char *name)
+{
+    return s3_list_has("acl attributes legal-hold restore retention select tagging torrent uploadId uploads", ' ',
+                       name);
+}

@@ -1,0 +1,196 @@
+/* ListObjects, ListObjectsV2 and ListObjectVersions. */
+#include "core/s3/operations/lookup.h"
+#include "core/s3/operations/operations.h"
+#include "core/s3/operations/walk.h"
+
+enum dialect { LIST_V1, LIST_V2, LIST_VERSIONS };
+
+struct listing {
+    struct s3_walk walk;
+    enum dialect dialect;
+    bool shows_owner;
+    const char *marker; /* only what comes after it is listed */
+    uint32_t max_keys;
+    size_t room;
+    uint32_t count;
+    bool is_truncated;
+    char token_key[S3_PATH_BYTES];
+    char last[S3_PATH_BYTES]; /* the last key or common prefix */
+    struct s3_text contents;
+    struct s3_text prefixes;
+};
+
+static void release(struct s3_exchange *exchange)
+{
+    struct listing *listing = (struct listing *)exchange->work;
+
+    s3_text_close(&listing->contents);
+    s3_text_close(&listing->prefixes);
+}
+
+static void add_object(const struct s3_exchange *exchange, struct listing *listing, const char *key)
+{
+    struct s3_text *xml = &listing->contents;
+    const bool is_version = listing->dialect == LIST_VERSIONS;
+
+    s3_text_add(xml, is_version ? "<Version>" : "<Contents>");
+    s3_key_element(exchange, xml, "Key", key);
+    s3_text_add(xml, is_version ? "<VersionId>null</VersionId><IsLatest>true</IsLatest>" : "");
+    s3_time_element(xml, "LastModified", exchange->found.item.changed_ns);
+    s3_text_element(xml, "ETag", exchange->found.etag);
+    s3_text_number_element(xml, "Size", exchange->found.item.size_bytes);
+    s3_text_add(xml, "<StorageClass>STANDARD</StorageClass>");
+    if (listing->shows_owner)
+        s3_owner_element(exchange, xml, "Owner");
+    s3_text_add(xml, is_version ? "</Version>" : "</Contents>");
+}
+
+static bool visit(struct s3_exchange *exchange, const char *path)
+{
+    struct listing *listing = (struct listing *)exchange->work;
+    const size_t bucket_bytes = exchange->place.bucket_bytes + 1;
+    const char *key = path + bucket_bytes;
+    const size_t common_bytes = s3_common_prefix_bytes(exchange, key);
+    char name[S3_PATH_BYTES];
+
+    /* The bucket itself, or a name such as .snapshots that no request could address. */
+    if (key[0] == '\0' || strlen(path) > DFS_PATH_BYTES_MAX || s3_key_check(key).code != S3_OK)
+        return true;
+    strcpy(name, key);
+    if (common_bytes > 0) {
+        name[common_bytes] = '\0';
+        listing->walk.skipped_bytes = bucket_bytes + common_bytes;
+    }
+    if (strcmp(name, listing->count > 0 ? listing->last : listing->marker) <= 0)
+        return true;
+    listing->is_truncated =
+        listing->count == listing->max_keys || listing->contents.count + listing->prefixes.count >= listing->room;
+    if (listing->is_truncated)
+        return false;
+    listing->count++;
+    strcpy(listing->last, name);
+    if (common_bytes == 0) {
+        add_object(exchange, listing, key);
+        return true;
+    }
+    s3_text_add(&listing->prefixes, "<CommonPrefixes>");
+    s3_key_element(exchange, &listing->prefixes, "Prefix", name);
+    s3_text_add(&listing->prefixes, "</CommonPrefixes>");
+    return true;
+}
+
+static void add_position(const struct s3_exchange *exchange, const struct listing *listing, struct s3_text *xml)
+{
+    const char *token = s3_parameter(exchange, "continuation-token");
+    const char *start = s3_parameter(exchange, "start-after");
+
+    switch (listing->dialect) {
+    case LIST_V1:
+        s3_key_element(exchange, xml, "Marker", listing->marker);
+        if (listing->is_truncated)
+            s3_key_element(exchange, xml, "NextMarker", listing->last);
+        return;
+    case LIST_V2:
+        s3_text_number_element(xml, "KeyCount", listing->count);
+        if (token != NULL)
+            s3_text_element(xml, "ContinuationToken", token);
+        if (start != NULL)
+            s3_key_element(exchange, xml, "StartAfter", start);
+        if (listing->is_truncated)
+            s3_token_element(xml, "NextContinuationToken", listing->last);
+        return;
+    case LIST_VERSIONS:
+        s3_key_element(exchange, xml, "KeyMarker", listing->marker);
+        s3_text_element(xml, "VersionIdMarker", s3_parameter_or_empty(exchange, "version-id-marker"));
+        if (listing->is_truncated) {
+            s3_key_element(exchange, xml, "NextKeyMarker", listing->last);
+            s3_text_element(xml, "NextVersionIdMarker", "null");
+        }
+        return;
+    }
+}
+
+static void respond(struct s3_exchange *exchange)
+{
+    const struct listing *listing = (const struct listing *)exchange->work;
+    const char *root = listing->dialect == LIST_VERSIONS ? "ListVersionsResult" : "ListBucketResult";
+    const char *prefix = s3_parameter_or_empty(exchange, "prefix");
+    const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
+    struct s3_text *xml = s3_begin_xml(exchange, root);
+
+    s3_text_element(xml, "Name", exchange->head.bucket);
+    if (listing->dialect == LIST_V1) /* boto3 does not decode this one */
+        s3_text_element(xml, "Prefix", prefix);
+    else
+        s3_key_element(exchange, xml, "Prefix", prefix);
+    add_position(exchange, listing, xml);
+    s3_text_number_element(xml, "MaxKeys", listing->max_keys);
+    if (delimiter[0] != '\0')
+        s3_key_element(exchange, xml, "Delimiter", delimiter);
+    if (s3_parameter(exchange, "encoding-type") != NULL)
+        s3_text_element(xml, "EncodingType", "url");
+    s3_text_element(xml, "IsTruncated", listing->is_truncated ? "true" : "false");
+    s3_text_add_bytes(xml, listing->contents.at, listing->contents.count);
+    s3_text_add_bytes(xml, listing->prefixes.at, listing->prefixes.count);
+    release(exchange);
+    s3_respond_xml(exchange, root);
+}
+
+static void on_end(struct s3_exchange *exchange)
+{
+    if (((const struct listing *)exchange->work)->count > 0)
+        respond(exchange);
+    else
+        s3_look_bucket(exchange, &exchange->place, respond);
+}
+
+static void start(struct s3_exchange *exchange, enum dialect dialect, const char *marker)
+{
+    struct listing *listing = s3_work_new(exchange, sizeof *listing, (struct s3_work){.release = release});
+    const char *token = dialect == LIST_V2 ? s3_parameter_or_empty(exchange, "continuation-token") : "";
+    const char *prefix = s3_parameter_or_empty(exchange, "prefix");
+    const char *delimiter = s3_parameter_or_empty(exchange, "delimiter");
+    struct s3_walk *walk = &listing->walk;
+
+    if (!s3_check_listing(exchange) || !s3_read_limit(exchange, "max-keys", S3_PAGE_MAX, &listing->max_keys) ||
+        !s3_read_token(exchange, token, listing->token_key))
+        return;
+    listing->dialect = dialect;
+    listing->shows_owner =
+        dialect != LIST_V2 || s3_equal_ignoring_case(s3_parameter_or_empty(exchange, "fetch-owner"), "true");
+    listing->marker = token[0] != '\0' ? listing->token_key : s3_parameter_or_empty(exchange, marker);
+    if (listing->max_keys == 0 || !s3_prefix_is_possible(prefix) ||
+        exchange->place.bucket_bytes + 1 + strlen(prefix) > DFS_PATH_BYTES_MAX) {
+        on_end(exchange);
+        return;
+    }
+    listing->room = s3_listing_room(exchange);
+    s3_place_bucket(&exchange->place, true, walk->prefix);
+    s3_walk_after(walk, walk->prefix, listing->marker);
+    strcat(walk->prefix, prefix);
+    walk->is_recursive = strcmp(delimiter, "/") != 0;
+    /* One more shows whether the listing is truncated, and another may be the bucket itself. */
+    walk->limit = listing->max_keys + 2;
+    walk->properties = 1u << S3_ETAG;
+    walk->visit = visit;
+    walk->end = on_end;
+    s3_walk_start(exchange);
+}
+
+void s3_list_objects(struct s3_exchange *exchange)
+{
+    start(exchange, LIST_V1, "marker");
+}
+
+void s3_list_objects_v2(struct s3_exchange *exchange)
+{
+    if (strcmp(s3_parameter_or_empty(exchange, "list-type"), "2") == 0)
+        start(exchange, LIST_V2, "start-after");
+    else
+        s3_fail(exchange, s3_error(S3_INVALID_ARGUMENT, "list-type must be 2."));
+}
+
+void s3_list_object_versions(struct s3_exchange *exchange)
+{
+    start(exchange, LIST_VERSIONS, "key-marker");
+}

@@ -1,0 +1,39 @@
+/* lookup.h - steps that many operations share. Each fails the exchange, or calls `then`. */
+#ifndef DFS_CORE_S3_OPERATIONS_LOOKUP_H
+#define DFS_CORE_S3_OPERATIONS_LOOKUP_H
+
+#include "core/s3/server/exchange.h"
+
+/* An operation starts over at most so often because another request has interfered. */
+#define S3_TRIES_MAX 4
+
+/* The request for a file or directory that may be an object, and what its answer says. Only a regular file or an
+ * explicit directory exists. false: the lookup has failed. */
+struct dfs_m_look s3_look_request(const char *path, bool is_directory);
+bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result) DFS_MUST_CHECK;
+bool s3_is_absent(enum dfs_status status);
+
+/* Sets exchange->found. */
+void s3_look(struct s3_exchange *exchange, const char *path, bool is_directory, s3_then then);
+/* Sets exchange->bucket_entry, or fails with NoSuchBucket. */
+void s3_look_bucket(struct s3_exchange *exchange, const struct s3_place *place, s3_then then);
+/* Fails with NoSuchBucket or NoSuchKey. */
+void s3_fail_absent(struct s3_exchange *exchange, const struct s3_place *place);
+
+/* Sets the target's precondition, so that the commit succeeds only while the request's conditions hold. */
+void s3_check_conditions(struct s3_exchange *exchange, s3_then then);
+/* A commit of the target at the exchange's place. It points into the exchange and the two arrays. */
+struct dfs_client_put s3_target_put(const struct s3_exchange *exchange, char bucket[S3_PATH_BYTES],
+                                    struct dfs_w_property properties[S3_PROPERTY_COUNT]);
+/* That commit has failed. */
+void s3_fail_commit(struct s3_exchange *exchange, const struct dfs_client_result *result);
+/* Takes the target's headers and tags from the request. false: the exchange has failed. */
+bool s3_target_describe(struct s3_exchange *exchange) DFS_MUST_CHECK;
+/* The ETag of the target after its commit. */
+void s3_target_etag(const struct s3_exchange *exchange, const struct dfs_client_result *result,
+                    char ret_etag[S3_ETAG_BYTES]);
+
+/* Creates the object `d/` at the exchange's place, if its conditions hold. */
+void s3_make_directory(struct s3_exchange *exchange, s3_then then);
+
+#endif

@@ -1,0 +1,273 @@
+#include "core/s3/operations/route.h"
+
+#include "core/s3/operations/features.h"
+#include "core/s3/operations/operations.h"
+#include "core/s3/server/body.h"
+
+#include <stdio.h>
+
+#define PREFLIGHT_MAX_AGE_S 3600
+
+enum level { SERVICE, BUCKET, OBJECT };
+
+enum {
+    WRITES = 1,   /* the scope must allow writing the place */
+    COPIES = 2,   /* it has x-amz-copy-source */
+    XML_BODY = 4, /* without this and the next, the body must be empty */
+    OWN_BODY = 8, /* the operation receives it */
+    OWN_SUM = 16, /* x-amz-checksum-* is that of the object */
+    CONDITIONAL = 32,
+    PUBLIC = 64, /* it may be unsigned, and ignores parameters that select no operation, as browsers add them */
+};
+
+struct route {
+    const char *name;
+    const char *method;
+    enum level level;
+    unsigned flags;
+    const char *selector; /* a parameter that it must have; the first row that fits is taken */
+    const char *parameters;
+    s3_then start;
+};
+
+#define LISTING "prefix delimiter encoding-type "
+#define READING "partNumber versionId"
+
+static const struct route routes[] = {
+    {"Other", "", SERVICE, 0, NULL, NULL, NULL},
+    {"ListBuckets", "GET", SERVICE, 0, NULL, "prefix max-buckets continuation-token bucket-region", s3_list_buckets},
+    {"ListObjectsV2", "GET", BUCKET, 0, "list-type", LISTING "max-keys continuation-token start-after fetch-owner",
+     s3_list_objects_v2},
+    {"ListObjectVersions", "GET", BUCKET, 0, "versions", LISTING "max-keys key-marker version-id-marker",
+     s3_list_object_versions},
+    {"ListMultipartUploads", "GET", BUCKET, 0, "uploads", LISTING "max-uploads key-marker upload-id-marker",
+     s3_list_multipart_uploads},
+    {"GetBucketLocation", "GET", BUCKET, 0, "location", NULL, s3_get_bucket_location},
+    {"GetBucketVersioning", "GET", BUCKET, 0, "versioning", NULL, s3_get_bucket_versioning},
+    {"ListObjects", "GET", BUCKET, 0, NULL, LISTING "max-keys marker", s3_list_objects},
+    {"HeadBucket", "HEAD", BUCKET, 0, NULL, NULL, s3_head_bucket},
+    {"CreateBucket", "PUT", BUCKET, WRITES | XML_BODY, NULL, NULL, s3_create_bucket},
+    {"DeleteBucket", "DELETE", BUCKET, WRITES, NULL, NULL, s3_delete_bucket},
+    {"DeleteObjects", "POST", BUCKET, XML_BODY, "delete", NULL, s3_delete_objects},
+    {"ListParts", "GET", OBJECT, WRITES, "uploadId", "max-parts part-number-marker encoding-type", s3_list_parts},
+    {"GetObjectTagging", "GET", OBJECT, 0, "tagging", "versionId", s3_get_object_tagging},
+    {"GetObject", "GET", OBJECT, PUBLIC | CONDITIONAL, NULL, READING, s3_get_object},
+    {"HeadObject", "HEAD", OBJECT, PUBLIC | CONDITIONAL, NULL, READING, s3_get_object},
+    {"UploadPartCopy", "PUT", OBJECT, WRITES | COPIES, "uploadId", "partNumber", s3_upload_part_copy},
+    {"UploadPart", "PUT", OBJECT, WRITES | OWN_BODY, "uploadId", "partNumber", s3_upload_part},
+    {"PutObjectTagging", "PUT", OBJECT, WRITES | XML_BODY, "tagging", "versionId", s3_put_object_tagging},
+    {"CopyObject", "PUT", OBJECT, WRITES | COPIES | CONDITIONAL, NULL, NULL, s3_copy_object},
+    {"PutObject", "PUT", OBJECT, WRITES | OWN_BODY | CONDITIONAL, NULL, NULL, s3_put_object},
+    {"AbortMultipartUpload", "DELETE", OBJECT, WRITES, "uploadId", NULL, s3_abort_multipart_upload},
+    {"DeleteObjectTagging", "DELETE", OBJECT, WRITES, "tagging", "versionId", s3_delete_object_tagging},
+    {"DeleteObject", "DELETE", OBJECT, WRITES | CONDITIONAL, NULL, "versionId", s3_delete_object},
+    {"CreateMultipartUpload", "POST", OBJECT, WRITES | OWN_SUM, "uploads", NULL, s3_create_multipart_upload},
+    {"CompleteMultipartUpload", "POST", OBJECT, WRITES | XML_BODY | OWN_SUM | CONDITIONAL, "uploadId", NULL,
+     s3_complete_multipart_upload},
+};
+
+#define ROUTES (sizeof routes / sizeof routes[0])
+_Static_assert(ROUTES <= S3_OPERATIONS_MAX, "each operation has counters");
+
+const char *s3_operation_name(uint32_t index)
+{
+    return index < ROUTES ? routes[index].name : NULL;
+}
+
+/* Choosing the operation ------------------------------------------------------------------------------------------- */
+
+/* 0: none. */
+static uint32_t find_route(const struct s3_head *head)
+{
+    const enum level level = head->key[0] != '\0' ? OBJECT : head->bucket[0] != '\0' ? BUCKET : SERVICE;
+    const bool copies = s3_head_field(head, "x-amz-copy-source") != NULL;
+
+    for (uint32_t i = 1; i < ROUTES; i++) {
+        const struct route *route = &routes[i];
+
+        if (route->level == level && strcmp(route->method, head->method) == 0 &&
+            ((route->flags & COPIES) != 0) == copies &&
+            (route->selector == NULL || s3_head_parameter(head, route->selector) != NULL))
+            return i;
+    }
+    return 0;
+}
+
+static bool accepts_parameter(const struct route *route, const struct dfs_s3_field *parameter)
+{
+    if (strcmp(parameter->name, "versionId") == 0 && strcmp(parameter->value, "null") != 0)
+        return false;
+    if ((route->selector != NULL && strcmp(parameter->name, route->selector) == 0) ||
+        s3_list_has(route->parameters, ' ', parameter->name) || s3_parameter_is_general(parameter->name))
+        return true;
+    return (route->flags & PUBLIC) != 0 && !s3_parameter_is_subresource(parameter->name);
+}
+
+/* false: the exchange has failed. What is not built must never be taken for a plain PUT or DELETE. */
+static bool is_supported(struct s3_exchange *exchange, const struct route *route)
+{
+    const struct s3_head *head = &exchange->head;
+    const struct s3_conditions conditions = s3_conditions_of(head);
+    const bool seals = exchange->s3->config.client.unsealed == DFS_UNSEALED_REFUSE;
+    const char *kind = NULL;
+    const char *name = "";
+    char message[160];
+
+    for (size_t i = 0; i < head->parameters_count && kind == NULL; i++) {
+        name = head->parameters[i].name;
+        kind = accepts_parameter(route, &head->parameters[i]) ? NULL : "parameter";
+    }
+    for (size_t i = 0; i < head->fields_count && kind == NULL; i++) {
+        name = head->fields[i].name;
+        kind = s3_field_is_supported(&head->fields[i], seals) ? NULL : "header";
+    }
+    if (kind == NULL && (route->flags & (CONDITIONAL | WRITES)) == WRITES &&
+        (conditions.match != NULL || conditions.none_match != NULL || conditions.unmodified_since != NULL)) {
+        kind = "header";
+        name = conditions.match != NULL        ? "if-match"
+               : conditions.none_match != NULL ? "if-none-match"
+                                               : "if-unmodified-since";
+    }
+    if (kind == NULL && (route->flags & WRITES) != 0 && s3_field(exchange, "content-range") != NULL) {
+        kind = "header";
+        name = "content-range";
+    }
+    if (kind == NULL)
+        return true;
+    (void)snprintf(message, sizeof message, "This gateway does not support the %s \"%.64s\" here, or its value.", kind,
+                   name);
+    s3_fail(exchange, s3_error(S3_NOT_IMPLEMENTED, message));
+    return false;
+}
+
+static struct s3_error find_place(struct s3_exchange *exchange, const struct route *route)
+{
+    const struct s3_head *head = &exchange->head;
+
+    if (route->start == NULL)
+        return s3_error(s3_list_has("GET HEAD PUT POST DELETE", ' ', head->method) ? S3_NOT_IMPLEMENTED : S3_BAD_METHOD,
+                        NULL);
+    if (route->level == SERVICE)
+        return S3_FINE;
+    const struct s3_error error = s3_place_of(s3_root(exchange), head->bucket, head->key, &exchange->place);
+
+    if (error.code == S3_OK && (route->flags & WRITES) != 0 &&
+        !s3_account_may(exchange->account, 'w', exchange->place.path))
+        return s3_error(S3_ACCESS_DENIED, NULL);
+    return error;
+}
+
+static void dispatch(struct s3_exchange *exchange)
+{
+    const struct route *route = &routes[exchange->operation_index];
+    const struct s3_payload_rules rules = {.bytes_max =
+                                               (route->flags & XML_BODY) != 0 ? s3_body_xml_max(exchange->s3) : 0,
+                                           .ignores_checksum = (route->flags & (XML_BODY | OWN_SUM)) != XML_BODY};
+
+    if (route->start != NULL && !is_supported(exchange, route))
+        return;
+    if (s3_failed(exchange, find_place(exchange, route)))
+        return;
+    if ((route->flags & OWN_BODY) != 0)
+        route->start(exchange);
+    else if (s3_body_prepare(exchange, &rules))
+        s3_body_receive(exchange, route->start, NULL);
+}
+
+/* Authentication --------------------------------------------------------------------------------------------------- */
+
+static void choose_route(struct s3_exchange *exchange)
+{
+    exchange->operation_index = find_route(&exchange->head);
+    exchange->operation = routes[exchange->operation_index].name;
+}
+
+static struct s3_error verify(struct s3_exchange *exchange, struct s3_key *key)
+{
+    const struct s3_signature *signature = &exchange->signature;
+
+    if (!s3_signature_is_valid(signature, &exchange->head, key->secret, &key->signing))
+        return s3_error(S3_BAD_SIGNATURE, NULL);
+    if (signature->kind == S3_HEADER_V4)
+        s3_chain_init(&exchange->chain, signature, &key->signing);
+    const struct s3_error error = s3_head_adopt_parameters(&exchange->head);
+    const char *token = s3_field(exchange, "x-amz-security-token");
+
+    choose_route(exchange); /* the URL may have had x-amz-copy-source */
+    return token != NULL && token[0] != '\0' ? s3_error(S3_INVALID_TOKEN, NULL) : error;
+}
+
+static void on_key(struct s3_key_user *user, struct s3_error error)
+{
+    struct s3_exchange *exchange = dfs_container_of(user, struct s3_exchange, key);
+
+    if (error.code != S3_OK) {
+        s3_interrupt(exchange, error);
+        return;
+    }
+    if (exchange->signature.kind != S3_UNSIGNED && s3_failed(exchange, verify(exchange, user->key)))
+        return;
+    exchange->account = s3_account_use(&exchange->s3->accounts, &user->key->grant);
+    if (exchange->account == NULL)
+        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "Too many accounts are using this gateway at once; try again."));
+    else
+        dispatch(exchange);
+}
+
+static bool is_public(const struct s3_exchange *exchange)
+{
+    const char *list = exchange->s3->config.public;
+    char prefix[3 * S3_PATH_BYTES];
+    const char *item;
+    size_t count;
+
+    while (list != NULL && (routes[exchange->operation_index].flags & PUBLIC) != 0 &&
+           s3_list_next(&list, ' ', &item, &count)) {
+        (void)snprintf(prefix, sizeof prefix, "%.*s", (int)count, item);
+        if (count >= sizeof prefix || !s3_percent_decode(prefix, false))
+            continue;
+        char *key = prefix + strcspn(prefix, "/");
+
+        if (*key == '/')
+            *key++ = '\0';
+        if (strcmp(prefix, exchange->head.bucket) == 0 && s3_starts_with(exchange->head.key, key))
+            return true;
+    }
+    return false;
+}
+
+static void answer_preflight(struct s3_exchange *exchange)
+{
+    const char *headers = s3_field(exchange, "access-control-request-headers");
+
+    if (s3_allowed_origin(exchange) == NULL) {
+        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The origin is not in the gateway's setting cors_origins."));
+        return;
+    }
+    s3_add_field(exchange, "Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE");
+    if (headers != NULL)
+        s3_add_field(exchange, "Access-Control-Allow-Headers", headers);
+    s3_add_number_field(exchange, "Access-Control-Max-Age", PREFLIGHT_MAX_AGE_S);
+    s3_respond(exchange, 200);
+}
+
+void s3_route(struct s3_exchange *exchange, const struct dfs_s3_head *head)
+{
+    struct dfs_s3 *s3 = exchange->s3;
+
+    exchange->operation = routes[0].name;
+    if (s3_failed(exchange, s3_head_parse(head, s3->config.domains, &exchange->head)))
+        return;
+    choose_route(exchange);
+    if (s3->exchanges_by_id.count > s3->config.limits.exchanges)
+        s3_fail(exchange, s3_error(S3_SLOW_DOWN, "The gateway has too many requests at once; try again."));
+    else if (strcmp(head->method, "OPTIONS") == 0)
+        answer_preflight(exchange);
+    else if (s3_failed(exchange,
+                       s3_signature_parse(&exchange->head, s3->clock.wall / DFS_SECONDS, &exchange->signature)))
+        return;
+    else if (exchange->signature.kind == S3_UNSIGNED && !is_public(exchange))
+        s3_fail(exchange, s3_error(S3_ACCESS_DENIED, "The request is not signed, and is not for a public object."));
+    else
+        s3_key_use(&s3->keys, exchange->signature.key, &exchange->key, on_key);
+}

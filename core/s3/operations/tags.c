@@ -1,0 +1,117 @@
+/* The tags of an object, which are a property of its current version. */
+#include "core/s3/operations/lookup.h"
+#include "core/s3/operations/operations.h"
+#include "core/s3/server/body.h"
+
+struct tagging {
+    struct s3_work work;
+    struct s3_text key;
+    struct s3_text value;
+    uint16_t status;
+};
+
+static void respond_tags(struct s3_exchange *exchange)
+{
+    struct s3_pairs pairs;
+
+    if (!exchange->found.exists) {
+        s3_fail_absent(exchange, &exchange->place);
+        return;
+    }
+    struct s3_text *xml = s3_begin_xml(exchange, "Tagging");
+
+    s3_text_add(xml, "<TagSet>");
+    for (s3_pairs_init(&pairs, s3_object_get(&exchange->found.object, S3_TAGS)); s3_pairs_next(&pairs);) {
+        s3_text_add(xml, "<Tag>");
+        s3_text_element(xml, "Key", pairs.name);
+        s3_text_element(xml, "Value", pairs.value);
+        s3_text_add(xml, "</Tag>");
+    }
+    s3_text_add(xml, "</TagSet>");
+    s3_respond_xml(exchange, "Tagging");
+}
+
+void s3_get_object_tagging(struct s3_exchange *exchange)
+{
+    s3_look(exchange, exchange->place.path, exchange->place.is_directory, respond_tags);
+}
+
+static void on_set(struct s3_exchange *exchange, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK)
+        s3_respond(exchange, ((const struct tagging *)exchange->work)->status);
+    else if (s3_is_absent(result->status))
+        s3_fail_absent(exchange, &exchange->place);
+    else if (result->status == DFS_TOO_LARGE)
+        s3_fail_code(exchange, S3_METADATA_TOO_LARGE);
+    else
+        s3_fail(exchange, s3_error_of_change(exchange, result));
+}
+
+static void on_found(struct s3_exchange *exchange)
+{
+    struct dfs_w_property tags = {dfs_text_of(s3_property_name(S3_TAGS)),
+                                  dfs_text_of(s3_object_get(&exchange->target.object, S3_TAGS))};
+
+    if (!exchange->found.exists)
+        s3_fail_absent(exchange, &exchange->place);
+    else if (exchange->place.is_directory)
+        s3_fail(exchange, s3_error(S3_NOT_IMPLEMENTED, "A key that ends in '/' is a directory, and has no tags."));
+    else if (!s3_object_fits(&exchange->target.object, 0))
+        s3_fail_code(exchange, S3_METADATA_TOO_LARGE);
+    else
+        s3_ask(exchange, DFS_CLIENT_SET_PROPERTIES,
+               &(struct dfs_m_set_properties){
+                   .path = dfs_text_of(exchange->place.path), .properties = &tags, .properties_count = 1},
+               on_set);
+}
+
+static struct s3_error visit(void *ctx, const char *path, const char *text)
+{
+    struct s3_exchange *exchange = ctx;
+    struct tagging *tagging = (struct tagging *)exchange->work;
+    struct s3_text *field = strcmp(path, "TagSet/Tag/Key") == 0     ? &tagging->key
+                            : strcmp(path, "TagSet/Tag/Value") == 0 ? &tagging->value
+                                                                    : NULL;
+
+    if (field != NULL) {
+        s3_text_cut(field, 0);
+        s3_text_add(field, text);
+        return S3_FINE;
+    }
+    if (strcmp(path, "TagSet/Tag") != 0)
+        return strcmp(path, "TagSet") == 0 ? S3_FINE : s3_error(S3_MALFORMED_XML, NULL);
+    const struct s3_error error =
+        s3_object_add_tag(&exchange->target.object, s3_text_string(&tagging->key), s3_text_string(&tagging->value));
+
+    s3_text_cut(&tagging->key, 0);
+    s3_text_cut(&tagging->value, 0);
+    return error;
+}
+
+static void release(struct s3_exchange *exchange)
+{
+    struct tagging *tagging = (struct tagging *)exchange->work;
+
+    s3_text_close(&tagging->key);
+    s3_text_close(&tagging->value);
+}
+
+static void begin(struct s3_exchange *exchange, bool has_body)
+{
+    struct tagging *tagging = s3_work_new(exchange, sizeof *tagging, (struct s3_work){.release = release});
+
+    tagging->status = has_body ? 200 : 204;
+    if (!has_body || s3_body_parse(exchange, "Tagging", visit, exchange))
+        s3_look(exchange, exchange->place.path, exchange->place.is_directory, on_found);
+}
+
+void s3_put_object_tagging(struct s3_exchange *exchange)
+{
+    begin(exchange, true);
+}
+
+void s3_delete_object_tagging(struct s3_exchange *exchange)
+{
+    begin(exchange, false);
+}

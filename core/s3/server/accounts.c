@@ -1,0 +1,97 @@
+#include "core/s3/server/accounts.h"
+
+#include "core/auth/token.h"
+#include "core/base/mem.h"
+
+void s3_accounts_init(struct s3_accounts *accounts, struct s3_clients *clients, uint32_t count_max)
+{
+    *accounts = (struct s3_accounts){.clients = clients, .count_max = count_max};
+    accounts->others = dfs_alloc_zero_array(count_max, sizeof *accounts->others);
+    accounts->own.client = s3_client_new(clients);
+}
+
+void s3_accounts_close(struct s3_accounts *accounts)
+{
+    dfs_free(accounts->others);
+}
+
+static struct s3_account *find(const struct s3_accounts *accounts, const char *name)
+{
+    for (uint32_t i = 0; i < accounts->count; i++) {
+        if (strcmp(accounts->others[i].name, name) == 0)
+            return &accounts->others[i];
+    }
+    return NULL;
+}
+
+/* A token that is no renewal closes the connections of the old one. */
+static void install(struct s3_account *account, const struct s3_grant *grant, bool is_renewal)
+{
+    strcpy(account->name, grant->account);
+    strcpy(account->scope, grant->scope);
+    account->serial = grant->serial;
+    account->renew_at = grant->half_life_at;
+    s3_client_tell(account->client, DFS_CLIENT_SET_TOKEN,
+                   &(struct dfs_client_token){.token = grant->token, .is_renewal = is_renewal});
+}
+
+static void offer(const struct s3_accounts *accounts, struct s3_account *account, const struct s3_grant *grant)
+{
+    if (grant->serial <= account->serial)
+        return;
+    const bool has_same_scope = strcmp(account->scope, grant->scope) == 0;
+
+    if (!has_same_scope || accounts->clients->tick.mono >= account->renew_at)
+        install(account, grant, has_same_scope);
+}
+
+void s3_accounts_offer(struct s3_accounts *accounts, const struct s3_grant *grant)
+{
+    struct s3_account *account = find(accounts, grant->account);
+
+    if (account != NULL)
+        offer(accounts, account, grant);
+}
+
+static struct s3_account *vacancy(struct s3_accounts *accounts)
+{
+    struct s3_account *oldest = NULL;
+
+    if (accounts->count < accounts->count_max) {
+        accounts->others[accounts->count].client = s3_client_new(accounts->clients);
+        return &accounts->others[accounts->count++];
+    }
+    for (struct s3_account *account = accounts->others; account < accounts->others + accounts->count; account++) {
+        if (account->users == 0 && dfs_client_running(account->client->machine) == 0 &&
+            (oldest == NULL || account->used_at < oldest->used_at))
+            oldest = account;
+    }
+    return oldest;
+}
+
+struct s3_account *s3_account_use(struct s3_accounts *accounts, const struct s3_grant *grant)
+{
+    struct s3_account *account = grant->account[0] == '\0' ? &accounts->own : find(accounts, grant->account);
+
+    if (account == NULL) {
+        if ((account = vacancy(accounts)) == NULL)
+            return NULL;
+        install(account, grant, false);
+    } else if (account != &accounts->own) {
+        offer(accounts, account, grant);
+    }
+    account->users++;
+    account->used_at = accounts->clients->tick.mono;
+    return account;
+}
+
+void s3_account_leave(struct s3_account *account)
+{
+    DFS_ASSERT(account->users > 0);
+    account->users--;
+}
+
+bool s3_account_may(const struct s3_account *account, char mode, const char *path)
+{
+    return dfs_scope_allows(account->scope, mode, path, strlen(path));
+}

@@ -1,0 +1,27 @@
+/* body.h - receives a request body into the exchange's spool. */
+#ifndef DFS_CORE_S3_SERVER_BODY_H
+#define DFS_CORE_S3_SERVER_BODY_H
+
+#include "core/s3/format/xml.h"
+#include "core/s3/server/exchange.h"
+
+/* Checks what the head says of the body. false: the exchange has failed. */
+bool s3_body_prepare(struct s3_exchange *exchange, const struct s3_payload_rules *rules) DFS_MUST_CHECK;
+
+/* After s3_body_prepare. Calls `then` once the whole body is verified. With `progress`, the body may exceed the window:
+ * that is called after bytes have arrived, and in each step while the window is full, until it calls s3_body_release. */
+void s3_body_receive(struct s3_exchange *exchange, s3_then then, s3_then progress);
+bool s3_body_is_full(const struct s3_exchange *exchange);
+void s3_body_release(struct s3_exchange *exchange, uint64_t offset);
+
+/* The most that a body without `progress` may have. */
+uint64_t s3_body_xml_max(const struct dfs_s3 *s3);
+/* Parses a body that was received. false: the exchange has failed. */
+bool s3_body_parse(struct s3_exchange *exchange, const char *root, s3_xml_visit visit, void *ctx) DFS_MUST_CHECK;
+
+/* For the host's commands and view. */
+size_t s3_body_room(const struct s3_exchange *exchange);
+void s3_body_on_bytes(struct s3_exchange *exchange, const struct dfs_s3_bytes *bytes);
+void s3_body_on_end(struct s3_exchange *exchange);
+
+#endif

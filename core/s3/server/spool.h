@@ -1,0 +1,64 @@
+/*
+ * spool.h - the buffered part of a body, and the memory that all bodies share.
+ *
+ * A spool is a window that slides over the body. At first it has room for one piece. For more it reserves its whole
+ * window at once, so spools never wait for each other while they hold a reservation.
+ */
+#ifndef DFS_CORE_S3_SERVER_SPOOL_H
+#define DFS_CORE_S3_SERVER_SPOOL_H
+
+#include "core/s3/s3.h"
+
+struct s3_buffers {
+    struct dfs_buf_pool pool;
+    uint32_t piece_bytes;
+    uint64_t reservable_bytes;
+    uint64_t reserved_bytes;
+    struct dfs_list waiting; /* s3_spool */
+    uint64_t round;          /* of granting */
+};
+
+/* What one account has reserved. */
+struct s3_share {
+    uint64_t reserved_bytes;
+    uint64_t refused_in_round; /* later spools of the account then wait too */
+};
+
+struct s3_spool {
+    struct s3_buffers *buffers; /* NULL: not initialized */
+    struct s3_share *share;
+    uint64_t length; /* of the body; UINT64_MAX: not known */
+    uint64_t first;  /* the number of pieces[0] */
+    uint32_t window; /* in pieces */
+    uint32_t wanted; /* while it waits */
+    struct dfs_buf **pieces;
+    struct dfs_list link; /* buffers->waiting */
+    void (*granted)(struct s3_spool *spool);
+};
+
+uint64_t s3_buffers_min(const struct dfs_s3_limits *limits);
+void s3_buffers_init(struct s3_buffers *buffers, const struct dfs_s3_limits *limits);
+void s3_buffers_stop_granting(struct s3_buffers *buffers); /* before the gateway is freed */
+void s3_buffers_close(struct s3_buffers *buffers);
+
+void s3_spool_init(struct s3_spool *spool, struct s3_buffers *buffers, struct s3_share *share, uint64_t length);
+void s3_spool_close(struct s3_spool *spool); /* harmless if it is all zeros or closed */
+
+/* Calls `granted` when the window has `bytes`, possibly at once. A spool reserves only once. */
+void s3_spool_reserve(struct s3_spool *spool, uint64_t bytes, void (*granted)(struct s3_spool *spool));
+/* For work that can also run with one piece. It fails long before the others have to wait. */
+bool s3_spool_try_reserve(struct s3_spool *spool, uint64_t bytes);
+bool s3_spool_is_waiting(const struct s3_spool *spool);
+void s3_spool_stop_waiting(struct s3_spool *spool); /* harmless if it does not wait */
+
+/* The window holds the offsets from begin up to end. */
+uint64_t s3_spool_begin(const struct s3_spool *spool);
+uint64_t s3_spool_end(const struct s3_spool *spool);
+
+void s3_spool_write(struct s3_spool *spool, uint64_t offset, const uint8_t *bytes, size_t count);
+/* Returns the bytes at `offset`, which were written; *ret_count of them are contiguous, at most `count`. */
+const uint8_t *s3_spool_at(const struct s3_spool *spool, uint64_t offset, uint64_t count, size_t *ret_count);
+/* Moves the window past the pieces that end at or before `offset`. */
+void s3_spool_release(struct s3_spool *spool, uint64_t offset);
+
+#endif
