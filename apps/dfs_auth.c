@@ -12,6 +12,7 @@
 #include "apps/common/os/program.h"
 #include "apps/common/os/password.h"
 #include "apps/common/release.h"
+#include "core/auth/access.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
@@ -20,6 +21,7 @@
 
 #include <commit.h>
 #include <jansson.h>
+#include <openssl/rand.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -213,6 +215,10 @@ enum option {
     OPTION_EXPIRES,
     OPTION_JSON,
     OPTION_NOW,
+    OPTION_ROOT,
+    OPTION_GATEWAY,
+    OPTION_ID,
+    OPTION_SECRET_FILE,
     OPTION_HELP,
     OPTION_COUNT
 };
@@ -222,15 +228,19 @@ static const struct dfs_option option_list[] = {
     [OPTION_SCOPE] = {"scope", 0, "SCOPE", "add: the user's permissions, such as \"rw:/home/ann r:/shared\""},
     [OPTION_PASSWORD_FILE] = {"password-file", 0, "FILE", "add, passwd: read the password from the first line of FILE"},
     [OPTION_EXPIRES] = {"expires", 0, "TIME", "add: the account expires after this time, such as 24h; default: never"},
-    [OPTION_JSON] = {"json", 0, NULL, "list: print JSON"},
+    [OPTION_JSON] = {"json", 0, NULL, "list, access add: print JSON"},
     [OPTION_NOW] = {"now", 0, NULL, "rotate: revoke the old keys immediately, so that all users must log in again"},
+    [OPTION_ROOT] = {"root", 0, "PATH", "gateway add: the directory that contains the buckets, such as /s3"},
+    [OPTION_GATEWAY] = {"gateway", 0, "NAME", "access add: the gateway that accepts the key; default: the only one"},
+    [OPTION_ID] = {"id", 0, "ID", "access add: import the key with this ID instead of generating one"},
+    [OPTION_SECRET_FILE] = {"secret-file", 0, "FILE", "access add --id: read the secret from the first line of FILE"},
     [OPTION_HELP] = {"help", 'h', NULL, "show this help"},
 };
 
 #define PROMOTE "promote"
 
 struct order {
-    const char *noun; /* "user", "key"; "promote", which has no verb */
+    const char *noun; /* "user", "key", "gateway", "access"; "promote", which has no verb */
     const char *verb;
     const char *user;
     const char *config;
@@ -239,7 +249,17 @@ struct order {
     int64_t life_ns; /* --expires; 0: for ever */
     bool json;
     bool now;
+    const char *root;
+    const char *gateway;
+    const char *id; /* of an access key */
+    const char *secret_file;
+    const char *generated; /* the secret that access add has generated */
 };
+
+static bool is_order(const struct order *order, const char *noun, const char *verb)
+{
+    return strcmp(order->noun, noun) == 0 && strcmp(order->verb, verb) == 0;
+}
 
 static int bad_usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -262,6 +282,11 @@ static void help(void)
                  "       dfs-auth user remove NAME\n"
                  "       dfs-auth user logout NAME      revoke all logins; tokens stay valid until they expire\n"
                  "       dfs-auth user list [--json]\n"
+                 "       dfs-auth gateway add NAME --root PATH [--scope SCOPE] [--password-file FILE]\n"
+                 "       dfs-auth gateway list [--json]\n"
+                 "       dfs-auth access add USER [--gateway NAME] [--id ID [--secret-file FILE]] [--json]\n"
+                 "       dfs-auth access remove ID\n"
+                 "       dfs-auth access list [--json]\n"
                  "       dfs-auth key rotate [--now]\n"
                  "       dfs-auth promote               make this secondary the primary, if the primary is "
                  "permanently lost\n"
@@ -270,7 +295,9 @@ static void help(void)
     dfs_options_help(option_list, OPTION_COUNT);
     (void)printf("\n"
                  "A scope is a list of MODE:PREFIX, where MODE combines r (read), w (write) and a (administer); "
-                 "default: \"rw:/\".\n");
+                 "default: \"rw:/\".\n"
+                 "An S3 gateway is an account with the scope rw:/.s3 plus --scope; user passwd and user remove apply "
+                 "to it.\n");
 }
 
 static bool is_control_host(const char *config_file)
@@ -282,17 +309,80 @@ static bool is_control_host(const char *config_file)
     return has_peers;
 }
 
-/* Returns -1 to go on, otherwise the exit code. */
+struct noun {
+    const char *name;
+    const char *verbs[5];
+    size_t verbs_count;
+    const char *expected;
+};
+
+static const struct noun *find_noun(const char *name)
+{
+    static const struct noun nouns[] = {
+        {"user", {"add", "remove", "passwd", "logout", "list"}, 5, "add, remove, passwd, logout or list"},
+        {"key", {"rotate"}, 1, "rotate"},
+        {"gateway", {"add", "list"}, 2, "add or list"},
+        {"access", {"add", "remove", "list"}, 3, "add, remove or list"},
+    };
+
+    for (size_t i = 0; i < sizeof nouns / sizeof nouns[0]; i++)
+        if (strcmp(nouns[i].name, name) == 0)
+            return &nouns[i];
+    return NULL;
+}
+
+/* These return -1 to continue, otherwise the exit code. */
+
+static int check_verb(const struct order *order, const struct noun *noun)
+{
+    for (size_t i = 0; i < noun->verbs_count; i++)
+        if (strcmp(order->verb, noun->verbs[i]) == 0)
+            return -1;
+    if (is_order(order, "gateway", "remove") || is_order(order, "gateway", "passwd"))
+        return bad_usage("a gateway is an account; run: dfs-auth user %s NAME", order->verb);
+    if (strcmp(noun->name, "user") == 0)
+        return bad_usage("user: unknown command \"%s\"%s", dfs_quote_text(order->verb).text,
+                         dfs_words_suggest(order->verb, noun->verbs, noun->verbs_count).text);
+    return bad_usage("%s: unknown command \"%s\"; expected %s", noun->name, dfs_quote_text(order->verb).text,
+                     noun->expected);
+}
+
+static int check_options(const struct order *order)
+{
+    const bool adds_user = is_order(order, "user", "add");
+    const bool adds_gateway = is_order(order, "gateway", "add");
+    const bool adds_key = is_order(order, "access", "add");
+    const struct {
+        bool is_broken;
+        const char *text;
+    } rules[] = {
+        {order->scope != NULL && !adds_user && !adds_gateway, "--scope applies only to user add and gateway add"},
+        {order->life_ns != 0 && !adds_user, "--expires applies only to user add"},
+        {order->now && strcmp(order->noun, "key") != 0, "--now applies only to key rotate"},
+        {order->root != NULL && !adds_gateway, "--root applies only to gateway add"},
+        {order->root == NULL && adds_gateway, "missing option --root PATH, such as --root /s3"},
+        {order->gateway != NULL && !adds_key, "--gateway applies only to access add"},
+        {order->id != NULL && !adds_key, "--id applies only to access add"},
+        {order->secret_file != NULL && order->id == NULL, "--secret-file applies only to access add --id ID"},
+        {order->password_file != NULL && adds_key, "to import a key, use --id ID and --secret-file FILE"},
+    };
+
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
+        if (rules[i].is_broken)
+            return bad_usage("%s %s: %s", order->noun, order->verb, rules[i].text);
+    return -1;
+}
+
 static int check_order(struct order *order, const struct dfs_options *options)
 {
-    static const char *const user_verbs[] = {"add", "remove", "passwd", "logout", "list"};
-    const bool is_user = strcmp(order->noun, "user") == 0;
+    const struct noun *noun = find_noun(order->noun);
     char **arguments = options->arguments;
-    int wanted;
+    int rc;
 
     if (strcmp(order->noun, PROMOTE) == 0) {
         order->verb = PROMOTE;
-        if (options->arguments_count > 1 || order->scope != NULL || order->life_ns != 0 || order->now)
+        if (options->arguments_count > 1 || order->scope != NULL || order->life_ns != 0 || order->now ||
+            order->root != NULL || order->gateway != NULL || order->id != NULL || order->secret_file != NULL)
             return bad_usage(PROMOTE ": accepts only --config");
         if (is_control_host(order->config))
             return bad_usage(
@@ -300,35 +390,30 @@ static int check_order(struct order *order, const struct dfs_options *options)
                 ": this is a control host; to replace the primary, remove its host with: dfs control remove NAME");
         return -1;
     }
+    if (noun == NULL)
+        return bad_usage("unknown command \"%s\"; expected user, gateway, access, key or " PROMOTE,
+                         dfs_quote_text(order->noun).text);
     if (options->arguments_count < 2)
-        return bad_usage("%s: missing subcommand (%s)", order->noun,
-                         is_user ? "add, remove, passwd, logout or list" : "rotate");
+        return bad_usage("%s: missing subcommand (%s)", order->noun, noun->expected);
     order->verb = arguments[1];
-    if (!is_user && strcmp(order->verb, "rotate") != 0)
-        return bad_usage("key: unknown command \"%s\"; expected rotate", dfs_quote_text(order->verb).text);
-    if (is_user) {
-        bool known = false;
+    if ((rc = check_verb(order, noun)) >= 0)
+        return rc;
+    const bool names_key = is_order(order, "access", "remove");
+    const int wanted = strcmp(order->noun, "key") != 0 && strcmp(order->verb, "list") != 0 ? 3 : 2;
 
-        for (size_t i = 0; i < sizeof user_verbs / sizeof user_verbs[0]; i++)
-            known = known || strcmp(order->verb, user_verbs[i]) == 0;
-        if (!known)
-            return bad_usage("user: unknown command \"%s\"%s", dfs_quote_text(order->verb).text,
-                             dfs_words_suggest(order->verb, user_verbs, sizeof user_verbs / sizeof user_verbs[0]).text);
-    }
-    wanted = is_user && strcmp(order->verb, "list") != 0 ? 3 : 2;
     if (options->arguments_count < wanted)
-        return bad_usage("user %s: missing argument NAME", order->verb);
+        return bad_usage("%s %s: missing argument %s", order->noun, order->verb, names_key ? "ID" : "NAME");
+    if (options->arguments_count > wanted && is_order(order, "access", "add")) /* it may be a secret */
+        return bad_usage("access add: too many arguments; to import a key, use --id ID and --secret-file FILE");
     if (options->arguments_count > wanted)
         return bad_usage("%s %s: unexpected argument \"%s\"", order->noun, order->verb,
                          dfs_quote_text(arguments[wanted]).text);
-    order->user = wanted == 3 ? arguments[2] : NULL;
-    if (order->scope != NULL && strcmp(order->verb, "add") != 0)
-        return bad_usage("%s %s: --scope applies only to user add", order->noun, order->verb);
-    if (order->life_ns != 0 && strcmp(order->verb, "add") != 0)
-        return bad_usage("%s %s: --expires applies only to user add", order->noun, order->verb);
-    if (order->now && is_user)
-        return bad_usage("user %s: --now applies only to key rotate", order->verb);
-    return -1;
+    rc = check_options(order);
+    if (names_key)
+        order->id = arguments[2];
+    else if (wanted == 3)
+        order->user = arguments[2];
+    return rc;
 }
 
 static int take_order(struct order *order, int argc, char **argv)
@@ -358,6 +443,18 @@ static int take_order(struct order *order, int argc, char **argv)
         case OPTION_NOW:
             order->now = true;
             break;
+        case OPTION_ROOT:
+            order->root = options.value;
+            break;
+        case OPTION_GATEWAY:
+            order->gateway = options.value;
+            break;
+        case OPTION_ID:
+            order->id = options.value;
+            break;
+        case OPTION_SECRET_FILE:
+            order->secret_file = options.value;
+            break;
         case OPTION_HELP:
             help();
             return 0;
@@ -372,24 +469,38 @@ static int take_order(struct order *order, int argc, char **argv)
     return check_order(order, &options);
 }
 
-static char *order_line(const struct order *order, const char *password)
+/* The command's name in auth_control.h. */
+static const char *control_verb(const struct order *order, char ret_text[32])
+{
+    if (strcmp(order->noun, "access") != 0 && !is_order(order, "gateway", "add"))
+        return order->now ? "replace" : order->verb;
+    (void)snprintf(ret_text, 32, "%s_%s", order->noun, order->verb);
+    return ret_text;
+}
+
+/* `secret`: a password, the secret of an access key, or NULL. Returns NULL if a text is not UTF-8. */
+static char *order_line(const struct order *order, const char *secret)
 {
     json_t *value = json_object();
     json_t *line = json_object();
+    const char *const members[][2] = {
+        {"user", order->user},       {order->id != NULL ? "secret" : "password", secret},
+        {"scope", order->scope},     {"root", order->root},
+        {"gateway", order->gateway}, {"key", order->id},
+    };
+    bool is_valid = true;
+    char verb[32];
     char *text;
 
-    if (order->user != NULL)
-        (void)json_object_set_new(value, "user", json_string(order->user));
-    if (password != NULL)
-        (void)json_object_set_new(value, "password", json_string(password));
-    if (order->scope != NULL)
-        (void)json_object_set_new(value, "scope", json_string(order->scope));
+    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
+        if (members[i][1] != NULL && json_object_set_new(value, members[i][0], json_string(members[i][1])) != 0)
+            is_valid = false;
     if (order->life_ns > 0)
         (void)json_object_set_new(value, "expires_s",
                                   json_integer((json_int_t)(dfs_real_wall() / DFS_SECONDS) +
                                                (json_int_t)((uint64_t)order->life_ns / DFS_SECONDS)));
-    (void)json_object_set_new(line, order->now ? "replace" : order->verb, value);
-    text = json_dumps(line, JSON_COMPACT);
+    (void)json_object_set_new(line, control_verb(order, verb), value);
+    text = is_valid ? json_dumps(line, JSON_COMPACT) : NULL;
     json_decref(line);
     return text;
 }
@@ -404,31 +515,65 @@ static const char *name_of(const struct order *order, char ret_text[DFS_USER_BYT
     return ret_text;
 }
 
+static const char *member_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
+static void print_list(const struct order *order, json_t *reply)
+{
+    const bool of_keys = strcmp(order->noun, "access") == 0;
+    const bool of_gateways = strcmp(order->noun, "gateway") == 0;
+    json_t *list = json_object_get(reply, of_keys ? "keys" : "users");
+
+    for (size_t i = json_array_size(list); of_gateways && i > 0; i--)
+        if (json_object_get(json_array_get(list, i - 1), "root") == NULL)
+            (void)json_array_remove(list, i - 1);
+    if (order->json) {
+        char *text = json_dumps(list, JSON_INDENT(1));
+
+        (void)printf("%s\n", text != NULL ? text : "[]");
+        free(text);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
+        const char *user = member_text(entry, "user");
+
+        if (of_keys)
+            (void)printf("%-24s %-24s %s\n", member_text(entry, "key"), user, member_text(entry, "gateway"));
+        else
+            (void)printf("%-24s %s\n", user, member_text(entry, of_gateways ? "root" : "scope"));
+    }
+}
+
+/* A generated key has no characters that need quoting. */
+static void print_generated(const struct order *order)
+{
+    if (order->json)
+        (void)printf("{\n \"key\": \"%s\",\n \"secret\": \"%s\"\n}\n", order->id, order->generated);
+    else
+        (void)printf("AWS_ACCESS_KEY_ID=%s\nAWS_SECRET_ACCESS_KEY=%s\n", order->id, order->generated);
+}
+
 static int print_reply(const struct order *order, const char *text)
 {
     char what[DFS_USER_BYTES_MAX + 32];
     json_t *reply = json_loads(text, 0, NULL);
-    json_t *users = json_object_get(reply, "users");
     const char *name = json_string_value(json_object_get(reply, "status"));
     enum dfs_status status = DFS_INTERNAL;
-    size_t i;
-    json_t *user;
 
     if (json_is_true(json_object_get(reply, "ok"))) {
         status = DFS_OK;
         if (strcmp(order->noun, PROMOTE) == 0)
             (void)printf("this auth server is now the primary; if the former primary returns, it will shut down as "
                          "soon as the two servers are in contact\n");
-        if (order->json && users != NULL) {
-            char *list = json_dumps(users, JSON_INDENT(1));
-
-            (void)printf("%s\n", list != NULL ? list : "[]");
-            free(list);
-        } else {
-            json_array_foreach(users, i, user)(void)
-                printf("%-24s %s\n", json_string_value(json_object_get(user, "user")),
-                       json_string_value(json_object_get(user, "scope")));
-        }
+        if (order->generated != NULL)
+            print_generated(order);
+        else if (strcmp(order->verb, "list") == 0)
+            print_list(order, reply);
     } else {
         const char *words = json_string_value(json_object_get(reply, "error"));
 
@@ -468,7 +613,8 @@ static int carry_out(const struct order *order, struct dfs_daemon_config *config
         dfs_why_set(&why, "dfs-auth is not running on this host; start it and retry. A secondary must be running to be "
                           "promoted, because it first checks that the primary is down");
     else if (status == DFS_UNREACHABLE && (status = check_primary(order, directory, &why)) == DFS_OK)
-        status = run_offline(config, line, strcmp(order->verb, "add") == 0, &reply, &why);
+        status = run_offline(config, line, is_order(order, "user", "add") || is_order(order, "gateway", "add"), &reply,
+                             &why);
     dfs_free(directory);
     if (status != DFS_OK) {
         char what[DFS_USER_BYTES_MAX + 32];
@@ -481,10 +627,33 @@ static int carry_out(const struct order *order, struct dfs_daemon_config *config
     return rc;
 }
 
+/* Reads the password or secret that the command needs, or generates an access key in *ret_key. */
+static enum dfs_status get_secret(struct order *order, char ret_secret[DFS_PASSWORD_BYTES_MAX + 1],
+                                  struct dfs_access_key *ret_key, struct dfs_why *ret_why)
+{
+    uint8_t random[DFS_ACCESS_RANDOM_BYTES];
+
+    if (!is_order(order, "access", "add"))
+        return dfs_password_read(order->password_file, "new password: ", true, ret_secret, ret_why);
+    if (order->id != NULL)
+        return dfs_password_read(order->secret_file, "secret access key: ", false, ret_secret, ret_why);
+    if (RAND_priv_bytes(random, sizeof random) != 1) {
+        dfs_why_set(ret_why, "cannot generate a key: no random numbers are available");
+        return DFS_INTERNAL;
+    }
+    dfs_access_key_make(random, ret_key);
+    dfs_wipe(random, sizeof random);
+    memcpy(ret_secret, ret_key->secret, sizeof ret_key->secret);
+    order->id = ret_key->id;
+    order->generated = ret_key->secret;
+    return DFS_OK;
+}
+
 static int accounts_main(int argc, char **argv)
 {
     struct order order = {.noun = "user", .verb = "", .config = CONFIG_DEFAULT};
     char password[DFS_PASSWORD_BYTES_MAX + 1] = "";
+    struct dfs_access_key key;
     struct dfs_daemon_config *config;
     struct dfs_conf_error error;
     struct dfs_why why;
@@ -499,13 +668,12 @@ static int accounts_main(int argc, char **argv)
     if (dfs_config_read(order.config, DFS_ROLE_AUTH, config, &error) != DFS_OK) {
         (void)fprintf(stderr, "%s\n", error.text);
         rc = dfs_status_exit_code(DFS_BAD_CONFIG);
-    } else if (wants_password &&
-               dfs_password_read(order.password_file, "new password: ", true, password, &why) != DFS_OK) {
+    } else if (wants_password && get_secret(&order, password, &key, &why) != DFS_OK) {
         rc = bad_usage("%s", why.text);
     } else {
         line = order_line(&order, wants_password ? password : NULL);
         if (line == NULL) {
-            rc = bad_usage("user names and passwords must be valid UTF-8");
+            rc = bad_usage("names, scopes, paths and passwords must be valid UTF-8");
         } else {
             rc = carry_out(&order, config, line);
             dfs_wipe(line, strlen(line));
@@ -513,6 +681,7 @@ static int accounts_main(int argc, char **argv)
         }
     }
     dfs_wipe(password, sizeof password);
+    dfs_wipe(&key, sizeof key);
     dfs_free(config);
     return rc;
 }
@@ -523,8 +692,9 @@ int main(int argc, char **argv)
         .role = DFS_ROLE_AUTH,
         .program = PROGRAM,
         .version = DFS_VERSION DFS_COMMIT,
-        .about = "The auth server checks passwords, and issues tokens and certificates.\n"
-                 "To manage accounts and signing keys, or to promote a secondary, see dfs-auth user --help.\n",
+        .about =
+            "The auth server checks passwords, and issues tokens and certificates.\n"
+            "To manage accounts, S3 access keys and signing keys, or to promote a secondary, see dfs-auth user --help.\n",
         .metric_prefix = "dfs_auth_",
         .stop_command = DFS_AUTH_STOP,
         .reload_command = DFS_AUTH_RELOAD,
@@ -544,7 +714,7 @@ int main(int argc, char **argv)
     };
 
     for (int i = 1; i < argc; i++)
-        if (strcmp(argv[i], "user") == 0 || strcmp(argv[i], "key") == 0 || strcmp(argv[i], PROMOTE) == 0) {
+        if (find_noun(argv[i]) != NULL || strcmp(argv[i], PROMOTE) == 0) {
             dfs_output_begin();
             dfs_program_hide_memory();
             return dfs_output_end(PROGRAM, accounts_main(argc, argv));

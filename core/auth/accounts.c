@@ -9,6 +9,7 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <stdio.h>
 #include <string.h>
 
 /* The hash ------------------------------------------------------------------------------------------------------------- */
@@ -55,10 +56,40 @@ static char *copy_text(const char *text)
     return memcpy(dfs_alloc(bytes), text, bytes);
 }
 
+static void account_close(struct dfs_account *account)
+{
+    dfs_free(account->scope);
+    dfs_free(account->root);
+    if (account->access != NULL)
+        dfs_wipe(account->access, DFS_ACCESS_KEYS_MAX * sizeof *account->access);
+    dfs_free(account->access);
+}
+
+static void add_key(struct dfs_account *account, const char *id, const char *secret, const char *gateway)
+{
+    DFS_ASSERT(account->access_count < DFS_ACCESS_KEYS_MAX);
+    if (account->access == NULL)
+        account->access = dfs_alloc_zero_array(DFS_ACCESS_KEYS_MAX, sizeof *account->access);
+    struct dfs_access_key *key = &account->access[account->access_count++];
+
+    (void)snprintf(key->id, sizeof key->id, "%s", id);
+    (void)snprintf(key->secret, sizeof key->secret, "%s", secret);
+    (void)snprintf(key->gateway, sizeof key->gateway, "%s", gateway);
+}
+
+static void remove_key(struct dfs_account *account, size_t index)
+{
+    struct dfs_access_key *key = &account->access[index];
+
+    account->access_count--;
+    memmove(key, key + 1, (account->access_count - index) * sizeof *key);
+    dfs_wipe(&account->access[account->access_count], sizeof *key);
+}
+
 void dfs_accounts_close(struct dfs_accounts *accounts)
 {
     for (size_t i = 0; i < accounts->count; i++)
-        dfs_free(accounts->all[i].scope);
+        account_close(&accounts->all[i]);
     dfs_free(accounts->all);
     *accounts = (struct dfs_accounts){0};
 }
@@ -68,8 +99,16 @@ void dfs_accounts_copy(const struct dfs_accounts *from, struct dfs_accounts *ret
     *ret_accounts = (struct dfs_accounts){.count = from->count, .room = from->count};
     ret_accounts->all = dfs_alloc_zero_array(from->count, sizeof *from->all);
     for (size_t i = 0; i < from->count; i++) {
-        ret_accounts->all[i] = from->all[i];
-        ret_accounts->all[i].scope = copy_text(from->all[i].scope);
+        const struct dfs_account *old = &from->all[i];
+        struct dfs_account *copy = &ret_accounts->all[i];
+
+        *copy = *old;
+        copy->scope = copy_text(old->scope);
+        copy->root = old->root != NULL ? copy_text(old->root) : NULL;
+        copy->access = NULL;
+        copy->access_count = 0;
+        for (size_t k = 0; k < old->access_count; k++)
+            add_key(copy, old->access[k].id, old->access[k].secret, old->access[k].gateway);
     }
 }
 
@@ -189,17 +228,27 @@ bool dfs_account_is_live(const struct dfs_account *account, uint64_t now_s)
     return !account->disabled && (account->expires_s == 0 || now_s < account->expires_s);
 }
 
+/* A later gateway of the same name must not receive the secrets of a removed one. */
+static void remove_orphaned_keys(struct dfs_accounts *accounts)
+{
+    for (size_t i = 0; i < accounts->count; i++)
+        for (size_t k = accounts->all[i].access_count; k > 0; k--)
+            if (find_mutable(accounts, accounts->all[i].access[k - 1].gateway) == NULL)
+                remove_key(&accounts->all[i], k - 1);
+}
+
 void dfs_accounts_expire(struct dfs_accounts *accounts, uint64_t now_s)
 {
     size_t kept = 0;
 
     for (size_t i = 0; i < accounts->count; i++) {
         if (accounts->all[i].expires_s != 0 && now_s >= accounts->all[i].expires_s)
-            dfs_free(accounts->all[i].scope);
+            account_close(&accounts->all[i]);
         else
             accounts->all[kept++] = accounts->all[i];
     }
     accounts->count = kept;
+    remove_orphaned_keys(accounts);
 }
 
 enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t since_s)
@@ -222,13 +271,82 @@ enum dfs_status dfs_accounts_remove(struct dfs_accounts *accounts, const char *u
     const size_t place = (size_t)(account - accounts->all);
 
     DFS_ASSERT(place < accounts->count);
-    dfs_free(account->scope);
+    account_close(account);
     accounts->count--;
     memmove(account, account + 1, (accounts->count - place) * sizeof *account);
+    remove_orphaned_keys(accounts);
     return DFS_OK;
 }
 
+/* Gateways and access keys ----------------------------------------------------------------------------------------- */
+
+bool dfs_gateway_root_is_valid(const char *root)
+{
+    char scope[sizeof "r:" + DFS_GATEWAY_ROOT_BYTES_MAX];
+
+    return (size_t)snprintf(scope, sizeof scope, "r:%s", root) < sizeof scope && strchr(root, ' ') == NULL &&
+           dfs_scope_is_valid(scope, NULL);
+}
+
+static bool is_printable(const char *text, size_t bytes_min)
+{
+    size_t bytes = 0;
+
+    while (text[bytes] >= ' ' && text[bytes] <= '~')
+        bytes++;
+    return text[bytes] == '\0' && bytes >= bytes_min && bytes <= DFS_ACCESS_KEY_BYTES_MAX;
+}
+
+bool dfs_access_id_is_valid(const char *id)
+{
+    return is_printable(id, 3) && strpbrk(id, "/,= ") == NULL; /* these separate the parts of a signature */
+}
+
+bool dfs_access_secret_is_valid(const char *secret)
+{
+    return is_printable(secret, 8);
+}
+
+void dfs_accounts_set_root(struct dfs_accounts *accounts, const char *user, const char *root)
+{
+    struct dfs_account *account = find_mutable(accounts, user);
+
+    DFS_ASSERT(account != NULL && account->root == NULL);
+    account->root = copy_text(root);
+}
+
+void dfs_accounts_add_key(struct dfs_accounts *accounts, const char *user, const char *id, const char *secret,
+                          const char *gateway)
+{
+    struct dfs_account *account = find_mutable(accounts, user);
+
+    DFS_ASSERT(account != NULL);
+    add_key(account, id, secret, gateway);
+}
+
+enum dfs_status dfs_accounts_remove_key(struct dfs_accounts *accounts, const char *id)
+{
+    for (size_t i = 0; i < accounts->count; i++) {
+        for (size_t k = 0; k < accounts->all[i].access_count; k++) {
+            if (strcmp(accounts->all[i].access[k].id, id) == 0) {
+                remove_key(&accounts->all[i], k);
+                return DFS_OK;
+            }
+        }
+    }
+    return DFS_NOT_FOUND;
+}
+
 /* Text ------------------------------------------------------------------------------------------------------------------ */
+
+enum { KEY_ID, KEY_SECRET, KEY_GATEWAY, KEY_PARTS };
+
+static const char *const key_members[DFS_ACCESS_KEYS_MAX][KEY_PARTS] = {
+    {"access_id_1", "access_secret_1", "access_gateway_1"},
+    {"access_id_2", "access_secret_2", "access_gateway_2"},
+    {"access_id_3", "access_secret_3", "access_gateway_3"},
+    {"access_id_4", "access_secret_4", "access_gateway_4"},
+};
 
 void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *lines)
 {
@@ -247,6 +365,13 @@ void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *l
         if (account->expires_s != 0)
             dfs_line_number(lines, "expires", account->expires_s);
         dfs_line_bool(lines, "disabled", account->disabled);
+        if (account->root != NULL)
+            dfs_line_text(lines, "s3_root", account->root);
+        for (size_t k = 0; k < account->access_count; k++) {
+            dfs_line_text(lines, key_members[k][KEY_ID], account->access[k].id);
+            dfs_line_text(lines, key_members[k][KEY_SECRET], account->access[k].secret);
+            dfs_line_text(lines, key_members[k][KEY_GATEWAY], account->access[k].gateway);
+        }
         dfs_line_end(lines);
     }
 }
@@ -254,8 +379,40 @@ void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *l
 /* Members of a line that were found. */
 enum { HAS_USER = 1, HAS_SCOPE = 2, HAS_N = 4, HAS_SALT = 8, HAS_HASH = 16, HAS_R = 32, HAS_P = 64, HAS_ALL = 127 };
 
-/* *ret_scope points into the line. */
-static bool read_account(char *line, struct dfs_account *ret_account, const char **ret_scope)
+/* These point into the line. NULL: the member is missing. */
+struct line_texts {
+    const char *scope;
+    const char *root;
+    const char *keys[DFS_ACCESS_KEYS_MAX][KEY_PARTS];
+};
+
+static void read_s3_member(const struct dfs_member *member, struct line_texts *texts)
+{
+    if (strcmp(member->key, "s3_root") == 0 && dfs_gateway_root_is_valid(member->text))
+        texts->root = member->text;
+    for (size_t k = 0; k < DFS_ACCESS_KEYS_MAX; k++)
+        for (size_t part = 0; part < KEY_PARTS; part++)
+            if (strcmp(member->key, key_members[k][part]) == 0)
+                texts->keys[k][part] = member->text;
+}
+
+/* An incomplete or invalid key is ignored, like any other member that this version does not understand. */
+static void copy_texts(const struct line_texts *texts, struct dfs_account *account)
+{
+    account->scope = copy_text(texts->scope);
+    account->root = texts->root != NULL ? copy_text(texts->root) : NULL;
+    for (size_t k = 0; k < DFS_ACCESS_KEYS_MAX; k++) {
+        const char *id = texts->keys[k][KEY_ID];
+        const char *secret = texts->keys[k][KEY_SECRET];
+        const char *gateway = texts->keys[k][KEY_GATEWAY];
+
+        if (id != NULL && dfs_access_id_is_valid(id) && secret != NULL && dfs_access_secret_is_valid(secret) &&
+            gateway != NULL && dfs_user_is_valid(gateway, strlen(gateway)))
+            add_key(account, id, secret, gateway);
+    }
+}
+
+static bool read_account(char *line, struct dfs_account *ret_account, struct line_texts *texts)
 {
     struct dfs_account account = {0};
     struct dfs_member member;
@@ -270,7 +427,7 @@ static bool read_account(char *line, struct dfs_account *ret_account, const char
             memcpy(account.user, member.text, strlen(member.text) + 1);
             has |= HAS_USER;
         } else if (strcmp(member.key, "scope") == 0 && text && dfs_scope_is_valid(member.text, NULL)) {
-            *ret_scope = member.text;
+            texts->scope = member.text;
             has |= HAS_SCOPE;
         } else if (strcmp(member.key, "n") == 0 && number && scrypt_n_is_valid(member.number)) {
             account.scrypt_n = member.number;
@@ -291,6 +448,8 @@ static bool read_account(char *line, struct dfs_account *ret_account, const char
             account.expires_s = member.number;
         } else if (strcmp(member.key, "disabled") == 0 && member.kind == DFS_MEMBER_BOOL) {
             account.disabled = member.truth;
+        } else if (text) {
+            read_s3_member(&member, texts);
         }
     }
     *ret_account = account;
@@ -305,14 +464,14 @@ enum dfs_status dfs_accounts_read(char *text, size_t count, struct dfs_accounts 
 
     while ((line = dfs_lines_next(&at, text + count)) != NULL) {
         struct dfs_account account;
-        const char *scope = NULL;
+        struct line_texts texts = {0};
 
-        if (accounts.count >= DFS_ACCOUNTS_MAX || !read_account(line, &account, &scope) ||
+        if (accounts.count >= DFS_ACCOUNTS_MAX || !read_account(line, &account, &texts) ||
             (accounts.count > 0 && strcmp(accounts.all[accounts.count - 1].user, account.user) >= 0)) {
             dfs_accounts_close(&accounts);
             return DFS_BAD_CONFIG;
         }
-        account.scope = copy_text(scope);
+        copy_texts(&texts, &account);
         insert_at(&accounts, accounts.count, &account);
     }
     if (at != text + count) {

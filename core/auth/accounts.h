@@ -2,6 +2,7 @@
  * accounts.h - users: name, scope, and the scrypt of the password.
  *
  * One line of JSON an account: {"user","scope","n","r","p","salt","hash","since","expires","disabled"}. Pure: salts and times are handed in.
+ * A gateway also has "s3_root", and access key N (1 to 4) is "access_id_N", "access_secret_N" and "access_gateway_N".
  */
 #ifndef DFS_CORE_AUTH_ACCOUNTS_H
 #define DFS_CORE_AUTH_ACCOUNTS_H
@@ -20,6 +21,16 @@
 /* N of a line on the disk: more would take 1 GiB for one guess. */
 #define DFS_SCRYPT_N_MAX (UINT64_C(1) << 20)
 
+#define DFS_ACCESS_KEYS_MAX 4          /* for each account */
+#define DFS_GATEWAY_ROOT_BYTES_MAX 512 /* it must fit in a scope, and leave room for keys in a path */
+
+/* An S3 access key. Verifying a signature takes the secret itself, so it is not hashed. */
+struct dfs_access_key {
+    char id[DFS_ACCESS_KEY_BYTES_MAX + 1];
+    char secret[DFS_ACCESS_KEY_BYTES_MAX + 1];
+    char gateway[DFS_USER_BYTES_MAX + 1]; /* the only account that may fetch the secret */
+};
+
 struct dfs_account {
     char user[DFS_USER_BYTES_MAX + 1];
     char *scope;
@@ -29,6 +40,9 @@ struct dfs_account {
     uint64_t since_s;   /* when the password was set: tokens that were issued before are not renewed */
     uint64_t expires_s; /* from then on the account is as if removed; 0: never */
     bool disabled;
+    char *root;                    /* of a gateway's buckets, such as "/s3" or "/"; NULL: this is no gateway */
+    struct dfs_access_key *access; /* room for DFS_ACCESS_KEYS_MAX, or NULL */
+    size_t access_count;
 };
 
 /* In ascending order of `user`, as bytes. */
@@ -65,7 +79,19 @@ enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user
 /* Revokes the refresh credentials dated before `since_s`, and the renewal of such tokens. NOT_FOUND. */
 enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t since_s) DFS_MUST_CHECK;
 
+bool dfs_gateway_root_is_valid(const char *root);
+bool dfs_access_id_is_valid(const char *id);
+bool dfs_access_secret_is_valid(const char *secret);
+
+/* The account exists, and the caller has checked the rules of access.h. */
+void dfs_accounts_set_root(struct dfs_accounts *accounts, const char *user, const char *root);
+void dfs_accounts_add_key(struct dfs_accounts *accounts, const char *user, const char *id, const char *secret,
+                          const char *gateway);
+
 /* NOT_FOUND. */
+enum dfs_status dfs_accounts_remove_key(struct dfs_accounts *accounts, const char *id) DFS_MUST_CHECK;
+
+/* Also removes the access keys that were issued for it as a gateway. NOT_FOUND. */
 enum dfs_status dfs_accounts_remove(struct dfs_accounts *accounts, const char *user) DFS_MUST_CHECK;
 
 /* Removes accounts that have expired, so that old join tokens do not pile up. */

@@ -27,13 +27,15 @@ static const uint32_t phase_edges[PHASE_COUNT] = {0};
 
 static const struct dfs_path paths[] = {
     {PHASE_LOADING,
-     "login keep login_again refresh enroll keys_get backup backup_read backup_end auth_order unexpected frame_bad closed",
+     "login keep login_again refresh access_key enroll keys_get backup backup_read backup_end auth_order unexpected "
+     "frame_bad closed",
      1u << PHASE_LOADING},
     {PHASE_SERVING,
-     "login keep login_again refresh enroll keys_get backup backup_read backup_end auth_order unexpected frame_bad closed "
-     "timeout",
+     "login keep login_again refresh access_key enroll keys_get backup backup_read backup_end auth_order unexpected "
+     "frame_bad closed timeout",
      1u << PHASE_SERVING},
-    {PHASE_STOPPING, "login keep login_again refresh enroll keys_get backup backup_read backup_end auth_order closed",
+    {PHASE_STOPPING,
+     "login keep login_again refresh access_key enroll keys_get backup backup_read backup_end auth_order closed",
      1u << PHASE_STOPPING},
 };
 
@@ -242,6 +244,10 @@ static void dispatch(struct dfs_auth *auth, struct conn *conn, const struct dfs_
     case DFS_MSG_REFRESH:
         say_stay(auth, "refresh");
         dfs_auth_on_refresh(&auth->logins, &conn->wire, in->request, in->body);
+        return;
+    case DFS_MSG_ACCESS_KEY:
+        say_stay(auth, "access_key");
+        dfs_auth_on_access_key(&auth->logins, &conn->wire, in->request, in->body);
         return;
     case DFS_MSG_ENROLL:
         say_stay(auth, "enroll");

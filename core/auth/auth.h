@@ -6,7 +6,7 @@
  *
  * One server is the first, which takes all changes. Others follow it (rank.h), and do the rest while it is away.
  *
- * Messages: LOGIN, LOGIN_AGAIN, REFRESH -> TOKEN or STATUS; KEEP -> KEPT; ENROLL -> ENROLLED; KEYS_GET -> KEYS (any node of the cluster); BACKUP,
+ * Messages: LOGIN, LOGIN_AGAIN, REFRESH -> TOKEN or STATUS; KEEP -> KEPT; ACCESS_KEY -> ACCESS_KEY_DONE; ENROLL -> ENROLLED; KEYS_GET -> KEYS (any node of the cluster); BACKUP,
  * BACKUP_READ, BACKUP_END (auth servers that follow, followed.h); AUTH_ORDER (report.h). Login is rate-limited per user and per address (RATE_LIMITED with retry_after_ns); an unknown
  * user costs the same scrypt time as a wrong password.
  */
@@ -85,18 +85,28 @@ enum dfs_auth_command {
     DFS_AUTH_STOP,        /* answered when no change is under way any more */
     DFS_AUTH_KEY_REPLACE, /* a new signing key; the old ones end at once, and all tokens with them */
     DFS_AUTH_USER_LOGOUT, /* struct dfs_auth_user: user; ends his kept logins, and the renewal of his tokens */
-    DFS_AUTH_PROMOTE      /* a server that follows becomes the first one */
+    DFS_AUTH_PROMOTE,     /* a server that follows becomes the first one */
+
+    /* S3 gateways (access.h). The argument is a struct dfs_auth_user. */
+    DFS_AUTH_GATEWAY_ADD,   /* user, password, root, and a scope (or NULL) in addition to rw:/.s3. EXISTS */
+    DFS_AUTH_ACCESS_ADD,    /* user, key, secret, and gateway (NULL: the only one). May be repeated */
+    DFS_AUTH_ACCESS_REMOVE, /* key */
+    DFS_AUTH_ACCESS_LIST    /* no argument; the answer has user, key and gateway for each key */
 };
 struct dfs_auth_user {
     const char *user;
     const char *password;
     const char *scope;
     uint64_t expires_s; /* USER_SET with a password, USER_LIST: when the account ends; 0: never */
+    const char *root;   /* of a gateway, such as "/s3"; also in USER_LIST */
+    const char *gateway;
+    const char *key; /* the ID of an access key */
+    const char *secret;
 };
 struct dfs_auth_answer {
     enum dfs_status status;
     const char *words;
-    const struct dfs_auth_user *users; /* USER_LIST; password NULL */
+    const struct dfs_auth_user *users; /* USER_LIST, ACCESS_LIST; password and secret are NULL */
     size_t users_count;
 };
 

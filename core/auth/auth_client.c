@@ -200,6 +200,7 @@ static bool on_message(struct dfs_auth_client *client, const struct dfs_incoming
     }
     if ((in->number == DFS_MSG_ENROLLED && client->ask == DFS_MSG_ENROLL) ||
         (in->number == DFS_MSG_KEPT && client->ask == DFS_MSG_KEEP) ||
+        (in->number == DFS_MSG_ACCESS_KEY_DONE && client->ask == DFS_MSG_ACCESS_KEY) ||
         (in->number == DFS_MSG_CONTROL_DONE && client->ask == DFS_MSG_CONTROL)) {
         *ret_answer = (struct dfs_auth_client_answer){.status = DFS_OK, .number = in->number, .body = in->body};
         end(client, "token");
@@ -244,15 +245,17 @@ static bool on_recv(struct dfs_auth_client *client, dfs_time_ns now, struct dfs_
     return try_again(client, DFS_UNREACHABLE, 0, now, "bad", ret_answer);
 }
 
-/* Auth has closed the connection in place of an answer. Returns true when it has to be an older one, which does not know KEEP: that ends the question. */
+/* Auth has closed the connection in place of an answer. Returns true when it has to be an older one, which does not know the request: that ends the question. */
 static bool is_older(struct dfs_auth_client *client, struct dfs_auth_client_answer *ret_answer)
 {
     client->hang_ups = client->is_open ? client->hang_ups + 1 : 0;
-    if (client->ask != DFS_MSG_KEEP || client->hang_ups < HANG_UPS_MAX)
+    if ((client->ask != DFS_MSG_KEEP && client->ask != DFS_MSG_ACCESS_KEY) || client->hang_ups < HANG_UPS_MAX)
         return false;
     note_trouble(client, DFS_REFUSED,
-                 "the auth server is too old to issue refresh credentials, which renew a login without the password; "
-                 "upgrade it");
+                 client->ask == DFS_MSG_ACCESS_KEY
+                     ? "the auth server is too old to serve S3 access keys; upgrade it"
+                     : "the auth server is too old to issue refresh credentials, which renew a login without the "
+                       "password; upgrade it");
     *ret_answer = (struct dfs_auth_client_answer){
         .status = DFS_REFUSED, .words = client->trouble, .words_count = strlen(client->trouble)};
     end(client, "closed");

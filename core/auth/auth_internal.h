@@ -6,9 +6,9 @@
  *     follow.h    the copy of another server's accounts and keys
  *     followed.h  other servers copy those of this one
  *     enroll.h    ENROLL
- *     login.h     LOGIN, REFRESH, KEYS_GET
+ *     login.h     LOGIN, REFRESH, ACCESS_KEY, KEYS_GET
  *     registry.h  the accounts, signing keys and rank that count, and their changes
- *     store.h accounts.h keys.h rank.h rate.h token.h counters.h
+ *     store.h access.h accounts.h keys.h rank.h rate.h token.h counters.h
  *
  * A module includes only headers below its own line.
  */

@@ -20,6 +20,7 @@ struct dfs_auth_clock {
     X(logins_limited, "Logins rejected by the rate limit") \
     X(refreshes, "Tokens renewed") \
     X(refreshes_refused, "Token renewals rejected") \
+    X(access_keys_served, "S3 access keys given to gateways") \
     X(certificates, "Certificates issued to servers") \
     X(keys_served, "Requests for the public keys that verify tokens") \
     X(frames_bad, "Malformed or unexpected messages") \

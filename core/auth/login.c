@@ -1,6 +1,7 @@
-/* The handlers of LOGIN, REFRESH and KEYS_GET. */
+/* The handlers of LOGIN, REFRESH, ACCESS_KEY and KEYS_GET. */
 #include "core/auth/login.h"
 
+#include "core/auth/access.h"
 #include "core/auth/kept.h"
 #include "core/auth/token_jwt.h"
 #include "core/base/assert.h"
@@ -18,6 +19,9 @@
 
 /* Reading the accounts takes a few disk operations. */
 #define NOT_READY_RETRY_NS DFS_SECONDS
+
+/* A secondary polls once a second. After this long without a reply, it may lack a new access key. */
+#define STALE_NS (3 * DFS_SECONDS)
 
 void dfs_auth_logins_init(struct dfs_auth_logins *logins, struct dfs_auth_registry *registry, const char *audience)
 {
@@ -73,18 +77,24 @@ static uint64_t issue_time_s(struct dfs_auth_registry *registry, const struct df
     return account->since_s > now_s && account->since_s - now_s <= ahead_s ? account->since_s : now_s;
 }
 
-/* Sends a token for this account, bound to the certificate of the connection. */
-static void issue(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
-                  const struct dfs_account *account)
+struct signed_token {
+    char text[DFS_TOKEN_BYTES_MAX + 1];
+    size_t count;
+    uint64_t expires_s;
+};
+
+/* Makes a token for this account, bound to the certificate of the connection. `actor`: a gateway, or NULL.
+ * false: the request was refused. */
+static bool sign(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                 const struct dfs_account *account, const char *scope, const char *actor,
+                 struct signed_token *ret_token)
 {
     struct dfs_auth_registry *registry = logins->registry;
     const uint64_t now_s = dfs_auth_registry_now_s(registry);
     const struct dfs_signing_key *key = dfs_signing_keys_signer(&registry->keys, now_s);
     const uint64_t lifetime_s = registry->config->token_lifetime_ns / DFS_SECONDS;
-    char token[DFS_TOKEN_BYTES_MAX + 1];
     struct dfs_claims claims = {0};
     struct dfs_id id = {{0}};
-    size_t count = 0;
 
     registry->env->rng->random(registry->env->ctx, DFS_RNG_ID, id.bytes, sizeof id.bytes);
     dfs_id_make_random(&id);
@@ -92,26 +102,39 @@ static void issue(const struct dfs_auth_logins *logins, struct dfs_link *link, u
     memcpy(claims.issuer, registry->config->issuer, sizeof claims.issuer);
     memcpy(claims.audience, logins->audience, strlen(logins->audience) + 1);
     memcpy(claims.subject, account->user, sizeof account->user);
-    memcpy(claims.scope, account->scope, strlen(account->scope) + 1);
+    memcpy(claims.scope, scope, strlen(scope) + 1);
     claims.issued_s = issue_time_s(registry, account, registry->config->token_leeway_ns / DFS_SECONDS);
     claims.not_before_s = claims.issued_s;
     /* At least a second: with less, the token would have expired when it is made (HDFS-17947). */
     claims.expires_s = claims.issued_s + (lifetime_s > 0 ? lifetime_s : 1);
     memcpy(claims.bearer, link->peer.fingerprint, DFS_FINGERPRINT_BYTES);
 
-    const enum dfs_status status = dfs_jwt_sign(&claims, key->kid, key->private_pem, token, &count);
+    const enum dfs_status status =
+        dfs_jwt_sign_for(&claims, actor, key->kid, key->private_pem, ret_token->text, &ret_token->count);
 
     if (status != DFS_OK) {
         dfs_trace_note(registry->env, status, "the auth server cannot sign a token");
         refuse(link, request, status, 0, "cannot create the token; the account's scope may be too long");
-        return;
+        return false;
     }
-    const struct dfs_m_token answer = {.expires_s = claims.expires_s,
+    ret_token->expires_s = claims.expires_s;
+    return true;
+}
+
+/* Sends a token with the account's whole scope. */
+static void issue(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                  const struct dfs_account *account)
+{
+    struct signed_token token;
+
+    if (!sign(logins, link, request, account, account->scope, NULL, &token))
+        return;
+    const struct dfs_m_token answer = {.expires_s = token.expires_s,
                                        .scope = dfs_text_of(account->scope),
-                                       .token = {.at = token, .count = (uint32_t)count}};
+                                       .token = {.at = token.text, .count = (uint32_t)token.count}};
 
     dfs_link_send(link, request, DFS_MSG_TOKEN, &answer);
-    dfs_wipe(token, sizeof token);
+    dfs_wipe(&token, sizeof token);
 }
 
 /* LOGIN ------------------------------------------------------------------------------------------------------------------------ */
@@ -233,6 +256,12 @@ static const struct dfs_account *token_account(struct dfs_auth_registry *registr
         refuse_refresh(registry, link, request, status, dfs_status_words(status));
         return NULL;
     }
+    if (dfs_jwt_has_actor(token.at, token.count)) { /* it must not lead to the account's whole scope */
+        registry->counters->refreshes_refused++;
+        refuse(link, request, DFS_DENIED, 0,
+               "the token of an S3 access key cannot be renewed or exchanged; request the access key again");
+        return NULL;
+    }
     const struct dfs_account *account = dfs_accounts_find(&registry->accounts, claims.subject, strlen(claims.subject));
     /* A token renewed while a revocation is being written would be too new for it. */
     const struct dfs_account *next =
@@ -296,6 +325,68 @@ void dfs_auth_on_login_again(struct dfs_auth_logins *logins, struct dfs_link *li
         return;
     logins->registry->counters->logins++;
     issue(logins, link, request, account);
+}
+
+/* ACCESS_KEY ------------------------------------------------------------------------------------------------------- */
+
+/* A gateway drops a key on NOT_FOUND. A managed server that serves has a lease, and so has all acknowledged changes. */
+static void refuse_key(const struct dfs_auth_registry *registry, struct dfs_link *link, uint32_t request)
+{
+    if (!registry->rank.is_managed && dfs_auth_registry_alone_ns(registry) > STALE_NS)
+        refuse(link, request, DFS_UNAVAILABLE, NOT_READY_RETRY_NS,
+               "this secondary auth server does not know the access key, and has no contact with the primary");
+    else
+        refuse(link, request, DFS_NOT_FOUND, 0, "no such access key for this gateway");
+}
+
+static void send_access_key(const struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                            const struct dfs_account *gateway, struct dfs_text id)
+{
+    const struct dfs_auth_registry *registry = logins->registry;
+    const struct dfs_account *account = NULL;
+    const struct dfs_access_key *key = dfs_access_find(&registry->accounts, id.at, id.count, &account);
+    char scope[DFS_SCOPE_BYTES_MAX + 1];
+    struct signed_token token;
+
+    if (key == NULL || strcmp(key->gateway, gateway->user) != 0) {
+        refuse_key(registry, link, request);
+    } else if (!dfs_account_is_live(account, dfs_auth_registry_now_s(registry)) ||
+               strcmp(account->scope, DFS_SCOPE_JOIN) == 0) {
+        refuse(link, request, DFS_NOT_FOUND, 0, "the account of this access key has expired or is disabled");
+    } else if (!dfs_access_scope(account, gateway->root, scope)) {
+        refuse(link, request, DFS_NOT_FOUND, 0, "the scope of this access key's account is too long; shorten it");
+    } else if (sign(logins, link, request, account, scope, gateway->user, &token)) {
+        const struct dfs_m_access_key_done answer = {.root = dfs_text_of(gateway->root + 1),
+                                                     .account = dfs_text_of(account->user),
+                                                     .secret = dfs_text_of(key->secret),
+                                                     .scope = dfs_text_of(scope),
+                                                     .expires_s = token.expires_s,
+                                                     .token = {.at = token.text, .count = (uint32_t)token.count}};
+
+        registry->counters->access_keys_served++;
+        dfs_link_send(link, request, DFS_MSG_ACCESS_KEY_DONE, &answer);
+        dfs_wipe(&token, sizeof token);
+    }
+}
+
+void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                            const struct dfs_m_access_key *m)
+{
+    const struct dfs_account *gateway = token_account(logins->registry, link, request, m->token, 0);
+
+    if (gateway == NULL)
+        return;
+    if (gateway->root == NULL) {
+        refuse(link, request, DFS_DENIED, 0,
+               "this account is not a gateway; create one with: dfs-auth gateway add NAME --root /s3");
+    } else if (m->key.count > 0) {
+        send_access_key(logins, link, request, gateway, m->key);
+    } else {
+        const struct dfs_m_access_key_done answer = {.root = dfs_text_of(gateway->root + 1),
+                                                     .expires_s = dfs_auth_registry_now_s(logins->registry)};
+
+        dfs_link_send(link, request, DFS_MSG_ACCESS_KEY_DONE, &answer);
+    }
 }
 
 /* KEYS_GET --------------------------------------------------------------------------------------------------------------------- */

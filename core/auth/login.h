@@ -1,7 +1,7 @@
 /*
  * login.h - the messages of auth: LOGIN, LOGIN_AGAIN and REFRESH give a token, KEYS_GET the public keys that verify it.
  *
- * Each is answered at once on its connection, by TOKEN, KEYS or a STATUS.
+ * Each is answered at once on its connection, by TOKEN, KEYS or a STATUS. ACCESS_KEY serves S3 gateways.
  */
 #ifndef DFS_CORE_AUTH_LOGIN_H
 #define DFS_CORE_AUTH_LOGIN_H
@@ -40,6 +40,8 @@ void dfs_auth_on_login_again(struct dfs_auth_logins *logins, struct dfs_link *li
                              uint32_t request, const struct dfs_m_login_again *m);
 void dfs_auth_on_refresh(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
                          const struct dfs_m_refresh *m);
+void dfs_auth_on_access_key(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
+                            const struct dfs_m_access_key *m);
 void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link, uint32_t request,
                           const struct dfs_m_keys_get *m);
 

@@ -1,6 +1,7 @@
 /* Reads accounts, keys and rank, and changes them by commands or as the first server says. */
 #include "core/auth/registry.h"
 
+#include "core/auth/access.h"
 #include "core/base/assert.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
@@ -15,6 +16,9 @@
 
 /* Three pieces of 256 KiB (accounts, keys, rank), and their slack. */
 #define POOL_BYTES (1024 * 1024)
+
+/* A larger file could not be read again. The store adds a final line. */
+#define ACCOUNTS_BYTES_MAX (DFS_AUTH_STORE_BYTES_MAX - 1024)
 
 /* Tokens of the stores on the one disk. */
 #define DISK_ACCOUNTS (UINT64_C(1) << 32)
@@ -50,6 +54,10 @@ struct job {
     char *password;
     char *scope;
     uint64_t expires_s;
+    char *root;
+    char *gateway;
+    char *key;
+    char *secret;
 };
 
 static void answer(struct dfs_auth_registry *registry, uint64_t id, enum dfs_status status, const char *words)
@@ -71,6 +79,13 @@ static char *copy_text(const char *text)
     return memcpy(dfs_alloc(bytes), text, bytes);
 }
 
+static void free_secret(char *text)
+{
+    if (text != NULL)
+        dfs_wipe(text, strlen(text));
+    dfs_free(text);
+}
+
 static void job_free(struct dfs_auth_registry *registry, struct job *job)
 {
     DFS_ASSERT(registry->jobs_count > 0);
@@ -79,10 +94,12 @@ static void job_free(struct dfs_auth_registry *registry, struct job *job)
     if (job->is_order)
         registry->is_obeying = false;
     dfs_free(job->user);
-    if (job->password != NULL)
-        dfs_wipe(job->password, strlen(job->password));
-    dfs_free(job->password);
+    free_secret(job->password);
     dfs_free(job->scope);
+    dfs_free(job->root);
+    dfs_free(job->gateway);
+    dfs_free(job->key);
+    free_secret(job->secret);
     dfs_lines_close(&job->text);
     dfs_free(job);
 }
@@ -100,6 +117,10 @@ static void job_add(struct dfs_auth_registry *registry, uint64_t id, enum dfs_au
         job->password = copy_text(user->password);
         job->scope = copy_text(user->scope);
         job->expires_s = user->expires_s;
+        job->root = copy_text(user->root);
+        job->gateway = copy_text(user->gateway);
+        job->key = copy_text(user->key);
+        job->secret = copy_text(user->secret);
     }
     dfs_list_push(&registry->jobs, &job->link);
     registry->jobs_count++;
@@ -142,47 +163,76 @@ static uint64_t revocation_time_s(const struct dfs_auth_registry *registry, cons
 
 /* Each of these begins a job. true: it waits for the disk. false: it was answered, and changed nothing. */
 
-static bool start_user_set(struct dfs_auth_registry *registry, const struct job *job)
+/* Writes accounts_next, unless changing it has failed. */
+static bool save_accounts(struct dfs_auth_registry *registry, const struct job *job, enum dfs_status status,
+                          const char *words)
 {
-    uint8_t salt[DFS_SALT_BYTES] = {0};
     struct dfs_lines lines = {0};
-    const char *words = NULL;
 
-    registry->env->rng->random(registry->env->ctx, DFS_RNG_KEY, salt, sizeof salt);
-    dfs_accounts_copy(&registry->accounts, &registry->accounts_next);
-    dfs_accounts_expire(&registry->accounts_next, dfs_auth_registry_now_s(registry));
-    const enum dfs_status status =
-        dfs_accounts_set(&registry->accounts_next, job->user, job->password, job->scope, job->expires_s,
-                         registry->config->scrypt_n, salt, revocation_time_s(registry, job->user), &words);
-
+    if (status == DFS_OK)
+        dfs_accounts_write(&registry->accounts_next, &lines);
+    if (lines.count > ACCOUNTS_BYTES_MAX) {
+        status = DFS_TOO_LARGE;
+        words = "the accounts file would exceed 32 MiB; remove unused accounts or access keys";
+    }
     if (status != DFS_OK) {
+        dfs_lines_close(&lines);
         dfs_accounts_close(&registry->accounts_next);
         answer(registry, job->id, status, words);
         return false;
     }
-    dfs_accounts_write(&registry->accounts_next, &lines);
     dfs_auth_store_save(&registry->accounts_store, &lines);
     return true;
 }
 
+static bool start_user_set(struct dfs_auth_registry *registry, const struct job *job)
+{
+    const bool is_gateway = job->code == DFS_AUTH_GATEWAY_ADD;
+    struct dfs_accounts *next = &registry->accounts_next;
+    char gateway_scope[DFS_SCOPE_BYTES_MAX + 1];
+    uint8_t salt[DFS_SALT_BYTES] = {0};
+    enum dfs_status status = DFS_OK;
+    const char *words = NULL;
+
+    registry->env->rng->random(registry->env->ctx, DFS_RNG_KEY, salt, sizeof salt);
+    dfs_accounts_copy(&registry->accounts, next);
+    dfs_accounts_expire(next, dfs_auth_registry_now_s(registry));
+    if (is_gateway)
+        status = dfs_gateway_scope(next, job->user, job->root, job->scope, gateway_scope, &words);
+    if (status == DFS_OK)
+        status =
+            dfs_accounts_set(next, job->user, job->password, is_gateway ? gateway_scope : job->scope, job->expires_s,
+                             registry->config->scrypt_n, salt, revocation_time_s(registry, job->user), &words);
+    if (status == DFS_OK && is_gateway)
+        dfs_accounts_set_root(next, job->user, job->root);
+    return save_accounts(registry, job, status, words);
+}
+
 static bool start_user_end(struct dfs_auth_registry *registry, const struct job *job)
 {
-    struct dfs_lines lines = {0};
-
     dfs_accounts_copy(&registry->accounts, &registry->accounts_next);
     const enum dfs_status status =
         job->code == DFS_AUTH_USER_LOGOUT
             ? dfs_accounts_logout(&registry->accounts_next, job->user, revocation_time_s(registry, job->user))
             : dfs_accounts_remove(&registry->accounts_next, job->user);
 
-    if (status != DFS_OK) {
-        dfs_accounts_close(&registry->accounts_next);
-        answer(registry, job->id, status, "no such user");
-        return false;
+    return save_accounts(registry, job, status, "no such user");
+}
+
+static bool start_access(struct dfs_auth_registry *registry, const struct job *job)
+{
+    const char *words = "no such access key; see dfs-auth access list";
+    struct dfs_accounts *next = &registry->accounts_next;
+    enum dfs_status status = DFS_NOT_FOUND;
+
+    dfs_accounts_copy(&registry->accounts, next);
+    if (job->code == DFS_AUTH_ACCESS_ADD) {
+        dfs_accounts_expire(next, dfs_auth_registry_now_s(registry));
+        status = dfs_access_add(next, job->user, job->gateway, job->key, job->secret, &words);
+    } else if (job->key != NULL) {
+        status = dfs_accounts_remove_key(next, job->key);
     }
-    dfs_accounts_write(&registry->accounts_next, &lines);
-    dfs_auth_store_save(&registry->accounts_store, &lines);
-    return true;
+    return save_accounts(registry, job, status, words);
 }
 
 static bool start_rotate(struct dfs_auth_registry *registry, uint64_t id, enum dfs_auth_command code)
@@ -358,7 +408,11 @@ static bool job_start(struct dfs_auth_registry *registry, struct job *job)
         dfs_auth_registry_load(registry);
         return true;
     case DFS_AUTH_USER_SET:
+    case DFS_AUTH_GATEWAY_ADD:
         return start_user_set(registry, job);
+    case DFS_AUTH_ACCESS_ADD:
+    case DFS_AUTH_ACCESS_REMOVE:
+        return start_access(registry, job);
     case DFS_AUTH_USER_REMOVE:
     case DFS_AUTH_USER_LOGOUT:
         return start_user_end(registry, job);
@@ -368,6 +422,7 @@ static bool job_start(struct dfs_auth_registry *registry, struct job *job)
     case DFS_AUTH_PROMOTE:
         return job->is_order ? start_order(registry) : start_promote(registry, job);
     case DFS_AUTH_USER_LIST: /* needs no disk */
+    case DFS_AUTH_ACCESS_LIST:
     case DFS_AUTH_STOP:
         break;
     }
@@ -682,9 +737,23 @@ static void load_ended(struct dfs_auth_registry *registry)
 /* Commands come from operators on auth's own host. */
 static void audit(const struct dfs_auth_registry *registry, const struct job *job)
 {
+    char key[DFS_ACCESS_KEY_BYTES_MAX + sizeof " of " + DFS_USER_BYTES_MAX];
+    const char *object = job->user;
     const char *what = NULL;
 
     switch (job->code) {
+    case DFS_AUTH_GATEWAY_ADD:
+        what = "gateway added";
+        break;
+    case DFS_AUTH_ACCESS_ADD:
+        what = "access key added";
+        (void)snprintf(key, sizeof key, "%s of %s", job->key, job->user);
+        object = key;
+        break;
+    case DFS_AUTH_ACCESS_REMOVE:
+        what = "access key removed";
+        object = job->key;
+        break;
     case DFS_AUTH_USER_SET:
         what = "account set";
         break;
@@ -707,11 +776,12 @@ static void audit(const struct dfs_auth_registry *registry, const struct job *jo
         break;
     case DFS_AUTH_RELOAD:
     case DFS_AUTH_USER_LIST:
+    case DFS_AUTH_ACCESS_LIST:
     case DFS_AUTH_STOP:
         return;
     }
     dfs_trace_audit(registry->env, DFS_OK, what, NULL, job->is_order ? DFS_AUTH_BY_LEADER : "the control socket",
-                    job->user);
+                    object);
 }
 
 static void end_replaced(struct dfs_auth_registry *registry)
@@ -1049,17 +1119,26 @@ void dfs_auth_registry_replaced(struct dfs_auth_registry *registry)
 
 /* Commands ------------------------------------------------------------------------------------------------------------------ */
 
-static void list_users(struct dfs_auth_registry *registry, uint64_t id)
+/* Lists the accounts, or their access keys. */
+static void list_users(struct dfs_auth_registry *registry, uint64_t id, bool lists_keys)
 {
-    struct dfs_auth_user *users = dfs_alloc_zero_array(registry->accounts.count, sizeof *users);
+    struct dfs_auth_user *users =
+        dfs_alloc_zero_array(registry->accounts.count * (lists_keys ? DFS_ACCESS_KEYS_MAX : 1), sizeof *users);
     struct dfs_auth_answer result = {.status = DFS_OK, .words = dfs_status_words(DFS_OK), .users = users};
 
     for (size_t i = 0; i < registry->accounts.count; i++) {
-        users[i].user = registry->accounts.all[i].user;
-        users[i].scope = registry->accounts.all[i].scope;
-        users[i].expires_s = registry->accounts.all[i].expires_s;
+        const struct dfs_account *account = &registry->accounts.all[i];
+        struct dfs_auth_user user = {
+            .user = account->user, .scope = account->scope, .expires_s = account->expires_s, .root = account->root};
+
+        if (!lists_keys)
+            users[result.users_count++] = user;
+        for (size_t k = 0; lists_keys && k < account->access_count; k++) {
+            user.key = account->access[k].id;
+            user.gateway = account->access[k].gateway;
+            users[result.users_count++] = user;
+        }
     }
-    result.users_count = registry->accounts.count;
     if (id != 0 && registry->env->local != NULL)
         registry->env->local->answer(registry->env->ctx, id, &result);
     dfs_free(users);
@@ -1075,10 +1154,11 @@ void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t i
     }
     switch ((enum dfs_auth_command)code) {
     case DFS_AUTH_USER_LIST:
+    case DFS_AUTH_ACCESS_LIST:
         if (!dfs_auth_registry_is_ready(registry))
             answer(registry, id, DFS_UNAVAILABLE, dfs_auth_registry_refusal(registry));
         else
-            list_users(registry, id);
+            list_users(registry, id, code == DFS_AUTH_ACCESS_LIST);
         return;
     case DFS_AUTH_STOP:
         registry->stopping = true;
@@ -1087,6 +1167,9 @@ void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t i
     case DFS_AUTH_USER_SET:
     case DFS_AUTH_USER_REMOVE:
     case DFS_AUTH_USER_LOGOUT:
+    case DFS_AUTH_GATEWAY_ADD:
+    case DFS_AUTH_ACCESS_ADD:
+    case DFS_AUTH_ACCESS_REMOVE:
     case DFS_AUTH_RELOAD:
     case DFS_AUTH_KEY_ROTATE:
     case DFS_AUTH_KEY_REPLACE:
@@ -1095,7 +1178,8 @@ void dfs_auth_registry_on_command(struct dfs_auth_registry *registry, uint64_t i
             answer(registry, id, DFS_UNAVAILABLE, "too many changes are waiting to be written to disk; try again");
             return;
         }
-        if (code != DFS_AUTH_USER_SET && code != DFS_AUTH_USER_REMOVE && code != DFS_AUTH_USER_LOGOUT)
+        if (code == DFS_AUTH_RELOAD || code == DFS_AUTH_KEY_ROTATE || code == DFS_AUTH_KEY_REPLACE ||
+            code == DFS_AUTH_PROMOTE)
             user = NULL; /* no argument */
         job_add(registry, id, (enum dfs_auth_command)code, user);
         break;

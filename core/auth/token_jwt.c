@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <stdio.h>
 #include <string.h>
 
 /* base64url of a SHA-256, without padding (RFC 8705, section 3.1). */
@@ -144,10 +145,11 @@ enum dfs_status dfs_jwt_verify(const char *token, const char *public_pem, struct
     if (!is_signed)
         return DFS_TOKEN_INVALID;
     json_t *json = claims_new(token);
+    const char *subject = json_object_get(json, "act") != NULL ? "account" : "sub";
     const bool good =
         text_member(json, "iss", ret_claims->issuer, sizeof ret_claims->issuer) &&
         text_member(json, "aud", ret_claims->audience, sizeof ret_claims->audience) &&
-        text_member(json, "sub", ret_claims->subject, sizeof ret_claims->subject) && ret_claims->subject[0] != '\0' &&
+        text_member(json, subject, ret_claims->subject, sizeof ret_claims->subject) && ret_claims->subject[0] != '\0' &&
         text_member(json, "jti", ret_claims->id, sizeof ret_claims->id) &&
         text_member(json, "scope", ret_claims->scope, sizeof ret_claims->scope) &&
         time_member(json, "iat", &ret_claims->issued_s) && time_member(json, "nbf", &ret_claims->not_before_s) &&
@@ -157,8 +159,32 @@ enum dfs_status dfs_jwt_verify(const char *token, const char *public_pem, struct
     return good ? DFS_OK : DFS_TOKEN_INVALID;
 }
 
+bool dfs_jwt_has_actor(const char *token, size_t count)
+{
+    char text[DFS_TOKEN_BYTES_MAX + 1];
+
+    (void)snprintf(text, sizeof text, "%.*s", (int)count, token);
+    json_t *json = claims_new(text);
+    const bool has_actor = json_object_get(json, "act") != NULL;
+
+    json_decref(json);
+    return has_actor;
+}
+
+/* Older auth servers ignore `act`, and renew a token for the account that `sub` names. No account has ':' in its name,
+ * so they find none. Older data servers use `sub` only to share bandwidth, but limit its length. */
+static void add_actor(json_t *json, const char *account, const char *actor)
+{
+    char subject[DFS_USER_BYTES_MAX + 1];
+
+    (void)snprintf(subject, sizeof subject, "s3:%.*s", (int)(sizeof subject - sizeof "s3:"), account);
+    DFS_ASSERT(json_object_set_new(json, "sub", json_string(subject)) == 0);
+    DFS_ASSERT(json_object_set_new(json, "account", json_string(account)) == 0);
+    DFS_ASSERT(json_object_set_new(json, "act", json_pack("{s:s}", "sub", actor)) == 0);
+}
+
 /* To be freed with dfs_free. NULL: a text is not UTF-8. */
-static char *claims_text(const struct dfs_claims *claims)
+static char *claims_text(const struct dfs_claims *claims, const char *actor)
 {
     char thumbprint[THUMBPRINT_CHARS + 1];
 
@@ -167,6 +193,9 @@ static char *claims_text(const struct dfs_claims *claims)
                              claims->audience, "sub", claims->subject, "jti", claims->id, "scope", claims->scope, "iat",
                              (json_int_t)claims->issued_s, "nbf", (json_int_t)claims->not_before_s, "exp",
                              (json_int_t)claims->expires_s, "cnf", "x5t#S256", thumbprint);
+
+    if (json != NULL && actor != NULL)
+        add_actor(json, claims->subject, actor);
     char *text = json_dumps(json, JSON_COMPACT); /* jansson's allocator is malloc */
 
     json_decref(json);
@@ -176,7 +205,13 @@ static char *claims_text(const struct dfs_claims *claims)
 enum dfs_status dfs_jwt_sign(const struct dfs_claims *claims, const char *kid, const char *private_pem,
                              char ret_token[DFS_TOKEN_BYTES_MAX + 1], size_t *ret_count)
 {
-    char *json = claims_text(claims);
+    return dfs_jwt_sign_for(claims, NULL, kid, private_pem, ret_token, ret_count);
+}
+
+enum dfs_status dfs_jwt_sign_for(const struct dfs_claims *claims, const char *actor, const char *kid,
+                                 const char *private_pem, char ret_token[DFS_TOKEN_BYTES_MAX + 1], size_t *ret_count)
+{
+    char *json = claims_text(claims, actor);
     char *text = json != NULL ? dfs_jws_sign(kid, json, private_pem) : NULL;
 
     dfs_free(json);

@@ -31,4 +31,12 @@ enum dfs_status dfs_jwt_verify(const char *token, const char *public_pem, struct
 enum dfs_status dfs_jwt_sign(const struct dfs_claims *claims, const char *kid, const char *private_pem,
                              char ret_token[DFS_TOKEN_BYTES_MAX + 1], size_t *ret_count) DFS_MUST_CHECK;
 
+/* The same with the claim `act`, which names the gateway that acts for the subject. `actor` NULL: without it. */
+enum dfs_status dfs_jwt_sign_for(const struct dfs_claims *claims, const char *actor, const char *kid,
+                                 const char *private_pem, char ret_token[DFS_TOKEN_BYTES_MAX + 1],
+                                 size_t *ret_count) DFS_MUST_CHECK;
+
+/* Whether a verified token has the claim `act`. It need not be terminated. */
+bool dfs_jwt_has_actor(const char *token, size_t count);
+
 #endif

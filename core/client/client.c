@@ -103,6 +103,9 @@ static void on_command(struct dfs_client *client, uint64_t id, uint32_t code, co
     case DFS_CLIENT_KEEP:
         dfs_client_identity_keep(&client->identity, id);
         return;
+    case DFS_CLIENT_ACCESS_KEY:
+        dfs_client_identity_access_key(&client->identity, id, argument);
+        return;
     case DFS_CLIENT_SET_TOKEN:
         dfs_client_identity_set(&client->identity, argument);
         dfs_client_answer(&client->commands, id, DFS_OK, NULL);

@@ -17,10 +17,12 @@
 struct login {
     struct client_command base;
     struct client_identity *identity;
-    struct dfs_list queue; /* identity->logins */
-    bool keeps;            /* a KEEP command, which has no user and no password */
-    char *user;
-    char *password;
+    struct dfs_list queue;          /* identity->logins */
+    uint32_t ask;                   /* DFS_MSG_LOGIN, DFS_MSG_KEEP or DFS_MSG_ACCESS_KEY */
+    char *user;                     /* LOGIN; or the ID of the access key */
+    char *password;                 /* LOGIN */
+    bool has_renewed;               /* ACCESS_KEY: it has had its one renewal of the client's token */
+    struct dfs_m_access_key lookup; /* lent to `auth` */
 };
 
 static void login_free(struct login *login)
@@ -39,10 +41,26 @@ static struct login *login_first(struct client_identity *identity)
     return first == NULL ? NULL : dfs_container_of(first, struct login, queue);
 }
 
+static bool is_looking_up(struct client_identity *identity)
+{
+    return identity->login_running && login_first(identity)->ask == DFS_MSG_ACCESS_KEY;
+}
+
+/* An ACCESS_KEY that is under way goes back to waiting. */
+static void lookup_stop(struct client_identity *identity)
+{
+    if (!is_looking_up(identity))
+        return;
+    identity->login_running = false;
+    dfs_auth_client_close(&identity->auth);
+}
+
 static void set_timer(struct client_identity *identity)
 {
     DFS_ASSERT(!identity->login_running || !identity->refresh_running);
-    if (identity->login_running || identity->refresh_running)
+    if (is_looking_up(identity))
+        dfs_client_timer_set(&identity->timer, dfs_time_min(identity->auth.deadline, identity->refresh_at));
+    else if (identity->login_running || identity->refresh_running)
         dfs_client_timer_set(&identity->timer, identity->auth.deadline);
     else
         dfs_client_timer_set(&identity->timer, identity->refresh_at);
@@ -107,17 +125,43 @@ static void keep_start(struct client_identity *identity, dfs_time_ns give_up_at)
     dfs_auth_client_ask(&identity->auth, DFS_MSG_KEEP, &identity->keep, identity->clock->now, give_up_at);
 }
 
+static void refresh_start(struct client_identity *identity);
+
+/* Starts the one renewal that an ACCESS_KEY may cause. false: it has had it, or none is possible. */
+static bool lookup_renew(struct client_identity *identity, struct login *login)
+{
+    if (login->has_renewed || (!identity->renewable && !dfs_client_identity_can_login(identity)))
+        return false;
+    login->has_renewed = true;
+    refresh_start(identity);
+    return true;
+}
+
+static void lookup_start(struct client_identity *identity, struct login *login)
+{
+    const dfs_time_ns now = identity->clock->now;
+
+    login->lookup = (struct dfs_m_access_key){.token = {.at = identity->token, .count = identity->token_count},
+                                              .key = dfs_text_of(login->user)};
+    identity->login_running = true;
+    dfs_auth_client_ask(&identity->auth, DFS_MSG_ACCESS_KEY, &login->lookup, now,
+                        dfs_time_add(now, identity->config->request_timeout_ns));
+}
+
 static void start_next(struct client_identity *identity)
 {
-    struct login *login;
+    struct login *login = identity->login_running || identity->refresh_running ? NULL : login_first(identity);
 
-    if (!identity->login_running && !identity->refresh_running && (login = login_first(identity)) != NULL) {
+    if (login != NULL && login->ask == DFS_MSG_ACCESS_KEY) {
+        lookup_start(identity, login);
+    } else if (login != NULL) {
         const dfs_time_ns give_up_at = dfs_time_add(identity->clock->now, dfs_client_unreached_ns(identity->config));
+        const bool keeps = login->ask == DFS_MSG_KEEP;
 
-        if (login->keeps)
+        if (keeps)
             keep_start(identity, give_up_at);
-        identity->login_running = login->keeps || dfs_auth_client_login(&identity->auth, login->user, login->password,
-                                                                        identity->clock->now, give_up_at) == DFS_OK;
+        identity->login_running = keeps || dfs_auth_client_login(&identity->auth, login->user, login->password,
+                                                                 identity->clock->now, give_up_at) == DFS_OK;
         DFS_ASSERT(identity->login_running); /* dfs_client_identity_login has checked its texts */
     }
     set_timer(identity);
@@ -133,6 +177,37 @@ static void take_credential(struct client_identity *identity, const struct dfs_m
     memcpy(relogin->secret, m->credential.at, m->credential.count);
 }
 
+static void lookup_ended(struct client_identity *identity, const struct dfs_auth_client_answer *answer)
+{
+    struct login *login = login_first(identity);
+    struct dfs_client_result result = {.status = answer->status, .retry_after_ns = answer->retry_after_ns};
+    char host[DFS_HOST_TEXT_BYTES];
+    char words[CLIENT_WORDS_BYTES];
+
+    if (dfs_client_is_about_token(answer->status) && lookup_renew(identity, login))
+        return;
+    identity->login_running = false;
+    if (answer->status == DFS_OK && answer->number == DFS_MSG_ACCESS_KEY_DONE) {
+        result.number = answer->number;
+        result.message = answer->body;
+        result.words = "access key found";
+    } else if (answer->status == DFS_TOKEN_MISSING && identity->refusal != DFS_OK) {
+        result.status = identity->refusal;
+        result.words = dfs_client_say(words, "login at %s: %s", identity->refusal_host, identity->refusal_words);
+    } else {
+        result.status = answer->status == DFS_OK ? DFS_BAD_REQUEST : answer->status;
+        const char *text = answer->words_count > 0 ? answer->words : dfs_status_words(result.status);
+        const size_t count = answer->words_count > 0 ? answer->words_count : strlen(text);
+
+        (void)dfs_finder_host(&identity->auth.finder, host);
+        result.words = dfs_client_say(words, "access key request at %s: %.*s", host, (int)count, text);
+    }
+    dfs_client_command_end(&login->base, &result);
+    login_free(login);
+    if (identity->token_count == 0) /* connections have waited for the queue */
+        identity->changed(identity, CLIENT_LOGIN_GIVEN_UP);
+}
+
 static void login_ended(struct client_identity *identity, const struct dfs_auth_client_answer *answer)
 {
     struct login *login = login_first(identity);
@@ -141,14 +216,16 @@ static void login_ended(struct client_identity *identity, const struct dfs_auth_
     char words[CLIENT_WORDS_BYTES];
 
     DFS_ASSERT(login != NULL);
+    const bool keeps = login->ask == DFS_MSG_KEEP;
+
     identity->login_running = false;
     (void)dfs_finder_host(&identity->auth.finder, host);
-    if (answer->status == DFS_OK && login->keeps && answer->number == DFS_MSG_KEPT) {
+    if (answer->status == DFS_OK && keeps && answer->number == DFS_MSG_KEPT) {
         take_credential(identity, answer->body);
         result.number = DFS_MSG_KEPT;
         result.message = answer->body;
         result.words = "refresh credential issued";
-    } else if (answer->status == DFS_OK && (login->keeps || answer->token == NULL)) {
+    } else if (answer->status == DFS_OK && (keeps || answer->token == NULL)) {
         result.status = DFS_BAD_REQUEST;
         result.words = "unexpected response from the auth server; check that the dfs versions are compatible";
     } else if (answer->status == DFS_OK) {
@@ -166,7 +243,7 @@ static void login_ended(struct client_identity *identity, const struct dfs_auth_
             answer->unanswered && dfs_finder_has_others(&identity->auth.finder); /* `text` names them all */
 
         result.words = dfs_client_say(
-            words, "login%s%s%s%s: %.*s%s", login->keeps ? "" : " as ", login->user, none_answers ? "" : " at ",
+            words, "login%s%s%s%s: %.*s%s", keeps ? "" : " as ", login->user, none_answers ? "" : " at ",
             none_answers ? "" : host, (int)count, text,
             answer->unanswered ? "; start dfs-auth there; if it is running, check its log and the network" : "");
     }
@@ -270,7 +347,9 @@ static void refresh_ended(struct client_identity *identity, const struct dfs_aut
 
 static void ended(struct client_identity *identity, const struct dfs_auth_client_answer *answer)
 {
-    if (identity->login_running)
+    if (is_looking_up(identity))
+        lookup_ended(identity, answer);
+    else if (identity->login_running)
         login_ended(identity, answer);
     else if (identity->refresh_running)
         refresh_ended(identity, answer);
@@ -291,6 +370,7 @@ void dfs_client_identity_on_event(struct client_identity *identity, const struct
 
 static void refresh_start(struct client_identity *identity)
 {
+    lookup_stop(identity);
     DFS_ASSERT(!identity->login_running && !identity->refresh_running);
     identity->refresh_at = DFS_NEVER;
     identity->refresh_running = true;
@@ -305,7 +385,7 @@ static void refresh_start(struct client_identity *identity)
 
 bool dfs_client_identity_renew(struct client_identity *identity, uint64_t *refresh)
 {
-    if (identity->login_running)
+    if (identity->login_running && !is_looking_up(identity))
         return true;
     const bool is_running = identity->refresh_running && *refresh == identity->refreshes;
     const bool persists = identity->is_undecided && dfs_client_commands_are_hard(identity->commands);
@@ -334,6 +414,8 @@ static void on_timer(struct client_timer *timer)
     struct client_identity *identity = dfs_container_of(timer, struct client_identity, timer);
     struct dfs_auth_client_answer answer;
 
+    if (identity->clock->now >= identity->refresh_at)
+        lookup_stop(identity);
     if (identity->login_running || identity->refresh_running) {
         if (dfs_auth_client_step(&identity->auth, NULL, identity->clock->now, &answer)) {
             ended(identity, &answer);
@@ -361,7 +443,7 @@ void dfs_client_identity_disconnect(struct client_identity *identity)
         return;
     refresh_stop(identity);
     identity->refresh_at = half_life(identity); /* the token may be needed again */
-    set_timer(identity);
+    start_next(identity);
 }
 
 /* The LOGIN command ------------------------------------------------------------------------------------------------------------ */
@@ -404,13 +486,13 @@ static bool login_has_timeout(struct client_command *command)
 static const struct client_command_kind login_kind = {
     .name = "login", .fail = login_fail, .waits_for_host = login_has_timeout, .drop = login_drop};
 
-static void queue(struct client_identity *identity, uint64_t id, const struct dfs_client_login *wanted, bool keeps)
+static void queue(struct client_identity *identity, uint64_t id, const struct dfs_client_login *wanted, uint32_t ask)
 {
     struct login *login = dfs_alloc_zero(sizeof *login);
 
     dfs_client_command_init(identity->commands, &login->base, &login_kind, id);
     login->identity = identity;
-    login->keeps = keeps;
+    login->ask = ask;
     login->user = dfs_client_copy_text(wanted->user);
     login->password = dfs_client_copy_text(wanted->password);
     dfs_list_push(&identity->logins, &login->queue);
@@ -424,14 +506,25 @@ void dfs_client_identity_login(struct client_identity *identity, uint64_t id, co
     if (fault != NULL)
         dfs_client_answer(identity->commands, id, DFS_LOGIN_FAILED, fault);
     else
-        queue(identity, id, wanted, false);
+        queue(identity, id, wanted, DFS_MSG_LOGIN);
 }
 
 void dfs_client_identity_keep(struct client_identity *identity, uint64_t id)
 {
     static const struct dfs_client_login none = {.user = "", .password = ""};
 
-    queue(identity, id, &none, true);
+    queue(identity, id, &none, DFS_MSG_KEEP);
+}
+
+void dfs_client_identity_access_key(struct client_identity *identity, uint64_t id,
+                                    const struct dfs_client_access_key *wanted)
+{
+    const struct dfs_client_login key = {.user = wanted->key, .password = ""};
+
+    if (strlen(wanted->key) > DFS_ACCESS_KEY_BYTES_MAX)
+        dfs_client_answer(identity->commands, id, DFS_NOT_FOUND, "no access key has an ID of more than 128 bytes");
+    else
+        queue(identity, id, &key, DFS_MSG_ACCESS_KEY);
 }
 
 /* SET_TOKEN ------------------------------------------------------------------------------------------------------------------------ */
@@ -462,12 +555,15 @@ void dfs_client_identity_set(struct client_identity *identity, const struct dfs_
     else if (count > 0 || !dfs_client_identity_can_login(identity))
         return;
     refresh_stop(identity); /* of the token before */
+    lookup_stop(identity);
     start_next(identity);
-    if (identity->token_count == 0 && !identity->login_running && dfs_client_identity_can_login(identity)) {
+    if (identity->token_count == 0 && (!identity->login_running || is_looking_up(identity)) &&
+        dfs_client_identity_can_login(identity)) {
         refresh_start(identity);
         set_timer(identity);
     }
-    identity->changed(identity, CLIENT_TOKEN_REPLACED);
+    identity->changed(identity,
+                      wanted->is_renewal && identity->token_count > 0 ? CLIENT_TOKEN_RENEWED : CLIENT_TOKEN_REPLACED);
 }
 
 /* Begin and end ---------------------------------------------------------------------------------------------------------------------- */

@@ -38,7 +38,7 @@ struct client_identity {
 
     struct dfs_auth_client auth;
     struct client_timer timer; /* deadline of `auth`, or the next refresh */
-    struct dfs_list logins;    /* LOGIN and KEEP commands; the first is under way unless a refresh is */
+    struct dfs_list logins;    /* LOGIN, KEEP and ACCESS_KEY commands; the first is under way unless a refresh is */
     bool login_running;
     bool refresh_running; /* never both */
     bool relogin_running; /* the refresh that runs asks for a new login */
@@ -66,6 +66,9 @@ void dfs_client_identity_close(struct client_identity *identity); /* after all c
 
 void dfs_client_identity_login(struct client_identity *identity, uint64_t id, const struct dfs_client_login *wanted);
 void dfs_client_identity_keep(struct client_identity *identity, uint64_t id);
+/* A renewal of the client's own token interrupts the request, which is then sent again. */
+void dfs_client_identity_access_key(struct client_identity *identity, uint64_t id,
+                                    const struct dfs_client_access_key *wanted);
 void dfs_client_identity_set(struct client_identity *identity, const struct dfs_client_token *wanted);
 void dfs_client_identity_on_event(struct client_identity *identity, const struct dfs_event *event);
 

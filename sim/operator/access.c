@@ -359,9 +359,13 @@ static void check_join(struct sim_console *console, struct sim_node *joiner)
     sim_console_subject(console, "a join token");
     sim_console_host_add(console->run, joiner, "joiner", 2, NULL);
     sim_host_start(joiner->host, &ops, console);
-    change(console, DFS_OK, DFS_AUTH_USER_SET, (struct dfs_auth_user){"expired", PASSWORD, DFS_SCOPE_JOIN, now_s});
+    change(
+        console, DFS_OK, DFS_AUTH_USER_SET,
+        (struct dfs_auth_user){.user = "expired", .password = PASSWORD, .scope = DFS_SCOPE_JOIN, .expires_s = now_s});
     enroll(console, joiner->host, DFS_LOGIN_FAILED, "expired", "key");
-    change(console, DFS_OK, DFS_AUTH_USER_SET, (struct dfs_auth_user){"join", PASSWORD, DFS_SCOPE_JOIN, now_s + 3600});
+    change(console, DFS_OK, DFS_AUTH_USER_SET,
+           (struct dfs_auth_user){
+               .user = "join", .password = PASSWORD, .scope = DFS_SCOPE_JOIN, .expires_s = now_s + 3600});
     change(console, DFS_NOT_FOUND, DFS_AUTH_USER_REMOVE, (struct dfs_auth_user){.user = "expired"});
     enroll(console, joiner->host, DFS_OK, "join", "key");
     enroll(console, joiner->host, DFS_BAD_REQUEST, "join", "");

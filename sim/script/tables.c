@@ -126,7 +126,10 @@ static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(passwo
 #undef TYPE
 #define TYPE struct dfs_client_token
 static const struct dfs_layout client_token =
-    LAYOUT(STRING(token), NUM(expires_s), STRING(user), STRING(secret), NUM(is_credential));
+    LAYOUT(STRING(token), NUM(expires_s), STRING(user), STRING(secret), NUM(is_credential), NUM(is_renewal));
+#undef TYPE
+#define TYPE struct dfs_client_access_key
+static const struct dfs_layout client_access_key = LAYOUT(STRING(key));
 #undef TYPE
 #define TYPE struct dfs_client_part
 static const struct dfs_layout client_part =
@@ -153,7 +156,8 @@ static const struct dfs_layout client_get =
 static const struct dfs_layout client_cancel = LAYOUT(NUM(command));
 #undef TYPE
 #define TYPE struct dfs_auth_user
-static const struct dfs_layout auth_user = LAYOUT(STRING(user), STRING(password), STRING(scope), NUM(expires_s));
+static const struct dfs_layout auth_user = LAYOUT(STRING(user), STRING(password), STRING(scope), NUM(expires_s),
+                                                  STRING(root), STRING(gateway), STRING(key), STRING(secret));
 #undef TYPE
 #define TYPE struct dfs_auth_answer
 const struct dfs_layout script_auth_result = LAYOUT(NUM(status), STRING(words), LIST(users, auth_user));
@@ -219,6 +223,10 @@ static const struct script_command commands[] = {
     AUTH(USER_SET, auth_user),
     AUTH(USER_REMOVE, auth_user),
     AUTH(USER_LOGOUT, auth_user),
+    AUTH(GATEWAY_ADD, auth_user),
+    AUTH(ACCESS_ADD, auth_user),
+    AUTH(ACCESS_REMOVE, auth_user),
+    AUTH(ACCESS_LIST, none),
     {DFS_ROLE_META, DFS_META_STOP, "STOP", &none, ""},
     {DFS_ROLE_META, DFS_META_CHECKPOINT, "CHECKPOINT", &none, ""},
     {DFS_ROLE_META, DFS_META_BRAKE_RELEASE, "BRAKE_RELEASE", &none, ""},
@@ -234,6 +242,7 @@ static const struct script_command commands[] = {
     CLIENT(CANCEL, client_cancel, ""),
     CLIENT(CLOSE, none, ""),
     CLIENT(KEEP, none, ""),
+    CLIENT(ACCESS_KEY, client_access_key, "key="),
     FILES(LOOKUP, files_name, "parent=1 name="),
     FILES(FORGET, files_forget, "times=1"),
     FILES(GET_ATTRIBUTES, files_node, ""),

@@ -12,8 +12,22 @@
 #define SCOPE_DEFAULT "rw:/"
 
 /* REPLACE is `key rotate --now`: a verb of its own, so that an older server refuses it rather than keep the old keys. */
-enum verb { ADD, PASSWD, REMOVE, LOGOUT, LIST, ROTATE, REPLACE, PROMOTE };
-static const char *const verb_names[] = {"add", "passwd", "remove", "logout", "list", "rotate", "replace", "promote"};
+enum verb {
+    ADD,
+    PASSWD,
+    REMOVE,
+    LOGOUT,
+    GATEWAY_ADD,
+    ACCESS_ADD,
+    LIST, /* the verbs before it need a user */
+    ROTATE,
+    REPLACE,
+    PROMOTE,
+    ACCESS_REMOVE,
+    ACCESS_LIST
+};
+static const char *const verb_names[] = {"add",  "passwd", "remove",  "logout",  "gateway_add",   "access_add",
+                                         "list", "rotate", "replace", "promote", "access_remove", "access_list"};
 #define VERBS (sizeof verb_names / sizeof verb_names[0])
 
 struct request {
@@ -24,6 +38,10 @@ struct request {
     char *password;
     char *scope;
     uint64_t expires_s; /* ADD */
+    char *root;
+    char *gateway;
+    char *key;
+    char *secret;
     dfs_control_done done;
     void *ctx;
 };
@@ -53,6 +71,10 @@ static void clear(struct request *request)
     dfs_free(request->user);
     wipe_free(request->password);
     dfs_free(request->scope);
+    dfs_free(request->root);
+    dfs_free(request->gateway);
+    dfs_free(request->key);
+    wipe_free(request->secret);
     *request = (struct request){.command = 0};
 }
 
@@ -64,6 +86,14 @@ static void say(struct dfs_conf_text *reply, json_t *take_answer)
                       text != NULL ? text : "{\"ok\":false,\"status\":\"INTERNAL\",\"error\":\"invalid UTF-8\"}");
     free(text);
     json_decref(take_answer);
+}
+
+static json_t *entry_new(const struct dfs_auth_user *user)
+{
+    if (user->key != NULL)
+        return json_pack("{s:s, s:s, s:s}", "key", user->key, "user", user->user, "gateway", user->gateway);
+    return json_pack("{s:s, s:s, s:I, s:s*}", "user", user->user, "scope", user->scope != NULL ? user->scope : "",
+                     "expires_s", (json_int_t)user->expires_s, "root", user->root);
 }
 
 static void end(struct request *request, enum dfs_status status, const char *words, const struct dfs_auth_answer *users)
@@ -80,10 +110,8 @@ static void end(struct request *request, enum dfs_status status, const char *wor
         json_t *list = json_array();
 
         for (size_t i = 0; i < users->users_count; i++)
-            (void)json_array_append_new(list, json_pack("{s:s, s:s, s:I}", "user", users->users[i].user, "scope",
-                                                        users->users[i].scope != NULL ? users->users[i].scope : "",
-                                                        "expires_s", (json_int_t)users->users[i].expires_s));
-        (void)json_object_set_new(answer, "users", list);
+            (void)json_array_append_new(list, entry_new(&users->users[i]));
+        (void)json_object_set_new(answer, request->verb == LIST ? "users" : "keys", list);
     }
     say(&reply, answer);
     request->done(request->ctx, &reply);
@@ -96,16 +124,14 @@ static void end(struct request *request, enum dfs_status status, const char *wor
 static void release_user(void *argument)
 {
     struct dfs_auth_user *user = argument;
-    union {
+    const union {
         const char *lent;
         char *owned;
-    } text = {.lent = user->user};
+    } texts[] = {{user->user},    {user->password}, {user->scope}, {user->root},
+                 {user->gateway}, {user->key},      {user->secret}};
 
-    dfs_free(text.owned);
-    text.lent = user->password;
-    wipe_free(text.owned);
-    text.lent = user->scope;
-    dfs_free(text.owned);
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        wipe_free(texts[i].owned);
     dfs_free(user);
 }
 
@@ -118,6 +144,10 @@ static void post(struct dfs_control *control, struct request *request, enum dfs_
     user->password = copy(request->password);
     user->scope = copy(request->scope);
     user->expires_s = request->expires_s;
+    user->root = copy(request->root);
+    user->gateway = copy(request->gateway);
+    user->key = copy(request->key);
+    user->secret = copy(request->secret);
     dfs_real_post(control->real, request->command, (uint32_t)code, user, release_user);
 }
 
@@ -136,6 +166,14 @@ static enum dfs_auth_command first_command(enum verb verb)
         return DFS_AUTH_KEY_REPLACE;
     case PROMOTE:
         return DFS_AUTH_PROMOTE;
+    case GATEWAY_ADD:
+        return DFS_AUTH_GATEWAY_ADD;
+    case ACCESS_ADD:
+        return DFS_AUTH_ACCESS_ADD;
+    case ACCESS_REMOVE:
+        return DFS_AUTH_ACCESS_REMOVE;
+    case ACCESS_LIST:
+        return DFS_AUTH_ACCESS_LIST;
     case ROTATE:
         break;
     }
@@ -174,7 +212,7 @@ void dfs_control_answer(struct dfs_control *control, uint64_t command, const str
             post(control, request, DFS_AUTH_USER_SET);
         }
     } else {
-        end(request, DFS_OK, NULL, request->verb == LIST ? answer : NULL);
+        end(request, DFS_OK, NULL, request->verb == LIST || request->verb == ACCESS_LIST ? answer : NULL);
     }
 }
 
@@ -183,7 +221,8 @@ static bool read_request(json_t *line, struct request *request, const char **ret
     const char *name = json_object_iter_key(json_object_iter(line));
     json_t *value = json_object_iter_value(json_object_iter(line));
 
-    *ret_words = "expected one command per line: add, passwd, remove, logout, list, rotate, replace or promote";
+    *ret_words = "expected one command per line: add, passwd, remove, logout, list, rotate, replace, promote, "
+                 "gateway_add, access_add, access_remove or access_list";
     if (name == NULL || json_object_size(line) != 1 || !json_is_object(value))
         return false;
     for (request->verb = ADD; (size_t)request->verb < VERBS && strcmp(name, verb_names[request->verb]) != 0;)
@@ -194,11 +233,15 @@ static bool read_request(json_t *line, struct request *request, const char **ret
     request->password = copy(json_string_value(json_object_get(value, "password")));
     request->scope = copy(json_string_value(json_object_get(value, "scope")));
     request->expires_s = (uint64_t)json_integer_value(json_object_get(value, "expires_s"));
+    request->root = copy(json_string_value(json_object_get(value, "root")));
+    request->gateway = copy(json_string_value(json_object_get(value, "gateway")));
+    request->key = copy(json_string_value(json_object_get(value, "key")));
+    request->secret = copy(json_string_value(json_object_get(value, "secret")));
     *ret_words = "missing user name";
     if (request->verb < LIST && request->user == NULL)
         return false;
     *ret_words = "missing password";
-    if ((request->verb == ADD || request->verb == PASSWD) && request->password == NULL)
+    if ((request->verb == ADD || request->verb == PASSWD || request->verb == GATEWAY_ADD) && request->password == NULL)
         return false;
     if (request->verb == ADD && request->scope == NULL)
         request->scope = copy(SCOPE_DEFAULT);

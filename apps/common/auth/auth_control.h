@@ -3,6 +3,10 @@
  *
  *     {"add":{"user":"ann","password":"...","scope":"rw:/home/ann","expires_s":0}}      {"passwd":{"user":"ann","password":"..."}}
  *     {"remove":{"user":"ann"}}      {"logout":{"user":"ann"}}      {"list":{}}      {"rotate":{}}      {"promote":{}}
+ *     {"gateway_add":{"user":"gw","password":"...","root":"/s3","scope":"r:/s3/site"}}      {"access_list":{}}
+ *     {"access_add":{"user":"ann","gateway":"gw","key":"ID","secret":"..."}}      {"access_remove":{"key":"ID"}}
+ *
+ * In a list, a gateway also has "root". access_list returns "keys":[{"key":"ID","user":"ann","gateway":"gw"}].
  *
  * Answers: {"ok":true} or {"ok":true,"users":[{"user":"ann","scope":"..."}]} or {"ok":false,"status":"EXISTS","error":"..."}.
  * The running server reads them from its control socket. When no server runs, `dfs-auth user` hands them to a machine of

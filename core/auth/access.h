@@ -1,0 +1,47 @@
+/*
+ * access.h - S3 gateways and their access keys, as changes to a set of accounts. Pure.
+ *
+ * On failure *ret_words is a static text that says why, and the caller discards the accounts.
+ */
+#ifndef DFS_CORE_AUTH_ACCESS_H
+#define DFS_CORE_AUTH_ACCESS_H
+
+#include "core/auth/accounts.h"
+
+/* Where gateways keep multipart uploads. */
+#define DFS_GATEWAY_DIRECTORY "/.s3"
+
+/* One random byte for each character of a generated ID and secret. */
+#define DFS_ACCESS_ID_CHARS 20
+#define DFS_ACCESS_SECRET_CHARS 40
+#define DFS_ACCESS_RANDOM_BYTES (DFS_ACCESS_ID_CHARS + DFS_ACCESS_SECRET_CHARS)
+
+/* Generates the ID and the secret. The gateway is left empty. */
+void dfs_access_key_make(const uint8_t random[DFS_ACCESS_RANDOM_BYTES], struct dfs_access_key *ret_key);
+
+/* The scope of a new gateway's account. `extra` may be NULL. BAD_REQUEST: it is invalid, or the root is.
+ * EXISTS: the name is taken. */
+enum dfs_status dfs_gateway_scope(const struct dfs_accounts *accounts, const char *name, const char *root,
+                                  const char *extra, char ret_scope[DFS_SCOPE_BYTES_MAX + 1],
+                                  const char **ret_words) DFS_MUST_CHECK;
+
+/*
+ * Gives `user` a key. `gateway` NULL: the only one. Adding the same key again changes nothing.
+ *
+ * BAD_REQUEST  an invalid ID or secret, several gateways to choose from, or a scope with nothing under the root
+ * NOT_FOUND    no such user or gateway
+ * EXISTS       another key has this ID
+ * TOO_LARGE    the account has DFS_ACCESS_KEYS_MAX keys, or the scope of its tokens would be too long
+ */
+enum dfs_status dfs_access_add(struct dfs_accounts *accounts, const char *user, const char *gateway, const char *id,
+                               const char *secret, const char **ret_words) DFS_MUST_CHECK;
+
+/* NULL: no key has this ID. Otherwise *ret_account is its account. */
+const struct dfs_access_key *dfs_access_find(const struct dfs_accounts *accounts, const char *id, size_t id_bytes,
+                                             const struct dfs_account **ret_account);
+
+/* The scope of a key's tokens: the account's, cut to `root` and without `a`, plus its upload directory.
+ * false: it is too long. */
+bool dfs_access_scope(const struct dfs_account *account, const char *root, char ret_scope[DFS_SCOPE_BYTES_MAX + 1]);
+
+#endif
