@@ -44,6 +44,7 @@ struct clone {
     struct dfs_client_clone wanted; /* without its sources */
     char *path;
     char *from;
+    struct client_extras extras;
 
     struct client_clone_plan plan;
     uint32_t page;     /* the first source of the next PLAN_CLONE */
@@ -159,6 +160,7 @@ static void clone_free(struct clone *clone)
     dfs_list_each(at, &clone->fetches) fetch_free(dfs_container_of(at, struct fetch, link));
     task_detach(&clone->task);
     dfs_client_plan_close(&clone->plan);
+    dfs_client_extras_close(&clone->extras);
     dfs_free(clone->path);
     dfs_free(clone->from);
     dfs_free(clone);
@@ -257,6 +259,9 @@ static void start_put(struct clone *clone, const struct client_clone_patches *pa
     put.source = task_begin(&clone->task);
     put.size_bytes = clone->plan.copied_bytes;
     put.rereadable = true;
+    put.required = clone->extras.required;
+    put.consumed = clone->extras.consumed;
+    put.properties = clone->extras.noted != NULL ? clone->extras.noted->properties : NULL;
     put.is_patch = put.is_patch || clone->plan.copied_bytes < clone->plan.bytes;
     if (put.is_patch) {
         put.patches = patches->at;
@@ -434,6 +439,13 @@ static const struct client_command_kind clone_kind = {
 
 void dfs_client_clone_start(struct dfs_client *client, uint64_t id, const struct dfs_client_clone *wanted)
 {
+    char reason[DFS_WORDS_BYTES_MAX];
+    const char *fault = dfs_client_extras_fault(&wanted->put, reason);
+
+    if (fault != NULL) {
+        dfs_client_answer(&client->commands, id, DFS_BAD_REQUEST, fault);
+        return;
+    }
     if (wanted->sources_count > DFS_CLONE_PATCHES_MAX) {
         dfs_client_answer(&client->commands, id, DFS_TOO_LARGE, "a copy can have at most 16,384 sources");
         return;
@@ -447,6 +459,7 @@ void dfs_client_clone_start(struct dfs_client *client, uint64_t id, const struct
     clone->wanted.put.path = clone->path = dfs_client_copy_text(wanted->put.path);
     clone->wanted.put.from = NULL;
     clone->from = dfs_client_copy_text(wanted->put.from != NULL ? wanted->put.from : wanted->put.path);
+    dfs_client_extras_init(&clone->extras, &wanted->put);
     dfs_list_init(&clone->fetches);
     task_init(&clone->task, clone);
     task_due(&clone->task);

@@ -77,6 +77,7 @@ static void put_free(struct client_put *put)
     DFS_ASSERT(dfs_list_empty(&put->running) && put->waiting == 0 && put->filling == NULL);
     dfs_client_pages_free(&put->pages);
     dfs_client_parts_free(put->parts);
+    dfs_client_extras_close(&put->extras);
     dfs_free(put->path);
     dfs_free(put->lost);
     dfs_free(put->patches);
@@ -267,6 +268,9 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
         /* A commit whose answer was lost may have stored the file. Then there is no upload, and the next commit is told so. */
         if (answer.status == DFS_UPLOAD_LOST && put->phase == CLIENT_PUT_COMMITTING && put->commits_sent > 0)
             return;
+        /* The server tests conditions only after it has found that the upload was not committed. */
+        put->is_refused = put->entry == 0 && (answer.status == DFS_EXISTS || answer.status == DFS_NOT_FOUND ||
+                                              answer.status == DFS_PRECONDITION_FAILED);
         dfs_client_say(words, "%.200s; the source cannot be reread, so repeat the upload", answer.words);
         dfs_client_put_fail(put, answer.status, words);
         return;
@@ -539,10 +543,16 @@ static void on_keepalive(struct client_timer *timer)
         dfs_client_request_start(put->resumed ? &put->resume : &put->keepalive);
 }
 
+static bool has_object_fields(const struct client_put *put)
+{
+    return put->is_object || put->discards || put->extras.required[0] != '\0' || put->extras.consumed[0] != '\0';
+}
+
 bool dfs_client_put_is_new(const struct client_put *put)
 {
     return put->client->session.version >= DFS_PROTOCOL_5 &&
-           (put->in_folder || put->entry != 0 || put->sets != 0 || put->parts != NULL || put->is_patch);
+           (put->in_folder || put->entry != 0 || put->sets != 0 || put->parts != NULL || put->is_patch ||
+            has_object_fields(put) || put->extras.noted != NULL);
 }
 
 static void source_grew(struct client_put *put);
@@ -571,7 +581,11 @@ static struct dfs_m_put_open open_message(const struct client_put *put, const st
                                    .is_patch = put->is_patch,
                                    .rewrites = put->rewrites,
                                    .separates_links = put->separates_links,
-                                   .fills_reservation = put->fills_reservation};
+                                   .fills_reservation = put->fills_reservation,
+                                   .is_object = put->is_object,
+                                   .discards = put->discards,
+                                   .required = dfs_text_of(put->extras.required),
+                                   .consumed = dfs_text_of(put->extras.consumed)};
 }
 
 static void open_send(struct client_request *request)
@@ -915,12 +929,21 @@ bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_
 
     if (put == NULL || !put->grows || put->is_whole)
         return false;
+    char reason[DFS_WORDS_BYTES_MAX];
+    const char *fault =
+        wanted->is_whole ? dfs_client_properties_fault(wanted->properties, wanted->properties_count, reason) : NULL;
+
+    if (fault != NULL) {
+        dfs_client_put_fail(put, DFS_BAD_REQUEST, fault);
+        return true;
+    }
     put->there_bytes = wanted->bytes;
     put->is_whole = wanted->is_whole;
     if (wanted->is_whole) {
         put->sets = wanted->sets;
         put->attributes = wanted->attributes;
         put->edit = wanted->edit;
+        dfs_client_extras_set_properties(&put->extras, wanted->properties, wanted->properties_count);
     }
     dfs_client_command_progress(command);
     if (put->phase == CLIENT_PUT_WRITING)
@@ -928,10 +951,25 @@ bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_
     return true;
 }
 
+/* The version has to be known before a message is chosen. */
+static uint16_t least_version(const struct client_put *put)
+{
+    if (has_object_fields(put))
+        return DFS_PROTOCOL_7;
+    if (put->entry != 0 || put->is_patch)
+        return put->edit.kind == DFS_EDIT_REBASE || put->sources != NULL ? DFS_PROTOCOL_7 : DFS_PROTOCOL_6;
+    if (put->in_folder || put->parts != NULL || put->extras.noted != NULL)
+        return DFS_PROTOCOL_5;
+    return put->sets != 0 ? DFS_PROTOCOL_1 : 0;
+}
+
 void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct dfs_client_put *wanted)
 {
     const char *fault = wanted->entry != 0 ? NULL : dfs_client_path_fault(wanted->path);
+    char reason[DFS_WORDS_BYTES_MAX];
 
+    if (fault == NULL)
+        fault = dfs_client_extras_fault(wanted, reason);
     if (fault == NULL)
         fault = dfs_client_parts_fault(wanted);
     if (fault != NULL) {
@@ -957,6 +995,9 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->rewrites = wanted->rewrites;
     put->separates_links = wanted->separates_links;
     put->fills_reservation = wanted->fills_reservation;
+    put->is_object = wanted->is_object;
+    put->discards = wanted->discards;
+    dfs_client_extras_init(&put->extras, wanted);
     put->block_size_wanted = wanted->block_size_bytes;
     put->cut_by_size = wanted->size_bytes == DFS_SIZE_UNKNOWN;
     /* Without a size, the length of a block is known only when all of it was read. So it stays in memory, and need not be read again. */
@@ -989,11 +1030,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     dfs_client_request_init(&put->resume, &client->session, &put->base, resume_send, resume_answered);
     put->resume.least = DFS_PROTOCOL_5;
     dfs_client_put_commit_init(put);
-    /* The version has to be known before a message is chosen. */
-    put->open.least = wanted->in_folder || put->parts != NULL ? DFS_PROTOCOL_5 : wanted->sets != 0 ? DFS_PROTOCOL_1 : 0;
-    if (wanted->entry != 0 || wanted->is_patch)
-        put->open.least =
-            wanted->edit.kind == DFS_EDIT_REBASE || put->sources != NULL ? DFS_PROTOCOL_7 : DFS_PROTOCOL_6;
+    put->open.least = least_version(put);
     put->commit.least = put->open.least;
     put->wants_spare = wanted->is_awaited && put->parts == NULL && put->size_wanted <= CLIENT_SPARE_BYTES &&
                        (put->size_wanted > 0 || client->session.version >= DFS_PROTOCOL_7);

@@ -15,6 +15,7 @@
 #define DFS_CORE_CLIENT_PUT_H
 
 #include "core/client/client_internal.h"
+#include "core/client/extras.h"
 #include "core/client/page.h"
 #include "core/client/parts.h"
 
@@ -45,6 +46,9 @@ struct client_put {
     struct dfs_id rewrites;
     bool separates_links;
     bool fills_reservation;
+    bool is_object;
+    bool discards;
+    struct client_extras extras;
     uint32_t block_size_wanted;
     bool rereadable;      /* block by block: a failed block is read again */
     bool can_begin_again; /* the source can be read again from its beginning */

@@ -86,6 +86,10 @@ static void commit_send(struct client_request *request)
                                  .sources_count = sources_of(put, first_patch + patches) - first_source};
     struct dfs_w_run *runs = put->parts != NULL && is_last_page(put) ? add_parts(put, &m) : NULL;
 
+    if (m.last != 0 && put->extras.noted != NULL) {
+        m.properties = put->extras.noted->properties;
+        m.properties_count = put->extras.noted->properties_count;
+    }
     put->commits_sent += m.last;
     dfs_client_request_send(request, DFS_MSG_PUT_COMMIT, &m);
     dfs_free(runs);
@@ -99,6 +103,8 @@ void dfs_client_put_commit_start(struct client_put *put)
     put->digest = digest_of(put);
     put->committed = 0;
     put->commit.weight = CLIENT_REQUEST_PAGE_WEIGHT;
+    if (put->extras.noted != NULL && put->commit.least < DFS_PROTOCOL_5)
+        put->commit.least = DFS_PROTOCOL_5;
     if (put->commit.least == 0)
         put->commit.least =
             DFS_PROTOCOL_1; /* its form depends on the version, which a new connection does not know at first */

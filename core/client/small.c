@@ -160,6 +160,19 @@ uint32_t dfs_client_request_of(uint32_t code)
     return number <= DFS_MSG_NUMBER_MAX && kinds[number].verb != NULL ? number : 0;
 }
 
+/* An older server would ignore them. */
+static bool has_object_fields(uint32_t number, const void *message)
+{
+    const struct dfs_m_make *make = message;
+    const struct dfs_m_unlink *unlink = message;
+
+    if (number == DFS_MSG_MAKE)
+        return make->is_object != 0 || make->required.count > 0;
+    if (number == DFS_MSG_UNLINK)
+        return unlink->is_object != 0 || unlink->discards != 0;
+    return number == DFS_MSG_LOOK && ((const struct dfs_m_look *)message)->is_object != 0;
+}
+
 void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t number, const void *message)
 {
     struct small *small = dfs_alloc_zero(sizeof *small);
@@ -171,7 +184,7 @@ void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t num
     small->number = number;
     small->message = dfs_message_copy(number, message);
     dfs_client_request_init(&small->request, &client->session, &small->base, small_send, small_answered);
-    small->request.least = small->kind->least;
+    small->request.least = has_object_fields(number, small->message) ? DFS_PROTOCOL_7 : small->kind->least;
     if (small->kind->is_once)
         draw_operation(small);
     if (dfs_message_is_valid(number, small->message, reason))

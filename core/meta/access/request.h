@@ -75,6 +75,7 @@ struct meta_intent {
     enum meta_session_rule session_rule;
     struct meta_target target;
     struct meta_target to;
+    struct dfs_text required; /* as in PUT_OPEN_2; it needs 'r', unless it is a directory above the target */
     enum meta_appends appends;
     uint32_t format; /* of the journal, which all standbys must be able to read; 0: any */
 };

@@ -124,6 +124,20 @@ static bool is_allowed(const struct dfs_meta *meta, const struct meta_request *r
            (target->may_pass && dfs_scope_leads_through(request->peer->claims.scope, path.at, path.count));
 }
 
+static bool may_require(const struct meta_request *request)
+{
+    const struct dfs_text required = request->intent.required;
+    const struct dfs_text directory = meta_folder_of(required);
+
+    if (directory.count == 0)
+        return true;
+    const struct dfs_text path = *request->intent.target.path;
+
+    return (directory.count < required.count && path.count > required.count &&
+            memcmp(path.at, required.at, required.count) == 0) ||
+           meta_scope_allows(request->peer, "r", directory);
+}
+
 static bool check_scope(struct dfs_meta *meta, const struct meta_request *request)
 {
     const struct meta_intent *intent = &request->intent;
@@ -131,7 +145,7 @@ static bool check_scope(struct dfs_meta *meta, const struct meta_request *reques
     if (request->peer->kind == META_PEER_STANDBY) /* its certificate authorizes the rows with DFS_FROM_STANDBY */
         return true;
     if ((!intent->is_admin || meta_scope_allows(request->peer, "a", dfs_text_of(""))) &&
-        is_allowed(meta, request, &intent->target) && is_allowed(meta, request, &intent->to))
+        is_allowed(meta, request, &intent->target) && is_allowed(meta, request, &intent->to) && may_require(request))
         return true;
     return refuse(meta, request, meta_denied(meta).status, NULL);
 }
@@ -197,7 +211,10 @@ static bool recall_leases(struct dfs_meta *meta, struct meta_request *request)
 {
     const struct meta_intent *intent = &request->intent;
     const uint64_t session = intent->session != NULL ? *intent->session : 0;
+    struct dfs_text required = meta_folder_of(intent->required);
 
+    if (required.count > 0 && !recall_for_read(meta, request, session, &(struct meta_target){.path = &required}))
+        return false;
     if (!recall_for_read(meta, request, session, &intent->target) ||
         !recall_for_read(meta, request, session, &intent->to))
         return false;

@@ -10,6 +10,7 @@
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
+#include "core/meta/tree/object.h"
 #include "core/wire/acl.h"
 
 #include <string.h>
@@ -112,6 +113,8 @@ bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_u
 {
     if (commit->previous == NULL)
         return false;
+    if (upload->discards && (!upload->separates_links || meta_inode_names(meta->ns, commit->previous) == 1))
+        return true;
     return !meta_version_is_public(commit->previous) ||
            (commit->previous->trash == 0 && how_it_ends(meta, upload, commit) == META_ENDS_EDITED);
 }
@@ -138,7 +141,8 @@ static bool follows_regular(const struct meta_commit *commit)
 /* A symbolic link, FIFO or socket stays what it is under its other names. */
 static bool keeps_inode(const struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit)
 {
-    return follows_regular(commit) && (!upload->separates_links || meta_inode_names(meta->ns, commit->previous) == 1);
+    return follows_regular(commit) && !upload->is_object &&
+           (!upload->separates_links || meta_inode_names(meta->ns, commit->previous) == 1);
 }
 
 /* The result may point into `room`. */
@@ -146,6 +150,11 @@ static struct meta_attributes attributes_of(const struct dfs_meta *meta, const s
                                             const struct meta_commit *commit, struct dfs_xattrs_text *room)
 {
     const struct dfs_m_put_commit *body = commit->body;
+
+    if (upload->is_object)
+        return meta_attributes_merge(
+            meta_object_attributes(meta, (struct dfs_text){upload->path, upload->path_bytes}, DFS_KIND_FILE, room),
+            &body->attributes, body->sets);
     struct meta_attributes attributes =
         follows_regular(commit)
             ? meta_version_attributes(meta->ns, commit->previous)
@@ -170,7 +179,7 @@ static struct meta_r_file_2 record_of(const struct dfs_meta *meta, const struct 
 {
     const struct meta_version *previous = commit->previous;
     const struct dfs_m_put_commit *body = commit->body;
-    const bool is_same = follows_regular(commit);
+    const bool is_same = follows_regular(commit) && !upload->is_object;
     const struct meta_attributes attributes = attributes_of(meta, upload, commit, room);
 
     return (struct meta_r_file_2){
@@ -231,13 +240,27 @@ static void append_current(struct dfs_meta *meta, const struct meta_upload *uplo
         meta_inode_set_content(meta, commit->request, path, file, how_it_ends(meta, upload, commit));
         return;
     }
-    if (commit->previous == NULL)
+    if (commit->previous == NULL || upload->is_object)
         file->touched_ns = meta->wall / DFS_MILLISECONDS * DFS_MILLISECONDS; /* as the file's */
     meta_append_group(meta);
     const struct dfs_id clone = meta_inode_prepare_create(meta, path);
 
     stage_content(meta, upload, commit);
-    meta_inode_finish_create(meta, commit->request, path, file, &clone);
+    meta_inode_finish_create(meta, commit->request, path, file, &clone, upload->is_object);
+}
+
+/* Part of the commit's group. `replaced`: the number that the previous version had; 0: there was none. */
+static void append_removals(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit,
+                            uint64_t replaced)
+{
+    if (upload->discards && replaced != 0)
+        meta_name_skip_trash(meta, (struct dfs_text){upload->path, upload->path_bytes}, replaced);
+    if (upload->consumed.count == 0)
+        return;
+    const uint64_t number = meta_namespace_current(meta->ns, upload->consumed.at, upload->consumed.count)->version;
+
+    meta_name_drop(meta, commit->request, upload->consumed);
+    meta_name_skip_trash(meta, upload->consumed, number);
 }
 
 /* A version may reuse blocks of one that has not been given its choice of replication. */
@@ -258,6 +281,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     struct meta_r_file_2 file = record_of(meta, upload, commit, &xattrs);
     const bool is_hidden = file.is_spilled != 0 || (commit->previous != NULL && commit->previous->trash != 0);
     const bool compacts = body->edit.kind == DFS_EDIT_COMPACT;
+    const uint64_t replaced = commit->previous != NULL ? commit->previous->version : 0;
     struct meta_r_outcome outcome = {.operation = upload->file,
                                      .status = DFS_OK,
                                      .blocks = commit->composition->blocks,
@@ -273,6 +297,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
         meta_inode_add_hidden(meta, commit->previous, &file);
     else
         append_current(meta, upload, commit, &file);
+    append_removals(meta, upload, commit, replaced);
     struct meta_version *version = meta_namespace_file(meta->ns, &upload->file);
 
     outcome.version = file.version;

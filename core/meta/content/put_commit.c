@@ -31,6 +31,7 @@
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/item.h"
 #include "core/meta/tree/note.h"
+#include "core/meta/tree/object.h"
 #include "core/meta/tree/scope.h"
 
 #include <string.h>
@@ -481,15 +482,18 @@ static bool admit_target(struct dfs_meta *meta, const struct asker *asker, struc
     const struct meta_version *edited = wanted->previous;
     const bool is_hidden = edited != NULL && meta_edit_is_hidden(&wanted->body->edit);
     const bool changes = !is_hidden && (edited == NULL || edited->trash == 0);
-    const struct meta_intent intent = {.session = &upload->session,
-                                       .appends = META_APPENDS_ALWAYS,
-                                       .target = {.path = &paths[0],
-                                                  .at = &upload->entry,
-                                                  .modes = "w",
-                                                  .reach = META_REACH_INODE,
-                                                  .changes = changes},
-                                       .to = {.path = paths[1].count > 0 ? &paths[1] : NULL, .modes = "r"}};
+    struct meta_intent intent = {.session = &upload->session,
+                                 .appends = META_APPENDS_ALWAYS,
+                                 .target = {.path = &paths[0],
+                                            .at = &upload->entry,
+                                            .modes = "w",
+                                            .reach = META_REACH_INODE,
+                                            .changes = changes},
+                                 .to = {.path = paths[1].count > 0 ? &paths[1] : NULL, .modes = "r"},
+                                 .required = upload->required};
 
+    if (upload->consumed.count > 0) /* it is not composed, so it reuses nothing of paths[1] */
+        intent.to = (struct meta_target){.path = &upload->consumed, .modes = "w", .changes = true};
     if (awaits_first_commit(meta, upload)) {
         if (!meta_park(meta, asker->peer, asker->request->id, meta->now + FIRST_COMMIT_POLL_NS, meta->now))
             meta_reply_status(meta, asker->peer, asker->request->id, DFS_UNAVAILABLE,
@@ -552,8 +556,12 @@ static void commit_composed(struct dfs_meta *meta, const struct asker *asker, st
     struct dfs_m_put_done done = {.file = upload->file};
     const char *words = NULL;
     const char *fault = NULL;
-    enum dfs_status status = upload->entry != 0 ? DFS_OK : precondition_test(upload, wanted->previous);
+    enum dfs_status status = meta_required_check(meta, upload->required, &words);
 
+    if (status == DFS_OK)
+        status = meta_consumed_check(meta, upload->consumed, &words);
+    if (status == DFS_OK && upload->entry == 0)
+        status = precondition_test(upload, wanted->previous);
     if (status == DFS_OK)
         status = meta_note_check(body->properties, body->properties_count);
     if (status == DFS_OK)

@@ -22,6 +22,7 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/item.h"
+#include "core/meta/tree/object.h"
 
 #include <string.h>
 
@@ -114,12 +115,17 @@ static void open_again(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
 }
 
 /* Tested here to fail early; what counts is the test at the commit. */
-static enum dfs_status precondition_now(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
+static enum dfs_status precondition_now(const struct dfs_meta *meta, const struct dfs_m_put_open *body,
+                                        const char **ret_words)
 {
     const struct meta_version *current = meta_namespace_current(meta->ns, body->path.at, body->path.count);
     struct meta_folder *around;
-    const enum dfs_status status = body->in_folder != 0 ? meta_folder_around(meta, body->path, &around) : DFS_OK;
+    enum dfs_status status = body->in_folder != 0 ? meta_folder_around(meta, body->path, &around) : DFS_OK;
 
+    if (status == DFS_OK)
+        status = meta_required_check(meta, body->required, ret_words);
+    if (status == DFS_OK)
+        status = meta_consumed_check(meta, body->consumed, ret_words);
     if (status != DFS_OK)
         return status;
     if (body->in_folder != 0 && meta_find(meta, body->path, DFS_KIND_FOLDER).folder != NULL)
@@ -197,14 +203,24 @@ static uint8_t durability_for(const struct dfs_meta *meta, const struct dfs_m_pu
     return body->durability == DFS_DURABILITY_DEFAULT ? (uint8_t)meta->config.durability : body->durability;
 }
 
+static struct dfs_text copy_to(char *to, struct dfs_text text)
+{
+    if (text.count > 0)
+        memcpy(to, text.at, text.count);
+    return (struct dfs_text){to, text.count};
+}
+
 /* What the upload will store, and where. */
 static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const struct dfs_m_put_open *body)
 {
     upload->is_spare = body->spare == DFS_SPARE_ASK;
     dfs_free(upload->path);
-    upload->path = dfs_alloc(body->path.count);
-    memcpy(upload->path, body->path.at, body->path.count);
-    upload->path_bytes = body->path.count;
+    upload->path = dfs_alloc((size_t)body->path.count + body->required.count + body->consumed.count);
+    upload->path_bytes = copy_to(upload->path, body->path).count;
+    upload->required = copy_to(upload->path + upload->path_bytes, body->required);
+    upload->consumed = copy_to(upload->path + upload->path_bytes + body->required.count, body->consumed);
+    upload->is_object = body->is_object != 0;
+    upload->discards = body->discards != 0;
     upload->entry = upload->is_spare ? 0 : body->at;
     upload->session = body->session;
     if (body->in_folder != 0 && body->at == 0) {
@@ -244,7 +260,8 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->copies_wanted = protection.copies;
     upload->file_copies = protection.copies_wanted;
     upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_PROTOCOL_5;
-    upload->separates_links = body->at == 0 && (body->separates_links != 0 || knows_no_links(peer, body));
+    upload->separates_links =
+        body->at == 0 && (body->separates_links != 0 || body->is_object != 0 || knows_no_links(peer, body));
     upload->fills_reservation = body->fills_reservation != 0;
     upload->resumed = !dfs_id_is_zero(&body->file);
     upload->placed_before = upload->resumed ? body->placed : 0;
@@ -295,7 +312,7 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_p
     }
     if (body->size_bytes != 0 && meta_nodes_placeable(meta) < meta_copies_needed(ack, meta->config.replication))
         return meta_nodes_have_reported(meta) ? DFS_NOT_ENOUGH_NODES : DFS_UNAVAILABLE;
-    return body->at != 0 ? DFS_OK : precondition_now(meta, body);
+    return body->at != 0 ? DFS_OK : precondition_now(meta, body, ret_words);
 }
 
 /* Only time can help, and the client may ask again. */
@@ -385,17 +402,33 @@ struct meta_intent meta_intent_put_open(struct dfs_m_put_open *body)
                                            .reach = META_REACH_INODE,
                                            .kind = DFS_KIND_FILE,
                                            .adds_name = true,
-                                           .may_be_file = true}};
+                                           .may_be_file = true},
+                                .to = {.path = body->consumed.count > 0 ? &body->consumed : NULL, .modes = "w"},
+                                .required = body->required};
+}
+
+/* Why the fields for objects do not fit the others, or NULL. */
+static const char *object_fault(const struct dfs_m_put_open *body)
+{
+    if (body->is_object == 0 && body->discards == 0 && body->required.count == 0 && body->consumed.count == 0)
+        return NULL;
+    if (body->at != 0 || body->in_folder != 0 || body->fills_reservation != 0)
+        return "an upload of an object needs a whole path, and cannot be an edit or fill a reservation";
+    if (body->consumed.count > 0 && (body->composed != 0 || dfs_text_equal(body->consumed, body->path)))
+        return "an upload cannot consume its own path, and a composed one cannot consume any";
+    return NULL;
 }
 
 struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *request,
                                     const struct dfs_m_put_open *body)
 {
     struct meta_upload *upload = meta_uploads_find_operation(meta->uploads, &body->operation);
-    const char *words;
+    const char *words = object_fault(body);
     enum dfs_status status;
     struct dfs_id file;
 
+    if (words != NULL)
+        return meta_status(DFS_BAD_REQUEST, words);
     if (body->spare != DFS_SPARE_NONE && (body->at == 0 || goes_on(body)))
         return meta_status(DFS_BAD_REQUEST, "a spare upload must be a new edit of a file");
     if (body->spare == DFS_SPARE_ASK && body->size_bytes == 0)

@@ -94,11 +94,20 @@ static void add_at_path(struct change *change, struct dfs_text path, struct meta
     }
 }
 
+/* NULL: there is none. */
+static const struct meta_version *consumed_by(const struct meta_namespace *ns, const struct meta_upload *upload)
+{
+    return upload->consumed.count > 0 ? meta_namespace_current(ns, upload->consumed.at, upload->consumed.count) : NULL;
+}
+
 static void add_upload(struct change *change, const struct meta_upload *upload, uint64_t size_bytes)
 {
     const struct meta_version *edited = meta_namespace_entry(change->meta->ns, upload->entry);
+    const struct meta_version *consumed = consumed_by(change->meta->ns, upload);
     const struct meta_usage usage = {.files = 1, .bytes = size_bytes};
 
+    if (consumed != NULL)
+        add(change, folder_above(change->meta->ns, upload->consumed), meta_usage_of_name(consumed), -1);
     if (upload->entry == 0)
         add_at_path(change, (struct dfs_text){upload->path, upload->path_bytes}, usage, !upload->separates_links);
     else if (edited != NULL)
@@ -318,6 +327,8 @@ enum dfs_status meta_quota_open(struct dfs_meta *meta, const struct meta_peer *p
         const struct meta_version *previous = meta_namespace_current(meta->ns, upload->path, upload->path_bytes);
 
         change.charged.files = previous == NULL || !meta_version_is_reserved(previous);
+        if ((upload->discards && previous != NULL) || upload->consumed.count > 0)
+            change.charged.files = 0; /* the commit may free as many as it adds */
     }
     return decide_early(&change, upload, ret_words);
 }
@@ -405,6 +416,8 @@ enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_uploa
         change.charged.bytes += meta_upload_plain_bytes(upload, upload->placed[i].length_bytes);
     if (!meta_edit_is_hidden(&commit->body->edit))
         change.charged.files = !hides_previous || meta_version_account(meta->ns, commit->previous) != account;
+    if (upload->consumed.count > 0)
+        change.charged.files -= meta_version_account(meta->ns, consumed_by(meta->ns, upload)) == account;
     /* A spill does not count for directories. But if it could not be published, its writer should learn that now. */
     add_upload(&change, upload, commit->composition->size_bytes);
     return decide(&change, ret_words);

@@ -5,6 +5,7 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/names/look_past.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/apply.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/state/order.h"
@@ -21,7 +22,7 @@ struct meta_intent meta_intent_look(struct dfs_m_look *body)
                                 .target = {.path = &body->path,
                                            .at = &body->at,
                                            .modes = "r",
-                                           .past = META_ALSO_PAST,
+                                           .past = body->is_object != 0 ? META_LIVE_ONLY : META_ALSO_PAST,
                                            .within = body->within_count > 0 ? body->within : NULL,
                                            .may_be_file = true,
                                            .may_pass = true}};
@@ -32,11 +33,15 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
     if (request->view.tick != 0)
         return meta_look_past(meta, request, body);
     const struct meta_found found = meta_find_for(meta, body->session, body->at, body->path, (enum dfs_kind)body->kind);
-    struct dfs_m_looked looked = {.is_async = 0};
+    struct dfs_w_property properties[DFS_PROPERTIES_MAX];
+    struct dfs_m_looked looked = {.properties = properties};
 
+    if (body->is_object != 0 && body->within_count > 0)
+        return meta_status(DFS_BAD_REQUEST, "snapshots contain no objects");
     if (found.folder == NULL && !meta_scope_allows(request->peer, "r", body->path))
         return meta_denied(meta); /* only a directory can be passed through */
-    if (!meta_found_is_any(&found)) {
+    if (!meta_found_is_any(&found) ||
+        (body->is_object != 0 && found.version != NULL && !meta_version_is_regular(found.version))) {
         meta_reply_absent(meta, request->peer, request->id);
         return META_ANSWERED;
     }
@@ -47,6 +52,9 @@ struct meta_result meta_on_look(struct dfs_meta *meta, struct meta_request *requ
         looked.is_async = looked.state.is_async;
         found.version->marks |= body->session == 0 ? META_VERSION_SEEN : 0;
     }
+    if (body->is_object != 0 && found.version != NULL)
+        looked.properties_count = meta_version_properties(meta, found.version, properties);
+    looked.is_explicit = body->is_object != 0 && found.folder != NULL && found.folder->made;
     const struct meta_path *name = found.folder != NULL && found.folder->path != 0
                                        ? meta_path_at(&meta->ns->paths, found.folder->path)
                                        : found.name;

@@ -10,15 +10,22 @@
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/file_id.h"
 #include "core/meta/tree/inode.h"
+#include "core/meta/tree/object.h"
 #include "core/wire/acl.h"
 
 /* Why nothing can be made there, or OK. */
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_make *body, const char **ret_words)
 {
-    const struct meta_found found = meta_find(meta, body->path, DFS_KIND_ANY);
+    const struct meta_found found = meta_find(meta, body->path, body->is_object != 0 ? DFS_KIND_FOLDER : DFS_KIND_ANY);
     struct meta_folder *around;
 
     *ret_words = NULL;
+    if (body->is_object != 0 && (body->kind != DFS_KIND_FOLDER || body->in_folder != 0)) {
+        *ret_words = "only a directory with a whole path can be created as an object";
+        return DFS_BAD_REQUEST;
+    }
+    if (meta_required_check(meta, body->required, ret_words) != DFS_OK)
+        return DFS_NOT_FOUND;
     if (body->kind == DFS_KIND_FOLDER && body->path.count == DFS_PATH_BYTES_MAX) {
         *ret_words = "a directory path must not exceed 1023 bytes, because listings append a '/'";
         return DFS_TOO_LARGE;
@@ -40,11 +47,16 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_m
 
 static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
 {
-    uint32_t mode = body->attributes.mode;
+    struct meta_attributes attributes = {
+        .mode = body->attributes.mode, .uid = body->attributes.uid, .gid = body->attributes.gid};
     struct dfs_xattrs_text xattrs;
 
-    (void)meta_path_inherit(meta->ns, body->path, DFS_KIND_FOLDER, body->umasked, &mode, &xattrs);
-    const struct meta_spot spot = meta_spot_make_for_new(meta, body->path);
+    if (body->is_object != 0)
+        attributes = meta_object_attributes(meta, body->path, DFS_KIND_FOLDER, &xattrs);
+    else
+        (void)meta_path_inherit(meta->ns, body->path, DFS_KIND_FOLDER, body->umasked, &attributes.mode, &xattrs);
+    const struct meta_spot spot =
+        body->is_object != 0 ? meta_spot_make_for_object(meta, body->path) : meta_spot_make_for_new(meta, body->path);
     /* One that is not shown, because it has removed versions only, becomes the new one. */
     const struct meta_folder *before = meta_namespace_folder(meta->ns, body->path.at, body->path.count);
     const uint64_t fresh = meta->ns->folders.newest + 1;
@@ -58,10 +70,10 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
                                          .parent = spot.folder,
                                          .name = spot.name,
                                          .made = 1,
-                                         .mode = mode,
+                                         .mode = attributes.mode,
                                          .xattrs = dfs_xattrs_view(&xattrs),
-                                         .uid = body->attributes.uid,
-                                         .gid = body->attributes.gid,
+                                         .uid = attributes.uid,
+                                         .gid = attributes.gid,
                                          .modified_ns = meta->wall,
                                          .changed_ns = meta->wall,
                                          .touched_ns = meta->wall};
@@ -69,6 +81,19 @@ static void make_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
     meta_append(meta, META_RECORD_FOLDER, &record);
     if (body->entry != 0)
         meta_write_lease_append(meta, body->session, body->entry);
+}
+
+/* An implied directory keeps its attributes, because mounts may have used them. */
+static void make_object_folder(struct dfs_meta *meta, const struct dfs_m_make *body)
+{
+    const struct meta_folder *implied = meta_find(meta, body->path, DFS_KIND_FOLDER).folder;
+
+    if (implied == NULL) {
+        make_folder(meta, body);
+        return;
+    }
+    meta_append_group(meta);
+    meta_folder_keep(meta, implied);
 }
 
 static void make_blockless(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_make *body,
@@ -100,7 +125,8 @@ struct meta_intent meta_intent_make(struct dfs_m_make *body)
                                            .modes = "w",
                                            .changes = true,
                                            .adds_name = true,
-                                           .is_in_reply = true}};
+                                           .is_in_reply = true},
+                                .required = body->required};
 }
 
 struct meta_result meta_on_make(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_make *body)
@@ -121,6 +147,8 @@ struct meta_result meta_on_make(struct dfs_meta *meta, struct meta_request *requ
         return meta_status(status, words);
     if (body->kind != DFS_KIND_FOLDER)
         make_blockless(meta, request, body, &file);
+    else if (body->is_object != 0)
+        make_object_folder(meta, body);
     else
         make_folder(meta, body);
     struct meta_result result = {.is_applied = true,

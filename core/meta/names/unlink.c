@@ -8,10 +8,13 @@
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
+#include "core/meta/tree/object.h"
 
 static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
                                const struct dfs_m_unlink *body, const struct meta_found *found, const char **ret_words)
 {
+    if (body->is_object != 0 && (found->folder != NULL ? !found->folder->made : found->version == NULL))
+        return DFS_NOT_FOUND;
     if (!meta_found_is_any(found)) {
         const struct meta_found other = meta_find_for(meta, body->session, 0, body->path, DFS_KIND_ANY);
 
@@ -19,13 +22,17 @@ static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_pe
             return DFS_IS_A_FOLDER;
         return other.version != NULL ? DFS_NOT_A_FOLDER : DFS_NOT_FOUND;
     }
-    if (found->folder != NULL && (found->folder->first != 0 || body->path.count == 0))
+    if (found->folder != NULL && ((found->folder->first != 0 && body->is_object == 0) || body->path.count == 0))
         return DFS_NOT_EMPTY;
     *ret_words = found->folder != NULL ? meta_snapshots_keep_folder(meta, found->folder) : NULL;
     if (*ret_words != NULL)
         return DFS_NOT_EMPTY;
     if (found->version != NULL && body->if_version != 0 && body->if_version != found->version->version)
         return DFS_PRECONDITION_FAILED;
+    if (body->is_object != 0 && found->folder != NULL && found->folder->quota != NULL) {
+        *ret_words = "the directory has a quota; remove it first with dfs quota unset";
+        return DFS_DENIED;
+    }
     return meta_quota_remove(peer, body->path, found->folder, ret_words);
 }
 
@@ -39,7 +46,10 @@ struct meta_intent meta_intent_unlink(struct dfs_m_unlink *body)
 
 struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *request, const struct dfs_m_unlink *body)
 {
-    const struct meta_found found = meta_find_for(meta, body->session, 0, body->path, (enum dfs_kind)body->kind);
+    const struct meta_found found = body->is_object != 0
+                                        ? meta_object_find(meta, body->path, (enum dfs_kind)body->kind)
+                                        : meta_find_for(meta, body->session, 0, body->path, (enum dfs_kind)body->kind);
+    const uint64_t number = found.version != NULL ? found.version->version : 0;
     const char *words = NULL;
     const enum dfs_status status = refusal(meta, request->peer, body, &found, &words);
     struct meta_folder *around;
@@ -58,6 +68,8 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
         meta_folder_unmake(meta, found.folder);
     else
         meta_name_drop(meta, request, body->path);
+    if (body->discards != 0 && found.version != NULL)
+        meta_name_skip_trash(meta, body->path, number);
     return (struct meta_result){.is_applied = true,
                                 .audit = found.folder != NULL ? "folder removed" : "file removed",
                                 .version = meta->ns->sequence,

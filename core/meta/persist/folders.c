@@ -58,14 +58,21 @@ static bool is_gone(const struct meta_folder *folder)
     return folder->path != 0 && !meta_folder_is_shown(folder);
 }
 
-/* Directories in between are about to be implied, and then have the same default ACL. */
-bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, enum dfs_kind kind, uint32_t umasked,
-                       uint32_t *mode, struct dfs_xattrs_text *ret_xattrs)
+const struct meta_folder *meta_path_shown_above(const struct meta_namespace *ns, struct dfs_text path)
 {
     const struct meta_folder *folder = deepest_above(ns, path);
 
     while (is_gone(folder))
         folder = parent_of(ns, folder);
+    return folder;
+}
+
+/* Directories in between are about to be implied, and then have the same default ACL. */
+bool meta_path_inherit(const struct meta_namespace *ns, struct dfs_text path, enum dfs_kind kind, uint32_t umasked,
+                       uint32_t *mode, struct dfs_xattrs_text *ret_xattrs)
+{
+    const struct meta_folder *folder = meta_path_shown_above(ns, path);
+
     return dfs_acl_inherit((struct dfs_text){folder->attributes.xattrs, folder->attributes.xattrs_bytes}, kind, umasked,
                            mode, ret_xattrs);
 }
@@ -106,31 +113,36 @@ const struct meta_folder *meta_path_unfit_folder(const struct meta_namespace *ns
     return unfit;
 }
 
-struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)
+/* `wanted` NULL: new directories get the usual attributes. */
+static struct meta_spot imply_folders(struct dfs_meta *meta, struct dfs_text path, const struct meta_attributes *wanted)
 {
     struct meta_place place;
     struct meta_spot spot;
     const char *slash;
-    uint32_t mode = META_MODE_FOLDER;
+    struct meta_attributes usual = {.mode = META_MODE_FOLDER, .uid = META_NOBODY, .gid = META_NOBODY};
     struct dfs_xattrs_text xattrs;
 
-    meta_append_group(meta);
     meta_namespace_follow(meta->ns, path.at, path.count, &place);
     spot = (struct meta_spot){.folder = meta_folder_at(&meta->ns->folders, place.folder)->number,
                               .name = {.at = place.name, .count = (uint32_t)place.name_bytes}};
     if (memchr(spot.name.at, '/', spot.name.count) == NULL)
         return spot;
-    (void)meta_path_inherit(meta->ns, path, DFS_KIND_FOLDER, IMPLIED_UMASK, &mode, &xattrs);
+    if (wanted == NULL) {
+        (void)meta_path_inherit(meta->ns, path, DFS_KIND_FOLDER, IMPLIED_UMASK, &usual.mode, &xattrs);
+        usual.xattrs = xattrs.at;
+        usual.xattrs_bytes = xattrs.count;
+        wanted = &usual;
+    }
     while ((slash = memchr(spot.name.at, '/', spot.name.count)) != NULL) {
         const uint32_t bytes = (uint32_t)(slash - spot.name.at);
         const struct meta_r_folder record = {.number = meta->ns->folders.newest + 1,
                                              .parent = spot.folder,
                                              .name = {.at = spot.name.at, .count = bytes},
                                              .birth = meta_birth(meta->ns),
-                                             .mode = mode,
-                                             .xattrs = dfs_xattrs_view(&xattrs),
-                                             .uid = META_NOBODY,
-                                             .gid = META_NOBODY,
+                                             .mode = wanted->mode,
+                                             .xattrs = {wanted->xattrs, wanted->xattrs_bytes},
+                                             .uid = wanted->uid,
+                                             .gid = wanted->gid,
                                              .modified_ns = meta->wall,
                                              .changed_ns = meta->wall,
                                              .touched_ns = meta->wall};
@@ -140,6 +152,31 @@ struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)
         spot.name = (struct dfs_text){.at = slash + 1, .count = spot.name.count - bytes - 1};
     }
     return spot;
+}
+
+struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path)
+{
+    meta_append_group(meta);
+    return imply_folders(meta, path, NULL);
+}
+
+struct meta_spot meta_spot_make_with(struct dfs_meta *meta, struct dfs_text path,
+                                     const struct meta_attributes *attributes)
+{
+    struct meta_r_folder record;
+
+    meta_append_group(meta);
+    for (const struct meta_folder *at = deepest_above(meta->ns, path); is_gone(at); at = parent_of(meta->ns, at)) {
+        meta_folder_record(meta->ns, at, &record);
+        if (record.mode == attributes->mode && record.uid == attributes->uid && record.gid == attributes->gid)
+            continue;
+        record.mode = attributes->mode;
+        record.uid = attributes->uid;
+        record.gid = attributes->gid;
+        record.changed_ns = meta->wall;
+        meta_append(meta, META_RECORD_FOLDER, &record);
+    }
+    return imply_folders(meta, path, attributes);
 }
 
 void meta_folder_keep(struct dfs_meta *meta, const struct meta_folder *folder)

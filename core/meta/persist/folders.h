@@ -26,6 +26,13 @@ struct meta_spot meta_spot_of(const struct meta_namespace *ns, const struct meta
  * servers keep them. */
 struct meta_spot meta_spot_make(struct dfs_meta *meta, struct dfs_text path);
 
+/* The same, but missing directories get these attributes. Those that only their trash keeps get the owner and mode. */
+struct meta_spot meta_spot_make_with(struct dfs_meta *meta, struct dfs_text path,
+                                     const struct meta_attributes *attributes);
+
+/* The deepest directory above the path that listings show. */
+const struct meta_folder *meta_path_shown_above(const struct meta_namespace *ns, struct dfs_text path);
+
 /* Of the directories above the path that only their trash keeps, the topmost whose ACLs differ from those that an implied
  * one would inherit, and the length of its path. NULL: there is none. */
 const struct meta_folder *meta_path_unfit_folder(const struct meta_namespace *ns, struct dfs_text path,

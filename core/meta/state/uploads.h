@@ -15,6 +15,7 @@
 #include "core/base/list.h"
 #include "core/base/map.h"
 #include "core/env/env.h"
+#include "core/wire/message.h"
 
 /* Copies placed by all of them together: what bounds their memory (40 bytes each). Four files of the
  * largest size. */
@@ -87,6 +88,10 @@ struct meta_upload {
     bool composed; /* it has new blocks of a file, of any lengths; the commit says which blocks the file consists of */
     bool separates_links; /* as in PUT_OPEN_2, or its client knows no hard links */
     bool fills_reservation;
+    bool is_object; /* as in PUT_OPEN_2, like the next three */
+    bool discards;
+    struct dfs_text required; /* both point into the memory of `path` */
+    struct dfs_text consumed;
     bool is_patch;      /* the commit says where in the file its bytes go (content/patch.h) */
     bool is_compaction; /* by its PUT_OPEN */
     bool is_spare;      /* it has no file yet (enum dfs_spare) */

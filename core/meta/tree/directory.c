@@ -1,6 +1,7 @@
 #include "core/meta/tree/directory.h"
 
 #include "core/meta/persist/append.h"
+#include "core/meta/tree/object.h"
 
 #include <stdio.h>
 
@@ -65,7 +66,7 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
     meta_append(meta, META_RECORD_FOLDER, &record);
 }
 
-struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path)
+static void set_unfit_aside(struct dfs_meta *meta, struct dfs_text path)
 {
     size_t path_bytes = 0;
     const struct meta_folder *unfit = meta_path_unfit_folder(meta->ns, path, &path_bytes);
@@ -73,7 +74,21 @@ struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text p
     meta_append_group(meta);
     if (unfit != NULL && meta_folder_fits(meta->ns, unfit, path_bytes + META_ASIDE_BYTES))
         set_aside(meta, unfit);
+}
+
+struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path)
+{
+    set_unfit_aside(meta, path);
     return meta_spot_make(meta, path);
+}
+
+struct meta_spot meta_spot_make_for_object(struct dfs_meta *meta, struct dfs_text path)
+{
+    struct dfs_xattrs_text room;
+    const struct meta_attributes attributes = meta_object_attributes(meta, path, DFS_KIND_FOLDER, &room);
+
+    set_unfit_aside(meta, path);
+    return meta_spot_make_with(meta, path, &attributes);
 }
 
 void meta_folder_step_aside(struct dfs_meta *meta, const struct meta_folder *folder)

@@ -7,7 +7,7 @@
 #include "core/meta/persist/folders.h"
 #include "core/meta/tree/item.h"
 
-/* An empty directory is not shown any more. If removed versions lie in it, it keeps their paths. */
+/* The directory becomes implied. An empty one is not shown any more, but keeps the paths of its removed versions. */
 void meta_folder_unmake(struct dfs_meta *meta, const struct meta_folder *folder);
 
 /* Moves a directory to `spot`, whose path is `to_path`. If a directory there has only removed versions, it is renamed,
@@ -19,6 +19,9 @@ void meta_folder_place(struct dfs_meta *meta, const struct meta_folder *folder, 
 /* meta_spot_make for a new name. A removed directory with other ACLs than a new one is renamed likewise, because its
  * ACLs must neither apply to the new name nor cease to protect its trash. */
 struct meta_spot meta_spot_make_for_new(struct dfs_meta *meta, struct dfs_text path);
+
+/* The same for an object, whose new parents get their attributes by the rules of object.h. */
+struct meta_spot meta_spot_make_for_object(struct dfs_meta *meta, struct dfs_text path);
 
 /* Gives a directory a temporary name, so that another one can take its place without replacing it. */
 void meta_folder_step_aside(struct dfs_meta *meta, const struct meta_folder *folder);

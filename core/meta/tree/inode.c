@@ -82,11 +82,11 @@ void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request
 {
     const struct dfs_id clone = meta_inode_prepare_create(meta, path);
 
-    meta_inode_finish_create(meta, request, path, content, &clone);
+    meta_inode_finish_create(meta, request, path, content, &clone, false);
 }
 
 void meta_inode_finish_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
-                              struct meta_r_file_2 *content, const struct dfs_id *clone)
+                              struct meta_r_file_2 *content, const struct dfs_id *clone, bool is_object)
 {
     const struct meta_target *target = meta_request_target(request, path);
     struct meta_version *replaced = meta_namespace_current(meta->ns, path.at, path.count);
@@ -95,7 +95,8 @@ void meta_inode_finish_create(struct dfs_meta *meta, const struct meta_request *
     DFS_ASSERT(content->is_reserved != 0 ? target != NULL && target->adds_name && replaced == NULL
                                          : meta_request_changes(request, path));
     DFS_ASSERT(content->entry == 0 || meta_namespace_entry(meta->ns, content->entry) == NULL);
-    const struct meta_spot spot = meta_spot_make_for_new(meta, path);
+    const struct meta_spot spot =
+        is_object ? meta_spot_make_for_object(meta, path) : meta_spot_make_for_new(meta, path);
 
     if (replaced != NULL)
         meta_name_finish_removal(meta, replaced, path, META_ENDS_REPLACED, clone);

@@ -53,10 +53,11 @@ void meta_inode_create(struct dfs_meta *meta, const struct meta_request *request
                        struct meta_r_file_2 *content);
 
 /* The same in two steps, for content with blocks, runs or pages. Stage those in between: the journal holds the staged
- * content of only one version, and replacing a file with several names makes another. Pass the result on. */
+ * content of only one version, and replacing a file with several names makes another. Pass the result on.
+ * `is_object`: new parents get their attributes by the rules of object.h. */
 struct dfs_id meta_inode_prepare_create(struct dfs_meta *meta, struct dfs_text path);
 void meta_inode_finish_create(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,
-                              struct meta_r_file_2 *content, const struct dfs_id *clone);
+                              struct meta_r_file_2 *content, const struct dfs_id *clone, bool is_object);
 
 /* Creates an inode without names, whose version is hidden in the trash of `path`. */
 void meta_inode_create_unnamed(struct dfs_meta *meta, struct dfs_text path, struct meta_r_file_2 *content);
@@ -102,6 +103,9 @@ void meta_name_add_first(struct dfs_meta *meta, const struct meta_request *reque
 
 /* The file at `path` loses this name, and the trash of `path` keeps its content. */
 void meta_name_drop(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path);
+
+/* What has just gone to the trash of `path` with this version number is hidden instead. Part of the caller's group. */
+void meta_name_skip_trash(struct dfs_meta *meta, struct dfs_text path, uint64_t number);
 
 /* Renames the file at `path`. Another file at `to_path` loses that name. */
 void meta_name_move(struct dfs_meta *meta, const struct meta_request *request, struct dfs_text path,

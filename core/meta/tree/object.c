@@ -1,0 +1,97 @@
+#include "core/meta/tree/object.h"
+
+#include "core/meta/persist/folders.h"
+#include "core/meta/tree/read.h"
+#include "core/wire/acl.h"
+
+#define MODE_STICKY 01000u
+#define MODE_OTHERS_WRITE 0002u
+
+struct meta_found meta_object_find(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind)
+{
+    const struct meta_found found = meta_find_for(meta, 0, 0, path, kind);
+
+    return found.version == NULL || meta_version_is_regular(found.version) ? found
+                                                                           : (struct meta_found){.folder = NULL};
+}
+
+static struct dfs_text xattrs_of(const struct meta_attributes *attributes)
+{
+    return (struct dfs_text){attributes->xattrs, attributes->xattrs_bytes};
+}
+
+/* With an access ACL, the group bits of a mode are the mask, which may grant more than the owning group has. */
+static uint32_t mode_to_copy(const struct meta_attributes *directory)
+{
+    struct dfs_xattr acl;
+
+    return dfs_xattrs_find(xattrs_of(directory), DFS_XATTR_ACCESS_ACL, &acl) && dfs_acl_is_valid(&acl)
+               ? dfs_acl_mode_without(&acl, directory->mode)
+               : directory->mode;
+}
+
+/* The directory's mode serves as the umask, so a default ACL overrides it. */
+static struct meta_attributes inherit(const struct meta_attributes *directory, enum dfs_kind kind,
+                                      struct dfs_xattrs_text *room)
+{
+    const bool is_file = kind != DFS_KIND_FOLDER;
+    struct meta_attributes attributes = *directory;
+
+    attributes.mode = mode_to_copy(directory) & (is_file ? 0666 : 07777);
+    (void)dfs_acl_inherit(xattrs_of(directory), kind, is_file ? 0666 : 0777, &attributes.mode, room);
+    if (is_file && (directory->mode & MODE_STICKY) != 0)
+        attributes.mode &= ~MODE_OTHERS_WRITE;
+    return attributes;
+}
+
+struct meta_attributes meta_object_attributes(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
+                                              struct dfs_xattrs_text *room)
+{
+    const struct meta_version *replaced =
+        kind == DFS_KIND_FILE ? meta_namespace_current(meta->ns, path.at, path.count) : NULL;
+    struct meta_attributes attributes;
+
+    if (replaced != NULL && meta_version_is_regular(replaced)) {
+        attributes = meta_version_attributes(meta->ns, replaced);
+        attributes.mode &= 0777;
+        dfs_xattrs_select(xattrs_of(&attributes), DFS_XATTRS_ACL, attributes.mode, room);
+    } else {
+        attributes = inherit(&meta_path_shown_above(meta->ns, path)->attributes, kind, room);
+    }
+    attributes.modified_ns = meta->wall;
+    attributes.xattrs = room->at;
+    attributes.xattrs_bytes = room->count;
+    return attributes;
+}
+
+enum dfs_status meta_required_check(const struct dfs_meta *meta, struct dfs_text required, const char **ret_words)
+{
+    if (required.count == 0)
+        return DFS_OK;
+    const struct dfs_text path = meta_folder_of(required);
+    const bool is_directory = path.count < required.count;
+    const struct meta_found found = meta_object_find(meta, path, is_directory ? DFS_KIND_FOLDER : DFS_KIND_FILE);
+
+    if (meta_found_is_any(&found))
+        return DFS_OK;
+    *ret_words = is_directory ? "the required directory does not exist" : "the required file does not exist";
+    return DFS_NOT_FOUND;
+}
+
+enum dfs_status meta_consumed_check(const struct dfs_meta *meta, struct dfs_text consumed, const char **ret_words)
+{
+    if (consumed.count == 0)
+        return DFS_OK;
+    const struct meta_version *file = meta_object_find(meta, consumed, DFS_KIND_FILE).version;
+
+    if (file == NULL) {
+        *ret_words = "the file that the upload consumes does not exist";
+        return DFS_NOT_FOUND;
+    }
+    /* Removing one of several names takes more than one journal group. */
+    if (meta_version_aliases(meta->ns, file) > 0) {
+        *ret_words = "the file that the upload consumes has hard links; remove them first";
+        return DFS_BAD_REQUEST;
+    }
+    return DFS_OK;
+}
