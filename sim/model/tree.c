@@ -298,6 +298,70 @@ void sim_tree_attributes_set(struct sim_tree_node *node, uint32_t sets, const st
         modified_forget(node);
 }
 
+static uint32_t find_regular(const struct sim_tree *tree, struct sim_tree_names *names, struct dfs_text path)
+{
+    const uint32_t place = sim_tree_find(tree, names, path, DFS_KIND_FILE);
+
+    return place != SIM_TREE_NONE && tree->nodes[place].kind == DFS_KIND_FILE && tree->nodes[place].holders == 0
+               ? place
+               : SIM_TREE_NONE;
+}
+
+/* Tests `required` and `consumed`. */
+static enum dfs_status requirements_status(const struct sim_tree *tree, struct sim_tree_names *names,
+                                           const struct sim_tree_request *request)
+{
+    const struct dfs_text required = request->required;
+
+    if (required.count > 0 &&
+        (required.at[required.count - 1] == '/'
+             ? sim_tree_find(tree, names, (struct dfs_text){required.at, required.count - 1}, DFS_KIND_FOLDER)
+             : find_regular(tree, names, required)) == SIM_TREE_NONE)
+        return DFS_NOT_FOUND;
+    if (request->consumed.count == 0)
+        return DFS_OK;
+    const uint32_t consumed = find_regular(tree, names, request->consumed);
+
+    if (consumed == SIM_TREE_NONE)
+        return DFS_NOT_FOUND;
+    return sim_tree_other_names(tree, &tree->nodes[consumed]) > 0 ? DFS_BAD_REQUEST : DFS_OK;
+}
+
+/* A new object has the owner and mode of the deepest directory above it, as far as they are known. */
+static void inherit(struct sim_tree_node *node, const struct sim_tree_node *directory)
+{
+    struct dfs_w_attributes attributes = directory->attributes;
+
+    if (node->kind != DFS_KIND_FOLDER)
+        attributes.mode &= (attributes.mode & 01000) != 0 ? 0664 : 0666;
+    sim_tree_attributes_set(node, directory->sets & ~DFS_SETS_MODIFIED, &attributes);
+}
+
+static uint32_t object_add(struct sim_tree *tree, struct sim_tree_names *names, struct dfs_text path,
+                           enum dfs_kind kind)
+{
+    uint32_t at;
+    const uint32_t above = follow(tree, names, path, &at);
+    const struct spot spot = spot_make(tree, names, path);
+    const uint32_t place = node_add(tree, names, spot.folder, spot.name, kind);
+
+    for (uint32_t added = place; added != above; added = tree->nodes[added].folder)
+        inherit(&tree->nodes[added], &tree->nodes[above]);
+    return place;
+}
+
+static enum dfs_status make_object(struct sim_tree *tree, struct sim_tree_names *names,
+                                   const struct sim_tree_request *request, uint32_t *ret_place)
+{
+    const uint32_t there = sim_tree_find(tree, names, request->path, DFS_KIND_FOLDER);
+
+    if (there != SIM_TREE_NONE && tree->nodes[there].made)
+        return DFS_EXISTS;
+    *ret_place = there != SIM_TREE_NONE ? there : object_add(tree, names, request->path, DFS_KIND_FOLDER);
+    tree->nodes[*ret_place].made = true;
+    return DFS_OK;
+}
+
 static enum dfs_status make(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
                             uint32_t *ret_place)
 {
@@ -533,6 +597,26 @@ static void replace_content(struct sim_tree *tree, struct sim_tree_node *node, u
                                    .xattrs = is_file ? NULL : ""};
 }
 
+/* An object is a new inode. It has the owner and permissions of a regular file that it replaces. */
+static void replace_inode(struct sim_tree *tree, struct sim_tree_node *node)
+{
+    const struct sim_tree_node old = *node;
+    struct dfs_w_attributes attributes = old.attributes;
+
+    sim_tree_detach(tree, node);
+    *node = (struct sim_tree_node){.birth = old.birth,
+                                   .folder = old.folder,
+                                   .name = old.name,
+                                   .kind = DFS_KIND_FILE,
+                                   .replaced_entry = old.entry,
+                                   .xattrs = ""};
+    attributes.mode &= 0777;
+    if (old.kind == DFS_KIND_FILE)
+        sim_tree_attributes_set(node, old.sets, &attributes);
+    else
+        inherit(node, &tree->nodes[old.folder]);
+}
+
 /* Is the version another one than the request wants? Where it is not known, the answer decides. */
 static bool is_other_version(const struct sim_tree_node *node, const struct sim_tree_request *request,
                              enum dfs_status told)
@@ -540,6 +624,26 @@ static bool is_other_version(const struct sim_tree_node *node, const struct sim_
     if (request->if_number == 0)
         return false;
     return node->version == 0 ? told == DFS_PRECONDITION_FAILED : node->version != request->if_number;
+}
+
+static enum dfs_status unlink_object(struct sim_tree *tree, struct sim_tree_names *names,
+                                     const struct sim_tree_request *request, enum dfs_status told)
+{
+    const bool is_folder = request->kind == DFS_KIND_FOLDER;
+    const uint32_t place = is_folder ? sim_tree_find(tree, names, request->path, DFS_KIND_FOLDER)
+                                     : find_regular(tree, names, request->path);
+
+    if (place == SIM_TREE_NONE || (is_folder && !tree->nodes[place].made))
+        return DFS_NOT_FOUND;
+    if (!is_folder && is_other_version(&tree->nodes[place], request, told))
+        return DFS_PRECONDITION_FAILED;
+    if (place == SIM_TREE_ROOT || (tree->nodes[place].may_have_snapshots && told == DFS_NOT_EMPTY))
+        return DFS_NOT_EMPTY;
+    if (is_folder && !is_empty(tree, place))
+        tree->nodes[place].made = tree->nodes[place].may_have_snapshots = false;
+    else
+        sim_tree_remove(tree, place);
+    return DFS_OK;
 }
 
 static enum dfs_status unlink_any(struct sim_tree *tree, struct sim_tree_names *names,
@@ -630,6 +734,26 @@ void sim_tree_store(struct sim_tree_node *node, const struct sim_tree_request *r
     sim_tree_attributes_set(node, request->sets, &request->attributes);
 }
 
+/* Returns the node that gets the content. `place`: what is there now. */
+static uint32_t commit_place(struct sim_tree *tree, struct sim_tree_names *names,
+                             const struct sim_tree_request *request, struct spot spot, uint32_t place)
+{
+    if (request->is_object && place == SIM_TREE_NONE)
+        return object_add(tree, names, request->path, DFS_KIND_FILE);
+    if (request->is_object) {
+        replace_inode(tree, &tree->nodes[place]);
+        return place;
+    }
+    if (place == SIM_TREE_NONE) {
+        if (spot.folder == SIM_TREE_NONE)
+            spot = spot_make(tree, names, request->path);
+        place = node_add(tree, names, spot.folder, spot.name, DFS_KIND_FILE);
+    }
+    replace_content(tree, &tree->nodes[place],
+                    sim_tree_other_names(tree, &tree->nodes[place]) > 0 ? request->sole_entry : 0);
+    return place;
+}
+
 static enum dfs_status commit(struct sim_tree *tree, struct sim_tree_names *names,
                               const struct sim_tree_request *request, enum dfs_status told, uint32_t *ret_place)
 {
@@ -646,14 +770,10 @@ static enum dfs_status commit(struct sim_tree *tree, struct sim_tree_names *name
         return DFS_EXISTS;
     if (request->if_number != 0 && (place == SIM_TREE_NONE || is_other_version(&tree->nodes[place], request, told)))
         return DFS_PRECONDITION_FAILED;
-    if (place == SIM_TREE_NONE) {
-        if (spot.folder == SIM_TREE_NONE)
-            spot = spot_make(tree, names, request->path);
-        place = node_add(tree, names, spot.folder, spot.name, DFS_KIND_FILE);
-    }
-    replace_content(tree, &tree->nodes[place],
-                    sim_tree_other_names(tree, &tree->nodes[place]) > 0 ? request->sole_entry : 0);
+    place = commit_place(tree, names, request, spot, place);
     sim_tree_store(&tree->nodes[place], request);
+    if (request->consumed.count > 0)
+        sim_tree_remove(tree, find_regular(tree, names, request->consumed));
     *ret_place = place;
     return DFS_OK;
 }
@@ -681,6 +801,10 @@ static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *name
     if (!sim_tree_resolve(tree, request, told, &resolved))
         return sim_tree_may_be_removed(request) ? told : DFS_NOT_FOUND;
     request = &resolved.request;
+    const enum dfs_status status = requirements_status(tree, names, request);
+
+    if (status != DFS_OK)
+        return status;
     switch (request->verb) {
     case SIM_TREE_CREATE:
         return create(tree, names, request, ret_place);
@@ -692,7 +816,8 @@ static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *name
     case SIM_TREE_SNAPSHOT:
         return snapshot(tree, names, request);
     case SIM_TREE_MAKE:
-        return make(tree, names, request, ret_place);
+        return request->is_object ? make_object(tree, names, request, ret_place)
+                                  : make(tree, names, request, ret_place);
     case SIM_TREE_LINK:
         return link_file(tree, names, request, ret_place);
     case SIM_TREE_EXCHANGE:
@@ -704,7 +829,7 @@ static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *name
         return rename_any(tree, names, request, told, ret_place);
     case SIM_TREE_UNLINK:
     case SIM_TREE_REMOVE:
-        return unlink_any(tree, names, request, told);
+        return request->is_object ? unlink_object(tree, names, request, told) : unlink_any(tree, names, request, told);
     case SIM_TREE_MOVE:
         return move_file(tree, names, request, ret_place);
     case SIM_TREE_RESTORE:
@@ -717,6 +842,7 @@ static enum dfs_status change(struct sim_tree *tree, struct sim_tree_names *name
     case SIM_TREE_FIND:
     case SIM_TREE_READ_FOLDER:
     case SIM_TREE_LIST:
+    case SIM_TREE_LIST_OBJECTS:
         break;
     }
     dfs_unreachable("unexpected directory tree operation");

@@ -42,6 +42,7 @@ struct sim_tree_node {
      * again. */
     bool is_gone;
     uint64_t entry;
+    uint64_t replaced_entry; /* of the inode that an object has replaced; `entry` must differ from it */
     uint64_t version;
     struct dfs_id file;
     uint64_t holders; /* a bit for each session that holds its reservation; 0: it is not reserved */
@@ -90,7 +91,8 @@ enum sim_tree_verb {
     SIM_TREE_XATTRS,
     SIM_TREE_FIND, /* a file, to read it */
     SIM_TREE_READ_FOLDER,
-    SIM_TREE_LIST
+    SIM_TREE_LIST,
+    SIM_TREE_LIST_OBJECTS
 };
 
 static inline bool sim_tree_changes(enum sim_tree_verb verb)
@@ -102,7 +104,7 @@ struct sim_tree_request {
     enum sim_tree_verb verb;
     struct dfs_id operation; /* of COMMIT: the file */
     struct dfs_text path;
-    struct dfs_text to_path; /* RENAME, MOVE. READ_FOLDER, LIST: begin behind this name */
+    struct dfs_text to_path; /* RENAME, MOVE. Listings: begin behind this name */
     enum dfs_kind kind;
     enum dfs_xattr_action action;
     bool in_folder;
@@ -121,6 +123,13 @@ struct sim_tree_request {
     /* RESTORE, COMMIT: the name has got this inode, which has no other name; 0: the inode at the name gets the version.
      * The tree has no trash and knows no protocols, so it must be told. */
     uint64_t sole_entry;
+
+    /* The fields of the S3 gateway, as in core/wire/schema.h. */
+    bool is_object;
+    bool recursive;
+    bool skips_below;
+    struct dfs_text required;
+    struct dfs_text consumed;
 };
 
 /* What an answer says. Texts are valid during the call only. */
@@ -131,9 +140,12 @@ struct sim_tree_answer {
     const struct dfs_w_item *item; /* NULL: none */
     const struct dfs_w_item *items;
     const struct dfs_w_entry *entries;
-    uint32_t count; /* of items or entries */
+    const struct dfs_w_object *objects;
+    uint32_t count; /* of items, entries or objects */
     bool more;
-    bool is_removed; /* the item has no name any more */
+    struct dfs_text next; /* OBJECTS_PAGE */
+    bool is_explicit;     /* LOOKED */
+    bool is_removed;      /* the item has no name any more */
     bool is_reserved;
     const struct dfs_w_state *state; /* of the item; NULL: none */
     bool is_old;                     /* in a protocol without hard links and special files */

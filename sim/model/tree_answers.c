@@ -72,7 +72,8 @@ static const char *item_misfit(struct comparison with, struct sim_tree_node *nod
 
     if (item->kind != (uint8_t)kind || !name_fits(with, node, item->name))
         return "name or type";
-    if (!has_derived_entry && !number_fits(&node->entry, item->entry))
+    if (!has_derived_entry && ((node->entry == 0 && item->entry == node->replaced_entry && item->entry != 0) ||
+                               !number_fits(&node->entry, item->entry)))
         return "inode number";
     if (!attributes_fit(node, &item->attributes))
         return "attributes";
@@ -193,6 +194,76 @@ static bool page_fits(struct sim_tree *tree, const struct sim_tree_request *requ
     return fits;
 }
 
+static bool begins_with(const struct shown *shown, struct dfs_text text)
+{
+    return shown->bytes >= text.count && (text.count == 0 || memcmp(shown->text, text.at, text.count) == 0);
+}
+
+/* Whether LIST_OBJECTS shows this node, whose path is in `shown`. */
+static bool is_listed_object(const struct sim_tree_request *request, const struct sim_tree_node *node,
+                             const struct shown *shown)
+{
+    const struct dfs_text after = request->to_path;
+    const uint32_t skipped = request->path.count;
+
+    if (!begins_with(shown, request->path) || compare_texts(shown->text, shown->bytes, after.at, after.count) <= 0 ||
+        (request->skips_below && after.count > 0 && begins_with(shown, after)))
+        return false;
+    if (!request->recursive && shown->bytes > skipped &&
+        memchr(shown->text + skipped, '/', shown->bytes - skipped - 1) != NULL)
+        return false;
+    if (node->kind == DFS_KIND_FOLDER)
+        return node->made || (!request->recursive && shown->bytes > skipped);
+    return node->kind == DFS_KIND_FILE && node->holders == 0;
+}
+
+/* The objects that the page must have, in order: with `more`, those up to `next`. */
+static struct shown *objects_of_page(struct comparison with, uint32_t *ret_count)
+{
+    const struct dfs_text next = with.answer->next;
+    struct shown *all = dfs_alloc_zero_array(with.tree->count, sizeof *all);
+    uint32_t count = 0;
+
+    for (uint32_t i = 1; i < with.tree->count; i++) {
+        const struct sim_tree_node *node = &with.tree->nodes[i];
+        struct shown *shown = &all[count];
+
+        if (!sim_tree_is_there(node))
+            continue;
+        shown->place = i;
+        shown->bytes = (uint32_t)sim_tree_path(with.tree, i, shown->text);
+        if (node->kind == DFS_KIND_FOLDER)
+            shown->text[shown->bytes++] = '/';
+        count += is_listed_object(with.request, node, shown) &&
+                 (!with.answer->more || compare_texts(shown->text, shown->bytes, next.at, next.count) <= 0);
+    }
+    qsort(all, count, sizeof *all, by_text);
+    *ret_count = count;
+    return all;
+}
+
+static bool objects_fit(struct comparison with, struct dfs_why *ret_why)
+{
+    uint32_t count;
+    struct shown *all = objects_of_page(with, &count);
+    bool fits = true;
+
+    for (uint32_t i = 0; fits && i < count && i < with.answer->count; i++) {
+        struct sim_tree_node *node = &with.tree->nodes[all[i].place];
+        struct dfs_w_item item = with.answer->objects[i].item;
+
+        dfs_why_set(ret_why, "expected \"%.*s\", found \"%.*s\"", (int)all[i].bytes, all[i].text, (int)item.name.count,
+                    item.name.at);
+        fits = compare_texts(all[i].text, all[i].bytes, item.name.at, item.name.count) == 0;
+        item.name = dfs_text_of(node->name);
+        fits = fits && item_fits(with, node, &item, ret_why);
+    }
+    dfs_free(all);
+    if (fits && count != with.answer->count)
+        dfs_why_set(ret_why, "expected %u objects, found %u", count, with.answer->count);
+    return fits && count == with.answer->count;
+}
+
 static bool state_fits(const struct sim_tree *tree, const struct sim_tree_node *node,
                        const struct sim_tree_answer *answer, struct dfs_why *ret_why)
 {
@@ -219,9 +290,11 @@ static bool state_fits(const struct sim_tree *tree, const struct sim_tree_node *
 static bool one_fits(struct sim_tree *tree, struct sim_tree_names *names, const struct sim_tree_request *request,
                      const struct sim_tree_answer *answer, struct dfs_why *ret_why)
 {
-    const uint32_t place =
+    uint32_t place =
         sim_tree_find_for(tree, names, request, request->verb != SIM_TREE_FIND ? request->kind : DFS_KIND_FILE);
 
+    if (request->is_object && place != SIM_TREE_NONE && tree->nodes[place].kind >= DFS_KIND_LINK)
+        place = SIM_TREE_NONE;
     dfs_why_set(ret_why, place == SIM_TREE_NONE
                              ? "the path does not exist"
                              : "the path exists, but the response does not report its current version");
@@ -229,6 +302,10 @@ static bool one_fits(struct sim_tree *tree, struct sim_tree_names *names, const 
         return answer->status != DFS_OK && place == SIM_TREE_NONE;
     struct sim_tree_node *node = &tree->nodes[place];
 
+    if (request->is_object && answer->is_explicit != node->made) {
+        dfs_why_set(ret_why, "the directory is %s", node->made ? "explicit" : "implied");
+        return false;
+    }
     if (answer->item != NULL && answer->item->kind != DFS_KIND_ANY)
         return item_fits((struct comparison){tree, request, answer}, node, answer->item, ret_why) &&
                state_fits(tree, node, answer, ret_why);
@@ -294,6 +371,8 @@ bool sim_tree_fits(struct sim_tree *tree, struct sim_tree_names *names, const st
         return one_fits(tree, names, request, answer, ret_why);
     case SIM_TREE_READ_FOLDER:
         return folder_fits(tree, names, request, answer, ret_why);
+    case SIM_TREE_LIST_OBJECTS:
+        return answer->status != DFS_OK || objects_fit((struct comparison){tree, request, answer}, ret_why);
     default:
         return answer->status != DFS_OK || page_fits(tree, request, SIM_TREE_NONE, answer, ret_why);
     }

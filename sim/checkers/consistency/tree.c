@@ -12,6 +12,7 @@
 #include "core/base/mem.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/namespace.h"
+#include "core/meta/state/sessions.h"
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/consistency/tree_watch.h"
 #include "sim/model/trees.h"
@@ -62,8 +63,10 @@ struct upload {
     bool fills_reservation;
     uint64_t if_version;
     bool is_composed;
-    uint32_t path_bytes;
-    char path[];
+    bool is_object;
+    struct dfs_text path; /* the texts point behind the struct */
+    struct dfs_text required;
+    struct dfs_text consumed;
 };
 
 /* The metadata server may commit it within another session's request, and no reply says so. */
@@ -87,6 +90,7 @@ struct state {
     struct sim_watch watch;
     struct truncation *truncations;
     size_t truncations_count;
+    uint64_t leased;     /* an implied directory whose write lease was requested in this step; 0: none */
     bool may_leave;      /* an ABANDON or RENEW has arrived in this step */
     dfs_time_ns left_at; /* when metadata began to run on an older copy of its directory */
 };
@@ -162,19 +166,33 @@ static bool owes_much(const struct sim_run *run, const struct state *state, uint
     return open >= run->cluster->meta.config.meta.bounds.answers_per_peer / 2;
 }
 
+static size_t text_bytes(const struct sim_tree_request *asks)
+{
+    return (size_t)asks->path.count + asks->to_path.count + asks->required.count + asks->consumed.count + 4;
+}
+
+/* Copies the text to *room, which is zeroed, and advances past its terminator. */
+static struct dfs_text text_keep(char **room, struct dfs_text text)
+{
+    const struct dfs_text kept = {*room, text.count};
+
+    if (text.count > 0)
+        memcpy(*room, text.at, text.count);
+    *room += text.count + 1;
+    return kept;
+}
+
 static struct asked *asked_new(const struct sim_run *run, const struct sim_tree_request *asks)
 {
-    struct asked *asked = dfs_alloc_zero(sizeof *asked + asks->path.count + asks->to_path.count + 2);
+    struct asked *asked = dfs_alloc_zero(sizeof *asked + text_bytes(asks));
     char *texts = (char *)(asked + 1);
 
     asked->at = sim_world_now(run->world);
     asked->asks = *asks;
-    if (asks->path.count > 0)
-        memcpy(texts, asks->path.at, asks->path.count);
-    if (asks->to_path.count > 0)
-        memcpy(texts + asks->path.count + 1, asks->to_path.at, asks->to_path.count);
-    asked->asks.path.at = texts;
-    asked->asks.to_path.at = texts + asks->path.count + 1;
+    asked->asks.path = text_keep(&texts, asks->path);
+    asked->asks.to_path = text_keep(&texts, asks->to_path);
+    asked->asks.required = text_keep(&texts, asks->required);
+    asked->asks.consumed = text_keep(&texts, asks->consumed);
     return asked;
 }
 
@@ -205,7 +223,8 @@ static void upload_add(struct state *state, const struct asked *asked, const str
 {
     if (dfs_map_find(&state->uploads_by_file, file) != NULL)
         return;
-    struct upload *upload = dfs_alloc_zero(sizeof *upload + asked->asks.path.count + 1);
+    struct upload *upload = dfs_alloc_zero(sizeof *upload + text_bytes(&asked->asks));
+    char *texts = (char *)(upload + 1);
 
     upload->file = *file;
     upload->entry = asked->asks.at;
@@ -214,8 +233,10 @@ static void upload_add(struct state *state, const struct asked *asked, const str
     upload->fills_reservation = asked->asks.fills_reservation;
     upload->if_version = asked->asks.if_number;
     upload->is_composed = asked->is_composed;
-    upload->path_bytes = asked->asks.path.count;
-    memcpy(upload->path, asked->asks.path.at, asked->asks.path.count);
+    upload->is_object = asked->asks.is_object;
+    upload->path = text_keep(&texts, asked->asks.path);
+    upload->required = text_keep(&texts, asked->asks.required);
+    upload->consumed = text_keep(&texts, asked->asks.consumed);
     dfs_map_insert(&state->uploads_by_file, upload);
     dfs_list_push(&state->uploads, &upload->link);
 }
@@ -254,7 +275,10 @@ static void commit_asked(struct sim_run *run, struct state *state, const struct 
             asked_add(run, state, seen, &asks, m->edit.kind != DFS_EDIT_REPLACE || upload->is_composed);
         return;
     }
-    asks.path = (struct dfs_text){.at = upload->path, .count = upload->path_bytes};
+    asks.path = upload->path;
+    asks.is_object = upload->is_object;
+    asks.required = upload->required;
+    asks.consumed = upload->consumed;
     asks.if_absent = upload->if_absent;
     asks.separates_links = upload->separates_links;
     asks.fills_reservation = upload->fills_reservation;
@@ -273,7 +297,7 @@ static const struct sim_tree_request *request_now(struct state *state, struct as
     return &asked->asks;
 }
 
-/* Hard links, special files and extended attributes. */
+/* Hard links, special files, extended attributes and listings of objects. */
 static bool posix_request_of(struct sim_watch *watch, uint32_t number, const void *body, struct sim_tree_request *ret)
 {
     switch (number) {
@@ -328,6 +352,16 @@ static bool posix_request_of(struct sim_watch *watch, uint32_t number, const voi
                                          .to_path = m->xattr};
         return true;
     }
+    case DFS_MSG_LIST_OBJECTS: {
+        const struct dfs_m_list_objects *m = body;
+
+        *ret = (struct sim_tree_request){.verb = SIM_TREE_LIST_OBJECTS,
+                                         .path = m->prefix,
+                                         .to_path = m->after,
+                                         .recursive = m->recursive != 0,
+                                         .skips_below = m->skips_below != 0};
+        return true;
+    }
     case DFS_MSG_XATTRS: {
         const struct dfs_m_xattrs *m = body;
 
@@ -359,6 +393,9 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .if_absent = m->precondition == DFS_IF_ABSENT,
                                          .separates_links = m->separates_links != 0,
                                          .fills_reservation = m->fills_reservation != 0,
+                                         .is_object = m->is_object != 0,
+                                         .required = m->required,
+                                         .consumed = m->consumed,
                                          .if_number = m->precondition == DFS_IF_VERSION ? m->if_version : 0};
         if (m->at != 0)
             *ret = (struct sim_tree_request){.verb = SIM_TREE_OPEN, .operation = m->operation, .at = m->at};
@@ -387,6 +424,8 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .path = m->path,
                                          .kind = (enum dfs_kind)m->kind,
                                          .in_folder = m->in_folder != 0,
+                                         .is_object = m->is_object != 0,
+                                         .required = m->required,
                                          .attributes = m->attributes};
         return true;
     }
@@ -429,6 +468,7 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .path = m->path,
                                          .kind = (enum dfs_kind)m->kind,
                                          .in_folder = m->in_folder != 0,
+                                         .is_object = m->is_object != 0,
                                          .if_number = m->if_version};
         return true;
     }
@@ -465,6 +505,7 @@ static bool request_of(struct sim_watch *watch, uint32_t number, const void *bod
                                          .holder = sim_watch_holder(watch, m->session, false),
                                          .at = m->at,
                                          .path = m->path,
+                                         .is_object = m->is_object != 0,
                                          .kind = (enum dfs_kind)m->kind};
         return true;
     }
@@ -575,6 +616,28 @@ static void on_left(void *arg, const struct sim_tree_request *leave)
     dfs_list_insert(before, &asked->link);
 }
 
+static void on_write_lease(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_write_lease *m = sim_seen_body(run, seen);
+    const struct dfs_meta *meta = sim_host_machine(seen->message->to);
+    const struct meta_folder *folder = m != NULL && meta != NULL && dfs_meta_is_ready(meta)
+                                           ? meta_folders_find_entry(&meta->ns->folders, m->entry)
+                                           : NULL;
+
+    (void)when;
+    if (folder != NULL && !folder->made && seen->message->to == sim_cluster_meta_host(run->cluster))
+        ((struct state *)arg)->leased = m->entry;
+}
+
+/* A write lease makes its directory explicit, as setting no attributes would. */
+static void find_write_lease(struct sim_run *run, struct state *state, const struct dfs_meta *meta)
+{
+    if (state->leased != 0 && meta_holds_of_entry(meta->sessions, state->leased, 0) != NULL)
+        on_left(&(struct leaving){run, state},
+                &(struct sim_tree_request){.verb = SIM_TREE_SET, .at = state->leased, .kind = DFS_KIND_FOLDER});
+    state->leased = 0;
+}
+
 static void on_truncating(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
     const struct dfs_m_truncating *m = sim_seen_body(run, seen);
@@ -665,6 +728,7 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     parked_move_last(state);
     sim_watch_step(&state->watch, meta, state->may_leave, on_left, &(struct leaving){run, state});
     state->may_leave = false;
+    find_write_lease(run, state, meta);
     find_truncations(run, state, meta);
     dfs_list_each(at, &state->asked)
     {
@@ -724,7 +788,14 @@ static bool answer_of(const struct sim_seen *seen, const void *body, struct sim_
         return true;
     case DFS_MSG_LOOKED:
         ret->item = &((const struct dfs_m_looked *)body)->item;
+        ret->is_explicit = ((const struct dfs_m_looked *)body)->is_explicit != 0;
         state_take(&((const struct dfs_m_looked *)body)->state, ret);
+        return true;
+    case DFS_MSG_OBJECTS_PAGE:
+        ret->objects = ((const struct dfs_m_objects_page *)body)->objects;
+        ret->count = ((const struct dfs_m_objects_page *)body)->objects_count;
+        ret->more = ((const struct dfs_m_objects_page *)body)->more != 0;
+        ret->next = ((const struct dfs_m_objects_page *)body)->next;
         return true;
     case DFS_MSG_FOLDER_PAGE:
         ret->items = ((const struct dfs_m_folder_page *)body)->items;
@@ -863,6 +934,7 @@ static const char *const verbs[] = {
     [SIM_TREE_FIND] = "find",
     [SIM_TREE_READ_FOLDER] = "read directory",
     [SIM_TREE_LIST] = "list",
+    [SIM_TREE_LIST_OBJECTS] = "list objects",
     [SIM_TREE_CREATE] = "reserve",
     [SIM_TREE_EDIT] = "edit",
     [SIM_TREE_LINK] = "link",
@@ -1104,6 +1176,8 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_LOOK, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_READ_FOLDER, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_LIST, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_LIST_OBJECTS, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_WRITE_LEASE, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_write_lease},
     {.number = DFS_MSG_GET_OPEN, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_STAT, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_LINK, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_request},
@@ -1122,6 +1196,7 @@ static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_LOOKED, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_FOLDER_PAGE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_LIST_PAGE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
+    {.number = DFS_MSG_OBJECTS_PAGE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_GET_PLAN, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_STAT_DONE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
 };
