@@ -158,7 +158,10 @@ static void check_redundancy(struct sim_console *console, const struct census *c
     SIM_EQUAL(console, health->repair_running, 0);
     SIM_WITHIN(console, health->under, under + has_lost, has_lost ? UINT64_MAX : under);
     SIM_TRUE(console, has_lost || census->live.lost == 0);
-    SIM_EQUAL(console, sim_text_is(health->health, "well"), under == 0 && !has_lost);
+    /* Without any block, nothing is under-replicated even if too few servers are left. */
+    const bool lacks_servers = census->blocks == NULL && count_of(census->up) < census->replication;
+
+    SIM_EQUAL(console, sim_text_is(health->health, "well"), under == 0 && !has_lost && !lacks_servers);
     if (has_lost || single > 0 || census->blocks == NULL)
         return;
     SIM_EQUAL(console, health->host_losses, losses_survived(census, false));

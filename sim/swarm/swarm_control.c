@@ -168,7 +168,8 @@ void sim_swarm_control(const struct swarm *swarm)
     }
     if (hits(&dice, HOSTS_PERCENT) && swarm->scenario->cluster.auth == 1)
         sim_host_refs_add(&add(&dice, SIM_FAULT_CONTROL_HOSTS)->hosts, SIM_HOST_ALL_META, 0);
-    if (hits(&dice, SLOW_INVENTORY_PERCENT))
+    /* Repair waits for the inventories, and servers fail permanently only after it has had its usual time. */
+    if (hits(&dice, SLOW_INVENTORY_PERCENT) && (swarm->gone == 0 || swarm->beyond))
         slow_inventories(&dice);
     if (hits(&dice, REPLICATION_PERCENT) && swarm->scenario->cluster.data > swarm->scenario->cluster.replication)
         change_replication(&dice);

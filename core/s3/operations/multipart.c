@@ -75,6 +75,8 @@ static void create(struct s3_exchange *exchange)
            &(struct dfs_client_put){.path = upload->file,
                                     .rereadable = true,
                                     .is_object = true,
+                                    .sets = DFS_SETS_MODE,
+                                    .attributes = {.mode = S3_UPLOAD_MODE},
                                     .properties = properties,
                                     .properties_count = s3_object_write(object, properties)},
            on_created);

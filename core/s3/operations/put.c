@@ -83,13 +83,14 @@ static void on_progress(struct s3_exchange *exchange)
 
 static void on_verified(struct s3_exchange *exchange)
 {
+    const struct write *write = (const struct write *)exchange->work;
     const struct s3_payload *payload = &exchange->body.payload;
     struct dfs_w_property properties[S3_PROPERTY_COUNT];
     struct s3_object *object = &exchange->target.object;
 
     s3_object_set_etag(object, payload->md5, 0);
     s3_object_set_checksum(object, &payload->checksum);
-    if (!((const struct write *)exchange->work)->is_streaming) {
+    if (!write->is_streaming) {
         start_put(exchange);
         return;
     }
@@ -97,6 +98,8 @@ static void on_verified(struct s3_exchange *exchange)
                    &(struct dfs_client_put_grew){.command = exchange->call.id,
                                                  .bytes = payload->length,
                                                  .is_whole = true,
+                                                 .sets = write->part > 0 ? DFS_SETS_MODE : 0,
+                                                 .attributes = {.mode = S3_UPLOAD_MODE},
                                                  .properties = properties,
                                                  .properties_count = s3_object_write(object, properties)});
 }

@@ -93,6 +93,8 @@ struct dfs_client_put s3_upload_part_put(const struct s3_exchange *exchange, con
                                    .rereadable = true,
                                    .is_object = true,
                                    .discards = true,
+                                   .sets = DFS_SETS_MODE,
+                                   .attributes = {.mode = S3_UPLOAD_MODE},
                                    .required = upload->file,
                                    .properties = properties,
                                    .properties_count = s3_object_write(&exchange->target.object, properties)};

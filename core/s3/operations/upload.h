@@ -17,6 +17,7 @@
 #define S3_UPLOAD_PARTS "parts/"
 #define S3_UPLOAD_ID_DIGITS 32 /* the time in ms, and random bits */
 #define S3_UPLOAD_PATH_BYTES 384
+#define S3_UPLOAD_MODE 0600 /* the users of a mount must not read what is meant for a private directory */
 #define S3_PART_BYTES_MAX (UINT64_C(5) << 30)
 
 struct s3_upload {
