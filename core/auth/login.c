@@ -257,9 +257,8 @@ static const struct dfs_account *token_account(struct dfs_auth_registry *registr
         return NULL;
     }
     if (dfs_jwt_has_actor(token.at, token.count)) { /* it must not lead to the account's whole scope */
-        registry->counters->refreshes_refused++;
-        refuse(link, request, DFS_DENIED, 0,
-               "the token of an S3 access key cannot be renewed or exchanged; request the access key again");
+        refuse_refresh(registry, link, request, DFS_DENIED,
+                       "the token of an S3 access key cannot be renewed or exchanged; request the access key again");
         return NULL;
     }
     const struct dfs_account *account = dfs_accounts_find(&registry->accounts, claims.subject, strlen(claims.subject));
