@@ -37,6 +37,7 @@ static void on_answer(void *ctx, uint64_t id, const void *answer)
                                 .status = result->status,
                                 .number = result->number,
                                 .bytes = result->bytes,
+                                .may_be_committed = result->may_be_committed,
                                 .retry_after_ns = result->retry_after_ns};
     snprintf(kept->words, sizeof kept->words, "%s", result->words);
     if (result->number == DFS_MSG_PUT_DONE) {

@@ -95,6 +95,7 @@ struct rig_result {
     uint64_t bytes;
     uint64_t version;
     uint8_t replicas_durable;
+    bool may_be_committed;
     dfs_duration_ns retry_after_ns;
 };
 

@@ -278,6 +278,57 @@ static void an_edit_does_not_bring_a_removed_file_back(void **state)
     assert_false(fits_file(&edit, "a", (struct sim_tree_answer){.is_removed = false}));
 }
 
+static void an_object_is_a_new_inode(void **state)
+{
+    struct dfs_w_item item = {.name = dfs_text_of("k"), .kind = DFS_KIND_FILE, .entry = 7};
+    const struct sim_tree_answer answer = {.status = DFS_OK, .item = &item};
+    struct dfs_why why;
+
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        struct sim_tree_request put = ask(SIM_TREE_COMMIT, "k", "");
+
+        put.is_object = true;
+        item.entry += i == 1;
+        assert_int_equal(sim_trees_answered(&fixture.trees, &put, &answer, false, &why), i < 2);
+    }
+}
+
+static void a_commit_needs_what_it_requires_and_consumes(void **state)
+{
+    struct sim_tree_request put = ask(SIM_TREE_COMMIT, "b/k", "");
+
+    (void)state;
+    store("uploads/u");
+    put.required = dfs_text_of("b/");
+    assert_true(fits(&put, DFS_NOT_FOUND));
+    put = ask(SIM_TREE_COMMIT, "b/k", "");
+    put.consumed = dfs_text_of("uploads/u");
+    assert_true(fits(&put, DFS_OK));
+    assert_false(has("uploads", DFS_KIND_FOLDER));
+    put.operation.bytes[2]++;
+    assert_false(fits(&put, DFS_OK));
+}
+
+static void a_page_of_objects_has_everything_up_to_its_cursor(void **state)
+{
+    struct sim_tree_request make = ask(SIM_TREE_MAKE, "b/a", "");
+    struct sim_tree_request list = ask(SIM_TREE_LIST_OBJECTS, "b/", "");
+    const struct dfs_w_object objects[] = {{.item = {.name = dfs_text_of("b/a+"), .kind = DFS_KIND_FILE}},
+                                           {.item = {.name = dfs_text_of("b/a/"), .kind = DFS_KIND_FOLDER}}};
+    struct sim_tree_answer answer = {.objects = objects, .count = 2, .more = true, .next = dfs_text_of("b/a/")};
+    struct dfs_why why;
+
+    (void)state;
+    store("b/a+");
+    store("b/a/x");
+    make.is_object = list.recursive = true;
+    assert_true(fits(&make, DFS_OK));
+    assert_true(sim_trees_answered(&fixture.trees, &list, &answer, false, &why));
+    answer.next = dfs_text_of("b/a1");
+    assert_false(sim_trees_answered(&fixture.trees, &list, &answer, false, &why));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +345,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_reservation_ends_with_its_last_holder, setup, teardown),
         cmocka_unit_test_setup_teardown(an_edit_follows_its_entry, setup, teardown),
         cmocka_unit_test_setup_teardown(an_edit_does_not_bring_a_removed_file_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_object_is_a_new_inode, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_commit_needs_what_it_requires_and_consumes, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_page_of_objects_has_everything_up_to_its_cursor, setup, teardown),
     };
 
     return cmocka_run_group_tests_name("sim/tree", tests, NULL, NULL);
