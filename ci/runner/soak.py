@@ -107,6 +107,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "upgrade": ("upgrades in every order",
                     real("upgrade", "upgrade.py --order mixed data-first metadata-first auth-first")),
         "mount": ("third-party programs and test suites on a mount", suite.real("mount_soak", prefix="soak/")),
+        "s3-tests": ("the tests of ceph/s3-tests that lie within the gateway's scope", real("s3-tests", "s3_suite.py")),
         "old-kernel": ("tests of the mount on Debian's kernel, under qemu",
                        one("old-kernel", "tests/real/old_kernel.py")),
         "mount-names": ("a mount that caches 10,000 names walks 200,000 files",
