@@ -63,6 +63,7 @@ set_target_properties(reference-facts PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAK
 add_subdirectory(control)
 add_subdirectory(lib)
 add_subdirectory(mount)
+add_subdirectory(s3)
 
 set(packages ${CMAKE_CURRENT_SOURCE_DIR}/packages)
 install(FILES ${packages}/dfs-auth.service ${packages}/dfs-meta.service ${packages}/dfs-data@.service

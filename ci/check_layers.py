@@ -29,7 +29,7 @@ SIM = ("posix", "scenario", "model", "world", "replicas", "nemesis", "workload",
        "run", "report", "swarm", "job",
        "search", "risk", "drill", "real", "bench", "commands")  # directories of sim: each uses those before it
 APPS = {"common": (), "lib": ("common",), "mount": ("common", "lib"), "cli": ("common", "lib"), "control": ("common",),
-        "reference": ("common", "lib")}  # directories of apps, and those that each uses
+        "reference": ("common", "lib"), "s3": ("common", "lib")}  # directories of apps, and those that each uses
 
 # Layer -> what its files may include, beside their own layer. The longest matching path is the layer of a file.
 ARROWS = {

@@ -70,7 +70,7 @@ static const struct cli_command commands[] = {
     {"control", "token|join|list|remove|recover [HOST...]", "Manage control hosts, for high availability.",
      cli_control},
     {"ca", "list|renew|issue|revoke|show [NAME]", "Manage server certificates.", cli_ca},
-    {"local", "up|down|status [--data N] [--dir DIR]", "Run a complete cluster on this machine.", cli_local},
+    {"local", "up|down|status [--data N] [--s3] [--dir DIR]", "Run a complete cluster on this machine.", cli_local},
 };
 
 #define COMMANDS (sizeof commands / sizeof commands[0])

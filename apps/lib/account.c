@@ -241,7 +241,7 @@ static bool has_late_token(const struct lib_account *account)
     return account->profile.token[0] != '\0' && account->profile.token_expires_s > now_s - (int64_t)DFS_TOKEN_LATE_S;
 }
 
-void lib_account_login(const struct lib_account *account, struct dfs_real *real)
+struct dfs_client_token lib_account_token(const struct lib_account *account)
 {
     const struct dfs_profile *profile = &account->profile;
     const bool has_password = account->password[0] != '\0';
@@ -251,6 +251,13 @@ void lib_account_login(const struct lib_account *account, struct dfs_real *real)
                                            .user = can_login(account) ? profile->user : NULL,
                                            .secret = has_password ? account->password : profile->login,
                                            .is_credential = !has_password};
+
+    return token;
+}
+
+void lib_account_login(const struct lib_account *account, struct dfs_real *real)
+{
+    const struct dfs_client_token token = lib_account_token(account);
 
     dfs_real_command(real, 0, DFS_CLIENT_SET_TOKEN, &token);
 }

@@ -51,7 +51,10 @@ enum dfs_status lib_account_client(const struct lib_account *account, struct dfs
 /* The rest of dfs_connect. */
 enum dfs_status lib_connect(const struct lib_account *account, struct dfs **ret_dfs, struct dfs_fault *ret_fault);
 
-/* Gives the machine of this host the token, and what it logs in with when that ends. */
+/* The token, and the means to log in when it expires. The texts stay the account's. */
+struct dfs_client_token lib_account_token(const struct lib_account *account);
+
+/* Gives that to the client machine of this host. */
 void lib_account_login(const struct lib_account *account, struct dfs_real *real);
 
 #endif

@@ -2,11 +2,13 @@
 #include "apps/cli/cli.h"
 #include "apps/cli/local/local.h"
 #include "apps/cli/local/local_etcd.h"
+#include "apps/cli/local/local_s3.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/password.h"
 #include "core/base/mem.h"
 #include "core/conf/units.h"
 #include "core/conf/words.h"
+#include "core/s3/format/names.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -29,10 +31,20 @@
 
 #define POLL_MS 50
 
-/* --config may be given this often. */
+/* --config and --bucket may be given this often. */
 #define PAIRS_MAX 64
 
-enum { LOCAL_DATA, LOCAL_METADATA, LOCAL_DIR, LOCAL_CONFIG, LOCAL_FAULTS };
+enum {
+    LOCAL_DATA,
+    LOCAL_METADATA,
+    LOCAL_DIR,
+    LOCAL_CONFIG,
+    LOCAL_WITH_S3,
+    LOCAL_LISTEN,
+    LOCAL_BUCKET,
+    LOCAL_FOREGROUND,
+    LOCAL_FAULTS
+};
 
 static const struct dfs_option local_list[] = {
     [LOCAL_DATA] = {"data", 0, "N", "up: number of data servers in a new cluster; default: 4"},
@@ -40,6 +52,14 @@ static const struct dfs_option local_list[] = {
                         "up: number of metadata servers in a new cluster; default: 1; more than one requires etcd"},
     [LOCAL_DIR] = {"dir", 0, "DIR", "the cluster's directory; default: ~/.local/share/dfs/local"},
     [LOCAL_CONFIG] = {"config", 0, "KEY=VALUE", "up: change a setting in every program that uses it; can be repeated"},
+    [LOCAL_WITH_S3] = {"s3", 0, NULL,
+                       "up: add an S3 gateway, and print its access key;\n"
+                       "$DFS_S3_ACCESS_KEY and $DFS_S3_SECRET_KEY replace the random key"},
+    [LOCAL_LISTEN] = {"s3-listen", 0, "ADDRESS",
+                      "up --s3: serve HTTP at this HOST:PORT; default: " LOCAL_S3_LISTEN "; port 0 picks one"},
+    [LOCAL_BUCKET] = {"bucket", 0, "NAME", "up --s3: create this bucket unless it exists; can be repeated"},
+    [LOCAL_FOREGROUND] = {"foreground", 0, NULL,
+                          "up: log to standard error until SIGTERM or Ctrl-C; fail if a server exits"},
     [LOCAL_FAULTS] = {"faults", 0, NULL, "up: let tests inject faults into the servers, and log all events to files"},
     CLI_OPTIONS,
 };
@@ -52,6 +72,12 @@ struct local_options {
     const char *pairs[PAIRS_MAX];
     size_t pairs_count;
     bool faults;
+    bool wants_s3;
+    bool has_s3_listen;
+    struct dfs_addr s3_listen;
+    const char *buckets[PAIRS_MAX];
+    size_t buckets_count;
+    struct local_s3_key key;
 };
 
 static void pause_ms(unsigned ms)
@@ -64,6 +90,58 @@ static void pause_ms(unsigned ms)
 static int fail(enum dfs_status status, const struct dfs_why *why)
 {
     return cli_fail("local", status, why->text);
+}
+
+/* Stopping --------------------------------------------------------------------------------------------------------- */
+
+/* Sends the signal to all daemons of a role and waits. Returns how many still run. */
+static size_t stop_role(const struct local_cluster *cluster, enum dfs_role role, int number, unsigned wait_ms)
+{
+    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), wait_ms * DFS_MILLISECONDS);
+    size_t left = 0;
+
+    for (size_t i = 0; i < cluster->count; i++) {
+        const pid_t pid = cluster->daemons[i].role == role ? local_pid(cluster, &cluster->daemons[i]) : 0;
+
+        if (pid != 0)
+            (void)kill(pid, number);
+    }
+    for (;;) {
+        left = 0;
+        for (size_t i = 0; i < cluster->count; i++)
+            left += cluster->daemons[i].role == role && local_pid(cluster, &cluster->daemons[i]) != 0;
+        if (left == 0 || dfs_real_mono() >= until)
+            return left;
+        pause_ms(POLL_MS);
+    }
+}
+
+/* Returns how many had to be killed. */
+static size_t stop_role_surely(const struct local_cluster *cluster, enum dfs_role role)
+{
+    const size_t left = stop_role(cluster, role, SIGTERM, DOWN_MS);
+
+    return left > 0 ? left - stop_role(cluster, role, SIGKILL, DOWN_MS) : 0;
+}
+
+static size_t stop_all(const struct local_cluster *cluster)
+{
+    /* Data servers report their stop to metadata, and that writes to etcd: so each stops after those that need it. */
+    static const enum dfs_role order[] = {LOCAL_S3, DFS_ROLE_DATA, DFS_ROLE_META, DFS_ROLE_AUTH, LOCAL_ETCD};
+    size_t killed = 0;
+
+    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++)
+        killed += stop_role_surely(cluster, order[i]);
+    for (size_t i = 0; i < cluster->count; i++) {
+        char *pid_file = local_path(cluster, cluster->daemons[i].name, ".pid");
+
+        (void)unlink(pid_file);
+        dfs_free(pid_file);
+    }
+    if (killed > 0)
+        (void)fprintf(stderr, "dfs: local: %zu servers did not stop within %d s and were killed\n", killed,
+                      DOWN_MS / 1000);
+    return killed;
 }
 
 /* up ----------------------------------------------------------------------------------------------------------------- */
@@ -85,11 +163,23 @@ static void print_log_end(const struct local_cluster *cluster, const struct loca
     dfs_free(path);
 }
 
-/* NULL: all are running. */
+static void report_failed_start(const struct local_cluster *cluster, const struct local_daemon *daemon)
+{
+    if (cluster->is_foreground) {
+        (void)fprintf(stderr, "dfs: local: %s failed to start; see its messages above\n", daemon->name);
+        return;
+    }
+    (void)fprintf(stderr, "dfs: local: %s failed to start; last lines of %s/%s.log:\n", daemon->name,
+                  cluster->directory, daemon->name);
+    print_log_end(cluster, daemon);
+}
+
+/* NULL: all are running. The gateway starts last, and does not count before that. */
 static struct local_daemon *first_exited(struct local_cluster *cluster)
 {
     for (size_t i = 0; i < cluster->count; i++)
-        if (local_pid(cluster, &cluster->daemons[i]) == 0)
+        if ((cluster->daemons[i].role != LOCAL_S3 || cluster->daemons[i].child != 0) &&
+            local_pid(cluster, &cluster->daemons[i]) == 0)
             return &cluster->daemons[i];
     return NULL;
 }
@@ -104,9 +194,7 @@ static bool keep_running(struct local_options *local, bool restarted[LOCAL_DAEMO
 
     while ((daemon = first_exited(cluster)) != NULL) {
         if (restarted[daemon - cluster->daemons] || local_start(cluster, daemon, local->faults, &why) != DFS_OK) {
-            (void)fprintf(stderr, "dfs: local: %s failed to start; last lines of %s/%s.log:\n", daemon->name,
-                          cluster->directory, daemon->name);
-            print_log_end(cluster, daemon);
+            report_failed_start(cluster, daemon);
             return false;
         }
         restarted[daemon - cluster->daemons] = true;
@@ -192,6 +280,23 @@ static int fail_inactive(struct cli_session *session, const struct local_cluster
     return cli_fail("local up", DFS_TIMEOUT, words);
 }
 
+/* Without a stored owner, the directories belong to whoever mounts them. */
+static int make_buckets(const struct local_options *local, struct cli_session *session)
+{
+    int rc = 0;
+
+    session->quiet = false;
+    for (size_t i = 0; i <= local->buckets_count && rc == 0; i++) {
+        char *path = i > 0 ? dfs_path_join(LOCAL_S3_ROOT, local->buckets[i - 1]) : NULL;
+        struct cli_job job = {.is_done = false};
+
+        job.id = dfs_start_make_folder(session->dfs, i > 0 ? path : LOCAL_S3_ROOT, true, NULL, cli_job_done, &job);
+        rc = cli_session_end(session, &job, "local up");
+        dfs_free(path);
+    }
+    return rc;
+}
+
 static int wait_active(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
@@ -234,11 +339,13 @@ static int wait_active(struct local_options *local)
         }
         pause_ms(POLL_MS);
     }
+    if (rc == 0 && local->wants_s3)
+        rc = make_buckets(local, &session);
     cli_session_close(&session);
     return rc;
 }
 
-/* Starts those that do not run: etcd, or all others. */
+/* Starts those that do not run: etcd, or the servers. */
 static int start_some(struct local_options *local, bool etcd)
 {
     struct local_cluster *cluster = &local->cluster;
@@ -247,11 +354,45 @@ static int start_some(struct local_options *local, bool etcd)
     for (size_t i = 0; i < cluster->count; i++) {
         enum dfs_status status;
 
-        if ((cluster->daemons[i].role == LOCAL_ETCD) != etcd || local_pid(cluster, &cluster->daemons[i]) != 0)
+        if (cluster->daemons[i].role == LOCAL_S3 || (cluster->daemons[i].role == LOCAL_ETCD) != etcd ||
+            local_pid(cluster, &cluster->daemons[i]) != 0)
             continue;
         status = local_start(cluster, &cluster->daemons[i], local->faults, &why);
         if (status != DFS_OK)
             return fail(status, &why);
+    }
+    return 0;
+}
+
+static int start_gateway(struct local_options *local)
+{
+    struct local_cluster *cluster = &local->cluster;
+    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), UP_MS * DFS_MILLISECONDS);
+    bool restarted[LOCAL_DAEMONS_MAX] = {false};
+    bool has_changed;
+    struct dfs_why why;
+    enum dfs_status status =
+        local_s3_prepare(cluster, local->has_s3_listen ? &local->s3_listen : NULL, &local->key, &has_changed, &why);
+
+    if (status != DFS_OK)
+        return fail(status, &why);
+    struct local_daemon *gateway = local_s3_find(cluster);
+
+    if (has_changed)
+        (void)stop_role_surely(cluster, LOCAL_S3);
+    while (local_pid(cluster, gateway) == 0 || !local_s3_is_ready(gateway)) {
+        if (gateway->child == 0 && local_pid(cluster, gateway) == 0)
+            status = local_start(cluster, gateway, false, &why);
+        if (status != DFS_OK)
+            return fail(status, &why);
+        if (!keep_running(local, restarted))
+            return dfs_status_exit_code(DFS_IO);
+        if (dfs_real_mono() > until) {
+            dfs_why_set(&why, "the S3 gateway is not ready after %d s; see the logs in %.300s", UP_MS / 1000,
+                        cluster->directory);
+            return fail(DFS_TIMEOUT, &why);
+        }
+        pause_ms(POLL_MS);
     }
     return 0;
 }
@@ -285,37 +426,113 @@ static char *shell_word(const char *path)
     return dfs_conf_text_take(&text);
 }
 
-static int print_up(const struct local_options *local)
+static void print_up_json(const struct local_options *local, const char *profile, const char *endpoint)
 {
     const struct local_cluster *cluster = &local->cluster;
-    char shown[2][CLI_SHOWN_BYTES];
-    char *directory;
-    char *profile_file;
+    json_t *s3 = endpoint == NULL ? NULL
+                                  : json_pack("{s:s, s:s, s:s, s:s}", "endpoint", endpoint, "region", LOCAL_S3_REGION,
+                                              "access_key", local->key.id, "secret_key", local->key.secret);
 
-    if (local->cli.json) {
-        char *profile = local_path(cluster, "profile", ".json");
+    cli_print_json(json_pack("{s:s, s:s, s:i, s:o*}", "dir", cluster->directory, "profile", profile, "data",
+                             (int)local_count(cluster, DFS_ROLE_DATA), "s3", s3));
+}
 
-        cli_print_json(json_pack("{s:s, s:s, s:i}", "dir", cluster->directory, "profile", profile, "data",
-                                 (int)local_count(cluster, DFS_ROLE_DATA)));
-        dfs_free(profile);
-        return 0;
-    }
-    char *file = local_path(cluster, "profile", ".json");
+static void print_export(const char *name, const char *value)
+{
+    char shown[CLI_SHOWN_BYTES];
+    char *word = shell_word(value);
 
-    profile_file = shell_word(file);
-    directory = shell_word(cluster->directory);
-    dfs_free(file);
-    (void)printf("%zu data servers are active. Try:\n\n"
-                 "  export DFS_PROFILE=%s\n"
-                 "  dfs put /etc/hostname first\n"
+    (void)printf("  export %s=%s\n", name, cli_shown(word, shown));
+    dfs_free(word);
+}
+
+static void print_up_text(const struct local_options *local, const char *profile, const char *endpoint)
+{
+    const struct local_cluster *cluster = &local->cluster;
+    char *directory = shell_word(cluster->directory);
+    char shown[CLI_SHOWN_BYTES];
+
+    (void)printf("%zu data servers are active. Try:\n\n", local_count(cluster, DFS_ROLE_DATA));
+    print_export("DFS_PROFILE", profile);
+    (void)printf("  dfs put /etc/hostname first\n"
                  "  dfs ls -l\n"
-                 "  dfs node list\n\n"
-                 "To stop the cluster: dfs local down --dir %s\n",
-                 local_count(cluster, DFS_ROLE_DATA), cli_shown(profile_file, shown[0]),
-                 cli_shown(directory, shown[1]));
-    dfs_free(profile_file);
+                 "  dfs node list\n\n");
+    if (endpoint != NULL) {
+        (void)printf("The S3 gateway serves the directories in /" LOCAL_S3_ROOT " as buckets. For S3 clients:\n\n");
+        print_export("AWS_ENDPOINT_URL", endpoint);
+        print_export("AWS_ACCESS_KEY_ID", local->key.id);
+        print_export("AWS_SECRET_ACCESS_KEY", local->key.secret);
+        print_export("AWS_REGION", LOCAL_S3_REGION);
+        print_export("AWS_DEFAULT_REGION", LOCAL_S3_REGION);
+        (void)printf("\n");
+    }
+    if (cluster->is_foreground)
+        (void)printf("To stop the cluster, press Ctrl-C or send SIGTERM.\n");
+    else
+        (void)printf("To stop the cluster: dfs local down --dir %s\n", cli_shown(directory, shown));
     dfs_free(directory);
-    return 0;
+}
+
+static void print_up(struct local_options *local)
+{
+    const struct local_daemon *gateway = local_s3_find(&local->cluster);
+    char *profile = local_path(&local->cluster, "profile", ".json");
+    char *endpoint = gateway != NULL ? local_s3_endpoint(gateway) : NULL;
+
+    if (local->cli.json)
+        print_up_json(local, profile, endpoint);
+    else
+        print_up_text(local, profile, endpoint);
+    dfs_free(endpoint);
+    dfs_free(profile);
+}
+
+static int start_all(struct local_options *local)
+{
+    struct local_cluster *cluster = &local->cluster;
+    int rc = start_some(local, true);
+
+    if (rc == 0)
+        rc = start_some(local, false);
+    if (rc == 0)
+        rc = wait_active(local);
+    if (rc == 0)
+        local_mark_complete(cluster);
+    if (rc == 0 && (local->wants_s3 || local_s3_find(cluster) != NULL))
+        rc = start_gateway(local);
+    local_release_ports(cluster);
+    if (rc == 0)
+        print_up(local);
+    return rc;
+}
+
+/* The signals are blocked from the start, so that none is lost, even in the first process of a container. */
+static int run_in_foreground(struct local_options *local)
+{
+    struct local_cluster *cluster = &local->cluster;
+    sigset_t awaited;
+    int number = SIGCHLD;
+
+    (void)sigemptyset(&awaited);
+    (void)sigaddset(&awaited, SIGTERM);
+    (void)sigaddset(&awaited, SIGINT);
+    (void)sigaddset(&awaited, SIGCHLD);
+    (void)sigprocmask(SIG_BLOCK, &awaited, NULL);
+    int rc = start_all(local);
+
+    (void)fflush(stdout);
+    while (rc == 0 && number == SIGCHLD) {
+        const struct local_daemon *exited = first_exited(cluster);
+
+        if (exited != NULL) {
+            (void)fprintf(stderr, "dfs: local: %s has exited; stopping the cluster\n", exited->name);
+            rc = dfs_status_exit_code(DFS_IO);
+        } else {
+            (void)sigwait(&awaited, &number);
+        }
+    }
+    (void)stop_all(cluster);
+    return rc;
 }
 
 /* Several metadata servers need etcd. Says so before anything is made. */
@@ -351,6 +568,9 @@ static int up(struct local_options *local)
     char replication[32];
     int rc;
 
+    if ((local->wants_s3 || (status == DFS_OK && local_s3_find(cluster) != NULL)) &&
+        local_s3_key_from_environment(&local->key, &why) != DFS_OK)
+        return cli_bad_usage(&local->cli, "%s", why.text);
     if (is_new) {
         rc = check_etcd(local);
         if (rc != 0)
@@ -368,6 +588,9 @@ static int up(struct local_options *local)
         return cli_bad_usage(&local->cli,
                              "the cluster in %s is running; stop it with dfs local down before changing its settings",
                              cluster->directory);
+    if (cluster->is_foreground && any_runs(cluster))
+        return cli_bad_usage(&local->cli, "--foreground: the cluster in %s is running; stop it with dfs local down",
+                             cluster->directory);
     if (is_new && local_count(cluster, DFS_ROLE_DATA) < REPLICATION_DEFAULT) {
         /* With fewer servers than copies, nothing could be stored. A --config below may still set another number. */
         (void)snprintf(replication, sizeof replication, "replication=%zu", local_count(cluster, DFS_ROLE_DATA));
@@ -382,39 +605,10 @@ static int up(struct local_options *local)
         if (status != DFS_OK)
             return fail(status, &why);
     }
-    rc = start_some(local, true);
-    if (rc == 0)
-        rc = start_some(local, false);
-    if (rc == 0)
-        rc = wait_active(local);
-    if (rc == 0)
-        local_mark_complete(cluster);
-    return rc == 0 ? print_up(local) : rc;
+    return cluster->is_foreground ? run_in_foreground(local) : start_all(local);
 }
 
 /* down --------------------------------------------------------------------------------------------------------------- */
-
-/* Sends the signal to all daemons of a role and waits. Returns how many still run. */
-static size_t stop_role(const struct local_cluster *cluster, enum dfs_role role, int number, unsigned wait_ms)
-{
-    const dfs_time_ns until = dfs_time_add(dfs_real_mono(), wait_ms * DFS_MILLISECONDS);
-    size_t left = 0;
-
-    for (size_t i = 0; i < cluster->count; i++) {
-        const pid_t pid = cluster->daemons[i].role == role ? local_pid(cluster, &cluster->daemons[i]) : 0;
-
-        if (pid != 0)
-            (void)kill(pid, number);
-    }
-    for (;;) {
-        left = 0;
-        for (size_t i = 0; i < cluster->count; i++)
-            left += cluster->daemons[i].role == role && local_pid(cluster, &cluster->daemons[i]) != 0;
-        if (left == 0 || dfs_real_mono() >= until)
-            return left;
-        pause_ms(POLL_MS);
-    }
-}
 
 static int load(struct local_cluster *cluster)
 {
@@ -430,28 +624,12 @@ static int load(struct local_cluster *cluster)
 static int down(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
-    /* Data servers report their stop to metadata, and that writes to etcd: so each stops after those that need it. */
-    static const enum dfs_role order[] = {DFS_ROLE_DATA, DFS_ROLE_META, DFS_ROLE_AUTH, LOCAL_ETCD};
-    size_t killed = 0;
-    int rc = load(cluster);
+    const int rc = load(cluster);
 
     if (rc != 0)
         return rc;
-    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
-        const size_t left = stop_role(cluster, order[i], SIGTERM, DOWN_MS);
+    const size_t killed = stop_all(cluster);
 
-        if (left > 0)
-            killed += left - stop_role(cluster, order[i], SIGKILL, DOWN_MS);
-    }
-    for (size_t i = 0; i < cluster->count; i++) {
-        char *pid_file = local_path(cluster, cluster->daemons[i].name, ".pid");
-
-        (void)unlink(pid_file);
-        dfs_free(pid_file);
-    }
-    if (killed > 0)
-        (void)fprintf(stderr, "dfs: local: %zu servers did not stop within %d s and were killed\n", killed,
-                      DOWN_MS / 1000);
     if (local->cli.json)
         cli_print_json(json_pack("{s:s, s:i}", "dir", cluster->directory, "killed", (int)killed));
     else
@@ -477,12 +655,12 @@ static int status_of(struct local_options *local)
         const struct local_daemon *daemon = &cluster->daemons[i];
         const pid_t pid = local_pid(cluster, daemon);
         char id[DFS_ID_TEXT_BYTES];
-        char address[32];
+        char address[64];
         char http[32];
         char process[16] = "down";
 
         dfs_id_print(&daemon->node, id);
-        (void)snprintf(address, sizeof address, "127.0.0.1:%u", daemon->port);
+        (void)snprintf(address, sizeof address, "%s:%u", daemon->ip, daemon->port);
         (void)snprintf(http, sizeof http, "127.0.0.1:%u", daemon->http);
         if (pid != 0)
             (void)snprintf(process, sizeof process, "%d", (int)pid);
@@ -502,6 +680,29 @@ static int status_of(struct local_options *local)
 
 /* The command -------------------------------------------------------------------------------------------------------- */
 
+/* Returns -1, or the exit code. */
+static int take_s3_option(struct local_options *local, int at)
+{
+    const struct cli_options *cli = &local->cli;
+    struct dfs_why why;
+
+    local->wants_s3 = true;
+    if (at == LOCAL_LISTEN) {
+        if (dfs_address_resolve(cli->options.value, &local->s3_listen, &why) != DFS_OK)
+            return cli_bad_usage(cli, "--s3-listen: %s", why.text);
+        local->has_s3_listen = true;
+    } else if (at == LOCAL_BUCKET) {
+        if (!s3_bucket_name_is_valid(cli->options.value))
+            return cli_bad_usage(
+                cli, "--bucket: invalid name \"%s\": use 3 to 63 lowercase letters, digits, hyphens and dots",
+                dfs_quote_text(cli->options.value).text);
+        if (local->buckets_count == PAIRS_MAX)
+            return cli_bad_usage(cli, "--bucket can be given at most %d times", PAIRS_MAX);
+        local->buckets[local->buckets_count++] = cli->options.value;
+    }
+    return -1;
+}
+
 static int take_options(struct local_options *local, int argc, char **argv, const char **ret_directory)
 {
     struct cli_options *cli = &local->cli;
@@ -514,6 +715,13 @@ static int take_options(struct local_options *local, int argc, char **argv, cons
             *ret_directory = cli->options.value;
         } else if (at == LOCAL_FAULTS) {
             local->faults = true;
+        } else if (at == LOCAL_FOREGROUND) {
+            local->cluster.is_foreground = true;
+        } else if (at == LOCAL_WITH_S3 || at == LOCAL_LISTEN || at == LOCAL_BUCKET) {
+            const int rc = take_s3_option(local, at);
+
+            if (rc >= 0)
+                return rc;
         } else if (at == LOCAL_DATA) {
             if (dfs_count_parse(cli->options.value, &local->data, &why) != DFS_OK)
                 return cli_bad_usage(cli, "--data: %s", why.text);
@@ -573,6 +781,7 @@ int cli_local(int argc, char **argv)
                                dfs_words_suggest(verb, verbs, sizeof verbs / sizeof verbs[0]).text);
         local_close(&local->cluster);
     }
+    dfs_wipe(&local->key, sizeof local->key);
     dfs_free(local);
     return rc;
 }

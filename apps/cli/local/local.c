@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -31,13 +32,18 @@
 #define PORT_FIRST 20000
 #define PORT_COUNT 12000
 
+void local_release_ports(struct local_cluster *cluster)
+{
+    if (cluster->claim >= 0)
+        (void)close(cluster->claim);
+    cluster->claim = -1;
+}
+
 void local_close(struct local_cluster *cluster)
 {
     dfs_free(cluster->directory);
     cluster->directory = NULL;
-    if (cluster->claim >= 0)
-        (void)close(cluster->claim);
-    cluster->claim = -1;
+    local_release_ports(cluster);
 }
 
 char *local_path(const struct local_cluster *cluster, const char *name, const char *suffix)
@@ -107,6 +113,19 @@ static unsigned find_ports(unsigned count)
     return 0;
 }
 
+enum dfs_status local_choose_ports(struct local_cluster *cluster, unsigned count, unsigned *ret_first,
+                                   struct dfs_why *ret_why)
+{
+    if (cluster->claim < 0)
+        cluster->claim = claim_ports();
+    *ret_first = find_ports(count);
+    if (*ret_first != 0)
+        return DFS_OK;
+    dfs_why_set(ret_why, "cannot find %u consecutive free ports on 127.0.0.1 between %d and %d", count, PORT_FIRST,
+                PORT_FIRST + PORT_COUNT);
+    return DFS_IO;
+}
+
 size_t local_count(const struct local_cluster *cluster, enum dfs_role role)
 {
     size_t count = 0;
@@ -118,21 +137,22 @@ size_t local_count(const struct local_cluster *cluster, enum dfs_role role)
 
 const char *local_role_name(const struct local_daemon *daemon)
 {
-    return daemon->role == LOCAL_ETCD ? "etcd" : dfs_role_name(daemon->role);
+    return daemon->role == LOCAL_ETCD ? "etcd" : daemon->role == LOCAL_S3 ? "s3" : dfs_role_name(daemon->role);
 }
 
 /* cluster.json ----------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status save(const struct local_cluster *cluster, struct dfs_why *ret_why)
+enum dfs_status local_save(const struct local_cluster *cluster, struct dfs_why *ret_why)
 {
     json_t *daemons = json_array();
 
     for (size_t i = 0; i < cluster->count; i++) {
         const struct local_daemon *daemon = &cluster->daemons[i];
 
-        (void)json_array_append_new(daemons, json_pack("{s:s, s:s, s:o, s:i, s:i}", "name", daemon->name, "role",
+        (void)json_array_append_new(daemons, json_pack("{s:s, s:s, s:o, s:i, s:i, s:s*}", "name", daemon->name, "role",
                                                        local_role_name(daemon), "node", making_id_json(&daemon->node),
-                                                       "port", (int)daemon->port, "http", (int)daemon->http));
+                                                       "port", (int)daemon->port, "http", (int)daemon->http, "ip",
+                                                       daemon->role == LOCAL_S3 ? daemon->ip : NULL));
     }
     return making_json(
         cluster->directory, "cluster", ".json",
@@ -145,17 +165,19 @@ static bool load_daemon(json_t *from, struct local_daemon *daemon)
     const char *name = json_string_value(json_object_get(from, "name"));
     const char *role = json_string_value(json_object_get(from, "role"));
     const char *node = json_string_value(json_object_get(from, "node"));
+    const char *ip = json_string_value(json_object_get(from, "ip"));
 
     if (name == NULL || strlen(name) >= sizeof daemon->name || role == NULL || node == NULL ||
         !dfs_id_parse(node, &daemon->node))
         return false;
     (void)snprintf(daemon->name, sizeof daemon->name, "%s", name);
+    (void)snprintf(daemon->ip, sizeof daemon->ip, "%s", ip != NULL ? ip : LOCAL_IP);
     daemon->role = DFS_ROLE_AUTH;
-    while (daemon->role < DFS_ROLE_COUNT && strcmp(role, local_role_name(daemon)) != 0)
+    while (daemon->role < LOCAL_S3 && strcmp(role, local_role_name(daemon)) != 0)
         daemon->role++;
     daemon->port = (uint16_t)json_integer_value(json_object_get(from, "port"));
     daemon->http = (uint16_t)json_integer_value(json_object_get(from, "http"));
-    return daemon->role < DFS_ROLE_COUNT;
+    return strcmp(role, local_role_name(daemon)) == 0;
 }
 
 enum dfs_status local_load(struct local_cluster *cluster, struct dfs_why *ret_why)
@@ -339,19 +361,15 @@ static enum dfs_status name_daemons(struct local_cluster *cluster, unsigned data
 
     cluster->cluster = making_id();
     cluster->count = 1 + data + metadata + (metadata > 1 ? LOCAL_ETCD_MEMBERS : 0);
-    cluster->claim = claim_ports();
-    port = find_ports(2 * (unsigned)cluster->count);
-    if (port == 0) {
-        dfs_why_set(ret_why, "cannot find %zu consecutive free ports on 127.0.0.1 between %d and %d",
-                    2 * cluster->count, PORT_FIRST, PORT_FIRST + PORT_COUNT);
+    if (local_choose_ports(cluster, 2 * (unsigned)cluster->count, &port, ret_why) != DFS_OK)
         return DFS_IO;
-    }
     for (size_t i = 0; i < cluster->count; i++) {
         struct local_daemon *daemon = &cluster->daemons[i];
 
         *daemon = (struct local_daemon){
             .role = role_at(i, data, metadata),
             .node = making_id(),
+            .ip = LOCAL_IP,
             .port = (uint16_t)(port + 2 * i),
             .http = (uint16_t)(port + 2 * i + 1),
         };
@@ -396,7 +414,7 @@ enum dfs_status local_make(struct local_cluster *cluster, unsigned data, unsigne
     if (status == DFS_OK)
         status = mark_new(cluster, ret_why);
     /* Written last: a directory with this file is a complete cluster. */
-    return status == DFS_OK ? save(cluster, ret_why) : status;
+    return status == DFS_OK ? local_save(cluster, ret_why) : status;
 }
 
 void local_mark_complete(const struct local_cluster *cluster)
@@ -416,10 +434,11 @@ static enum dfs_status set_everywhere(const struct local_cluster *cluster, unsig
 
     for (size_t i = 0; i <= cluster->count && status == DFS_OK; i++) {
         const bool is_profile = i == cluster->count;
-        const unsigned bit = is_profile ? DFS_FOR_CLIENT : dfs_config_roles(cluster->daemons[i].role);
+        const bool is_gateway = !is_profile && cluster->daemons[i].role == LOCAL_S3;
+        const unsigned bit = is_profile ? DFS_FOR_CLIENT : is_gateway ? 0 : dfs_config_roles(cluster->daemons[i].role);
         char *path = local_path(cluster, is_profile ? "profile" : cluster->daemons[i].name, ".json");
 
-        if ((roles & bit) != 0)
+        if ((roles & bit) != 0 || (is_gateway && strcmp(key, "log_level") == 0))
             status = dfs_profile_change(path, json_pack("{s:O}", key, value), ret_why);
         dfs_free(path);
     }
@@ -527,8 +546,19 @@ pid_t local_pid(const struct local_cluster *cluster, const struct local_daemon *
     return pid > 0 ? pid : 0;
 }
 
-/* Returns when the child runs the program: before that, it looks like this process, and not like the daemon
- * (local_pid). */
+/* In a child of `dfs local up --foreground`, which blocks signals and may itself be killed. */
+static void follow_parent(void)
+{
+    sigset_t none;
+
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    (void)sigemptyset(&none);
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)dup2(STDERR_FILENO, STDOUT_FILENO);
+}
+
+/* `log` NULL: in the foreground. Returns when the child runs the program: before that, it looks like this process,
+ * and not like the daemon (local_pid). */
 static pid_t start_program(const char *program, const char *log, char *const argv[])
 {
     int ends[2] = {-1, -1};
@@ -538,6 +568,8 @@ static pid_t start_program(const char *program, const char *log, char *const arg
     if (pipe2(ends, O_CLOEXEC) != 0)
         return -1;
     pid = fork();
+    if (pid == 0 && log == NULL)
+        follow_parent();
     if (pid == 0)
         dfs_program_become(program, log, argv); /* closes both ends */
     (void)close(ends[1]);
@@ -559,6 +591,7 @@ enum dfs_status local_start(const struct local_cluster *cluster, struct local_da
     char *fault = local_path(cluster, daemon->name, ".fault");
     char *events = local_path(cluster, daemon->name, ".events");
     const bool is_etcd = daemon->role == LOCAL_ETCD;
+    const bool is_server = !is_etcd && daemon->role != LOCAL_S3;
     char option_config[] = "--config";
     char option_etcd[] = "--config-file";
     char option_fresh[] = "--fresh-store";
@@ -571,18 +604,18 @@ enum dfs_status local_start(const struct local_cluster *cluster, struct local_da
     enum dfs_status status = DFS_OK;
     pid_t pid;
 
-    (void)snprintf(name, sizeof name, "dfs-%s", dfs_role_name(daemon->role));
+    (void)snprintf(name, sizeof name, "dfs-%s", local_role_name(daemon));
     program = is_etcd ? local_etcd_program() : dfs_program_path(name);
     argv[argc++] = program;
     argv[argc++] = is_etcd ? option_etcd : option_config;
     argv[argc++] = config;
-    if (faults && !is_etcd) {
+    if (faults && is_server) {
         argv[argc++] = option_fault;
         argv[argc++] = fault;
         argv[argc++] = option_events;
         argv[argc++] = events;
     }
-    if (daemon->role != DFS_ROLE_AUTH && !is_etcd && dfs_file_exists(new))
+    if (daemon->role != DFS_ROLE_AUTH && is_server && dfs_file_exists(new))
         argv[argc++] = option_fresh;
     argv[argc] = NULL;
     if (is_etcd)
@@ -594,7 +627,7 @@ enum dfs_status local_start(const struct local_cluster *cluster, struct local_da
         dfs_why_set(ret_why, "%s: %s", program, strerror(errno));
         status = DFS_IO;
     } else if (status == DFS_OK) {
-        pid = start_program(program, log, argv);
+        pid = start_program(program, cluster->is_foreground ? NULL : log, argv);
         (void)snprintf(text, sizeof text, "%d\n", (int)pid);
         if (pid < 0) {
             dfs_why_set(ret_why, "cannot start %s: %s", daemon->name, strerror(errno));

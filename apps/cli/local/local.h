@@ -30,16 +30,21 @@
 /* The members of etcd, of which one may be gone. Only several metadata servers need it. */
 #define LOCAL_ETCD_MEMBERS 3
 
-/* auth, data and metadata servers, etcd */
-#define LOCAL_DAEMONS_MAX (1 + LOCAL_DATA_MAX + DFS_METADATA_MAX + LOCAL_ETCD_MEMBERS)
+/* auth, data and metadata servers, etcd, the S3 gateway */
+#define LOCAL_DAEMONS_MAX (1 + LOCAL_DATA_MAX + DFS_METADATA_MAX + LOCAL_ETCD_MEMBERS + 1)
+
+#define LOCAL_IP "127.0.0.1"
 
 /* The role of a member of etcd. A local cluster runs no client, so the role is free. */
 #define LOCAL_ETCD DFS_ROLE_CLIENT
+/* The role of the S3 gateway (local_s3.h). */
+#define LOCAL_S3 DFS_ROLE_COUNT
 
 struct local_daemon {
-    char name[8];       /* "auth", "meta", "d1", "meta2", "etcd1" */
-    enum dfs_role role; /* CLIENT: etcd */
+    char name[8];       /* "auth", "meta", "d1", "meta2", "etcd1", "s3" */
+    enum dfs_role role; /* or LOCAL_ETCD, or LOCAL_S3 */
     struct dfs_id node;
+    char ip[48]; /* for `port`; only the gateway may have another than LOCAL_IP */
     uint16_t port;
     uint16_t http; /* of etcd: for its peers */
     pid_t child;   /* 0: this process has not started it */
@@ -48,8 +53,9 @@ struct local_daemon {
 struct local_cluster {
     char *directory; /* absolute */
     struct dfs_id cluster;
-    struct local_daemon daemons[LOCAL_DAEMONS_MAX]; /* auth, meta, the data servers, more metadata servers, etcd */
+    struct local_daemon daemons[LOCAL_DAEMONS_MAX]; /* auth, meta, the data servers, more metadata servers, etcd, s3 */
     size_t count;
+    bool is_foreground; /* daemons log to standard error, and stop when this process ends */
     int claim; /* the right to choose ports, which one `dfs local up` has at a time: a descriptor; -1: not held */
 };
 
@@ -61,9 +67,16 @@ char *local_path(const struct local_cluster *cluster, const char *name, const ch
 /* NOT_FOUND: there is no cluster. BAD_CONFIG: ret_why says what is wrong with it. */
 enum dfs_status local_load(struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
 
+enum dfs_status local_save(const struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
+
+/* Finds `count` consecutive free ports. No other `dfs local up` chooses any until local_release_ports. */
+enum dfs_status local_choose_ports(struct local_cluster *cluster, unsigned count, unsigned *ret_first,
+                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+void local_release_ports(struct local_cluster *cluster);
+
 size_t local_count(const struct local_cluster *cluster, enum dfs_role role);
 
-/* "auth", "meta", "data", "etcd" */
+/* "auth", "meta", "data", "etcd", "s3" */
 const char *local_role_name(const struct local_daemon *daemon);
 
 /* Makes all files of a cluster and the account "admin", but starts no process. Overwrites the files of a failed

@@ -416,7 +416,24 @@ void dfs_config_help(enum dfs_role role)
 
 /* Reading ----------------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status place(const char *file, const char *name, char *path, struct dfs_conf_error *ret_error)
+enum dfs_status dfs_config_load(const char *file, struct dfs_json_doc **ret_doc, struct dfs_conf_error *ret_error)
+{
+    struct dfs_why why;
+    char *bytes = NULL;
+    size_t count = 0;
+
+    if (dfs_file_read(file, DFS_JSON_BYTES_MAX, &bytes, &count, &why) != DFS_OK) {
+        ret_error->status = DFS_BAD_CONFIG;
+        (void)snprintf(ret_error->text, sizeof ret_error->text, "%s", why.text);
+        return DFS_BAD_CONFIG;
+    }
+    const enum dfs_status status = dfs_json_doc_new(file, bytes, count, ret_doc, ret_error);
+
+    dfs_free(bytes);
+    return status;
+}
+
+enum dfs_status dfs_config_place(const char *file, const char *name, char *path, struct dfs_conf_error *ret_error)
 {
     char *whole;
     size_t count;
@@ -451,7 +468,7 @@ static enum dfs_status place_all(const char *file, struct dfs_daemon_config *con
     };
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
-        if (place(file, paths[i].name, paths[i].path, ret_error) != DFS_OK)
+        if (dfs_config_place(file, paths[i].name, paths[i].path, ret_error) != DFS_OK)
             return DFS_BAD_CONFIG;
     return DFS_OK;
 }
@@ -463,9 +480,6 @@ enum dfs_status dfs_config_read(const char *file, enum dfs_role role, struct dfs
     struct dfs_key_part parts[] = {{&keys->table, ret_config}, {&dfs_settings_table, &ret_config->settings}};
     struct dfs_json_doc *doc = NULL;
     struct dfs_key_reader reader = {.roles = keys->roles, .error = ret_error};
-    struct dfs_why why;
-    char *bytes = NULL;
-    size_t count = 0;
     enum dfs_status status;
 
     DFS_ASSERT(keys->roles != 0);
@@ -475,13 +489,7 @@ enum dfs_status dfs_config_read(const char *file, enum dfs_role role, struct dfs
     (void)snprintf(ret_config->http, sizeof ret_config->http, "%s", keys->http);
     (void)snprintf(ret_config->auth, sizeof ret_config->auth, "127.0.0.1:" DFS_PORT_AUTH);
     (void)snprintf(ret_config->metadata, sizeof ret_config->metadata, "127.0.0.1:" DFS_PORT_META);
-    if (dfs_file_read(file, DFS_JSON_BYTES_MAX, &bytes, &count, &why) != DFS_OK) {
-        ret_error->status = DFS_BAD_CONFIG;
-        (void)snprintf(ret_error->text, sizeof ret_error->text, "%s", why.text);
-        return DFS_BAD_CONFIG;
-    }
-    status = dfs_json_doc_new(file, bytes, count, &doc, ret_error);
-    dfs_free(bytes);
+    status = dfs_config_load(file, &doc, ret_error);
     if (status != DFS_OK)
         return status;
     reader.doc = doc;

@@ -69,6 +69,13 @@ struct dfs_daemon_config {
 enum dfs_status dfs_config_read(const char *file, enum dfs_role role, struct dfs_daemon_config *ret_config,
                                 struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
 
+/* Two steps of that, for other programs. The caller frees *ret_doc. `path`, the value of the key `name`, has
+ * DFS_CONFIG_PATH_BYTES and stays empty if it is. */
+enum dfs_status dfs_config_load(const char *file, struct dfs_json_doc **ret_doc,
+                                struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+enum dfs_status dfs_config_place(const char *file, const char *name, char *path,
+                                 struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+
 /* Prints the keys for --help-config. */
 void dfs_config_help(enum dfs_role role);
 

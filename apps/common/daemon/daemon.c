@@ -70,7 +70,7 @@ struct daemon {
 
 /* Callbacks of the host ----------------------------------------------------------------------------------------------- */
 
-static void on_log(void *ctx, enum dfs_real_level level, const char *text)
+void dfs_daemon_log(void *ctx, enum dfs_real_level level, const char *text)
 {
     static const enum dfs_log_level levels[] = {[DFS_REAL_ERROR] = DFS_LOG_ERROR,
                                                 [DFS_REAL_WARNING] = DFS_LOG_WARNING,
@@ -471,7 +471,7 @@ static int open_real(struct daemon *daemon, struct dfs_daemon_start *start)
     if (daemon->runs || !dfs_file_exists(daemon->config.data_dir))
         config.disk_directory = NULL; /* of a rehearsal only */
     config.ctx = daemon;
-    config.log = on_log;
+    config.log = dfs_daemon_log;
     config.trace = on_trace;
     config.answer = on_answer;
     config.signal = on_signal;

@@ -17,15 +17,13 @@
 #include "apps/common/daemon/secrets.h"
 #include "core/env/cluster_map.h"
 #include "core/env/others.h"
+#include "net_real/real.h"
 
 #include <signal.h>
 
 struct dfs_ask;
 struct dfs_control;
 struct dfs_http_site;
-struct dfs_log_engine;
-struct dfs_real;
-struct dfs_real_config;
 
 /* Time for a clean stop: a data server finishes its writes, metadata writes a checkpoint. Shorter than the ten seconds
  * after which supervisors kill a process. */
@@ -94,6 +92,9 @@ struct dfs_daemon_role {
 
 /* The main of a daemon. Returns the exit code. */
 int dfs_daemon_main(const struct dfs_daemon_role *role, int argc, char **argv);
+
+/* For `log` of a host's configuration. */
+void dfs_daemon_log(void *ctx, enum dfs_real_level level, const char *text);
 
 /* Fills the host's configuration from the daemon's: certificates, disk, cluster and node. The caller sets `listens` and
  * the members after it. */

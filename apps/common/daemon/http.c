@@ -187,16 +187,25 @@ static int listen_at(const struct dfs_addr *addr, bool may_overlap)
     return -1;
 }
 
-static enum dfs_status start(struct listener *listener, const struct dfs_addr *addr, struct dfs_why *ret_why)
+enum dfs_status dfs_http_listen(const struct dfs_addr *addr, bool may_overlap, int *ret_fd, struct dfs_why *ret_why)
 {
-    listener->fd = listen_at(addr, listener->is_shared);
-    if (listener->fd < 0) {
+    *ret_fd = listen_at(addr, may_overlap);
+    if (*ret_fd < 0) {
         const bool in_use = errno == EADDRINUSE;
 
         dfs_why_set(ret_why, "%s%s", strerror(errno),
                     in_use ? "; stop the process that uses this port, or choose another port" : "");
         return in_use ? DFS_UNAVAILABLE : DFS_BAD_CONFIG;
     }
+    return DFS_OK;
+}
+
+static enum dfs_status start(struct listener *listener, const struct dfs_addr *addr, struct dfs_why *ret_why)
+{
+    const enum dfs_status status = dfs_http_listen(addr, listener->is_shared, &listener->fd, ret_why);
+
+    if (status != DFS_OK)
+        return status;
     /* "Auto" takes epoll or poll: select() knows no descriptor above 1,023. The daemon owns the socket. */
     listener->daemon =
         MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD, 0, NULL, NULL, on_request, listener, MHD_OPTION_LISTEN_SOCKET,

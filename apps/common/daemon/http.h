@@ -55,6 +55,10 @@ enum dfs_status dfs_http_share(struct dfs_http *http, const struct dfs_addr *add
                                struct dfs_why *ret_why) DFS_MUST_CHECK;
 void dfs_http_unshare(struct dfs_http *http);
 
+/* Opens a listening socket for libmicrohttpd. UNAVAILABLE: the address is in use. BAD_CONFIG: it cannot be bound. */
+enum dfs_status dfs_http_listen(const struct dfs_addr *addr, bool may_overlap, int *ret_fd,
+                                struct dfs_why *ret_why) DFS_MUST_CHECK;
+
 void dfs_http_close(struct dfs_http *http); /* NULL is fine; call it after dfs_real_end */
 
 #endif
