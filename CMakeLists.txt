@@ -193,7 +193,7 @@ endforeach()
 # ---- Packages: each install COMPONENT that stands here is a Debian package of its own -----------------------------
 
 set(CPACK_GENERATOR DEB)
-set(CPACK_COMPONENTS_ALL dfs-server dfs-client dfs-sim libdfs0 libdfs-dev)
+set(CPACK_COMPONENTS_ALL dfs-server dfs-client dfs-s3 dfs-sim libdfs0 libdfs-dev)
 if(TARGET mount.dfs)
   list(APPEND CPACK_COMPONENTS_ALL dfs-mount)
 endif()
@@ -204,7 +204,7 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_CONTACT "dfs maintainers <maintainers@dfs.invalid>")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-foreach(package SERVER CLIENT SIM MOUNT)
+foreach(package SERVER CLIENT SIM MOUNT S3)
   string(TOLOWER dfs-${package} CPACK_DEBIAN_DFS-${package}_PACKAGE_NAME)
 endforeach()
 set(CPACK_DEBIAN_DFS-SERVER_PACKAGE_SECTION net)
@@ -222,6 +222,11 @@ set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), f
 set(CPACK_DEBIAN_DFS-MOUNT_PACKAGE_CONTROL_EXTRA ${scripts}/mount/preinst ${scripts}/mount/prerm ${scripts}/mount/postrm)
 set(CPACK_COMPONENT_DFS-MOUNT_DESCRIPTION
   "FUSE mount for the dfs distributed file system.")
+set(CPACK_DEBIAN_DFS-S3_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_DFS-S3_PACKAGE_DEPENDS "dfs-client (= ${PROJECT_VERSION}), passwd, procps")
+set(CPACK_DEBIAN_DFS-S3_PACKAGE_CONTROL_EXTRA ${scripts}/s3/postinst ${scripts}/s3/prerm ${scripts}/s3/postrm)
+set(CPACK_COMPONENT_DFS-S3_DESCRIPTION
+  "S3 gateway for the dfs distributed file system.\nIt serves directories as buckets, and their files as objects.")
 set(CPACK_DEBIAN_DFS-SIM_PACKAGE_SECTION devel)
 set(CPACK_COMPONENT_DFS-SIM_DESCRIPTION
   "Deterministic simulator for the dfs distributed file system.\nIt injects the faults of a scenario and checks that no acknowledged write is lost.")

@@ -46,6 +46,24 @@ def test_the_server_package_brings_kill() -> None:
     expect(settings("dfs-meta.service", "ExecReload")[0] == "kill" and "procps" in depends, f"Depends: {depends}")
 
 
+def test_the_gateway_package() -> None:
+    """Its unit is as confined as a server's, but has a user who cannot read the cluster's keys."""
+    unit = "dfs-s3.service"
+    package = next(TOP.glob("dfs-s3_*.deb"))
+    contents = output("dpkg-deb", "--contents", package)
+    for name in ("bin/dfs-s3", "man1/dfs-s3.1.gz", f"system/{unit}", "sysusers.d/dfs-s3.conf", "examples/s3.json"):
+        expect(f"/{name}\n" in contents, f"the package lacks {name}")
+    server = (UNITS / "dfs-meta.service").read_text().split("# Deny everything")[1].splitlines()
+    missing = set(server) - set((UNITS / unit).read_text().splitlines())
+    expect(missing == {"ReadWritePaths=/etc/dfs /var/lib/dfs"}, f"{unit} lacks {missing}")
+    user = settings(unit, "User")[0]
+    expect(user != "dfs" and f"add_user {user} " in output("dpkg-deb", "--info", package, "postinst"), f"User={user}")
+    expect(int(settings(unit, "TimeoutStopSec")[0]) > 30, "systemd kills the gateway while requests finish")
+    examples = TOP / "root/usr/share/doc/dfs-s3/examples"
+    _, _, err = harness.run(TOP / "root/usr/bin/dfs-s3", "--check-config", examples / "s3.json")
+    expect(b'key "tls_certificate": /var/lib/dfs-s3/' in err, f"the example lacks more than a certificate: {err!r}")
+
+
 def test_data_servers_cannot_see_the_secrets_of_their_host() -> None:
     """Every file that dfs cluster init creates is hidden, except certificates."""
     TOP.chmod(0o755)  # as root, the command becomes the user dfs if there is one

@@ -42,6 +42,11 @@ groups:
         expr: dfs_host_certificate_end_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations: {summary: "dfs: the certificate of {{ $labels.instance }} expires within a month and was not renewed; run dfs ca renew CONFIG to see why"}
+      - alert: DfsS3CertificateEnds
+        # Certificates from an ACME service are renewed a month ahead.
+        expr: dfs_s3_certificate_end_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations: {summary: "dfs: the HTTPS certificate of the S3 gateway {{ $labels.instance }} expires within two weeks; replace it, and run systemctl reload dfs-s3"}
       - alert: DfsDiskErrors
         expr: increase(dfs_host_disk_failures_total[1h]) > 0
         labels: {severity: warning}

@@ -17,6 +17,8 @@ _dfs() {
         COMPREPLY=($(compgen -W "token join list remove recover" -- "$word"))
     elif [ "$command" = cluster ] && [ "$COMP_CWORD" -eq 2 ]; then
         COMPREPLY=($(compgen -W "init token secret metadata auth backup verify restore scenario" -- "$word"))
+    elif [ "$command" = local ] && [ "$COMP_CWORD" -eq 2 ]; then
+        COMPREPLY=($(compgen -W "up down status" -- "$word"))
     elif [ "$command" = features ]; then
         COMPREPLY=($(compgen -W enable -- "$word"))
     elif [ "$command" = quota ] && [ "$COMP_CWORD" -eq 2 ]; then

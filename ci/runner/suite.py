@@ -41,7 +41,8 @@ QUICK_REAL = (
     "real/quick_start/*", "real/round_trip/*", "real/library/*", "real/kills/metadata", "real/mount/two_hosts",
     "real/mount/ends", "real/mount_durability/*", "real/mount_locks/locks", "real/mount_sharing/appends",
     "real/two_metadata/*", "real/backup/backup_and_restore", "real/cluster_backup/restore_at_a_new_address",
-    "real/first_store/journal", "real/second_store/etcd_sealed", "real/third_store/local", "real/version/*")
+    "real/first_store/journal", "real/second_store/etcd_sealed", "real/third_store/local", "real/version/*",
+    "real/s3/requests")
 
 # The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
 SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"

@@ -1,0 +1,473 @@
+#!/usr/bin/env python3
+"""dfs-s3 over raw HTTP: framing, bad input, limits, TLS, signals, its configuration, and dfs local up --s3."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import dataclasses
+import hashlib
+import json
+import os
+import pathlib
+import re
+import resource
+import shlex
+import shutil
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from typing import Any
+
+import harness
+import mount_rig
+from harness import expect, program, run, wait_until
+from s3_harness import UNSIGNED, Client, S3Cluster, client_of
+
+COVERS = ["apps/s3/*", "apps/cli/local/*", "ci/image"]
+
+MIB = 1 << 20
+EXPECT = "Expect: 100-continue\r\n"
+ANY_PORT = "127.0.0.1:0"
+
+
+def expect_object(client: Client, path: str, content: bytes) -> None:
+    expect(client.request("GET", path).expect(200).body == content, f"{path} has other content")
+
+
+def keys(client: Client) -> list[str]:
+    return client.request("GET", "/bucket?list-type=2").expect(200).texts("Key")
+
+
+def wait_for_connections(cluster: S3Cluster, count: int) -> None:
+    wait_until(lambda: cluster.metrics()["dfs_s3_http_connections"] == count, 10, f"{count} connections are open")
+
+
+def wait_for_log(cluster: S3Cluster, text: str, times: int = 1) -> None:
+    wait_until(lambda: cluster.log("s3").count(text) >= times, 10, f"the gateway logs {text!r}")
+
+
+# Requests ------------------------------------------------------------------------------------------------------------
+
+def check_keep_alive(client: Client) -> None:
+    """All on one connection, where a stray byte would break the next response."""
+    content = os.urandom(4096)
+    with client.connect() as one:
+        etag = client.request("PUT", "/bucket/a%20b%2B", content, {"x-amz-meta-empty": ""}, over=one,
+                              extra="Cache-Control: private\r\nCache-Control: no-store\r\n").expect(200).fields["etag"]
+        expect(etag == f'"{hashlib.md5(content).hexdigest()}"', f"ETag {etag}")
+        fields = client.request("HEAD", "/bucket/a%20b%2B", over=one).expect(200).fields
+        expect((fields["content-length"], fields["x-amz-meta-empty"], fields["cache-control"])
+               == ("4096", "", "private,no-store"), f"HEAD: {fields}")
+        unchanged = client.request("GET", "/bucket/a%20b%2B", fields={"if-none-match": etag}, over=one).expect(304)
+        expect(unchanged.fields.get("content-length", "4096") == "4096", f"304: {unchanged.fields}")
+        client.request("HEAD", "/bucket/missing", over=one).expect(404)
+        client.request("GET", "/bucket/missing", over=one).expect(404, "NoSuchKey")
+        client.anonymous().request("PUT", "/bucket/refused", content, over=one).expect(403, "AccessDenied")
+        one.send(client.head("GET", "/bucket/a%20b%2B") + client.head("GET", "/a%20b%2B", fields={
+            "host": "bucket.localhost", "range": "bytes=5-9"}) + client.head("DELETE", "/bucket/a%20b%2B"))
+        expect([one.read().expect(status).body for status in (200, 206, 204)] == [content, content[5:10], b""],
+               "pipelined requests")
+
+
+def check_bodies(client: Client) -> None:
+    """The large one exceeds the buffers of the gateway and the sockets in both directions."""
+    with client.connect() as one:
+        for size in (0, 65536, 65537, 45 * MIB + 1):
+            content = os.urandom(size)
+            client.request("PUT", "/bucket/sized", content, over=one).expect(200)
+            expect(client.request("GET", "/bucket/sized", over=one).expect(200).body == content, f"{size} bytes")
+        one.send(client.head("PUT", "/bucket/chunks", fields={
+            "transfer-encoding": "chunked", "content-encoding": "aws-chunked", "x-amz-decoded-content-length": "5",
+            "x-amz-content-sha256": "STREAMING-UNSIGNED-PAYLOAD-TRAILER", "x-amz-trailer": "x-amz-checksum-crc32"}))
+        for piece in (b"5\r\nhe", b"llo\r\n0\r\nx-amz-checksum-crc32:NhCmhg==\r\n\r\n", b""):
+            one.send(b"%x\r\n%s\r\n" % (len(piece), piece))
+        one.read().expect(200)
+    expect_object(client, "/bucket/chunks", b"hello")
+
+
+def check_expect(client: Client) -> None:
+    with client.connect() as one:
+        for content in (b"", b"content"):
+            one.send(client.head("PUT", "/bucket/expected", content, extra=EXPECT))
+            one.read().expect(100)
+            one.send(content)
+            one.read().expect(200)
+        one.send(dataclasses.replace(client, secret="wrong").head("PUT", "/bucket/expected", b"other", extra=EXPECT))
+        one.read().expect(403, "SignatureDoesNotMatch")
+        one.expect_closed()
+    expect_object(client, "/bucket/expected", b"content")
+
+
+def check_early_errors(client: Client) -> None:
+    """They reach a client that first sends a large body, and one that never sends its body."""
+    client.anonymous().request("PUT", "/bucket/refused", bytes(24 * MIB)).expect(403, "AccessDenied")
+    with client.connect() as one:
+        one.send(client.anonymous().head("PUT", "/bucket/refused", b"never sent"))
+        expect(one.read().expect(403, "AccessDenied").fields["connection"] == "close", "the connection stays open")
+
+
+def test_requests() -> None:
+    with S3Cluster() as cluster:
+        for check in (check_keep_alive, check_bodies, check_expect, check_early_errors):
+            check(cluster.client)
+        expect(cluster.good("get", "s3/bucket/chunks", "-") == b"hello", "dfs get reads other content")
+        source = cluster.random_file("source", 3 * MIB)
+        cluster.good("put", source, "s3/bucket/put")
+        expect_object(cluster.client, "/bucket/put", mount_rig.read(source))
+
+
+def test_mount() -> None:
+    mount_rig.skip_without_fuse()
+    with S3Cluster() as cluster, mount_rig.Mount(cluster) as mount:
+        cluster.client.request("PUT", "/created").expect(200)
+        for bucket in ("bucket", "created"):
+            cluster.client.request("PUT", f"/{bucket}/d/object", b"from S3").expect(200)
+            path = mount.file("s3", bucket, "d", "object")
+            mount_rig.expect_content(path, b"from S3")
+            for each in (path, os.path.dirname(path), mount.file("s3", bucket)):
+                facts = os.stat(each)
+                expect(facts.st_uid == os.getuid() and facts.st_mode & 0o600 == 0o600, f"{each}: {facts}")
+            mount_rig.write(path, b" and a mount", "ab")
+            expect_object(cluster.client, f"/{bucket}/d/object", b"from S3 and a mount")
+
+
+# Bad input -----------------------------------------------------------------------------------------------------------
+
+def check_refusals(client: Client) -> None:
+    wrong_md5 = base64.b64encode(hashlib.md5(b"other").digest()).decode()
+    dataclasses.replace(client, key="UNKNOWN").request("PUT", "/bucket/k", b"x").expect(403, "InvalidAccessKeyId")
+    client.request("PUT", "/bucket/k", b"x", extra="x-amz-meta-unsigned: 1\r\n").expect(403, "AccessDenied")
+    client.request("PUT", "/bucket/k", b"x", skew_s=-3600).expect(403, "RequestTimeTooSkewed")
+    client.anonymous().request("PUT", client.presign("PUT", "/bucket/k", 60, -600), b"x").expect(403, "AccessDenied")
+    client.request("PUT", "/bucket/k", b"x", {"content-md5": wrong_md5}).expect(400, "BadDigest")
+    client.request("PUT", "/bucket/k", b"x", {"x-amz-content-sha256": "0" * 64}).expect(400,
+                                                                                        "XAmzContentSHA256Mismatch")
+    client.request("PUT", "/bucket/k%00.jpg", b"x").expect(400, "InvalidURI")
+    for key in ("a//b", "a/../k", "./k", "%FF", "a%0Ab", "d/"):
+        client.request("PUT", f"/bucket/{key}", b"x").expect(400, "InvalidArgument")
+    client.request("GET", "/bucket/kept?response-content-type=a%0D%0Ab").expect(400)
+    client.request("PUT", "/bucket/k?retention", b"x").expect(501, "NotImplemented")
+    client.request("POST", "/bucket?delete", b"<Delete>").expect(400)
+    client.request("GET", "/bucket/kept", extra=f"Padding: {'x' * 15000}\r\n").expect(200)
+    client.request("PUT", "/bucket/k", b"x", extra=f"Padding: {'x' * 17000}\r\n").expect(400)
+    client.request("PUT", "/bucket/k", b"x", extra="".join(f"F{i}: x\r\n" for i in range(300))).expect(400)
+
+
+def check_conflicting_lengths(client: Client) -> None:
+    """What follows such a request is never taken for another one."""
+    hidden = client.head("DELETE", "/bucket/kept")
+    for extra, body in ((f"Content-Length: {len(hidden)}\r\n", b""), ("Transfer-Encoding: chunked\r\n", b"0\r\n\r\n"),
+                        (f"Content-Length : {len(hidden)}\r\n", b"")):
+        with client.connect() as one:
+            one.send(client.head("PUT", "/bucket/k", extra=extra) + body + hidden)
+            one.read().expect(400)
+            one.expect_closed()
+
+
+def check_malformed_http(client: Client) -> None:
+    """libmicrohttpd answers these itself, or just closes the connection."""
+    chunked = client.head("PUT", "/bucket/k", fields={"transfer-encoding": "chunked", "x-amz-content-sha256": UNSIGNED})
+    for request in (b"nonsense\r\n\r\n", b"GET /\r\n\r\n", b"GET / HTTP/1.1\r\nno colon\r\n\r\n",
+                    chunked + b"1\r\nx\r\nzz\r\n", client.head("PUT", "/bucket/k", fields={"content-length": "-1"}),
+                    client.head("GET", "/" + "x" * 200000), client.anonymous().head("GET", "/?" + "a&" * 20000),
+                    client.head("GET", "/", extra=f"Cookie: {'a=b;' * 10000}\r\n"),
+                    client.head("GET", "/", extra="a:\r\n" * 10000)):
+        with client.connect() as one, contextlib.suppress(ConnectionError):
+            one.send(request)
+            line = one.reader.readline()
+            expect(re.match(rb"$|HTTP/1.1 (4|505)", line), f"{request[:40]!r}: {line!r}")
+
+
+def check_disconnects(cluster: S3Cluster) -> None:
+    client = cluster.client
+    for size in (1000, 20 * MIB):
+        with client.connect() as one:
+            head = client.head("PUT", "/bucket/kept", bytes(size), {"x-amz-content-sha256": UNSIGNED}, extra=EXPECT)
+            one.send(head)
+            one.read().expect(100)
+            one.send(bytes(size - 1))
+    wait_for_connections(cluster, 0)
+    cluster.kill("meta", signal.SIGSTOP)
+    try:
+        with client.connect() as one:
+            one.send(client.head("GET", "/bucket/waiting"))
+            wait_for_connections(cluster, 1)
+        wait_for_connections(cluster, 0)
+    finally:
+        cluster.kill("meta", signal.SIGCONT)
+    wait_for_log(cluster, "path=/bucket/waiting")
+    expect(re.search(r"status=0 .*complete=no .*path=/bucket/waiting", cluster.log("s3")), "it waited for the cluster")
+
+
+def test_bad_input() -> None:
+    with S3Cluster() as cluster:
+        cluster.reconfigure(access_log=True)
+        client = cluster.client
+        client.request("PUT", "/bucket/kept", b"kept").expect(200)
+        for check in (check_refusals, check_conflicting_lengths, check_malformed_http):
+            check(client)
+        check_disconnects(cluster)
+        expect(keys(client) == ["kept"], f"the bucket has {keys(client)}")
+        expect_object(client, "/bucket/kept", b"kept")
+
+
+# Limits --------------------------------------------------------------------------------------------------------------
+
+def test_stalled_connections() -> None:
+    """First more connections without a request than the gateway takes, then 1,000 uploads without a body."""
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    if hard < 4096:
+        raise harness.Skipped("the limit on open files is below 4096")
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    with S3Cluster() as cluster:
+        client = cluster.client
+        for count, start in ((1100, b"GET /bucket/"), (1000, client.head("PUT", "/bucket/stalled", b"never sent"))):
+            with contextlib.ExitStack() as stack:
+                for _ in range(count):
+                    stack.enter_context(client.connect()).send(start)
+                client.request("PUT", "/bucket/served", b"served").expect(200)
+                expect_object(client, "/bucket/served", b"served")
+                metrics = cluster.metrics()
+                expect(metrics["dfs_s3_http_connections"] <= 1024 and metrics["dfs_s3_http_evicted_total"] > 0,
+                       f"{metrics}")
+            wait_for_connections(cluster, 0)
+
+
+def test_time_limits() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        client.request("PUT", "/bucket/large", bytes(40 * MIB)).expect(200)
+        with client.connect() as head, client.connect() as body, client.connect() as unread:
+            head.send(b"GET / HTTP/1.1\r\nHost: ")
+            unread.send(client.head("GET", "/bucket/large"))
+            body.send(client.head("PUT", "/bucket/silent", b"12345") + b"123")
+            head.expect_closed()
+            body.read().expect(400, "RequestTimeout")
+            body.close()
+            wait_for_connections(cluster, 0)
+            unread.read_head().expect(200)
+            expect(len(unread.reader.read()) < 40 * MIB, "the gateway buffered the whole object")
+        expect(keys(client) == ["large"], f"the bucket has {keys(client)}")
+
+
+# Operation -----------------------------------------------------------------------------------------------------------
+
+def make_certificate(cluster: S3Cluster, name: str) -> ssl.SSLContext:
+    """NAME.pem and NAME.key. Returns a context that trusts nothing else."""
+    code, _, err = run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                       "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-days", 2,
+                       "-out", cluster.path(f"{name}.pem"), "-keyout", cluster.path(f"{name}.key"))
+    expect(code == 0, f"openssl: {err.decode()}")
+    return ssl.create_default_context(cafile=cluster.path(f"{name}.pem"))
+
+
+def test_tls() -> None:
+    with S3Cluster() as cluster:
+        contexts = [make_certificate(cluster, name) for name in ("tls", "next")]
+        cluster.reconfigure(tls_certificate="tls.pem", tls_key="tls.key")
+        first, second = (dataclasses.replace(cluster.client, tls=context) for context in contexts)
+        for check in (check_keep_alive, check_bodies, check_expect, check_early_errors):
+            check(first)
+        for version, works in (("-tls1_1", False), ("-tls1_2", True), ("-tls1_3", True)):
+            code, _, err = run("openssl", "s_client", "-connect", first.address, version, "-cipher", "ALL:@SECLEVEL=0")
+            expect((code == 0) == works, f"{version}: exit {code}: {err.decode()}")
+        with first.connect() as kept:
+            shutil.copy(cluster.path("next.pem"), cluster.path("tls.pem"))
+            cluster.kill("s3", signal.SIGHUP)
+            wait_for_log(cluster, "keeping the current certificate")
+            first.request("GET", "/").expect(200)
+            shutil.copy(cluster.path("next.key"), cluster.path("tls.key"))
+            cluster.kill("s3", signal.SIGHUP)
+            wait_for_log(cluster, "and the certificate")
+            second.request("GET", "/").expect(200)
+            first.request("GET", "/", over=kept).expect(200)
+        expect(cluster.metrics()["dfs_s3_certificate_end_seconds"] > 0, "no expiry time")
+
+
+def test_drain() -> None:
+    with S3Cluster() as cluster:
+        client = cluster.client
+        with client.connect() as idle, client.connect() as busy:
+            client.request("GET", "/", over=idle).expect(200)
+            busy.send(client.head("PUT", "/bucket/drained", b"finished", extra=EXPECT))
+            busy.read().expect(100)
+            cluster.kill("s3", signal.SIGTERM)
+            idle.expect_closed()
+            expect(harness.http_status(cluster.setting("s3", "http"), "/readyz") == 503, "it is still ready")
+            expect(harness.http_status(client.address, "/") is None, "it still accepts connections")
+            busy.send(b"finished")
+            expect(busy.read().expect(200).fields["connection"] == "close", "the connection stays open")
+        wait_for_log(cluster, "all requests have finished")
+        wait_until(lambda: not cluster.is_running("s3"), 10, "the gateway exits")
+        expect(cluster.good("get", "s3/bucket/drained", "-") == b"finished", "the object has other content")
+
+
+def test_browsers_and_logs() -> None:
+    origin = "https://app.example.org"
+    with S3Cluster() as cluster:
+        cluster.reconfigure(public=["bucket/open ly/"], cors_origins=[origin], domains=["s3.test"], access_log=True)
+        client, anyone = cluster.client, cluster.client.anonymous()
+        for key in ("open%20ly/page", "opener"):
+            client.request("PUT", f"/bucket/{key}", b"page").expect(200)
+        expect_object(anyone, "/bucket/open%20ly/page", b"page")
+        anyone.request("GET", "/open%20ly/page", fields={"host": "bucket.s3.test"}).expect(200)
+        anyone.request("GET", "/bucket/opener").expect(403)
+        anyone.request("PUT", "/bucket/open%20ly/page", b"defaced").expect(403)
+        for sender, allowed in ((origin, origin), ("https://other.example.org", None)):
+            for method, more in (("OPTIONS", {"access-control-request-method": "PUT"}), ("GET", {})):
+                fields = anyone.request(method, "/bucket/open%20ly/page", fields={"origin": sender, **more}).fields
+                expect(fields.get("access-control-allow-origin") == allowed, f"{method} from {sender}: {fields}")
+        target = client.presign("GET", "/bucket/opener")
+        request_id = anyone.request("GET", target).expect(200).fields["x-amz-request-id"]
+        anyone.request("GET", "/bucket/\x1b[2J").expect(400)
+        wait_for_log(cluster, "[2J")
+        log = cluster.log("s3")
+        expect(re.search(rf"id={request_id} peer=127.0.0.1 account=admin operation=GetObject status=200 .* sent=4 .*"
+                         r"path=/bucket/opener\b", log), log)
+        expect(not any(text in log for text in (target[-64:], client.secret, "Signature", "\x1b")), log)
+        metrics = cluster.metrics()
+        expect(metrics["dfs_s3_http_accepted_total"] == 12 and any("GetObject" in name for name in metrics),
+               f"{metrics}")
+
+
+def test_configuration() -> None:
+    with S3Cluster() as cluster:
+        file = pathlib.Path(cluster.path("other.json"))
+
+        def configure(**keys: Any) -> list[str]:
+            file.write_text(json.dumps({"profile": "s3.profile.json", "listen": ANY_PORT, "http": "off", **keys}))
+            return [program("dfs-s3"), str(file)]
+
+        mistakes: list[tuple[dict[str, Any], str]] = [
+            ({"listen": "0.0.0.0:0"}, "allow_http"), ({"tls_key": "ca.key"}, '"tls_certificate"'),
+            ({"tls_certificate": "ca.pem", "tls_key": "auth.key"}, "its unencrypted key"),
+            ({"buffers": "1MiB"}, "at least"), ({"domains": ["s3.test:80"]}, "without a port"),
+            ({"public": "bucket"}, "a list"), ({"public": [""]}, "BUCKET/PREFIX"), ({"public": ["/a"]}, "BUCKET"),
+            ({"cors_origins": ["https://example.org/"]}, "without a path"), ({"profile": "absent"}, "absent"),
+            ({"lisen": ""}, "listen")]
+        for mistake, advice in mistakes:
+            code, _, err = run(*configure(**mistake), "--check-config")
+            expect(code == 2 and str(file) in err.decode() and advice in err.decode(), f"{mistake}: {code}: {err!r}")
+        expect(run(*configure(listen="0.0.0.0:0", allow_http=True), "--check-config")[0] == 0, "allow_http is refused")
+        code, _, err = run(*configure(listen=cluster.client.address))
+        expect(code == 3 and b"another port" in err, f"a port in use: exit {code}: {err!r}")
+
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.bind(cluster.file("notify"))
+            systemd.settimeout(harness.PATIENCE_S)
+            gateway = subprocess.Popen(configure(), stderr=subprocess.PIPE, text=True,
+                                       env={**os.environ, "NOTIFY_SOCKET": cluster.file("notify")})
+            cluster.children.append(gateway)
+            expect(systemd.recv(100) == b"READY=1", "no readiness")
+            address = re.findall(r"endpoint http://(\S+),", next(line for line in gateway.stderr if "started" in line))
+            dataclasses.replace(cluster.client, address=address[0]).request("GET", "/").expect(200)
+            gateway.terminate()
+            expect(systemd.recv(100) == b"STOPPING=1" and gateway.wait(harness.COMMAND_S) == 0, "no clean stop")
+
+        pathlib.Path(cluster.path("s3.password")).write_text("a wrong password")
+        code, _, err = run(*configure())
+        expect(code == 2 and b"s3.profile.json" in err, f"a wrong password: exit {code}: {err!r}")
+
+
+# dfs local -----------------------------------------------------------------------------------------------------------
+
+def test_local_up() -> None:
+    with S3Cluster() as cluster:
+        def up(*options: str, **environment: str) -> tuple[int, bytes, bytes]:
+            return run(program("dfs"), "local", "up", "--dir", cluster.dir, *options, env=environment)
+
+        client = cluster.client
+        client.request("PUT", "/bucket/kept", b"kept").expect(200)
+        status = next(daemon for daemon in cluster.json("local", "status", "--dir", cluster.dir)
+                      if daemon["role"] == "s3")
+        expect(status["address"] == client.address and status["pid"] == cluster.pid("s3"), f"{status}")
+        cluster.good("local", "down", "--dir", cluster.dir)
+        expect(harness.http_status(client.address, "/") is None, "the gateway still runs")
+        printed = dict(shlex.split(line)[1].split("=", 1) for line in up()[1].decode().splitlines() if "AWS_" in line)
+        expect({**printed, "AWS_EC2_METADATA_DISABLED": "true"} == cluster.environment(), f"{printed}")
+
+        for options, environment in ((["--bucket", "Not_Valid"], {}), (["--s3-listen", "7480"], {}),
+                                     (["--foreground"], {}), ([], {"DFS_S3_ACCESS_KEY": "alone"}),
+                                     ([], {"DFS_S3_ACCESS_KEY": client.key, "DFS_S3_SECRET_KEY": "x"})):
+            code, _, err = up(*options, **environment)
+            expect(code == 2, f"{options} {environment}: exit {code}: {err!r}")
+        expect_object(client, "/bucket/kept", b"kept")
+
+        chosen = client_of(up("--json", DFS_S3_ACCESS_KEY="chosen", DFS_S3_SECRET_KEY="a/chosen+secret")[1])
+        expect(chosen == Client(client.address, "chosen", "a/chosen+secret") == client_of(up("--json")[1]), f"{chosen}")
+        expect_object(chosen, "/bucket/kept", b"kept")
+        client.request("GET", "/").expect(403, "InvalidAccessKeyId")
+
+
+@contextlib.contextmanager
+def foreground(log: pathlib.Path, *command: object) -> Iterator[tuple[subprocess.Popen[bytes], Client]]:
+    with log.open("wb") as errors, subprocess.Popen([*map(str, command), "--json"], stdin=subprocess.DEVNULL,
+                                                    stdout=subprocess.PIPE, stderr=errors) as process:
+        try:
+            printed = b""
+            while not printed.endswith(b"\n}\n"):
+                line = process.stdout.readline()
+                expect(line, f"it did not start: {log.read_text()}")
+                printed += line
+            yield process, client_of(printed)
+        finally:
+            process.terminate()
+
+
+def test_foreground() -> None:
+    with tempfile.TemporaryDirectory(prefix="dfs-real-") as top:
+        log, directory = pathlib.Path(top, "log"), pathlib.Path(top, "cluster")
+        local = (program("dfs"), "local", "--dir", directory)
+        for victim, number, code in ((None, signal.SIGTERM, 0), ("d1", signal.SIGKILL, 3), (None, signal.SIGKILL, -9)):
+            with foreground(log, *local, "up", "--foreground", "--data", 1, "--s3-listen", ANY_PORT,
+                            "--bucket", "bucket") as (process, client):
+                client.request("PUT", f"/bucket/{code}", b"kept").expect(200)
+                expect_object(client, "/bucket/0", b"kept")
+                os.kill(int((directory / f"{victim}.pid").read_text()) if victim else process.pid, number)
+                expect(process.wait(harness.COMMAND_S) == code, f"exit {process.returncode}: {log.read_text()}")
+            wait_until(lambda: b'"running": true' not in run(*local, "status", "--json")[1], 10, "all daemons exit")
+            expect("dfs-s3" in log.read_text() and not list(directory.glob("*.log")), "the logs are elsewhere")
+
+
+def test_image() -> None:
+    """Runs the image's own command, but on a free port of the loopback address."""
+    if not shutil.which("buildah") or os.getuid() != 0:
+        raise harness.Skipped("needs buildah and root")
+    with tempfile.TemporaryDirectory(prefix="dfs-real-") as top:
+        storage = pathlib.Path(top, "storage.conf")
+        storage.write_text(f'[storage]\ndriver = "vfs"\ngraphroot = "{top}/graph"\nrunroot = "{top}/run"\n')
+        os.chmod(top, 0o755)
+        private = ("env", f"CONTAINERS_STORAGE_CONF={storage}")
+
+        def output(*command: object) -> str:
+            code, out, err = run(*private, *command)
+            expect(code == 0, f"{command}: exit {code}: {err.decode()}")
+            return out.decode().strip()
+
+        if run("unshare", "--mount", "true")[0] != 0:
+            raise harness.Skipped("buildah cannot create a mount namespace here")
+        output(pathlib.Path(__file__).resolve().parents[2] / "ci/image", "--bin", harness.BIN, "tested")
+        config = json.loads(output("buildah", "inspect", "--type", "image", "tested"))["OCIv1"]["config"]
+        expect(config["User"] == "65532:65532" and "/data" in config["Volumes"] and "7480" in
+               "".join(config["ExposedPorts"]) and not config.get("Cmd"), f"{config}")
+        container = output("buildah", "from", "--pull-never", "tested")
+        with foreground(pathlib.Path(top, "log"), *private, "buildah", "run", "--isolation", "chroot", container, "--",
+                        *config["Entrypoint"], "--s3-listen", ANY_PORT, "--bucket", "bucket") as (process, client):
+            gateway = pathlib.Path("/proc", next(pathlib.Path(top).glob("graph/**/s3.pid")).read_text().strip())
+            status = dict(line.split()[:2] for line in (gateway / "status").read_text().splitlines() if "id:" in line)
+            try:
+                client.request("PUT", "/bucket/object", b"in a container").expect(200)
+                expect_object(client, "/bucket/object", b"in a container")
+                expect(status["Uid:"] == "65532", f"{status}")
+            finally:
+                os.kill(int(status["PPid:"]), signal.SIGTERM)  # as a container runtime does
+            expect(process.wait(harness.COMMAND_S) == 0, f"exit {process.returncode}")
+
+
+if __name__ == "__main__":
+    sys.exit(harness.main(sys.modules[__name__]))
