@@ -9,7 +9,8 @@ import sys
 import urllib.request
 
 import harness
-from harness import Cluster, expect
+from harness import expect
+from s3_harness import S3Cluster
 
 COVERS = ["apps/packages/alerts.yml", "apps/packages/dashboard.json", "apps/common/daemon/http.*"]
 
@@ -17,7 +18,8 @@ FOLDER = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.ab
 
 
 def test_every_figure_exists() -> None:
-    with Cluster(data=1, config=("replication=1",)) as cluster:
+    with S3Cluster() as cluster:
+        cluster.reconfigure(tls_certificate="client.pem", tls_key="client.key")
         known = set()
         for name in cluster.daemons():
             with urllib.request.urlopen(f"http://{cluster.setting(name, 'http')}/metrics") as answer:

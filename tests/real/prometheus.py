@@ -308,6 +308,7 @@ def test_alert_rules() -> None:
         ("DfsTargetIsDown", {'up{job="other"}': "1 0x60", 'dfs_build_info{job="other"}': "1"}),
         ("DfsAuthIsAlone", {"dfs_auth_alone_seconds": "4000x60"}),
         ("DfsCertificateEnds", {"dfs_host_certificate_end_seconds": "90000x60"}),
+        ("DfsS3CertificateEnds", {"dfs_s3_certificate_end_seconds": "90000x60"}),
         ("DfsDiskErrors", {"dfs_host_disk_failures_total": "3+1x60"})]
     expect({name for name, _ in cases} == {"", *re.findall(r"alert: (\w+)", ALERTS.read_text())}, "all are tested")
     tests = [{"interval": "1m",
