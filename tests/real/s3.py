@@ -196,7 +196,7 @@ def check_disconnects(cluster: S3Cluster) -> None:
     try:
         with client.connect() as one:
             one.send(client.head("GET", "/bucket/waiting"))
-            wait_for_connections(cluster, 1)
+            wait_until(lambda: cluster.metrics()["dfs_s3_requests"] == 1, 10, "the request arrives")
         wait_for_connections(cluster, 0)
     finally:
         cluster.kill("meta", signal.SIGCONT)
