@@ -73,7 +73,7 @@ static bool next_signed(const struct s3_signature *signature, size_t *at, char r
     for (; *at < signature->headers_bytes && signature->headers[*at] != ';'; ++*at)
         ret_name[count++] = signature->headers[*at];
     ret_name[count] = '\0';
-    return (*at)++ < signature->headers_bytes;
+    return (*at)++ <= signature->headers_bytes;
 }
 
 /* Also requires ascending names, so that repeating one cannot multiply the work. */
