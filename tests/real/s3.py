@@ -255,6 +255,25 @@ def test_time_limits() -> None:
         expect(keys(client) == ["large"], f"the bucket has {keys(client)}")
 
 
+def test_slow_copy() -> None:
+    """Its status and white space arrive while it waits for the cluster."""
+    with S3Cluster() as cluster, cluster.client.connect() as one:
+        client = cluster.client
+        client.request("PUT", "/bucket/source", b"content").expect(200)
+        upload = client.request("POST", "/bucket/copy?uploads").expect(200).texts("UploadId")[0]
+        cluster.kill("d1", signal.SIGSTOP)
+        try:
+            one.send(client.head("PUT", f"/bucket/copy?partNumber=1&uploadId={upload}", fields={
+                "x-amz-copy-source": "/bucket/source", "x-amz-copy-source-range": "bytes=1-3"}))
+            expect(one.read_head().expect(200).fields.get("transfer-encoding") == "chunked", "it did not wait")
+            expect(one.read_chunk().endswith(b" "), "the first chunk has no white space")
+        finally:
+            cluster.kill("d1", signal.SIGCONT)
+        expect(b"</CopyPartResult>" in b"".join(iter(one.read_chunk, b"")), "the copy failed")
+        sizes = client.request("GET", f"/bucket/copy?uploadId={upload}", over=one).expect(200).texts("Size")
+        expect(sizes == ["3"], f"the parts have the sizes {sizes}")
+
+
 # Operation -----------------------------------------------------------------------------------------------------------
 
 def make_certificate(cluster: S3Cluster, name: str) -> ssl.SSLContext:

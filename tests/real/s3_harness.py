@@ -72,14 +72,15 @@ class Connection:
         fields = http.client.parse_headers(self.reader)
         return Response(int(line.split()[1]), {name.lower(): value.strip() for name, value in fields.items()}, b"")
 
+    def read_chunk(self) -> bytes:
+        return self.reader.read(int(self.reader.readline(), 16) + 2)[:-2]
+
     def read(self, method: str = "GET") -> Response:
         response = self.read_head()
         if method == "HEAD" or response.status in (100, 204, 304):
             return response
         if response.fields.get("transfer-encoding") == "chunked":
-            while count := int(self.reader.readline(), 16):
-                response.body += self.reader.read(count + 2)[:-2]
-            self.reader.readline()
+            response.body = b"".join(iter(self.read_chunk, b""))
         else:
             response.body = self.reader.read(int(response.fields["content-length"]))
             expect(len(response.body) == int(response.fields["content-length"]), "the response was cut off")
