@@ -243,7 +243,7 @@ static void on_found(struct s3_exchange *exchange)
 
     if (code == S3_NOT_MODIFIED) {
         add_validators(exchange);
-        s3_respond(exchange, s3_code_status(code));
+        s3_respond_spooled(exchange, s3_code_status(code), found->item.size_bytes);
         return;
     }
     *download = (struct download){.work = download->work};

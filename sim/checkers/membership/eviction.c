@@ -35,6 +35,7 @@ struct beat {
     dfs_duration_ns waited;  /* by that JOIN for the journal, before JOINED was sent; 0: h is that of a heartbeat */
     uint64_t arrived;        /* newest heartbeat that reached metadata */
     dfs_time_ns arrived_at;
+    bool was_told; /* the node has received JOINED */
     bool exempt;
 };
 
@@ -143,6 +144,17 @@ static void on_leave(struct sim_run *run, void *arg, const struct sim_seen *seen
     (void)when;
     if (beat != NULL)
         beat->exempt = true;
+}
+
+static void on_joined_delivered(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_joined *joined = seen->body;
+    const struct sim_node *node = seen->message->to == NULL ? NULL : sim_cluster_node(run->cluster, seen->message->to);
+    struct beat *beat = node != NULL && node->role == DFS_ROLE_DATA ? beat_of(run, arg, &node->id) : NULL;
+
+    (void)when;
+    if (joined != NULL && beat != NULL && joined->incarnation == beat->incarnation)
+        beat->was_told = true;
 }
 
 static void on_heartbeat(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -255,7 +267,8 @@ static void on_evicted_false(struct sim_run *run, void *arg, struct sim_host *ho
     struct state *state = arg;
     struct beat *beat = beat_of(run, state, &trace->node);
 
-    if (beat == NULL || beat->heard_at == DFS_NEVER || SIM_EXEMPT(run, FALSE_EVICTION_ENDED_ITSELF, beat->exempt))
+    if (beat == NULL || beat->heard_at == DFS_NEVER ||
+        SIM_EXEMPT(run, FALSE_EVICTION_ENDED_ITSELF, beat->exempt || !beat->was_told))
         return;
     check_calm(run, host, state, sim_checker_data_index(run, &trace->node));
     if (beat->arrived > beat->sequence && beat->arrived_at > state->started_at &&
@@ -319,6 +332,7 @@ static void end(struct sim_run *run, void *arg, bool settled)
 static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_HEARTBEAT_ACK, .when = SIM_SENT, .seen = on_ack},
     {.number = DFS_MSG_JOINED, .when = SIM_SENT, .seen = on_joined},
+    {.number = DFS_MSG_JOINED, .when = SIM_DELIVERED, .seen = on_joined_delivered},
     {.number = DFS_MSG_JOIN, .when = SIM_DELIVERED, .seen = on_join},
     {.number = DFS_MSG_LEAVE, .when = SIM_DELIVERED, .seen = on_leave},
     {.number = DFS_MSG_HEARTBEAT, .when = SIM_DELIVERED, .seen = on_heartbeat},
