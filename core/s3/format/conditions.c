@@ -8,16 +8,24 @@
 
 #define UNIT "bytes="
 
+/* Some clients put quotes around the asterisk too. Taken for an ETag, it would let a write replace the object. */
+static const char *etags_of(const struct s3_head *head, const char *name)
+{
+    const char *list = s3_head_field(head, name);
+
+    return list != NULL && strcmp(list, "\"*\"") == 0 ? "*" : list;
+}
+
 struct s3_conditions s3_conditions_of(const struct s3_head *head)
 {
-    return (struct s3_conditions){s3_head_field(head, "if-match"), s3_head_field(head, "if-none-match"),
+    return (struct s3_conditions){etags_of(head, "if-match"), etags_of(head, "if-none-match"),
                                   s3_head_field(head, "if-modified-since"), s3_head_field(head, "if-unmodified-since")};
 }
 
 struct s3_conditions s3_conditions_of_source(const struct s3_head *head)
 {
-    return (struct s3_conditions){s3_head_field(head, "x-amz-copy-source-if-match"),
-                                  s3_head_field(head, "x-amz-copy-source-if-none-match"),
+    return (struct s3_conditions){etags_of(head, "x-amz-copy-source-if-match"),
+                                  etags_of(head, "x-amz-copy-source-if-none-match"),
                                   s3_head_field(head, "x-amz-copy-source-if-modified-since"),
                                   s3_head_field(head, "x-amz-copy-source-if-unmodified-since")};
 }

@@ -85,9 +85,12 @@ static struct s3_error read_fields(const struct dfs_s3_head *raw, struct store *
 {
     bool is_joined[S3_FIELDS_MAX] = {false};
 
+    /* Before any is kept, because an error response repeats the Origin. */
     for (size_t i = 0; i < raw->fields_count; i++) {
         if (!s3_field_name_is_valid(raw->fields[i].name) || !s3_field_value_is_valid(raw->fields[i].value))
             return s3_error(S3_INVALID_ARGUMENT, "A header has an invalid name, or a control character in its value.");
+    }
+    for (size_t i = 0; i < raw->fields_count; i++) {
         if (is_joined[i])
             continue;
         char *name = keep(store, raw->fields[i].name);

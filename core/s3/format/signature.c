@@ -140,6 +140,25 @@ static struct s3_error expired(void)
     return s3_error(S3_ACCESS_DENIED, "Request has expired"); /* clients look for this text */
 }
 
+/* A URL may fix the digest of the body. These headers need no signature, and would take precedence. */
+static bool overrides_digest(const struct s3_head *head)
+{
+    static const char *const names[] = {"x-amz-content-sha256", "content-md5"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        const char *value = s3_head_field(head, names[i]);
+
+        for (size_t k = 0; value != NULL && k < head->parameters_count; k++) {
+            const struct dfs_s3_field *parameter = &head->parameters[k];
+
+            if (s3_equal_ignoring_case(parameter->name, names[i]) && strcmp(parameter->value, value) != 0 &&
+                strcmp(parameter->value, "UNSIGNED-PAYLOAD") != 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 static struct s3_error parse_query(const struct s3_head *head, uint64_t now_s, struct s3_signature *signature)
 {
     const char *credential = parameter_or_empty(head, "X-Amz-Credential");
@@ -163,6 +182,8 @@ static struct s3_error parse_query(const struct s3_head *head, uint64_t now_s, s
         return s3_error(S3_BAD_PRESIGNED, "X-Amz-Expires must not exceed 604800 seconds, which is a week.");
     if (time_s > now_s + SKEW_S)
         return s3_error(S3_ACCESS_DENIED, "The URL is not valid yet.");
+    if (overrides_digest(head))
+        return s3_error(S3_ACCESS_DENIED, "A header contradicts the digest that the URL has signed.");
     return now_s > time_s + expires_s ? expired() : check_coverage(head, signature);
 }
 
@@ -180,6 +201,16 @@ static struct s3_error parse_query_v2(const struct s3_head *head, uint64_t now_s
     return now_s > expires_s ? expired() : S3_FINE;
 }
 
+/* The ID is sent to the auth server, in a field that must be UTF-8. */
+static struct s3_error check_key(const char *key)
+{
+    for (const char *at = key; *at != '\0'; at++) {
+        if ((uint8_t)*at <= ' ' || (uint8_t)*at > '~')
+            return s3_error(S3_UNKNOWN_KEY, NULL);
+    }
+    return S3_FINE;
+}
+
 struct s3_error s3_signature_parse(const struct s3_head *head, uint64_t now_s, struct s3_signature *ret_signature)
 {
     const char *authorization = s3_head_field(head, "authorization");
@@ -189,11 +220,12 @@ struct s3_error s3_signature_parse(const struct s3_head *head, uint64_t now_s, s
     *ret_signature = (struct s3_signature){.kind = S3_UNSIGNED};
     if ((authorization != NULL) + has_v4 + has_v2 > 1)
         return s3_error(S3_INVALID_ARGUMENT, "Sign the request in only one way: by a header or by the URL.");
-    if (authorization != NULL)
-        return parse_header(head, authorization, now_s, ret_signature);
-    if (has_v4)
-        return parse_query(head, now_s, ret_signature);
-    return has_v2 ? parse_query_v2(head, now_s, ret_signature) : S3_FINE;
+    const struct s3_error error = authorization != NULL ? parse_header(head, authorization, now_s, ret_signature)
+                                  : has_v4              ? parse_query(head, now_s, ret_signature)
+                                  : has_v2              ? parse_query_v2(head, now_s, ret_signature)
+                                                        : S3_FINE;
+
+    return error.code != S3_OK ? error : check_key(ret_signature->key);
 }
 
 /* Version 4 -------------------------------------------------------------------------------------------------------- */
