@@ -26,6 +26,7 @@ struct request {
     char host[DFS_QUOTED_BYTES];
     dfs_time_ns began;
     bool expects_continue;
+    bool is_chunked;
     bool is_ambiguous; /* a proxy might disagree on where it ends, so no other request may follow */
     uint64_t received_bytes;
     uint64_t discarded_bytes;

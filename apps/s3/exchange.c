@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
 
 /* Of a body that nobody wants, this much is read to keep the connection usable. */
 #define DISCARD_BYTES_MAX (UINT64_C(8) << 20)
@@ -147,7 +148,7 @@ void exchange_interrupt(struct connection *connection)
     struct s3_text text = {0};
     char date[S3_DATE_BYTES];
 
-    DFS_ASSERT(connection->phase == PHASE_DISCARD);
+    DFS_ASSERT(view.status != 0);
     if (has_body(connection, &view) && !is_whole(&view)) {
         connection_drop(connection);
         return;
@@ -161,6 +162,7 @@ void exchange_interrupt(struct connection *connection)
     if (count > 0)
         s3_text_add_bytes(&text, view.bytes, count);
     connection_send(connection, text.at, text.count);
+    (void)shutdown(connection->fd, SHUT_WR);
     s3_text_close(&text);
     take(connection, count);
     exchange_end(connection, true);
@@ -196,6 +198,7 @@ static enum MHD_Result add_field(void *ctx, enum MHD_ValueKind kind, const char 
         value = "";
     if (header->count <= S3_FIELDS_MAX)
         header->fields[header->count++] = (struct dfs_s3_field){name, value};
+    request->is_chunked = request->is_chunked || is_coding;
     header->lengths += is_coding || strcasecmp(name, MHD_HTTP_HEADER_CONTENT_LENGTH) == 0;
     if (header->lengths > 1 || (is_coding && strcasecmp(value, "chunked") != 0) || !s3_field_name_is_valid(name))
         request->is_ambiguous = true;
@@ -221,16 +224,22 @@ static void pass_head(struct connection *connection, const char *method)
 }
 
 /* libmicrohttpd sends 100 Continue when this returns without a response and without suspending. A response from here
- * closes the connection, so it is only for a client that has not sent its body. */
+ * closes the connection, so it is only for a client that has not sent its body.
+ *
+ * The chunks of a refused request are never read, because an endless chunk header makes libmicrohttpd 0.9.75 spin. */
 static enum MHD_Result admit(struct connection *connection)
 {
-    if (connection->request.expects_continue) {
+    const struct request *request = &connection->request;
+
+    if (request->expects_continue || request->is_chunked) {
         const struct dfs_s3_view view = view_of(connection);
 
-        if (view.status != 0)
+        if (view.status != 0 && request->expects_continue)
             return respond(connection, &view);
-        if (view.room == 0) {
+        if (view.status != 0 || view.room == 0) {
             connection_suspend(connection);
+            if (view.status != 0)
+                exchange_interrupt(connection);
             return MHD_YES;
         }
     }

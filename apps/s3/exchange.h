@@ -13,7 +13,7 @@ enum MHD_Result exchange_handle(struct connection *connection, const char *metho
 /* Acts on a changed view, outside libmicrohttpd. */
 void exchange_review(struct connection *connection);
 
-/* In PHASE_DISCARD: sends the response without waiting for the rest of the body. */
+/* Sends the response that the view has, without waiting for the rest of the body. */
 void exchange_interrupt(struct connection *connection);
 
 /* Logs the request and releases it. Harmless if there is none. */

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 /* For each connection. libmicrohttpd reads into half of it, and clears all of it after each request. */
-#define MEMORY_BYTES ((size_t)128 << 10)
+#define MEMORY_BYTES ((size_t)64 << 10)
 
 /* One round of libmicrohttpd reads or writes once on each connection. After this many, the cluster gets a turn. */
 #define ROUNDS_MAX 8

@@ -109,6 +109,11 @@ def check_early_errors(client: Client) -> None:
     with client.connect() as one:
         one.send(client.anonymous().head("PUT", "/bucket/refused", b"never sent"))
         expect(one.read().expect(403, "AccessDenied").fields["connection"] == "close", "the connection stays open")
+    with client.connect() as one:
+        one.send(client.anonymous().head("PUT", "/bucket/refused", fields={"transfer-encoding": "chunked"})
+                 + b"1;" + b"x" * 70000)
+        one.read().expect(403, "AccessDenied")
+        one.expect_closed()
 
 
 def test_requests() -> None:

@@ -234,11 +234,11 @@ static enum dfs_status add_daemon(struct local_cluster *cluster, struct dfs_why 
     return status;
 }
 
-/* With port 0, the gateway keeps the port that it has. */
+/* Port 0 stands for the first of the two that add_daemon has chosen. */
 static enum dfs_status set_address(const struct local_cluster *cluster, struct local_daemon *gateway,
                                    const struct dfs_addr *listen, bool *has_changed, struct dfs_why *ret_why)
 {
-    const uint16_t port = listen->port != 0 ? listen->port : gateway->port;
+    const uint16_t port = listen->port != 0 ? listen->port : (uint16_t)(gateway->http - 1);
     char ip[DFS_ADDRESS_TEXT_BYTES];
 
     dfs_address_print(listen, ip);
