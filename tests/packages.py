@@ -53,7 +53,7 @@ def test_the_gateway_package() -> None:
     contents = output("dpkg-deb", "--contents", package)
     for name in ("bin/dfs-s3", "man1/dfs-s3.1.gz", f"system/{unit}", "sysusers.d/dfs-s3.conf", "examples/s3.json"):
         expect(f"/{name}\n" in contents, f"the package lacks {name}")
-    server = (UNITS / "dfs-meta.service").read_text().split("# Deny everything")[1].splitlines()
+    server = (UNITS / "dfs-meta.service").read_text().split("# Deny everything")[1].splitlines()[1:]
     missing = set(server) - set((UNITS / unit).read_text().splitlines())
     expect(missing == {"ReadWritePaths=/etc/dfs /var/lib/dfs"}, f"{unit} lacks {missing}")
     user = settings(unit, "User")[0]

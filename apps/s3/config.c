@@ -162,7 +162,8 @@ static const struct dfs_conf_key rows[] = {
      AT(cors_origins),
      .read = read_origins,
      .words = "\"*\" or a lowercase origin without a path, such as \"https://example.org\"",
-     .help = "List of origins, such as \"https://example.org\" or \"*\", whose web pages may send requests."},
+     .help = "List of origins, such as \"https://example.org\", whose web pages may send requests; "
+             "* allows all."},
     {.name = "access_log",
      .type = DFS_KEY_FLAG,
      AT(access_log),
