@@ -6,6 +6,7 @@
 
 #define USER_PREFIX "x-amz-meta-"
 #define USER_BYTES_MAX 2048
+#define PARTS_BYTES_MAX 1024 /* leaves room for later tags */
 #define TAG_KEY_MAX 128
 #define TAG_VALUE_MAX 256
 #define MD5_DIGITS (2 * (size_t)S3_MD5_BYTES)
@@ -281,7 +282,7 @@ void s3_object_set_parts(struct s3_object *object, const char *upload, const str
             end++;
         s3_text_format(text, ",%llu*%u", (unsigned long long)parts[first].length, end - first);
     }
-    if (!s3_object_fits(object, 0))
+    if (text->count > PARTS_BYTES_MAX || !s3_object_fits(object, 0))
         s3_text_cut(text, strlen(upload));
 }
 

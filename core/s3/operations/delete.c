@@ -198,7 +198,7 @@ void s3_delete_object(struct s3_exchange *exchange)
         return;
     }
     replace_text(&deletion->parsed.key, exchange->head.key);
-    replace_text(&deletion->parsed.etag, s3_field(exchange, "if-match"));
+    replace_text(&deletion->parsed.etag, s3_conditions_of(&exchange->head).match);
     add_parsed(deletion);
     proceed(exchange);
 }
@@ -233,6 +233,8 @@ static struct s3_error visit(void *ctx, const char *path, const char *text)
 
     if (strcmp(path, "Quiet") == 0) {
         deletion->is_quiet = s3_equal_ignoring_case(text, "true");
+    } else if (strlen(text) > DFS_PATH_BYTES_MAX) { /* the response would repeat it */
+        return s3_error(S3_KEY_TOO_LONG, NULL);
     } else if (strcmp(path, "Object/Key") == 0) {
         replace_text(&entry->key, text);
     } else if (strcmp(path, "Object/ETag") == 0) {

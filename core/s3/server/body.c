@@ -76,9 +76,12 @@ void s3_body_on_bytes(struct s3_exchange *exchange, const struct dfs_s3_bytes *b
         return;
     DFS_ASSERT(bytes->count <= s3_body_room(exchange));
     s3->counters.received_bytes += bytes->count;
+    const uint64_t before = body->payload.count;
+
     if (s3_failed(exchange, s3_payload_add(&body->payload, bytes->at, bytes->count, take, exchange)))
         return;
-    dfs_client_timer_set_after(&exchange->silence, s3->config.limits.silence_ns);
+    if (s3_spool_has_progressed(&exchange->spool, before, body->payload.count))
+        dfs_client_timer_set_after(&exchange->silence, s3->config.limits.silence_ns);
     if (s3_body_room(exchange) == 0 && exchange->spool.window == 1) {
         const uint64_t most = dfs_min(body->payload.length, body->payload.bytes_max);
 

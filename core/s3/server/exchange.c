@@ -292,10 +292,10 @@ void s3_response_sent(struct s3_exchange *exchange, size_t count)
     DFS_ASSERT(count <= response->ready - response->sent);
     response->sent += count;
     exchange->s3->counters.sent_bytes += count;
-    if (response->ready > response->sent)
-        dfs_client_timer_set_after(&exchange->silence, exchange->s3->config.limits.silence_ns);
-    else
+    if (response->ready == response->sent)
         dfs_client_timer_stop(&exchange->silence);
+    else if (s3_spool_has_progressed(&exchange->spool, response->sent - count, response->sent))
+        dfs_client_timer_set_after(&exchange->silence, exchange->s3->config.limits.silence_ns);
     if (response->is_spooled)
         exchange->work->sent(exchange);
 }

@@ -145,6 +145,11 @@ void s3_spool_close(struct s3_spool *spool)
 
 /* Bytes ------------------------------------------------------------------------------------------------------------ */
 
+bool s3_spool_has_progressed(const struct s3_spool *spool, uint64_t from, uint64_t to)
+{
+    return spool->window <= 1 || from / spool->buffers->piece_bytes != to / spool->buffers->piece_bytes;
+}
+
 uint64_t s3_spool_begin(const struct s3_spool *spool)
 {
     return spool->first * spool->buffers->piece_bytes;

@@ -51,6 +51,10 @@ bool s3_spool_try_reserve(struct s3_spool *spool, uint64_t bytes);
 bool s3_spool_is_waiting(const struct s3_spool *spool);
 void s3_spool_stop_waiting(struct s3_spool *spool); /* harmless if it does not wait */
 
+/* Whether a peer that has moved between these offsets counts as active. With a reservation it must finish a piece, so
+ * that a trickle cannot hold the memory indefinitely. */
+bool s3_spool_has_progressed(const struct s3_spool *spool, uint64_t from, uint64_t to);
+
 /* The window holds the offsets from begin up to end. */
 uint64_t s3_spool_begin(const struct s3_spool *spool);
 uint64_t s3_spool_end(const struct s3_spool *spool);
