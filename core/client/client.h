@@ -137,6 +137,7 @@ struct dfs_client_put {
     uint32_t patches_count;
     const struct dfs_w_source *sources; /* one for each CLONE patch; copied. Then DFS_CLONE_PATCHES_MAX applies */
     uint32_t sources_count;
+    bool is_exact; /* as in PUT_OPEN_2 */
     /* As in PUT_OPEN_2; NULL: none. With any of these four, metadata older than version 7: REFUSED. */
     bool is_object;
     bool discards;

@@ -268,6 +268,8 @@ static void start_put(struct clone *clone, const struct client_clone_patches *pa
         put.patches_count = patches->count;
         put.sources = patches->sources;
         put.sources_count = patches->sources_count;
+        /* Joined ranges copy some slices of a block, and share the others. */
+        put.is_exact = !clone->wanted.shares_all && clone->join_bytes == 0;
         put.edit.least_bytes = dfs_max(put.edit.least_bytes, clone->wanted.offset + clone->plan.bytes);
     }
     clone->phase = CLONE_STORING;

@@ -584,6 +584,7 @@ static struct dfs_m_put_open open_message(const struct client_put *put, const st
                                    .fills_reservation = put->fills_reservation,
                                    .is_object = put->is_object,
                                    .discards = put->discards,
+                                   .is_exact = put->is_exact,
                                    .required = dfs_text_of(put->extras.required),
                                    .consumed = dfs_text_of(put->extras.consumed)};
 }
@@ -997,6 +998,7 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     put->fills_reservation = wanted->fills_reservation;
     put->is_object = wanted->is_object;
     put->discards = wanted->discards;
+    put->is_exact = wanted->is_exact;
     dfs_client_extras_init(&put->extras, wanted);
     put->block_size_wanted = wanted->block_size_bytes;
     put->cut_by_size = wanted->size_bytes == DFS_SIZE_UNKNOWN;

@@ -48,6 +48,7 @@ struct client_put {
     bool fills_reservation;
     bool is_object;
     bool discards;
+    bool is_exact;
     struct client_extras extras;
     uint32_t block_size_wanted;
     bool rereadable;      /* block by block: a failed block is read again */

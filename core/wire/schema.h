@@ -876,7 +876,8 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
  * commit; `path` and the precondition are then not used. is_patch: see the part EDIT; REFUSED without DFS_FEATURE_EXTENTS.
  * rewrites: the version of which the upload has unchanged bytes, whose replication and encryption it keeps; or zeros.
  * separates_links: other hard links of the file at `path` keep their content. fills_reservation: with IF_ABSENT, a name
- * that a mount has only reserved counts as absent. is_object and the fields after it: see "the S3 gateway" below. */
+ * that a mount has only reserved counts as absent. is_object and the next three: see "the S3 gateway" below.
+ * is_exact: the commit is REFUSED if its sources use a block only in part, as after a compaction since PLAN_CLONE. */
 #define DFS_FIELDS_M_PUT_OPEN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) \
     DFS_U64(NUM, S, size_bytes) NUM(S, ack, uint8_t, 1, 0, DFS_ACK_LAST) \
@@ -887,7 +888,7 @@ enum dfs_rebalance { DFS_REBALANCE_ASK, DFS_REBALANCE_BEGIN, DFS_REBALANCE_END, 
     DFS_BOOL(NUM, S, is_patch) NUM(S, spare, uint8_t, 1, 0, DFS_SPARE_LAST) ID(S, rewrites) \
     DFS_BOOL(NUM, S, separates_links) DFS_BOOL(NUM, S, fills_reservation) \
     DFS_BOOL(NUM, S, is_object) DFS_BOOL(NUM, S, discards) TEXT(S, required, DFS_PATH_BYTES_MAX + 1) \
-    TEXT(S, consumed, DFS_PATH_BYTES_MAX)
+    TEXT(S, consumed, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_exact)
 /* As PUT_PLAN, of an upload whose blocks the client seals. key: of the file, from which those of its blocks are derived. secret: the number of the data secret
  * from which metadata has derived it. tag_keys: as in PUT_PLACED_2. */
 #define DFS_FIELDS_M_PUT_PLAN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

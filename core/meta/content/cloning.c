@@ -1,5 +1,7 @@
 #include "core/meta/content/cloning.h"
 
+#include "core/base/mem.h"
+#include "core/meta/content/partial.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/seal.h"
 #include "core/meta/persist/slices.h"
@@ -64,6 +66,18 @@ enum dfs_status meta_source_find(const struct dfs_meta *meta, const struct meta_
     return DFS_OK;
 }
 
+static bool uses_whole_blocks(const struct dfs_meta *meta, const struct meta_upload *upload)
+{
+    struct meta_partial partial = {.at = NULL};
+
+    for (const struct dfs_w_source *at = upload->sources; at < upload->sources + upload->sources_count; at++)
+        (void)meta_partial_add(&partial, meta_slices_of(meta, meta_namespace_file(meta->ns, &at->file), at->offset,
+                                                        at->offset + at->length));
+    meta_partial_finish(meta, &partial);
+    dfs_free(partial.at);
+    return partial.count == 0;
+}
+
 enum dfs_status meta_cloning_check(const struct dfs_meta *meta, const struct meta_peer *peer,
                                    const struct meta_upload *upload, const struct dfs_w_edit *edit, bool *ret_is_whole,
                                    const char **ret_words)
@@ -90,6 +104,9 @@ enum dfs_status meta_cloning_check(const struct dfs_meta *meta, const struct met
                 whole_bytes += slice.length;
         }
     }
+    *ret_words = "the source was defragmented during the copy; repeat the copy";
+    if (upload->is_exact && !uses_whole_blocks(meta, upload))
+        return DFS_REFUSED;
     *ret_words = NULL;
     /* Patches do not overlap, so if they also end within the file, they are all of it. */
     *ret_is_whole = upload->entry == 0 && edit->keep_bytes == 0 && upload->size_bytes == 0 && count > 0 &&

@@ -8,9 +8,8 @@
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/cloning.h"
 #include "core/meta/content/fragments.h"
+#include "core/meta/content/partial.h"
 #include "core/meta/persist/apply.h"
-
-#include <stdlib.h>
 
 struct plan {
     const struct dfs_meta *meta;
@@ -23,65 +22,14 @@ struct plan {
     uint64_t looks;
 };
 
-/* Blocks of which a source leaves out some bytes, in ascending order. */
-struct partial {
-    struct meta_slice *at;
-    uint32_t count;
-};
-
-static int compare_blocks(const void *a, const void *b)
-{
-    const struct meta_slice *left = a;
-    const struct meta_slice *right = b;
-
-    return (left->block > right->block) - (left->block < right->block);
-}
-
-static int compare_slices(const void *a, const void *b)
-{
-    const struct meta_slice *left = a;
-    const struct meta_slice *right = b;
-
-    return left->block != right->block ? compare_blocks(a, b) : (left->skip > right->skip) - (left->skip < right->skip);
-}
-
-/* The extents of a sparse file share blocks, so several slices may add up to a whole one. */
-static struct partial find_partial(struct plan *plan, struct meta_slices slices)
-{
-    const struct meta_blockmap *map = plan->meta->map;
-    struct partial partial = {.at = NULL};
-    struct meta_slice slice;
-    uint32_t count = 0;
-
-    for (; meta_slices_next(&slices, &slice); plan->looks++) {
-        if (slice.length == meta_block_bytes(meta_blockmap_block(map, slice.block)))
-            continue;
-        partial.at = dfs_grow_array(partial.at, count, sizeof *partial.at);
-        partial.at[count++] = slice;
-    }
-    if (count > 0)
-        qsort(partial.at, count, sizeof *partial.at, compare_slices);
-    for (uint32_t i = 0, used_to = 0; i < count; i++) {
-        slice = partial.at[i];
-        if (slice.skip <= used_to)
-            used_to = (uint32_t)dfs_max(used_to, slice.skip + slice.length);
-        if (i + 1 < count && partial.at[i + 1].block == slice.block)
-            continue;
-        if (used_to < meta_block_bytes(meta_blockmap_block(map, slice.block)))
-            partial.at[partial.count++] = slice;
-        used_to = 0;
-    }
-    return partial;
-}
-
 /* false: the page is full. */
-static bool add_slice(struct plan *plan, const struct partial *partial, struct meta_slice slice, uint64_t from)
+static bool add_slice(struct plan *plan, const struct meta_partial *partial, struct meta_slice slice, uint64_t from)
 {
     const struct dfs_m_extents_page *page = &plan->page;
 
     plan->data_from = from == plan->data_to ? plan->data_from : from;
     plan->data_to = from + slice.length;
-    if ((partial->count == 0 || bsearch(&slice, partial->at, partial->count, sizeof slice, compare_blocks) == NULL) &&
+    if (!meta_partial_has(partial, slice.block) &&
         meta_may_share(plan->meta, plan->peer, plan->durability, slice.block))
         return true;
     const bool may_join = page->spans_count > 0 && page->spans[page->spans_count - 1].to >= plan->data_from;
@@ -95,12 +43,13 @@ static void add_source(struct plan *plan, const struct meta_version *version, co
 {
     const uint64_t end = source->offset + source->length;
     const uint64_t first = source->offset + (dfs_max(plan->body->offset, position) - position);
-    const struct partial partial = plan->body->shares_all != 0
-                                       ? (struct partial){.at = NULL}
-                                       : find_partial(plan, meta_slices_of(plan->meta, version, source->offset, end));
+    struct meta_partial partial = {.at = NULL};
     struct meta_slices slices = meta_slices_of(plan->meta, version, first, end);
     struct meta_slice slice;
 
+    if (plan->body->shares_all == 0)
+        plan->looks += meta_partial_add(&partial, meta_slices_of(plan->meta, version, source->offset, end));
+    meta_partial_finish(plan->meta, &partial);
     while (meta_slices_next(&slices, &slice) &&
            add_slice(plan, &partial, slice, position + (slice.offset - source->offset)))
         plan->looks++;

@@ -221,6 +221,7 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
     upload->consumed = copy_to(upload->path + upload->path_bytes + body->required.count, body->consumed);
     upload->is_object = body->is_object != 0;
     upload->discards = body->discards != 0;
+    upload->is_exact = body->is_exact != 0;
     upload->entry = upload->is_spare ? 0 : body->at;
     upload->session = body->session;
     if (body->in_folder != 0 && body->at == 0) {

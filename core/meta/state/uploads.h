@@ -92,6 +92,7 @@ struct meta_upload {
     bool discards;
     struct dfs_text required; /* both point into the memory of `path` */
     struct dfs_text consumed;
+    bool is_exact;      /* as in PUT_OPEN_2 */
     bool is_patch;      /* the commit says where in the file its bytes go (content/patch.h) */
     bool is_compaction; /* by its PUT_OPEN */
     bool is_spare;      /* it has no file yet (enum dfs_spare) */

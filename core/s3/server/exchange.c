@@ -256,7 +256,8 @@ void s3_respond_spooled(struct s3_exchange *exchange, uint16_t status, uint64_t 
 
     send_header(exchange, status, length);
     response->is_spooled = true;
-    response->is_complete = s3_is_head(exchange) || status == s3_code_status(S3_NOT_MODIFIED) || response->ready == length;
+    response->is_complete =
+        s3_is_head(exchange) || status == s3_code_status(S3_NOT_MODIFIED) || response->ready == length;
     s3_wake(exchange, response->ready > 0);
 }
 
