@@ -87,7 +87,7 @@ static void a_changed_byte_is_refused(void **state)
         for (size_t at = 0; at + 1 < strlen(examples[i]); at++) {
             for (size_t k = 0; k < sizeof masks; k++) {
                 strcpy(text, examples[i]);
-                text[at] ^= masks[k];
+                text[at] = (char)(text[at] ^ masks[k]);
                 if (text[at] != '\0' && check(text) == S3_OK)
                     fail_msg("accepted: %s", text);
             }
