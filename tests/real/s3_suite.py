@@ -2,6 +2,7 @@
 """Runs the tests of s3-tests.txt against a gateway, and fails on any failure that the list does not explain.
 
 DFS_S3_TESTS names a checkout of ceph/s3-tests, and DFS_S3_PYTHON an interpreter that has its requirements.
+DFS_S3_ONLY is a regular expression that selects tests.
 """
 
 import configparser
@@ -37,7 +38,7 @@ def test_s3_tests():
     checkout = os.environ.get("DFS_S3_TESTS")
     if not checkout:
         raise Skipped("DFS_S3_TESTS does not name a checkout of ceph/s3-tests")
-    tests = listed()
+    tests = {name: reason for name, reason in listed().items() if re.search(os.environ.get("DFS_S3_ONLY", ""), name)}
     chosen = []
     for name in ("test_s3.py", "test_headers.py"):
         path = os.path.join(checkout, "s3tests", "functional", name)
@@ -47,7 +48,8 @@ def test_s3_tests():
     with S3Cluster(buckets=()) as cluster:
         _, out, err = run(os.environ.get("DFS_S3_PYTHON", sys.executable), "-m", "pytest", "-q", "-rpfE", "--tb=short",
                           "-p", "no:cacheprovider", "-W", "ignore", *chosen, timeout=6 * harness.COMMAND_S,
-                          env={**cluster.environment(), "S3TEST_CONF": write_configuration(cluster, checkout)})
+                          env={**cluster.environment(), "S3TEST_CONF": write_configuration(cluster, checkout),
+                               "BOTO_DISABLE_CRT": "true"})  # that signer rejects the bad requests of five tests
         expect(cluster.is_running("s3"), f"the gateway has exited: {cluster.log('s3')[-1000:]}")
     passed = set(re.findall(r"^PASSED .*::(\w+)$", out.decode(), re.MULTILINE))
     print(f"    {len(passed)} of {len(tests)} passed")

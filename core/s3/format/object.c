@@ -54,8 +54,7 @@ const char *s3_object_get(const struct s3_object *object, enum s3_property prope
 
 void s3_object_set(struct s3_object *object, enum s3_property property, const char *value)
 {
-    s3_text_cut(&object->values[property], 0);
-    s3_text_add(&object->values[property], value);
+    s3_text_set(&object->values[property], value);
 }
 
 bool s3_object_fits(const struct s3_object *object, size_t more)

@@ -56,6 +56,12 @@ void s3_text_add(struct s3_text *text, const char *string)
     s3_text_add_bytes(text, string, strlen(string));
 }
 
+void s3_text_set(struct s3_text *text, const char *string)
+{
+    s3_text_cut(text, 0);
+    s3_text_add(text, string);
+}
+
 void s3_text_format(struct s3_text *text, const char *format, ...)
 {
     va_list arguments;

@@ -18,6 +18,7 @@ void s3_text_close(struct s3_text *text); /* it is empty afterwards */
 void s3_text_cut(struct s3_text *text, size_t count);
 const char *s3_text_string(const struct s3_text *text); /* never NULL */
 
+void s3_text_set(struct s3_text *text, const char *string);
 void s3_text_add(struct s3_text *text, const char *string);
 void s3_text_add_bytes(struct s3_text *text, const void *bytes, size_t count);
 void s3_text_format(struct s3_text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -10,9 +10,34 @@ struct tagging {
     uint16_t status;
 };
 
+/* Writes the tag with the smallest key after *last, and sets *last to that. false: there is none. */
+static bool add_next_tag(const struct s3_object *object, struct s3_text *last, struct s3_text *xml)
+{
+    struct s3_text key = {0};
+    struct s3_text value = {0};
+    struct s3_pairs pairs;
+
+    for (s3_pairs_init(&pairs, s3_object_get(object, S3_TAGS)); s3_pairs_next(&pairs);) {
+        if (strcmp(pairs.name, s3_text_string(last)) <= 0 || (key.count > 0 && strcmp(pairs.name, key.at) >= 0))
+            continue;
+        s3_text_set(&key, pairs.name);
+        s3_text_set(&value, pairs.value);
+    }
+    if (key.count > 0) {
+        s3_text_add(xml, "<Tag>");
+        s3_text_element(xml, "Key", key.at);
+        s3_text_element(xml, "Value", value.at);
+        s3_text_add(xml, "</Tag>");
+    }
+    s3_text_close(&value);
+    s3_text_close(last);
+    *last = key;
+    return key.count > 0;
+}
+
 static void respond_tags(struct s3_exchange *exchange)
 {
-    struct s3_pairs pairs;
+    struct s3_text last = {0};
 
     if (!exchange->found.exists) {
         s3_fail_absent(exchange, &exchange->place);
@@ -21,12 +46,9 @@ static void respond_tags(struct s3_exchange *exchange)
     struct s3_text *xml = s3_begin_xml(exchange, "Tagging");
 
     s3_text_add(xml, "<TagSet>");
-    for (s3_pairs_init(&pairs, s3_object_get(&exchange->found.object, S3_TAGS)); s3_pairs_next(&pairs);) {
-        s3_text_add(xml, "<Tag>");
-        s3_text_element(xml, "Key", pairs.name);
-        s3_text_element(xml, "Value", pairs.value);
-        s3_text_add(xml, "</Tag>");
-    }
+    for (size_t i = 0; i < S3_TAGS_MAX && add_next_tag(&exchange->found.object, &last, xml);)
+        i++;
+    s3_text_close(&last);
     s3_text_add(xml, "</TagSet>");
     s3_respond_xml(exchange, "Tagging");
 }
@@ -75,8 +97,7 @@ static struct s3_error visit(void *ctx, const char *path, const char *text)
                                                                     : NULL;
 
     if (field != NULL) {
-        s3_text_cut(field, 0);
-        s3_text_add(field, text);
+        s3_text_set(field, text);
         return S3_FINE;
     }
     if (strcmp(path, "TagSet/Tag") != 0)

@@ -8,8 +8,9 @@
 /* Checks what the head says of the body. false: the exchange has failed. */
 bool s3_body_prepare(struct s3_exchange *exchange, const struct s3_payload_rules *rules) DFS_MUST_CHECK;
 
-/* After s3_body_prepare. Calls `then` once the whole body is verified. With `progress`, the body may exceed the window:
- * that is called after bytes have arrived, and in each step while the window is full, until it calls s3_body_release. */
+/* After s3_body_prepare. Calls `then` once the whole body is verified. With `progress`, the body may exceed the
+ * window. That is called after bytes have arrived, and in each step while the window is full; it makes room with
+ * s3_body_release. */
 void s3_body_receive(struct s3_exchange *exchange, s3_then then, s3_then progress);
 bool s3_body_is_full(const struct s3_exchange *exchange);
 void s3_body_release(struct s3_exchange *exchange, uint64_t offset);

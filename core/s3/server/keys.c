@@ -55,7 +55,7 @@ static void learn(struct s3_key *key, const struct dfs_m_access_key_done *done)
     copy_text(key->grant.token, done->token);
     const dfs_duration_ns life_ns = dfs_max(dfs_token_life_s(key->grant.token), 1) * DFS_SECONDS;
 
-    key->interval_ns = dfs_min(keys->check_ns, life_ns / CHECKS_PER_TOKEN);
+    key->check_ns = dfs_min(keys->check_ns, life_ns / CHECKS_PER_TOKEN);
     key->ends_at = mono_of(keys) + life_ns + DFS_TOKEN_LATE_S * DFS_SECONDS;
     key->grant.serial = ++keys->serial;
     key->grant.half_life_at = mono_of(keys) + life_ns / 2;
@@ -110,7 +110,7 @@ static void on_looked_up(struct s3_call *call, const struct dfs_client_result *r
     }
     if (result->status == DFS_OK)
         learn(key, result->message);
-    dfs_client_timer_set_after(&key->timer, result->status == DFS_OK ? key->interval_ns : RETRY_NS);
+    dfs_client_timer_set_after(&key->timer, result->status == DFS_OK ? key->check_ns : RETRY_NS);
     tell_users(key, true, key->is_known ? S3_FINE : error);
     if (!key->is_known && dfs_list_empty(&key->users) && key != keys->own)
         key_free(key);
@@ -146,7 +146,7 @@ static struct s3_key *key_new(struct s3_keys *keys, const char *id)
 
     strcpy(key->id, id);
     key->keys = keys;
-    key->interval_ns = keys->check_ns;
+    key->check_ns = keys->check_ns;
     dfs_list_init(&key->users);
     dfs_list_push(&keys->all, &key->link);
     dfs_map_insert(&keys->by_id, key);

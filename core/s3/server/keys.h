@@ -36,7 +36,7 @@ struct s3_key {
     struct s3_signing_key signing;
     struct s3_grant grant;
     uint64_t auth_time_s; /* of the empty key: the auth server's clock at the last lookup */
-    dfs_duration_ns interval_ns;
+    dfs_duration_ns check_ns;
     dfs_time_ns ends_at; /* on the monotonic clock */
     dfs_time_ns used_at;
     struct dfs_list users;
