@@ -2,6 +2,7 @@
 """Unmodified S3 clients against a gateway, over HTTP and then TLS. A client that is not installed is skipped.
 
 DFS_S3_PYTHON names the interpreter that has boto3, pyarrow and duckdb; the default is this one.
+DuckDB's extension httpfs must be installed in ~/.duckdb, or beside the interpreter as conda does it.
 """
 
 import hashlib
@@ -219,11 +220,16 @@ def test_pyarrow():
     each_scheme(lambda gateway: gateway.good(PYTHON, "-c", PYARROW), module="pyarrow")
 
 
-DUCKDB = """
-import os, duckdb
-scheme, address = os.environ["AWS_ENDPOINT_URL"].split("://")
-db = duckdb.connect(config={"autoinstall_known_extensions": False})
+DUCKDB_LOAD = f"""
+import os, sys, duckdb
+config = dict(autoinstall_known_extensions=False, extension_directory={os.path.expanduser("~/.duckdb/extensions")!r})
+if os.path.isdir(sys.prefix + "/duckdb/extensions"):  # conda-forge's own builds, which DuckDB has not signed
+    config.update(extension_directory=sys.prefix + "/duckdb/extensions", allow_unsigned_extensions=True)
+db = duckdb.connect(config=config)
 db.execute("LOAD httpfs")
+"""
+DUCKDB = DUCKDB_LOAD + """
+scheme, address = os.environ["AWS_ENDPOINT_URL"].split("://")
 if scheme == "https":
     db.execute("SET enable_server_cert_verification = true; SET ca_cert_file = ?", [os.environ["SSL_CERT_FILE"]])
 db.execute(f"CREATE SECRET (TYPE s3, KEY_ID '{os.environ['AWS_ACCESS_KEY_ID']}', URL_STYLE path, "
@@ -236,8 +242,9 @@ assert db.execute(f"SELECT sum(n), count(DISTINCT id) FROM '{top}/*/*.parquet'")
 
 
 def test_duckdb():
-    each_scheme(lambda gateway: gateway.good(PYTHON, "-c", DUCKDB),
-                module="duckdb; duckdb.connect(config={'autoinstall_known_extensions': False}).execute('LOAD httpfs')")
+    if run(PYTHON, "-c", DUCKDB_LOAD)[0] != 0:
+        raise Skipped("the Python module duckdb or its extension httpfs is not installed")
+    each_scheme(lambda gateway: gateway.good(PYTHON, "-c", DUCKDB))
 
 
 def call(method, url, body=None, **fields):
@@ -264,6 +271,7 @@ def test_docker_registry():
             json.dump({"version": 0.1, "http": {"addr": address}, "storage": {"delete": {"enabled": True}, "s3": {
                 "region": "us-east-1", "regionendpoint": gateway.endpoint, "bucket": gateway.bucket,
                 "secure": gateway.bucket == "https"}}}, file)
+        gateway.environment["AWS_CA_BUNDLE"] = ""  # the registry cannot start with one; it reads SSL_CERT_FILE
         gateway.start("docker-registry", "serve", gateway.file("config.yml"))
         wait_until(lambda: harness.http_status(address, "/v2/") == 200, 10, "the registry listens")
         registry = f"http://{address}/v2/image"
