@@ -210,7 +210,8 @@ def memory(scratch: pathlib.Path, gib: int) -> bool:
         request("GET", "/bench/other")
         print(f"with 1,000 stalled connections: {peak_bytes(top) / MIB:.0f} MiB (goal: at most {BUFFERS // MIB}); "
               f"a PUT and a GET took {1000 * (time.monotonic() - started):.0f} ms")
-        return peak_bytes(top) <= BUFFERS
+        peak = peak_bytes(top)
+    return peak <= BUFFERS
 
 
 def compare(names: list[str], scratch: pathlib.Path, options: argparse.Namespace) -> bool:
