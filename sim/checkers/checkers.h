@@ -60,6 +60,9 @@ extern const struct sim_checker sim_checker_lifecycle;
 extern const struct sim_checker sim_checker_replies;
 extern const struct sim_checker sim_checker_retries;
 extern const struct sim_checker sim_checker_resources;
+extern const struct sim_checker sim_checker_s3_object;
+extern const struct sim_checker sim_checker_s3_list;
+extern const struct sim_checker sim_checker_s3_uploads;
 
 /* Finds the data server by the id that a message or a trace names. UINT32_MAX: the cluster has none with this id. */
 uint32_t sim_checker_data_index(const struct sim_run *run, const struct dfs_id *id);

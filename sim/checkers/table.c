@@ -47,6 +47,9 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_replies,
     &sim_checker_retries,
     &sim_checker_resources,
+    &sim_checker_s3_object,
+    &sim_checker_s3_list,
+    &sim_checker_s3_uploads,
     NULL,
 };
 

@@ -14,6 +14,7 @@ struct shrink_options {
     uint32_t metadata;
     bool sealed;
     bool write_behind;
+    bool s3;
 };
 
 #define AT(member) offsetof(struct shrink_options, shrink.member)
@@ -23,6 +24,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_METADATA(offsetof(struct shrink_options, metadata)),
     SIM_OPTION_SEALED(offsetof(struct shrink_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
+    SIM_OPTION_S3(offsetof(struct shrink_options, s3)),
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
@@ -57,6 +59,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     source.metadata = wanted.metadata;
     source.sealed = wanted.sealed;
     source.write_behind = wanted.write_behind;
+    source.s3 = wanted.s3;
     if (!wanted.seed_given)
         (void)sim_own_seed(&source, &shrink->seed);
     const enum dfs_status status = sim_shrink_run(shrink, &why);
@@ -75,7 +78,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
-    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--sealed] [--write-behind] [-j N] [--time 50s]",
+    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--sealed] [--write-behind] [--s3] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

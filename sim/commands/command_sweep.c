@@ -15,6 +15,7 @@ struct sweep_options {
     uint32_t metadata;
     bool sealed;
     bool write_behind;
+    bool s3;
     uint64_t timeout_ns;
 };
 
@@ -73,6 +74,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_METADATA(offsetof(struct sweep_options, metadata)),
     SIM_OPTION_SEALED(offsetof(struct sweep_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct sweep_options, write_behind)),
+    SIM_OPTION_S3(offsetof(struct sweep_options, s3)),
     SIM_OPTION_JOBS(AT(workers), SIM_WORKERS_MAX),
     SIM_OPTION_TIME(AT(time_ns), 0, "60s", "start no more seeds"),
     SIM_OPTION_TIMEOUT(offsetof(struct sweep_options, timeout_ns)),
@@ -109,6 +111,7 @@ static enum dfs_status source_read(const struct sim_sweep *sweep, struct sim_sou
     source->metadata = wanted->metadata;
     source->sealed = wanted->sealed;
     source->write_behind = wanted->write_behind;
+    source->s3 = wanted->s3;
     *ret_error = (struct dfs_conf_error){.status = status};
     if (status != DFS_OK) {
         (void)snprintf(ret_error->text, sizeof ret_error->text, "%s", why.text);
@@ -159,8 +162,11 @@ static int command_sweep(const struct sim_command *command, const char *program,
             source_read(&wanted.sweep, &sources[i], mistake->file, &wanted, &mistake->error) != DFS_OK;
     }
     if (given == 0)
-        sources[0] = (struct sim_source){
-            .file = "swarm", .metadata = wanted.metadata, .sealed = wanted.sealed, .write_behind = wanted.write_behind};
+        sources[0] = (struct sim_source){.file = "swarm",
+                                         .metadata = wanted.metadata,
+                                         .sealed = wanted.sealed,
+                                         .write_behind = wanted.write_behind,
+                                         .s3 = wanted.s3};
     wanted.sweep.seconds_max = sim_command_seconds(wanted.timeout_ns);
     wanted.sweep.sources = sources;
     wanted.sweep.sources_count = given > 0 ? given : 1;
@@ -175,7 +181,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
 
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
-    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--sealed] [--write-behind] "
+    .line = "sweep [SCENARIO...] --seeds A..B [--metadata N] [--sealed] [--write-behind] [--s3] "
             "[-j N] [--time 60s] [--first] [--shard I/N] "
             "[--json] [--junit FILE]",
     .run = command_sweep,

@@ -52,6 +52,12 @@
         .help = "turn on client-side encryption, overriding data_transport in SCENARIO" \
     }
 
+#define SIM_OPTION_S3(at) \
+    { \
+        .name = "s3", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "the swarm generates only clusters with S3 gateways, and mounts that use the same paths" \
+    }
+
 #define SIM_OPTION_WRITE_BEHIND(at) \
     { \
         .name = "write-behind", .type = SIM_OPTION_FLAG, .offset = (at), \

@@ -44,12 +44,12 @@ void sim_source_close(struct sim_source *source)
 
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES])
 {
-    char metadata[SIM_SOURCE_WORDS_BYTES / 2] = "";
+    char metadata[sizeof " --metadata 255"] = "";
 
     if (source->metadata > 0)
-        (void)snprintf(metadata, sizeof metadata, " --metadata %u", source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s", metadata, source->sealed ? " --sealed" : "",
-                   source->write_behind ? " --write-behind" : "");
+        (void)snprintf(metadata, sizeof metadata, " --metadata %u", (uint8_t)source->metadata);
+    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s", metadata, source->sealed ? " --sealed" : "",
+                   source->write_behind ? " --write-behind" : "", source->s3 ? " --s3" : "");
 }
 
 /* Names a scenario after its file: "sim/scenarios/crash-one-node.json" gives "crash-one-node". */
@@ -76,12 +76,18 @@ static void bounds_raise(struct sim_bounds *bounds)
         bounds->meta_upload_vain = PLACEMENTS_FEW;
 }
 
+static bool has_wanted_hosts(const struct sim_source *source, const struct sim_scenario *scenario)
+{
+    return (!source->s3 || scenario->s3.gateways > 0) &&
+           (!(source->write_behind || source->s3) || sim_scenario_mounts(scenario) > 0);
+}
+
 static enum dfs_status source_read(const struct sim_source *source, uint64_t seed, struct sim_scenario *ret_scenario,
                                    struct dfs_conf_error *ret_error)
 {
     if (source->bytes == NULL) {
         sim_swarm_draw(seed, ret_scenario);
-        for (uint64_t i = 1; source->write_behind && sim_scenario_mounts(ret_scenario) == 0; i++) {
+        for (uint64_t i = 1; !has_wanted_hosts(source, ret_scenario); i++) {
             sim_scenario_close(ret_scenario);
             sim_swarm_draw(seed + (i << 40), ret_scenario);
             sim_swarm_name(seed, ret_scenario);

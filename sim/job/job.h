@@ -18,6 +18,7 @@ struct sim_source {
     uint32_t metadata; /* servers, whatever the scenario says (--metadata); 0: as it says */
     bool sealed;       /* data_transport is sealed, whatever the scenario says (--sealed) */
     bool write_behind; /* the same for mounts, which every seed of the swarm then has (--write-behind) */
+    bool s3;           /* every seed of the swarm has gateways and mounts (--s3) */
 };
 
 /* The options that repeat this, for commands that are shown: " --metadata 2 --sealed" or "". */

@@ -593,7 +593,7 @@ static bool answer_get(struct sim_ledger *ledger, struct sim_operation *get, str
     if (!get->got_all)
         return violated(ret, "acked_data", get, "returned OK with incomplete data (%" PRIu64 " bytes)", get->got_bytes);
     /* The few bytes of a program's file may equal those of an unrelated PUT. */
-    if (!dfs_id_is_zero(&get->listed) && !sim_ledger_has_stored(ledger, &get->file))
+    if ((!dfs_id_is_zero(&get->listed) || ledger->has_gateways) && !sim_ledger_has_stored(ledger, &get->file))
         return answer_version(get, ret);
     if (is_any_hole(ledger, get))
         return answer_version(get, ret);

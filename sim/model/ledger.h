@@ -172,6 +172,8 @@ struct sim_ledger {
     dfs_time_ns revoked_at; /* the newest sim_ledger_revoke; 0: none */
     /* Programs store files, too. The ledger does not know their bytes; sim/model/closes.h does. */
     bool has_programs;
+    /* So do gateways, at the ledger's own paths and at any time. sim/s3 judges their files. */
+    bool has_gateways;
     /* A restricted account changes files. What its requests do depends on its scope, which the checker `tree` ignores. */
     bool has_scopes;
     struct sim_files files; /* the records of all files, in which checkers have parts too */

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/meta/tree/item.h"
+#include "sim/world/gateway.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -426,7 +427,7 @@ static bool is_tree_uncertain(const struct sim_ledger *ledger)
         if (sim_operation_changes(dfs_container_of_const(at, struct sim_operation, of_running)))
             return true;
     }
-    return false;
+    return ledger->has_gateways;
 }
 
 void sim_versions_mark_uncertain(struct sim_copies *copies, const struct sim_ledger *ledger)
@@ -472,6 +473,8 @@ bool sim_copies_is_purged(const struct sim_copies *copies, const struct sim_vers
 {
     const struct place *place = version->removed ? place_find(copies, version->path) : NULL;
 
+    if (version->removed && strncmp(version->path, SIM_GATEWAY_UPLOADS, strlen(SIM_GATEWAY_UPLOADS)) == 0)
+        return true; /* parts bypass the trash */
     return (place != NULL && place->is_purged) || (version->removed && version->is_purged);
 }
 

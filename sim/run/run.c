@@ -14,6 +14,7 @@
 #include "sim/world/listen.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/operator.h"
+#include "sim/s3/s3.h"
 #include "sim/script/script.h"
 #include "sim/world/random.h"
 #include "sim/workload/exercise.h"
@@ -357,6 +358,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .one_address = scenario->cluster.one_address,
         .features = scenario->cluster.features ? DFS_FEATURES_DEFAULT : 0,
         .clients = (uint32_t)scenario->cluster.clients,
+        .gateways = (uint32_t)scenario->s3.gateways,
         .mounts = sim_scenario_mounts(scenario),
         .has_libdfs = scenario->cluster.libdfs,
         .mount = {.large_bytes = (uint64_t)scenario->cluster.mount.large_bytes,
@@ -382,6 +384,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
     };
 
     sim_settings_scale(&options.settings, scenario->cluster.scale);
+    options.s3_limits = sim_s3_limits(scenario, &options.settings);
     return options;
 }
 
@@ -398,6 +401,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     sim_ledger_init(&run->ledger);
     run->ledger.has_folders = sim_scenario_has_folders(scenario);
     run->ledger.has_programs = sim_scenario_mounts(scenario) > 0;
+    run->ledger.has_gateways = scenario->s3.gateways > 0;
     run->ledger.forgets = scenario->cluster.settings.durability == DFS_SETTING_DURABILITY_ASYNC;
     run->listeners = sim_listeners_new(run);
     run->workload = sim_workload_new(run, sim_run_event);
@@ -409,6 +413,7 @@ struct sim_run *sim_run_new(const struct sim_scenario *scenario, const struct si
     run->nemesis = sim_nemesis_new(run);
     run->expects = sim_expects_new(run);
     run->admin = sim_operator_new(run);
+    run->s3 = sim_s3_new(run);
     sim_run_listen(run, "events", &event_hooks, NULL);
     (void)sim_listeners_add_owned(run, "rejoining", &rejoining_hooks, sizeof(struct rejoining));
     sim_run_listen(run, "progress", &copies_hooks, NULL);
@@ -441,6 +446,7 @@ void sim_run_free(struct sim_run *run)
     sim_script_free(run);
     sim_audit_free(run);
     sim_operator_free(run->admin);
+    sim_s3_free(run->s3);
     sim_expects_free(run->expects);
     sim_nemesis_free(run->nemesis);
     sim_copies_free(run->copies);
@@ -565,7 +571,7 @@ static bool is_within(const char *path, const char *directory)
 /* Programs such as `untar` write below the path that the ledger has for them. */
 static bool is_quota_used(const struct sim_run *run, const struct sim_quota *quota)
 {
-    bool is_used = strcmp(quota->account, "admin") == 0;
+    bool is_used = strcmp(quota->account, "admin") == 0 || run->s3 != NULL;
 
     for (uint32_t i = 0; i < run->cluster->options.clients; i++)
         is_used |= strcmp(quota->account, sim_host_name(run->cluster->clients[i].host)) == 0;
@@ -617,6 +623,7 @@ static void conclude(struct sim_run *run, bool is_stuck)
     const bool audits = (run->settled || is_stuck) && !run->options.no_audit;
 
     sim_tell_end(run, run->settled);
+    sim_s3_finish(run->s3);
     if (audits)
         sim_audit(run, SIM_AUDIT_CURRENT);
     else

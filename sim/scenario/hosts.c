@@ -10,10 +10,17 @@ static const struct {
     const char *word;
     enum sim_host_kind kind;
 } words[] = {
-    {"auth", SIM_HOST_AUTH},           {"meta", SIM_HOST_META},       {"data", SIM_HOST_ALL_DATA},
-    {"clients", SIM_HOST_ALL_CLIENTS}, {"all", SIM_HOST_ALL},         {"rest", SIM_HOST_REST},
-    {"metadata", SIM_HOST_ALL_META},   {"journal", SIM_HOST_JOURNAL}, {"leader", SIM_HOST_LEADER},
+    {"auth", SIM_HOST_AUTH},
+    {"meta", SIM_HOST_META},
+    {"data", SIM_HOST_ALL_DATA},
+    {"clients", SIM_HOST_ALL_CLIENTS},
+    {"all", SIM_HOST_ALL},
+    {"rest", SIM_HOST_REST},
+    {"metadata", SIM_HOST_ALL_META},
+    {"journal", SIM_HOST_JOURNAL},
+    {"leader", SIM_HOST_LEADER},
     {"standby", SIM_HOST_STANDBY},
+    {"gateways", SIM_HOST_ALL_GATEWAYS},
 };
 
 uint32_t sim_host_set_count(const struct sim_host_set *set)
@@ -70,9 +77,11 @@ bool sim_host_ref_parse(const char *text, struct sim_host_ref *ret_ref)
         *ret_ref = (struct sim_host_ref){.kind = SIM_HOST_META, .index = (uint16_t)(text[0] - '1')};
         return true;
     }
-    if ((text[0] != 'd' && text[0] != 'c') || text[1] == '0' || !is_number(text + 1))
+    if ((text[0] != 'd' && text[0] != 'c' && text[0] != 'g') || text[1] == '0' || !is_number(text + 1))
         return false;
-    *ret_ref = (struct sim_host_ref){.kind = text[0] == 'd' ? SIM_HOST_DATA : SIM_HOST_CLIENT,
+    *ret_ref = (struct sim_host_ref){.kind = text[0] == 'd'   ? SIM_HOST_DATA
+                                             : text[0] == 'c' ? SIM_HOST_CLIENT
+                                                              : SIM_HOST_GATEWAY,
                                      .index = (uint16_t)(strtoul(text + 1, NULL, 10) - 1)};
     return true;
 }
@@ -98,7 +107,11 @@ void sim_host_ref_print(struct sim_host_ref ref, char *text)
         (void)snprintf(text, SIM_HOST_NAME_BYTES, META_PREFIX "%u", ref.index + 1u);
         return;
     }
-    (void)snprintf(text, SIM_HOST_NAME_BYTES, "%c%u", ref.kind == SIM_HOST_DATA ? 'd' : 'c', ref.index + 1u);
+    (void)snprintf(text, SIM_HOST_NAME_BYTES, "%c%u",
+                   ref.kind == SIM_HOST_DATA     ? 'd'
+                   : ref.kind == SIM_HOST_CLIENT ? 'c'
+                                                 : 'g',
+                   ref.index + 1u);
 }
 
 static uint32_t zones_of(struct sim_host_counts counts)
@@ -156,12 +169,19 @@ bool sim_host_ref_is_there(struct sim_host_ref ref, struct sim_host_counts count
     if (ref.kind == SIM_HOST_DATA)
         return ref.index < counts.data;
     if (ref.kind == SIM_HOST_CLIENT)
-        return ref.index < counts.clients;
+        return ref.index < counts.clients - counts.gateways;
+    if (ref.kind == SIM_HOST_GATEWAY || ref.kind == SIM_HOST_ALL_GATEWAYS)
+        return ref.index < counts.gateways;
     if (ref.kind == SIM_HOST_ZONE)
         return ref.index < zones_of(counts);
     if (ref.kind == SIM_HOST_SITE)
         return ref.index < sites_of(counts);
     return true;
+}
+
+static uint32_t first_gateway(struct sim_host_counts counts)
+{
+    return 2 + counts.data + counts.clients - counts.gateways;
 }
 
 static void add_range(struct sim_host_set *set, uint32_t first, uint32_t count)
@@ -203,7 +223,13 @@ void sim_host_refs_expand(const struct sim_host_refs *refs, struct sim_host_coun
             add_range(set, 2, counts.data);
             break;
         case SIM_HOST_ALL_CLIENTS:
-            add_range(set, 2 + counts.data, counts.clients);
+            add_range(set, 2 + counts.data, counts.clients - counts.gateways);
+            break;
+        case SIM_HOST_GATEWAY:
+            sim_host_set_add(set, first_gateway(counts) + ref.index);
+            break;
+        case SIM_HOST_ALL_GATEWAYS:
+            add_range(set, first_gateway(counts), counts.gateways);
             break;
         case SIM_HOST_ALL:
             add_range(set, 0, sim_hosts_count(counts));
@@ -291,8 +317,10 @@ void sim_host_refs_add_number(struct sim_host_refs *refs, struct sim_host_counts
         sim_host_refs_add(refs, number == 0 ? SIM_HOST_AUTH : SIM_HOST_META, 0);
     else if (number < first_client)
         sim_host_refs_add(refs, SIM_HOST_DATA, number - 2);
-    else if (number < first_client + counts.clients)
+    else if (number < first_gateway(counts))
         sim_host_refs_add(refs, SIM_HOST_CLIENT, number - first_client);
+    else if (number < first_client + counts.clients)
+        sim_host_refs_add(refs, SIM_HOST_GATEWAY, number - first_gateway(counts));
     else if (number >= sim_host_journal(counts))
         sim_host_refs_add(refs, SIM_HOST_JOURNAL, 0);
     else if (sim_host_is_auth(counts, number))

@@ -1,6 +1,6 @@
 /*
- * hosts.h - names of hosts in a scenario: "auth", "auth2", "meta", "meta2", "d1", "c2", the sets "metadata", "data", "clients",
- * "all", "zone-0", "site-0" and "rest", and lists of these. "journal" is the place of the journal that several metadata
+ * hosts.h - names of hosts in a scenario: "auth", "auth2", "meta", "meta2", "d1", "c2", "g1", the sets "metadata", "data", "clients",
+ * "gateways", "all", "zone-0", "site-0" and "rest", and lists of these. "journal" is the place of the journal that several metadata
  * servers share: links and partitions reach it, but no machine runs there. "leader" and "standby" are roles: each
  * names one metadata server, but only a running cluster knows which.
  *
@@ -31,7 +31,9 @@ enum sim_host_kind {
     SIM_HOST_ALL_META,
     SIM_HOST_JOURNAL, /* of several metadata servers */
     SIM_HOST_LEADER,
-    SIM_HOST_STANDBY
+    SIM_HOST_STANDBY,
+    SIM_HOST_GATEWAY, /* index */
+    SIM_HOST_ALL_GATEWAYS
 };
 
 struct sim_host_ref {
@@ -42,6 +44,13 @@ struct sim_host_ref {
 static inline bool sim_host_ref_is_role(struct sim_host_ref ref)
 {
     return ref.kind == SIM_HOST_LEADER || ref.kind == SIM_HOST_STANDBY;
+}
+
+/* Gateways are clients of the cluster too. */
+static inline bool sim_host_ref_is_client(struct sim_host_ref ref)
+{
+    return ref.kind == SIM_HOST_CLIENT || ref.kind == SIM_HOST_ALL_CLIENTS || ref.kind == SIM_HOST_GATEWAY ||
+           ref.kind == SIM_HOST_ALL_GATEWAYS;
 }
 
 struct sim_host_refs {
@@ -60,11 +69,13 @@ struct sim_host_counts {
         *zone_of;      /* by sim_host_place; NULL: data server i (from 0) is in zone i mod zones, others in none */
     uint32_t metadata; /* servers; 0 counts as 1 */
     bool has_auth2;
+    uint32_t gateways; /* so many of `clients`, the last ones, are the S3 gateways g1, g2, ... */
 };
 
 /* A set of hosts, one bit for each in that order, SIM_HOSTS_MAX in all. */
 #define SIM_DATA_MAX 4000  /* metadata can hold DFS_NODES_MAX; the rest of the 4096 is for the simulator */
 #define SIM_CLIENTS_MAX 64 /* more than any test needs */
+#define SIM_GATEWAYS_MAX 4 /* they count as clients */
 #define SIM_METADATA_MAX 5
 #define SIM_AUTH_MAX 2
 #define SIM_JOURNAL_PLACES_MAX 3 /* one for each member */

@@ -311,10 +311,11 @@ static void add_value_page(struct dfs_conf_text *text)
         {"rate", "\"1Gbps\" is 1,000,000,000 bits per second, \"200MB/s\" is 200,000,000 bytes per second"},
         {"share", "a fraction or probability from 0 to 1"},
         {"host",
-         "\"auth\", \"auth2\", \"meta\", \"meta2\", ..., \"d1\", \"d2\", ... (data servers), \"c1\", \"c2\", ... (clients)"},
+         "\"auth\", \"auth2\", \"meta\", \"meta2\", ..., \"d1\", \"d2\", ... (data servers), \"c1\", \"c2\", ... (clients), "
+         "\"g1\", ... (S3 gateways)"},
         {"role", "in faults, \"leader\" or \"standby\": the metadata server that has this role when the fault starts"},
         {"set of hosts",
-         "\"data\", \"metadata\", \"clients\", \"all\", \"zone-0\", \"site-0\", or a list; in a partition also \"rest\" and \"journal\""},
+         "\"data\", \"metadata\", \"clients\", \"gateways\", \"all\", \"zone-0\", \"site-0\", or a list; in a partition also \"rest\" and \"journal\""},
         {"between", "{\"between\": [\"1s\", \"5s\"]} instead of a value: each seed picks a random value in the range"},
         {"one_of", "{\"one_of\": [\"d1\", \"d2\"]} instead of a value: each seed picks a random value from the list"},
     };

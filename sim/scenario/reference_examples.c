@@ -18,6 +18,7 @@ const struct sim_example sim_examples[] = {
     {"cluster", "{\"data\": 5, \"metadata\": 2}"},
     {"cluster", "{\"data\": 5, \"auth\": 2}"},
     {"cluster", "{\"data\": 5, \"hosts\": [{\"host\": \"data\", \"protocol\": 5, \"upgraded\": \"10s\"}]}"},
+    {"s3", "{\"gateways\": 2, \"requests\": 100, \"size\": {\"between\": [\"0B\", \"60KB\"]}}"},
     {"operator", "{\"status\": \"1s\", \"accounts\": \"500ms\", \"commands\": 50, \"shutdown\": true}"},
     {"cluster", "{\"data\": 5, \"capacity\": \"10GB\", \"holds\": {\"full\": 0.85, \"file\": \"10MB\"}}"},
     {"cluster",

@@ -624,6 +624,7 @@ static const struct dfs_conf_key rows[] = {
     {.name = "network", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .table = &sim_network_table},
     {.name = "disk", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(disk), .table = &disk_table},
     {.name = "operator", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(admin), .table = &operator_table},
+    {.name = "s3", .type = DFS_KEY_OBJECT, .flags = DFS_KEY_FIXED, .offset = AT(s3), .table = &sim_s3_table},
     {.name = "workload",
      .type = DFS_KEY_LIST,
      .flags = DFS_KEY_FIXED,
@@ -709,6 +710,10 @@ static enum dfs_status check_pending(struct dfs_key_reader *reader, const struct
                               name, sim_metas_count(counts), sim_metas_count(counts) == 1 ? "" : "s");
     if (pending->ref.kind == SIM_HOST_AUTH)
         return dfs_key_refuse(reader, pending->node, "host auth2 does not exist; set \"auth\" to 2 in \"cluster\"");
+    if (pending->ref.kind == SIM_HOST_GATEWAY || pending->ref.kind == SIM_HOST_ALL_GATEWAYS)
+        return dfs_key_refuse(reader, pending->node,
+                              "%s does not exist: the cluster has %u gateways; see the key \"s3\"", name,
+                              counts.gateways);
     if (pending->ref.kind == SIM_HOST_STANDBY)
         return dfs_key_refuse(reader, pending->node,
                               "a standby requires at least two metadata servers; set \"metadata\" in \"cluster\"");
@@ -718,7 +723,7 @@ static enum dfs_status check_pending(struct dfs_key_reader *reader, const struct
             "a shared journal requires at least two metadata servers; set \"metadata\" in \"cluster\"");
     return dfs_key_refuse(reader, pending->node,
                           "host %s does not exist: the cluster has %u data servers and %u clients", name, counts.data,
-                          counts.clients);
+                          counts.clients - counts.gateways);
 }
 
 /* Refuses a stolen token when there is no other client to steal from. */
@@ -836,6 +841,9 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     if ((reading->cluster_is_read || !has_cluster) && check_journal(reader, object, scenario) != DFS_OK &&
+        !dfs_key_keep(reader))
+        return DFS_BAD_CONFIG;
+    if ((reading->cluster_is_read || !has_cluster) && sim_s3_check(reader, object, scenario) != DFS_OK &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     if (sim_own_settle(reader, dfs_json_get(reader->doc, object, "cluster"), scenario) != DFS_OK &&
@@ -969,7 +977,7 @@ static bool asks_from(const struct sim_scenario *scenario, enum sim_operation_ki
 
 bool sim_scenario_has_folders(const struct sim_scenario *scenario)
 {
-    return asks_from(scenario, SIM_OP_FOLDERS);
+    return asks_from(scenario, SIM_OP_FOLDERS) || scenario->s3.gateways > 0;
 }
 
 uint32_t sim_scenario_mounts(const struct sim_scenario *scenario)

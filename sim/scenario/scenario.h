@@ -76,7 +76,8 @@ struct sim_work {
     int64_t to_ns;
     int64_t rate_millionths; /* operations a second, times 1e6 */
     int64_t paths;
-    int64_t folders; /* 0: all paths lie in one */
+    int64_t folders;                /* 0: all paths lie in one */
+    char directory[SIM_NAME_BYTES]; /* that contains them; "": mix */
     int64_t weights[SIM_OP_COUNT];
     /* keys that the file had */
     bool kinds_seen[SIM_OP_COUNT];
@@ -289,7 +290,10 @@ struct sim_cluster_words {
     X(retries) \
     X(resources) \
     X(quotas) \
-    X(lifecycle)
+    X(lifecycle) \
+    X(s3_object) \
+    X(s3_list) \
+    X(s3_uploads)
 
 /* Why each checker is off; "": it is on. */
 #define SIM_WITHOUT_BYTES 256
@@ -312,6 +316,30 @@ struct sim_operator_words {
     bool shutdown;
 };
 
+/* The S3 gateways and their workload (sim/s3). */
+struct sim_s3_words {
+    int64_t gateways; /* 0: none, and the rest has no meaning */
+    int64_t requests;
+    int64_t programs;
+    struct dfs_spread size;
+    int64_t flaws_ppb;
+    int64_t remove_key_ns; /* 0: never */
+    int64_t within_ns;     /* 0: no limit */
+    /* for struct dfs_s3_limits */
+    int64_t exchanges;
+    int64_t accounts;
+    int64_t piece_bytes;
+    int64_t small_bytes;
+    int64_t download_bytes;
+    int64_t spare_upload_bytes;
+    int64_t spare_buffer_bytes;
+    int64_t part_min_bytes;
+    int64_t silence_ns;
+    int64_t key_check_ns;
+    int64_t sweep_ns;
+    int64_t upload_keep_ns;
+};
+
 struct sim_scenario {
     int64_t version;
     char name[SIM_NAME_BYTES];
@@ -323,6 +351,7 @@ struct sim_scenario {
     struct sim_network between_sites; /* latency, loss, bandwidth */
     struct sim_disk_words disk;
     struct sim_operator_words admin; /* "operator" */
+    struct sim_s3_words s3;
     struct sim_without without;
     struct sim_work *works;
     size_t works_count;
@@ -421,10 +450,11 @@ static inline bool sim_scenario_hands_auth_over(const struct sim_scenario *scena
 
 static inline struct sim_host_counts sim_scenario_hosts(const struct sim_scenario *scenario)
 {
-    return (struct sim_host_counts){(uint32_t)scenario->cluster.data,  (uint32_t)scenario->cluster.clients,
-                                    (uint32_t)scenario->cluster.zones, (uint32_t)scenario->cluster.sites,
-                                    scenario->cluster.zone_of,         (uint32_t)scenario->cluster.metadata,
-                                    scenario->cluster.auth > 1};
+    return (struct sim_host_counts){
+        (uint32_t)scenario->cluster.data,  (uint32_t)(scenario->cluster.clients + scenario->s3.gateways),
+        (uint32_t)scenario->cluster.zones, (uint32_t)scenario->cluster.sites,
+        scenario->cluster.zone_of,         (uint32_t)scenario->cluster.metadata,
+        scenario->cluster.auth > 1,        (uint32_t)scenario->s3.gateways};
 }
 
 /* How the files that a cluster holds at time 0 are cut, in simulated bytes. */

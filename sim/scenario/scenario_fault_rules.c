@@ -110,7 +110,7 @@ static enum dfs_status check_times(struct dfs_key_reader *reader, const struct d
 /* Returns why the fault cannot be injected at these hosts. NULL: it can, at each of them or at some of a set. */
 static const char *impossible(enum sim_fault_kind kind, struct sim_host_ref ref)
 {
-    const bool is_client = ref.kind == SIM_HOST_CLIENT || ref.kind == SIM_HOST_ALL_CLIENTS;
+    const bool is_client = sim_host_ref_is_client(ref);
     const bool is_data = ref.kind == SIM_HOST_DATA || ref.kind == SIM_HOST_ALL_DATA || ref.kind == SIM_HOST_ZONE;
 
     const bool is_metadata = ref.kind == SIM_HOST_META || ref.kind == SIM_HOST_ALL_META || sim_host_ref_is_role(ref);

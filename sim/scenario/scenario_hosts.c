@@ -20,9 +20,9 @@ void sim_reading_pend(struct dfs_key_reader *reader, const struct sim_pending *p
 
 static enum dfs_status refuse_host(struct dfs_key_reader *reader, const struct dfs_json_node *node)
 {
-    static const char *const names[] = {"auth",     "auth2",   "meta",    "meta2",  "d1",   "c1",
-                                        "metadata", "data",    "clients", "all",    "rest", "zone-0",
-                                        "site-0",   "journal", "leader",  "standby"};
+    static const char *const names[] = {"auth",     "auth2",   "meta",    "meta2",   "d1",   "c1",
+                                        "metadata", "data",    "clients", "all",     "rest", "zone-0",
+                                        "site-0",   "journal", "leader",  "standby", "g1",   "gateways"};
 
     if (!json_is_string(node->value))
         return dfs_key_refuse(reader, node, "expected a host such as \"d3\" or a set such as \"data\", found %s",
@@ -104,7 +104,7 @@ static enum dfs_status drawn_list(struct dfs_key_reader *reader, const struct df
 static bool is_numbered(struct sim_host_ref ref)
 {
     return ref.kind == SIM_HOST_DATA || ref.kind == SIM_HOST_CLIENT || ref.kind == SIM_HOST_ZONE ||
-           ref.kind == SIM_HOST_SITE;
+           ref.kind == SIM_HOST_SITE || ref.kind == SIM_HOST_GATEWAY;
 }
 
 static enum dfs_status between_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,

@@ -81,6 +81,11 @@ extern const struct dfs_keytable sim_own_table;
 extern const struct dfs_keytable sim_holds_table;
 extern const struct dfs_keytable sim_holds_group_table;
 extern const struct dfs_keytable sim_without_table;
+extern const struct dfs_keytable sim_s3_table;
+
+/* When all was read: refuses gateways in a cluster that cannot have them. */
+enum dfs_status sim_s3_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                             const struct sim_scenario *scenario);
 
 #define SIM_CAPACITY_MIN 1000000
 

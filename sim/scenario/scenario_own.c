@@ -102,7 +102,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         const enum sim_host_kind kind = own->hosts.refs[i].kind;
         const bool is_data = kind == SIM_HOST_DATA || kind == SIM_HOST_ALL_DATA || kind == SIM_HOST_ZONE;
 
-        if ((kind == SIM_HOST_CLIENT || kind == SIM_HOST_ALL_CLIENTS) &&
+        if (sim_host_ref_is_client((struct sim_host_ref){.kind = (uint8_t)kind}) &&
             dfs_json_get(reader->doc, object, "disk") != NULL)
             return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "disk"), reader->error,
                                        "is only valid for servers; clients have no disk");

@@ -185,7 +185,7 @@ static enum dfs_status steps_add(struct dfs_key_reader *reader, const struct sim
     /* One client is taken as it stands: whether it exists is checked later. */
     const bool is_one = work->clients.count == 0;
     const uint32_t first = is_one ? work->client.index : 0;
-    const uint32_t end = is_one ? first + 1 : counts.clients;
+    const uint32_t end = is_one ? first + 1 : counts.clients - counts.gateways;
     struct sim_host_set clients = {{0}};
     uint32_t asking = 0;
 

@@ -320,6 +320,13 @@ static const struct dfs_conf_key rows[] = {
      .help = "For a random mix of operations: the number of top-level directories, and also the number of "
              "subdirectories in each. The key `paths` then sets the number of files per directory. 0 puts all files "
              "in one directory."},
+    {.name = "directory",
+     .type = DFS_KEY_TEXT,
+     .offset = AT(directory),
+     .size = SIM_NAME_BYTES,
+     .min = 1,
+     .help = "For a random mix of operations: the directory that contains its paths (default: mix). Programs do not "
+             "use it."},
     {.name = "mix",
      .type = DFS_KEY_OBJECT,
      .offset = 0,
@@ -401,7 +408,7 @@ static enum dfs_status check_calls(struct dfs_key_reader *reader, const struct d
 static enum dfs_status check_step(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                   struct sim_work *work)
 {
-    static const char *const of_mixes[] = {"from", "to", "rate", "paths", "folders", "mix"};
+    static const char *const of_mixes[] = {"from", "to", "rate", "paths", "folders", "directory", "mix"};
     const enum sim_operation_kind kind = work->kind;
 
     for (size_t i = 0; i < sizeof of_mixes / sizeof of_mixes[0]; i++) {

@@ -437,6 +437,8 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
     put(object, "network", table_json(sim_scenario_part("network"), scenario, &defaults));
     put(object, "disk", table_json(sim_scenario_part("disk"), &scenario->disk, &defaults.disk));
     put_some(object, "operator", table_json(sim_scenario_part("operator"), &scenario->admin, &defaults.admin));
+    if (scenario->s3.gateways > 0)
+        put(object, "s3", table_json(&sim_s3_table, &scenario->s3, &defaults.s3));
     put_some(object, "without", sim_scenario_without_json(scenario));
     for (size_t i = 0; i < scenario->works_count; i++)
         (void)json_array_append_new(works, work_json(&scenario->works[i]));

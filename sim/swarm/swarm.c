@@ -10,6 +10,7 @@
 #include "sim/swarm/swarm_mounts.h"
 #include "sim/swarm/swarm_operations.h"
 #include "sim/swarm/swarm_partial.h"
+#include "sim/swarm/swarm_s3.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -384,6 +385,7 @@ void sim_swarm_words(uint64_t seed, struct sim_scenario *scenario)
     sim_swarm_releases(&swarm);
     sim_swarm_features(&swarm);
     sim_swarm_control(&swarm);
+    sim_swarm_s3(&swarm);
     if (scenario->cluster.sites > 1)
         allow_for_distance(scenario);
 }

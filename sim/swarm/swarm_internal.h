@@ -50,7 +50,8 @@ enum draw {
     DRAW_FEATURES,
     DRAW_BACKUPS,
     DRAW_PARTIAL,
-    DRAW_SNAPSHOTS
+    DRAW_SNAPSHOTS,
+    DRAW_S3
 };
 
 /* Faults beside the main crash. */

@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MIX_FOLDER "mix/"
-#define MIX_PATH_BYTES (sizeof MIX_FOLDER + 64) /* three numbers; 2^64 has twenty digits */
+#define MIX_PATH_BYTES (SIM_NAME_BYTES + 1 + 64) /* three numbers; 2^64 has twenty digits */
 
 struct sim_mix {
     const struct sim_world *world;
@@ -20,6 +19,7 @@ struct sim_mix {
     uint32_t clients[SIM_CLIENTS_MAX];
     uint32_t clients_count;
     uint64_t weight_sum;
+    char directory[SIM_NAME_BYTES + 1]; /* ends in '/' */
     char path[MIX_PATH_BYTES];
     char to_path[MIX_PATH_BYTES];
 };
@@ -76,8 +76,8 @@ static size_t folder_of(const struct sim_mix *mix, bool is_second, char text[MIX
     const unsigned long long outer = folder_draw(mix, is_second, DRAW_OUTER, folders);
     const unsigned long long inner = folder_draw(mix, is_second, DRAW_INNER, 2 * folders);
 
-    return (size_t)(inner >= folders ? snprintf(text, MIX_PATH_BYTES, MIX_FOLDER "f%llu", outer)
-                                     : snprintf(text, MIX_PATH_BYTES, MIX_FOLDER "f%llu/f%llu", outer, inner));
+    return (size_t)(inner >= folders ? snprintf(text, MIX_PATH_BYTES, "%sf%llu", mix->directory, outer)
+                                     : snprintf(text, MIX_PATH_BYTES, "%sf%llu/f%llu", mix->directory, outer, inner));
 }
 
 /* A path where folders may be moved. */
@@ -141,8 +141,10 @@ static const char *path_of(const struct sim_mix *mix, enum sim_operation_kind ki
         *--at = (char)('0' + number % 10);
         number /= 10;
     } while (number > 0);
-    at -= sizeof MIX_FOLDER - 1;
-    memcpy(at, MIX_FOLDER, sizeof MIX_FOLDER - 1);
+    const size_t bytes = strlen(mix->directory);
+
+    at -= bytes;
+    memcpy(at, mix->directory, bytes);
     return at;
 }
 
@@ -183,7 +185,7 @@ uint32_t sim_mix_next(struct sim_mix *mix, struct sim_wish *ret_wish)
     if (sim_operation_has_target(kind)) {
         ret_wish->to_path = path_of(mix, kind, true, mix->to_path);
     } else if (kind == SIM_OP_LIST) {
-        ret_wish->path = MIX_FOLDER;
+        ret_wish->path = mix->directory;
     } else if (kind == SIM_OP_RANGE_GET) {
         const uint64_t high = (uint64_t)work->size.high;
 
@@ -210,10 +212,12 @@ struct sim_mix *sim_mix_new(const struct sim_run *run, uint32_t work)
     mix->world = run->world;
     mix->work = &scenario->works[work];
     mix->index = work;
+    (void)snprintf(mix->directory, sizeof mix->directory, "%s/",
+                   mix->work->directory[0] != '\0' ? mix->work->directory : "mix");
     mix->stream = sim_world_stream("mix");
     mix->folder_stream = sim_world_stream("mix-folders");
     sim_host_refs_expand(&mix->work->clients, counts, &set);
-    for (uint32_t i = 0; i < counts.clients; i++) {
+    for (uint32_t i = 0; i < counts.clients - counts.gateways; i++) {
         if (sim_host_set_has(&set, 2 + counts.data + i))
             mix->clients[mix->clients_count++] = i;
     }

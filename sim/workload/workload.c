@@ -301,7 +301,7 @@ static void on_token(struct sim_run *run, void *state, const struct sim_seen *se
     const struct sim_node *node = sim_host_user(seen->message->to);
 
     (void)when;
-    if (m == NULL || node->role != DFS_ROLE_CLIENT || m->token.count > DFS_TOKEN_BYTES_MAX)
+    if (m == NULL || node->role != DFS_ROLE_CLIENT || node->gateway != NULL || m->token.count > DFS_TOKEN_BYTES_MAX)
         return;
     struct client *client = &workload->clients[node - run->cluster->clients];
 
@@ -656,7 +656,7 @@ static void on_host(struct sim_run *run, void *state, struct sim_host *host, enu
     struct sim_workload *workload = *(struct sim_workload **)state;
     const struct sim_node *node = sim_host_user(host);
 
-    if (node->role != DFS_ROLE_CLIENT)
+    if (node->role != DFS_ROLE_CLIENT || node->gateway != NULL)
         return;
     const uint32_t index = (uint32_t)(node - run->cluster->clients);
     struct client *client = &workload->clients[index];

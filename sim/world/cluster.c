@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "sim/world/gateway.h"
 #include "sim/world/others.h"
 #include "sim/world/random.h"
 
@@ -174,6 +175,8 @@ const struct sim_machine_ops *sim_cluster_client_ops(const struct sim_node *node
 {
     static const struct sim_machine_ops mount_ops = {mount_create, mount_step, mount_destroy};
 
+    if (node->gateway != NULL)
+        return &sim_gateway_ops;
     return node->is_mount ? &mount_ops : sim_cluster_machine_ops(DFS_ROLE_CLIENT);
 }
 
@@ -268,6 +271,8 @@ static void auth_answer(void *arg, uint64_t command, const void *result)
         node->cluster->auth_primary = node;
     if (command == SIM_AUTH_OPERATOR_COMMAND)
         node->cluster->auth_answered(node->cluster->auth_answered_arg, answer);
+    if (command == SIM_AUTH_REMOVE_KEY_COMMAND && answer->status == DFS_OK)
+        node->cluster->key_removed_at = sim_world_now(node->cluster->world);
     if (command == SIM_AUTH_COUNTER_COMMAND)
         node->cluster->counter_answered(node->cluster->counter_answered_arg, node->host, answer);
     if (command >= SIM_STOP_COMMAND) {
@@ -312,7 +317,8 @@ static void node_add(struct sim_cluster *cluster, struct sim_node *node, enum df
     if (role == DFS_ROLE_CLIENT) {
         options.peer.kind = DFS_PEER_CLIENT;
         sim_client_fingerprint(cluster, client_index(node), options.peer.fingerprint);
-        node->is_mount = client_index(node) < cluster->options.mounts || cluster->options.has_libdfs;
+        node->is_mount =
+            client_index(node) < cluster->options.mounts || (cluster->options.has_libdfs && node->gateway == NULL);
     } else {
         cluster->later += role == DFS_ROLE_DATA && node->has.joins_ns > 0;
         options.peer.kind = DFS_PEER_NODE;
@@ -483,7 +489,7 @@ static void configure(struct sim_cluster *cluster)
         dfs_setup_data(settings, config);
         sim_bounds_data(bounds, &config->bounds);
     }
-    for (uint32_t i = 0; i < cluster->options.clients; i++) {
+    for (uint32_t i = 0; i < cluster->options.clients + cluster->options.gateways; i++) {
         struct sim_node *node = &cluster->clients[i];
         struct dfs_client_config config = {.auth = auth, .auth_others = auth_others, .meta = meta, .others = others};
 
@@ -665,7 +671,8 @@ struct sim_cluster *sim_cluster_new(struct sim_world *world, const struct sim_cl
     bytes_of(cluster, "data secret", 0, cluster->data_secret.bytes, sizeof cluster->data_secret.bytes);
     (void)snprintf(cluster->issuer, sizeof cluster->issuer, "dfs-auth");
     cluster->data = dfs_alloc_zero((options->data + 1) * sizeof *cluster->data);
-    cluster->clients = dfs_alloc_zero((options->clients + 1) * sizeof *cluster->clients);
+    cluster->clients = dfs_alloc_zero((options->clients + options->gateways + 1) * sizeof *cluster->clients);
+    cluster->gateways = cluster->clients + options->clients;
     node_add(cluster, &cluster->auth, DFS_ROLE_AUTH, "auth", index++, &auth_local);
     node_add(cluster, &cluster->meta, DFS_ROLE_META, "meta", index++, &server_local);
     for (uint32_t i = 0; i < options->data; i++) {
@@ -677,6 +684,11 @@ struct sim_cluster *sim_cluster_new(struct sim_world *world, const struct sim_cl
         cluster->clients[i].cluster = cluster;
         (void)snprintf(name, sizeof name, "c%u", i + 1);
         node_add(cluster, &cluster->clients[i], DFS_ROLE_CLIENT, name, index++, &client_local);
+    }
+    for (uint32_t i = 0; i < options->gateways; i++) {
+        cluster->gateways[i].gateway = sim_gateway_new(&cluster->gateways[i]);
+        (void)snprintf(name, sizeof name, "g%u", i + 1);
+        node_add(cluster, &cluster->gateways[i], DFS_ROLE_CLIENT, name, index++, &sim_gateway_local);
     }
     for (uint32_t i = 1; i < sim_cluster_metas(cluster); i++) {
         (void)snprintf(name, sizeof name, "meta%u", i + 1);
@@ -703,6 +715,8 @@ void sim_cluster_free(struct sim_cluster *cluster)
     dfs_map_close(&cluster->data_by_id);
     dfs_free(cluster->values);
     dfs_free(cluster->data);
+    for (uint32_t i = 0; i < cluster->options.gateways; i++)
+        dfs_free(cluster->gateways[i].gateway);
     dfs_free(cluster->clients);
     dfs_wipe(&cluster->root, sizeof cluster->root);
     dfs_wipe(&cluster->data_secret, sizeof cluster->data_secret);
@@ -763,6 +777,37 @@ static bool clients_are_ready(const struct sim_cluster *cluster)
     return cluster->clients_ready == cluster->options.clients;
 }
 
+static bool gateways_are_ready(const struct sim_cluster *cluster)
+{
+    bool is_final;
+
+    for (uint32_t i = 0; i < cluster->options.gateways; i++) {
+        if (dfs_s3_trouble(sim_gateway_machine(&cluster->gateways[i]), &is_final) != NULL)
+            return false;
+    }
+    return true;
+}
+
+static bool accounts_change(struct sim_cluster *cluster, uint64_t id, uint32_t code, const struct dfs_auth_user *user,
+                            dfs_time_ns limit)
+{
+    cluster->accounts_made = false;
+    return sim_host_command(cluster->auth.host, id, code, user, sizeof *user) &&
+           run_until(cluster, limit, accounts_are_made);
+}
+
+static bool access_keys_make(struct sim_cluster *cluster, dfs_time_ns limit)
+{
+    static const struct dfs_auth_user gateway = {
+        .user = SIM_GATEWAY_USER, .password = SIM_GATEWAY_PASSWORD, .root = "/" SIM_GATEWAY_ROOT};
+    bool is_made = accounts_change(cluster, 1, DFS_AUTH_GATEWAY_ADD, &gateway, limit);
+
+    for (size_t i = 0; i < SIM_KEY_COUNT && is_made; i++)
+        is_made = accounts_change(cluster, 1, DFS_AUTH_USER_SET, &sim_access_keys[i], limit) &&
+                  accounts_change(cluster, 1, DFS_AUTH_ACCESS_ADD, &sim_access_keys[i], limit);
+    return is_made;
+}
+
 static bool accounts_make(struct sim_cluster *cluster, dfs_time_ns limit)
 {
     char user[32];
@@ -776,12 +821,10 @@ static bool accounts_make(struct sim_cluster *cluster, dfs_time_ns limit)
         (void)snprintf(password, sizeof password, "password-%s", user);
         const struct dfs_auth_user account = {.user = user, .password = password, .scope = i == 0 ? "rwa:/" : "rw:/"};
 
-        cluster->accounts_made = false;
-        if (!sim_host_command(cluster->auth.host, i + 1, DFS_AUTH_USER_SET, &account, sizeof account) ||
-            !run_until(cluster, limit, accounts_are_made))
+        if (!accounts_change(cluster, i + 1, DFS_AUTH_USER_SET, &account, limit))
             return false;
     }
-    return true;
+    return cluster->options.gateways == 0 || access_keys_make(cluster, limit);
 }
 
 static void join_now(void *arg, struct sim_world *world)
@@ -802,7 +845,9 @@ static void upgrade_now(void *arg, struct sim_world *world)
 
 static void hosts_schedule(struct sim_cluster *cluster)
 {
-    for (uint32_t i = 1; i <= sim_cluster_metas(cluster) + cluster->options.data + cluster->options.clients; i++) {
+    const uint32_t clients = cluster->options.clients + cluster->options.gateways;
+
+    for (uint32_t i = 1; i <= sim_cluster_metas(cluster) + cluster->options.data + clients; i++) {
         struct sim_node *node = sim_host_user(sim_world_host_get(cluster->world, i));
 
         if (node->has.upgraded_ns > 0)
@@ -854,7 +899,9 @@ bool sim_cluster_start(struct sim_cluster *cluster, dfs_duration_ns limit)
             return false;
         (void)sim_world_run(cluster->world, sim_world_now(cluster->world));
     }
-    if (!run_until(cluster, end, clients_are_ready))
+    for (uint32_t i = 0; i < cluster->options.gateways; i++)
+        sim_host_start(cluster->gateways[i].host, &sim_gateway_ops, &cluster->gateways[i]);
+    if (!run_until(cluster, end, clients_are_ready) || !run_until(cluster, end, gateways_are_ready))
         return false;
     hosts_schedule(cluster);
     return true;
@@ -878,6 +925,8 @@ void sim_cluster_waits_for(const struct sim_cluster *cluster, char *why, size_t 
             first++;
         (void)snprintf(why, room, "%u of %u data servers are ACTIVE; d%u is not", cluster->active_now,
                        cluster->options.data - cluster->later, first + 1);
+    } else if (clients_are_ready(cluster)) {
+        (void)snprintf(why, room, "a gateway is not ready");
     } else {
         (void)snprintf(why, room, "%u of %u clients are logged in", cluster->clients_ready, cluster->options.clients);
     }
@@ -899,7 +948,9 @@ bool sim_cluster_stop(struct sim_cluster *cluster, struct sim_host *host, uint32
     struct sim_node *node = sim_host_user(host);
 
     (void)cluster;
-    if (!sim_host_command(host, SIM_STOP_COMMAND, code, NULL, 0))
+    if (node->gateway != NULL && sim_host_is_up(host))
+        stop_soon(node); /* its machine has nothing to finish */
+    else if (!sim_host_command(host, SIM_STOP_COMMAND, code, NULL, 0))
         return false;
     node->stopping = true;
     node->stopping_life = sim_host_lives(host);

@@ -2,7 +2,7 @@
  * cluster.h - a cluster in a simulated world. It uses the constructors and configurations of the daemons, on simulated
  * hosts.
  *
- * The world has the hosts in this order: auth, meta, d1..dN, c1..cM, then meta2.., auth2 and the journal that several metadata
+ * The world has the hosts in this order: auth, meta, d1..dN, c1..cM, the gateways g1.., then meta2.., auth2 and the journal that several metadata
  * servers share. Identities, secrets, addresses and accounts follow
  * from the world's seed. The workload sends commands to clients and gets their answers by the functions sim_client_*
  * and struct sim_client_hooks.
@@ -16,6 +16,7 @@
 #include "core/base/map.h"
 #include "core/conf/settings.h"
 #include "core/files/files.h"
+#include "core/s3/s3.h"
 #include "core/setup/setup.h"
 #include "net_sim/world.h"
 #include "sim/scenario/bounds.h"
@@ -30,6 +31,7 @@
 #define SIM_AUTH_PROMOTE_COMMAND (SIM_STOP_COMMAND + 2)
 #define SIM_AUTH_OPERATOR_COMMAND (SIM_STOP_COMMAND + 3)
 #define SIM_ADD_SECRET_COMMAND (SIM_STOP_COMMAND + 4)
+#define SIM_AUTH_REMOVE_KEY_COMMAND (SIM_STOP_COMMAND + 5)
 #define SIM_AUTH_COUNTER_COMMAND (SIM_STOP_COMMAND + 16)
 #define SIM_SCRIPT_COMMANDS (SIM_STOP_COMMAND + 1024) /* and above */
 
@@ -74,6 +76,8 @@ struct sim_cluster_options {
     bool one_address;  /* clients and data servers know only the first servers */
     uint32_t features; /* DFS_FEATURE_... at its creation */
     uint32_t clients;
+    uint32_t gateways; /* further clients, which run the machine of core/s3 */
+    struct dfs_s3_limits s3_limits;
     bool has_libdfs; /* the other clients have that machine too, as libdfs sets it up */
     uint32_t mounts; /* the first clients have a machine of core/files, and a disk for it */
     uint32_t zones;
@@ -94,12 +98,13 @@ struct sim_node {
     struct dfs_id id; /* the id in its certificate */
     enum dfs_role role;
     struct sim_cluster *cluster;
-    bool is_mount;       /* client */
-    bool is_scripted;    /* a client or mount that a script has added */
-    bool joined;         /* data server: it was ACTIVE at least once with its own disk */
-    bool stopping;       /* it was told to stop, in the life stopping_life */
-    bool may_be_revoked; /* metadata server: an operator has asked to remove its control host */
-    bool is_revoked;     /* and that was acknowledged */
+    struct sim_gateway *gateway; /* client; NULL: it is no gateway */
+    bool is_mount;               /* client */
+    bool is_scripted;            /* a client or mount that a script has added */
+    bool joined;                 /* data server: it was ACTIVE at least once with its own disk */
+    bool stopping;               /* it was told to stop, in the life stopping_life */
+    bool may_be_revoked;         /* metadata server: an operator has asked to remove its control host */
+    bool is_revoked;             /* and that was acknowledged */
     uint32_t stopping_life;
     uint16_t protocol; /* of the running process; 0: the newest */
     union {
@@ -137,13 +142,15 @@ struct sim_cluster {
     struct sim_host *claimer;                    /* whose claim of the log is the newest one; NULL: nobody's */
     struct sim_node *data;                       /* options.data of them; d1 is data[0] */
     struct sim_node *clients;                    /* c1 is clients[0] */
+    struct sim_node *gateways;                   /* the rest of that array */
     struct dfs_map data_by_id;
     uint32_t later;         /* data servers that join after time 0 */
     uint32_t active_now;    /* data servers that have become ACTIVE; used at the first start */
     uint32_t clients_ready; /* logged in */
     uint64_t command_next;  /* commands of all clients are numbered together; from 1 */
     bool accounts_made;
-    uint32_t disks_made;                                                    /* by sim_cluster_disk_new */
+    dfs_time_ns key_removed_at; /* when SIM_AUTH_REMOVE_KEY_COMMAND succeeded, in the world's time; 0: never */
+    uint32_t disks_made;        /* by sim_cluster_disk_new */
     void (*auth_answered)(void *arg, const struct dfs_auth_answer *answer); /* for SIM_AUTH_OPERATOR_COMMAND */
     void *auth_answered_arg;
     /* for SIM_AUTH_COUNTER_COMMAND */

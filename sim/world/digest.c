@@ -16,6 +16,8 @@ static struct dfs_text token_of(uint32_t number, const uint8_t *head, size_t hea
     if (dfs_decode(dfs_message_layout(number), &body, NULL, &message) != DFS_OK)
         return (struct dfs_text){0};
     return dfs_message_number(number) == DFS_MSG_HELLO ? message.hello.token
+           : number == DFS_MSG_ACCESS_KEY              ? message.access_key.token
+           : number == DFS_MSG_ACCESS_KEY_DONE         ? message.access_key_done.token
            : number == DFS_MSG_TOKEN                   ? message.token.token
                                                        : message.refresh.token;
 }
@@ -44,7 +46,8 @@ bool sim_token_digest(void *arg, const uint8_t *head, size_t head_bytes, uint64_
     if (head_bytes < DFS_FRAME_HEADER_BYTES)
         return false;
     number = (uint32_t)head[8] << 8 | head[9];
-    if (number != DFS_MSG_HELLO && number != DFS_TYPE_HELLO_2 && number != DFS_MSG_TOKEN && number != DFS_MSG_REFRESH)
+    if (number != DFS_MSG_HELLO && number != DFS_TYPE_HELLO_2 && number != DFS_MSG_TOKEN && number != DFS_MSG_REFRESH &&
+        number != DFS_MSG_ACCESS_KEY && number != DFS_MSG_ACCESS_KEY_DONE)
         return false;
     return digest_without_signature(number, head, head_bytes, ret_digest);
 }

@@ -18,6 +18,7 @@
 /* Parts of higher levels. run/run.c owns them, and only code at or above a part's level can use it. */
 struct sim_workload;
 struct sim_operator;
+struct sim_s3;
 struct sim_nemesis;
 struct sim_expects;
 struct sim_copies;
@@ -110,6 +111,7 @@ struct sim_run {
     struct sim_ledger ledger;
     struct sim_workload *workload;
     struct sim_operator *admin;
+    struct sim_s3 *s3; /* NULL: there are no gateways */
     struct sim_nemesis *nemesis;
     struct sim_expects *expects;
     struct sim_copies *copies;

@@ -598,6 +598,8 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         check_script_client(&recount, state, node);
         return;
     }
+    if (node->gateway != NULL)
+        return; /* sim/s3 checks its usage */
     /* A client that goes idle takes few further steps, so each of its timeouts is checked. */
     if (state->steps_left[number] > 0 && (node->role != DFS_ROLE_CLIENT || event->kind != DFS_EV_TICK)) {
         state->steps_left[number]--;

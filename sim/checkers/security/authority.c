@@ -4,6 +4,7 @@
  *
  *   - Metadata and data servers answer a client's requests only on a connection that has shown a good token: auth gave
  *     it to this very client, and it had not ended (token_clock.h).
+ *   - The token for an access key grants nothing outside the gateway's root and the uploads.
  *   - No data server is a member before the end of its inventory.
  *   - Metadata acknowledges only heartbeats that the server has sent in its newest incarnation. It never acknowledges
  *     those of an older incarnation or of an evicted server, nor a forged or replayed datagram with a newer number.
@@ -13,6 +14,9 @@
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/security/token_clock.h"
 #include "sim/world/exemptions.h"
+#include "sim/world/gateway.h"
+
+#include <string.h>
 
 /* A connection that has shown a good token. A map keeps them all, because old connections may still be open. */
 struct shown {
@@ -73,28 +77,61 @@ static void close_state(struct sim_run *run, void *arg)
     sim_token_clock_close(&state->clock);
 }
 
-static void on_token(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+static void note_token(struct sim_run *run, struct state *state, const struct sim_seen *seen, struct dfs_text token,
+                       uint64_t expires_s)
 {
-    const struct dfs_m_token *token = seen->body;
-    struct state *state = arg;
+    const uint64_t hash = dfs_hash64(1, token.at, token.count);
 
-    (void)when;
-    if (token == NULL || sim_checker_role(run, seen->message->from) != DFS_ROLE_AUTH)
-        return;
-    const uint64_t hash = dfs_hash64(1, token->token.at, token->token.count);
-
-    if (dfs_map_find(&state->given, &hash) != NULL)
+    if (sim_checker_role(run, seen->message->from) != DFS_ROLE_AUTH || dfs_map_find(&state->given, &hash) != NULL)
         return;
     struct given *given = dfs_alloc_zero(sizeof *given);
 
-    *given = (struct given){
-        .hash = hash, .host = sim_run_host_number(run, seen->message->to), .expires_s = token->expires_s};
+    *given = (struct given){.hash = hash, .host = sim_run_host_number(run, seen->message->to), .expires_s = expires_s};
     dfs_map_insert(&state->given, given);
     if (state->tokens_count == state->tokens_room) {
         state->tokens_room = state->tokens_room == 0 ? 16 : 2 * state->tokens_room;
         state->tokens = dfs_realloc_array(state->tokens, state->tokens_room, sizeof(struct given *));
     }
     state->tokens[state->tokens_count++] = given;
+}
+
+static void on_token(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_token *token = seen->body;
+
+    (void)when;
+    if (token != NULL)
+        note_token(run, arg, seen, token->token, token->expires_s);
+}
+
+/* Whether each grant of the scope lies within the gateways' directories, and none administers. */
+static bool is_cut_to_root(struct dfs_text scope)
+{
+    char text[DFS_SCOPE_BYTES_MAX + 1];
+    char *rest = NULL;
+
+    (void)snprintf(text, sizeof text, "%.*s", (int)scope.count, scope.at);
+    for (const char *grant = strtok_r(text, " ", &rest); grant != NULL; grant = strtok_r(NULL, " ", &rest)) {
+        const char *path = grant + strspn(grant, "rw");
+
+        if (strstr(path, ":/" SIM_GATEWAY_ROOT) != path && strstr(path, ":/" SIM_GATEWAY_UPLOADS) != path)
+            return false;
+    }
+    return true;
+}
+
+static void on_access_key(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_access_key_done *done = seen->body;
+
+    (void)when;
+    if (done == NULL || done->token.count == 0)
+        return;
+    note_token(run, arg, seen, done->token, done->expires_s);
+    if (!is_cut_to_root(done->scope))
+        sim_run_violation(run, "authority", seen->message->from,
+                          "gave a gateway a token with the scope \"%.*s\", which exceeds the gateway's root",
+                          (int)done->scope.count, done->scope.at);
 }
 
 /* Tells whether auth gave the token to this host, and whether the receiver may accept it now. */
@@ -266,6 +303,8 @@ static void on_inventory_end(struct sim_run *run, void *arg, const struct sim_se
 static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_INVENTORY_END, .when = SIM_DELIVERED, .seen = on_inventory_end},
     {.number = DFS_MSG_TOKEN, .when = SIM_SENT, .seen = on_token},
+    {.number = DFS_MSG_ACCESS_KEY_DONE, .when = SIM_SENT, .seen = on_access_key},
+    {.number = DFS_MSG_OBJECTS_PAGE, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_HELLO, .when = SIM_DELIVERED, .seen = on_hello},
     {.number = DFS_MSG_PUT_PLAN, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},
     {.number = DFS_MSG_PUT_PLACED, .when = SIM_SENT | SIM_BLIND, .seen = on_answer},

@@ -42,6 +42,7 @@ static const struct context {
      NULL},
     {"cluster", "", "'workload':[" PUT "," GET "],'cluster':%s", NULL},
     {"operator", "", "'workload':[" PUT "," GET "],'operator':%s", NULL},
+    {"s3", "", "'cluster':{'features':true},'s3':%s", NULL},
     {"network", "", "'workload':[" PUT "," GET "],'network':%s", NULL},
     {"disk", "", "'workload':[" PUT "," GET "],'disk':%s", NULL},
     {"without", "", "'workload':[" PUT "," GET "],'without':%s", NULL},

@@ -1,0 +1,81 @@
+/*
+ * history.h - every state that the leader's namespace has had below the gateways' root and their uploads.
+ *
+ * It is read from the leader's memory, so it includes changes that a crash takes back before anyone sees them.
+ */
+#ifndef DFS_SIM_S3_HISTORY_H
+#define DFS_SIM_S3_HISTORY_H
+
+#include "core/base/arena.h"
+#include "sim/model/tree.h"
+#include "sim/world/state.h"
+
+#define SIM_ETAG_BYTES 48
+
+/* A version of a regular file. */
+struct sim_s3_file {
+    struct dfs_id id;
+    uint64_t size;
+    const uint8_t *bytes;      /* as on the disks; NULL: no intact replica was found */
+    char etag[SIM_ETAG_BYTES]; /* that S3 must show, without quotes */
+    bool has_etag;             /* as a property */
+    uint64_t header;           /* the number in x-amz-meta-write; 0: none */
+    uint64_t tag;              /* the number in the tag `write`, as last seen; 0: none */
+    char account[DFS_USER_BYTES_MAX + 1];
+};
+
+enum sim_s3_kind { SIM_S3_ABSENT, SIM_S3_OBJECT, SIM_S3_RESERVED, SIM_S3_SPECIAL, SIM_S3_EXPLICIT, SIM_S3_IMPLIED };
+
+struct sim_s3_name {
+    const char *path; /* that of a directory ends in '/' */
+    enum sim_s3_kind kind;
+    /* Of an object. */
+    const struct sim_s3_file *file;
+    uint64_t entry;
+    uint64_t version;
+    uint64_t tag;
+};
+
+struct sim_s3_state {
+    struct sim_s3_name *names; /* ordered by path */
+    size_t count;
+    bool is_first_of_leader; /* it may lack changes of the previous state */
+};
+
+/* All are called when the new state is the last one. */
+struct sim_s3_watcher {
+    void *arg;
+    void (*created)(void *arg, const struct sim_s3_name *name); /* its file was never seen before */
+    void (*tagged)(void *arg, const struct sim_s3_name *name);
+    void (*removed)(void *arg, const struct sim_s3_name *name); /* an object of the previous state */
+    void (*leader_changed)(void *arg, const struct dfs_meta *leader);
+};
+
+struct sim_s3_history {
+    struct sim_run *run;
+    struct sim_s3_watcher watcher;
+    struct sim_s3_state *states; /* the first is empty */
+    size_t count;
+    struct dfs_map files;
+    struct sim_tree_names paths;
+    struct dfs_arena arena;
+    uint64_t records; /* of the leader's journal at the last look */
+    bool has_new_leader;
+};
+
+/* Adds a listener. A process has one history at a time. */
+void sim_s3_history_init(struct sim_s3_history *history, struct sim_run *run, const struct sim_s3_watcher *watcher);
+void sim_s3_history_close(struct sim_s3_history *history);
+
+static inline size_t sim_s3_now(const struct sim_s3_history *history)
+{
+    return history->count - 1;
+}
+
+/* Never NULL: a missing path has the kind ABSENT. */
+const struct sim_s3_name *sim_s3_at(const struct sim_s3_history *history, size_t state, const char *path);
+
+/* Whether both have the same content, as far as it is known. */
+bool sim_s3_file_equals(const struct sim_s3_file *file, const uint8_t *bytes, uint64_t size);
+
+#endif

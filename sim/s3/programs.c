@@ -1,0 +1,180 @@
+/*
+ * Programs on mounts that use the files of the bucket `shared`. The checker `tree` judges their changes, and the history
+ * has their bytes. Any call may fail, because others rename and delete the same paths.
+ */
+#include "sim/s3/internal.h"
+
+#include "sim/model/content.h"
+#include "sim/workload/kernel.h"
+#include "sim/workload/workload.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define PAUSE_NS (60 * DFS_MILLISECONDS)
+#define WRITE_BYTES_MAX 8000
+
+/*
+ * The letters are calls. Open: t truncating, a appending, x exclusively, e to edit, o to read. Then w write, r read,
+ * p pause, c close. By name: l link, m move, u unlink. d makes a new directory for the next files, and S lists it by S3.
+ */
+static const char *const scripts[] = {"twc",  "twpwc", "awc", "awpwc", "xwpc", "ewc",      "epwc",    "orc",
+                                      "oprc", "l",     "l",   "m",     "u",    "dxwcxwcS", "dxwcxwcS"};
+
+struct program {
+    struct sim_call call;
+    struct sim_s3 *s3;
+    struct sim_s3_dice dice;
+    uint32_t mount;
+    const char *rest;      /* of its script */
+    const char *directory; /* the key of the one that it has made; NULL: none */
+    const char *path;      /* of its last file */
+    uint64_t offset;
+    bool is_open;
+};
+
+static void next(struct program *program);
+
+static void call(struct program *program, enum sim_call_kind kind)
+{
+    program->call.kind = kind;
+    sim_kernel_call(sim_workload_kernels(program->s3->run->workload)[program->mount], &program->call);
+}
+
+static void on_done(struct sim_call *done, enum dfs_status status)
+{
+    struct program *program = done->arg;
+
+    if (done->kind == SIM_CALL_OPEN || done->kind == SIM_CALL_CLOSE)
+        program->is_open = done->kind == SIM_CALL_OPEN && status == DFS_OK;
+    if (status != DFS_OK)
+        program->rest = program->is_open ? "c" : "";
+    next(program);
+}
+
+static const char *draw_path(struct program *program)
+{
+    struct sim_s3 *s3 = program->s3;
+
+    return sim_s3_path(s3, SIM_S3_SHARED,
+                       program->directory != NULL
+                           ? sim_s3_print(&s3->arena, "%s/%zu", program->directory, strlen(program->rest))
+                           : sim_s3_draw_object(s3, &program->dice, SIM_S3_SHARED));
+}
+
+static void call_by_name(struct program *program, enum sim_call_kind kind, unsigned how)
+{
+    const char *target = sim_s3_path(program->s3, SIM_S3_SHARED, sim_s3_draw_key(&program->dice, SIM_S3_SHARED));
+
+    program->path = (how & SIM_OPEN_EXCLUSIVE) != 0 && program->directory == NULL ? target : draw_path(program);
+    program->offset = 0;
+    program->call.how = how;
+    (void)snprintf(program->call.path, sizeof program->call.path, "%s", program->path);
+    (void)snprintf(program->call.to_path, sizeof program->call.to_path, "%s", target);
+    call(program, kind);
+}
+
+static void write_some(struct program *program)
+{
+    const size_t count = 1 + sim_s3_roll(&program->dice, WRITE_BYTES_MAX);
+    uint8_t *bytes = dfs_arena_take_raw(&program->s3->arena, count, 1);
+
+    sim_content_fill(program->dice.key, program->offset, bytes, count);
+    program->call.offset = program->offset;
+    program->call.bytes = bytes;
+    program->call.count = count;
+    program->offset += count;
+    call(program, SIM_CALL_WRITE);
+}
+
+static void make_directory(struct program *program)
+{
+    struct sim_s3 *s3 = program->s3;
+
+    program->directory = sim_s3_print(&s3->arena, "m%" PRIu64, s3->programs);
+    (void)snprintf(program->call.path, sizeof program->call.path, "%s",
+                   sim_s3_path(s3, SIM_S3_SHARED, program->directory));
+    call(program, SIM_CALL_MKDIR);
+}
+
+/* With write-behind, the files are still in the mount's queue. */
+static void list_directory(struct program *program)
+{
+    struct sim_s3_request *list = sim_s3_request_new(program->s3, &program->dice, SIM_S3_LIST, SIM_S3_SHARED, "");
+    const char *prefixes[] = {"m", program->directory, sim_s3_print(&program->s3->arena, "%s/", program->directory)};
+
+    list->closed = program->path;
+    list->avoids_flaws = true;
+    sim_s3_list(list, prefixes[sim_s3_roll(&program->dice, 3)]);
+}
+
+static void next(struct program *program)
+{
+    const unsigned creates = SIM_OPEN_WRITES | SIM_OPEN_CREATES;
+
+    if (*program->rest == 'p') {
+        program->call.pause_ns = 1 + sim_s3_roll(&program->dice, PAUSE_NS);
+        program->rest++;
+    }
+    switch (*program->rest++) {
+    case 't':
+        call_by_name(program, SIM_CALL_OPEN, creates | SIM_OPEN_TRUNCATES);
+        break;
+    case 'a':
+        call_by_name(program, SIM_CALL_OPEN, creates | SIM_OPEN_APPENDS);
+        break;
+    case 'x':
+        call_by_name(program, SIM_CALL_OPEN, creates | SIM_OPEN_EXCLUSIVE);
+        break;
+    case 'e':
+        call_by_name(program, SIM_CALL_OPEN, SIM_OPEN_WRITES);
+        break;
+    case 'o':
+        call_by_name(program, SIM_CALL_OPEN, SIM_OPEN_READS);
+        break;
+    case 'l':
+        call_by_name(program, SIM_CALL_LINK, 0);
+        break;
+    case 'm':
+        call_by_name(program, SIM_CALL_RENAME, 0);
+        break;
+    case 'u':
+        call_by_name(program, SIM_CALL_UNLINK, 0);
+        break;
+    case 'w':
+        write_some(program);
+        break;
+    case 'r':
+        program->call.offset = 0;
+        program->call.count = SIZE_MAX;
+        call(program, SIM_CALL_READ);
+        break;
+    case 'c':
+        call(program, SIM_CALL_CLOSE);
+        break;
+    case 'd':
+        make_directory(program);
+        break;
+    default:
+        program->s3->running[program->mount]--;
+        if (program->rest[-1] == 'S' && !program->s3->run->over)
+            list_directory(program);
+    }
+}
+
+void sim_s3_program_begin(struct sim_s3 *s3, struct sim_s3_dice *dice)
+{
+    const struct sim_cluster *cluster = s3->run->cluster;
+    struct program *program = dfs_arena_take(&s3->arena, 1, sizeof *program);
+
+    program->s3 = s3;
+    program->mount = (uint32_t)sim_s3_roll(dice, cluster->options.mounts);
+    program->rest = scripts[sim_s3_roll(dice, sizeof scripts / sizeof scripts[0])];
+    program->dice = sim_s3_dice_from(dice);
+    program->call.done = on_done;
+    program->call.arg = program;
+    if (!sim_host_is_up(cluster->clients[program->mount].host))
+        return;
+    s3->running[program->mount]++;
+    next(program);
+}

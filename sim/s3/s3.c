@@ -1,0 +1,195 @@
+/* The life of the S3 workload, and what must be left at its end. */
+#include "sim/s3/internal.h"
+
+#include "core/base/mem.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/world/exemptions.h"
+
+#include <inttypes.h>
+
+struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const struct dfs_settings *settings)
+{
+    const struct sim_s3_words *words = &scenario->s3;
+    struct dfs_s3_limits limits = {
+        .exchanges = (uint32_t)words->exchanges,
+        .accounts = (uint32_t)words->accounts,
+        .piece_bytes = (uint32_t)words->piece_bytes,
+        .small_bytes = (uint32_t)words->small_bytes,
+        .upload_bytes = (uint32_t)(settings->block_max_bytes + 2 * words->piece_bytes + words->spare_upload_bytes),
+        .download_bytes = (uint32_t)words->download_bytes,
+        .part_min_bytes = (uint64_t)words->part_min_bytes,
+        .silence_ns = (dfs_duration_ns)words->silence_ns,
+        .key_check_ns = (dfs_duration_ns)words->key_check_ns,
+        .sweep_ns = (dfs_duration_ns)words->sweep_ns,
+        .upload_keep_ns = (dfs_duration_ns)words->upload_keep_ns};
+
+    if (words->gateways > 0)
+        limits.buffer_bytes = dfs_s3_buffer_min(&limits) + (uint64_t)words->spare_buffer_bytes;
+    return limits;
+}
+
+/* The end ---------------------------------------------------------------------------------------------------------- */
+
+static bool is_sound(const struct sim_run *run, const struct sim_node *node)
+{
+    return !sim_nemesis_touches(run->nemesis, sim_host_index(node->host), 0);
+}
+
+static bool can_work(const struct sim_run *run, const struct sim_node *gateway)
+{
+    return is_sound(run, gateway) && is_sound(run, run->cluster->auth_primary) &&
+           !sim_nemesis_touches_metadata(run->nemesis, 0);
+}
+
+static bool is_idle(const struct sim_node *gateway, struct dfs_s3_usage *ret_usage)
+{
+    dfs_s3_usage(sim_gateway_machine(gateway), ret_usage);
+    return ret_usage->exchanges + ret_usage->calls + ret_usage->cleanups == 0 &&
+           ret_usage->reserved_bytes + ret_usage->buffered_bytes == 0;
+}
+
+/* Returns the checker that misses something, or NULL. Sweeps recur, so a gateway must be idle only once. */
+static const char *find_unfinished(struct sim_s3 *s3, char *why, size_t room)
+{
+    const struct sim_run *run = s3->run;
+    bool can_sweep = false;
+
+    for (uint32_t i = 0; i < run->cluster->options.gateways; i++) {
+        struct dfs_s3_usage usage = {0};
+
+        if (!can_work(run, &run->cluster->gateways[i]))
+            continue;
+        can_sweep = true;
+        s3->was_idle[i] = s3->was_idle[i] || is_idle(&run->cluster->gateways[i], &usage);
+        if (s3->was_idle[i])
+            continue;
+        (void)snprintf(why, room,
+                       "g%u still has %u exchanges, %u calls, %u cleanups, %" PRIu64 " reserved and %" PRIu64
+                       " buffered bytes",
+                       i + 1, usage.exchanges, usage.calls, usage.cleanups, usage.reserved_bytes, usage.buffered_bytes);
+        return "resources";
+    }
+    const char *leftover = sim_s3_leftover(s3);
+
+    if (leftover == NULL || SIM_EXEMPT(run, S3_UPLOADS_LEFT, !can_sweep))
+        return NULL;
+    (void)snprintf(why, room, "the gateways have not removed %s", leftover);
+    return "s3_uploads";
+}
+
+static bool has_running(const struct sim_s3 *s3, char *why, size_t room)
+{
+    const struct sim_cluster *cluster = s3->run->cluster;
+
+    for (uint32_t i = 0; i < cluster->options.gateways; i++) {
+        const struct sim_exchange *oldest = sim_gateway_oldest(&cluster->gateways[i]);
+
+        if (oldest != NULL && !sim_host_is_paused(cluster->gateways[i].host)) {
+            (void)snprintf(why, room, "g%u has not finished %s %s", i + 1, oldest->head.method, oldest->head.target);
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < cluster->options.mounts; i++) {
+        if (s3->running[i] > 0 && is_sound(s3->run, &cluster->clients[i])) {
+            (void)snprintf(why, room, "c%u still runs a program on the files of a bucket", i + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* When `settle` is nearly over, sim_s3_finish reports what is left as a violation. */
+static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
+{
+    const dfs_time_ns end = (dfs_time_ns)(run->scenario->duration_ns + run->scenario->settle_ns);
+
+    return !has_running(arg, why, room) &&
+           (find_unfinished(arg, why, room) == NULL || sim_run_time(run) + DFS_SECONDS >= end);
+}
+
+void sim_s3_finish(struct sim_s3 *s3)
+{
+    char why[DFS_PATH_BYTES_MAX];
+
+    if (s3 == NULL)
+        return;
+    struct sim_run *run = s3->run;
+    const char *checker = run->settled ? find_unfinished(s3, why, sizeof why) : NULL;
+
+    if (checker != NULL)
+        sim_run_violation(run, checker, NULL, "at the end of the run, %s", why);
+    s3->is_finished = true;
+    for (uint32_t i = 0; i < run->cluster->options.gateways; i++) {
+        if (sim_host_is_up(run->cluster->gateways[i].host))
+            sim_host_stop(run->cluster->gateways[i].host);
+    }
+    sim_s3_judge_all_changes(s3);
+    if (s3->accepted == 0)
+        sim_run_verdict(run, SIM_VACUOUS, "no S3 request succeeded");
+}
+
+/* Hooks ------------------------------------------------------------------------------------------------------------ */
+
+static void on_begun(struct sim_run *run, void *s3)
+{
+    (void)run;
+    sim_s3_workload_begin(s3);
+}
+
+static void on_host(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
+{
+    struct sim_node *node = sim_host_user(host);
+    struct sim_s3 *s3 = arg;
+
+    if (node->role != DFS_ROLE_CLIENT || (change != SIM_HOST_CRASHED && change != SIM_HOST_STOPPED))
+        return;
+    if (node->gateway != NULL)
+        sim_gateway_down(node);
+    else
+        s3->running[node - run->cluster->clients] = 0;
+}
+
+static void on_status(struct sim_run *run, void *s3, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_status *reply = seen->body;
+
+    (void)when;
+    if (reply != NULL && run->zero != DFS_NEVER)
+        ((struct sim_s3 *)s3)->is_overloaded |=
+            reply->status == DFS_UNAVAILABLE || reply->status == DFS_NO_SPACE || reply->status == DFS_NOT_ENOUGH_NODES;
+}
+
+struct sim_s3 *sim_s3_new(struct sim_run *run)
+{
+    static const struct sim_message_hook messages[] = {{DFS_MSG_STATUS, SIM_SENT, on_status}};
+    static const struct sim_hooks hooks = {
+        .begun = on_begun, .messages = messages, .messages_count = 1, .host_changed = on_host, .at_rest = at_rest};
+
+    if (run->scenario->s3.gateways == 0)
+        return NULL;
+    struct sim_s3 *s3 = dfs_alloc_zero(sizeof *s3);
+    const struct sim_s3_watcher judges = sim_s3_change_judges(s3);
+
+    s3->run = run;
+    s3->words = &run->scenario->s3;
+    dfs_arena_init(&s3->arena, SIZE_MAX);
+    sim_s3_history_init(&s3->history, run, &judges);
+    sim_run_listen(run, "s3", &hooks, s3);
+    return s3;
+}
+
+void sim_s3_free(struct sim_s3 *s3)
+{
+    if (s3 == NULL)
+        return;
+    for (size_t i = 0; i < s3->requests_count; i++) {
+        dfs_conf_text_close(&s3->requests[i]->exchange.fields);
+        dfs_free(s3->requests[i]->exchange.bytes);
+    }
+    sim_s3_history_close(&s3->history);
+    dfs_arena_close(&s3->arena);
+    dfs_free(s3->requests);
+    dfs_free(s3->effects);
+    dfs_free(s3->removals);
+    dfs_free(s3);
+}

@@ -1,0 +1,22 @@
+/*
+ * s3.h - random S3 requests to the gateways of a scenario, and the checks of their responses.
+ *
+ * Each write carries its number as a tag. The leader's namespace is recorded after every change (history.h), and the
+ * checker `tree` judges that it is right. A new file there must be what its write has sent, and a response must fit
+ * some state of the namespace between the request's beginning and its end.
+ */
+#ifndef DFS_SIM_S3_S3_H
+#define DFS_SIM_S3_S3_H
+
+#include "sim/world/state.h"
+
+struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const struct dfs_settings *settings);
+
+/* Adds its listener. NULL: the scenario has no gateways. The next two accept NULL. */
+struct sim_s3 *sim_s3_new(struct sim_run *run);
+void sim_s3_free(struct sim_s3 *s3); /* after the world */
+
+/* Makes the last checks, and stops the gateways, so that their sweeps do not disturb the audit. */
+void sim_s3_finish(struct sim_s3 *s3);
+
+#endif

@@ -1,0 +1,89 @@
+/* The key "s3": gateways, their limits and their workload. */
+#include "sim/scenario/scenario_internal.h"
+
+#define GATEWAYS_DEFAULT 2
+
+#define ROW(key, key_type, member, low, high, usual, ...) \
+    { \
+        .name = (key), .type = (key_type), .offset = offsetof(struct sim_s3_words, member), .min = (low), \
+        .max = (high), .default_text = (usual), __VA_ARGS__ \
+    }
+
+static const struct dfs_conf_key rows[] = {
+    ROW("gateways", DFS_KEY_COUNT, gateways, 1, SIM_GATEWAYS_MAX, NULL,
+        .help = "Number of gateways, named g1, g2 and so on (default: 2)."),
+    ROW("requests", DFS_KEY_COUNT, requests, 1, 10000, "100", SIM_DRAWN(100, 30, 80),
+        .help = "Number of random S3 operations during the scenario. Some, such as a multipart upload, consist of "
+                "several requests."),
+    ROW("programs", DFS_KEY_COUNT, programs, 0, 10000, "30", SIM_DRAWN(100, 10, 40),
+        .help = "Number of programs that use the files of the bucket `shared`, if there are mounts."),
+    ROW("size", DFS_KEY_SIZE, size, 0, 10 * SIM_MB, "30KB", .flags = DFS_KEY_SPREAD, SIM_DRAWN(100, 0, 70000),
+        .help = "Size of an object or part. If this is a range, each request picks a random size from the range."),
+    ROW("flaws", DFS_KEY_SHARE, flaws_ppb, 0, 0, "0.2", SIM_DRAWN(50, 0, 400000000),
+        .help = "Fraction of requests whose client stalls, disconnects, or sends a wrong digest or signature."),
+    ROW("remove_key", DFS_KEY_DURATION, remove_key_ns, 1, 0, NULL, SIM_DRAWN(50, 1000 * SIM_MS, 8000 * SIM_MS),
+        .help = "The time at which an operator removes one of the access keys (default: never)."),
+    ROW("within", DFS_KEY_DURATION, within_ns, 1, 0, NULL, SIM_NOT_DRAWN("random clusters may be slow"),
+        .help = "Before the first fault, a request without a flaw must end within this time (default: no limit)."),
+    ROW("exchanges", DFS_KEY_COUNT, exchanges, 1, 1024, "64", SIM_DRAWN(15, 2, 8),
+        .help = "Maximum number of concurrent requests in a gateway."),
+    ROW("accounts", DFS_KEY_COUNT, accounts, 1, 64, "8", SIM_DRAWN(30, 1, 3),
+        .help = "Maximum number of accounts with concurrent requests in a gateway."),
+    ROW("piece", DFS_KEY_SIZE, piece_bytes, 1000, SIM_MB, "4KB", SIM_DRAWN(60, 1000, 16000),
+        .help = "The buffer that each request gets without waiting."),
+    ROW("small", DFS_KEY_SIZE, small_bytes, 1000, 8 * SIM_MB, "16KB", SIM_DRAWN(70, 1000, 40000),
+        .help = "An upload up to this size is verified before any of it is stored."),
+    ROW("download", DFS_KEY_SIZE, download_bytes, 1000, 8 * SIM_MB, "12KB", SIM_DRAWN(60, 1000, 40000),
+        .help = "Read-ahead of a download."),
+    ROW("spare_upload", DFS_KEY_SIZE, spare_upload_bytes, 0, 32 * SIM_MB, "0B", SIM_DRAWN(40, 0, 40000),
+        .help = "What the buffer of a large upload has beyond the smallest possible size."),
+    ROW("spare_buffer", DFS_KEY_SIZE, spare_buffer_bytes, 0, 0, "1GB", SIM_DRAWN(40, 0, 200000),
+        .help = "What a gateway's buffers have in total beyond the smallest possible size."),
+    ROW("part_min", DFS_KEY_SIZE, part_min_bytes, 16, 5 * SIM_MB, "2KB", SIM_DRAWN(50, 16, 8000),
+        .help = "Minimum size of each part but the last."),
+    ROW("silence", DFS_KEY_DURATION, silence_ns, 100 * SIM_MS, 60000 * SIM_MS, "4s",
+        SIM_DRAWN(50, 1000 * SIM_MS, 8000 * SIM_MS), .help = "How long a gateway waits for a client or for a buffer."),
+    ROW("key_check", DFS_KEY_DURATION, key_check_ns, 100 * SIM_MS, 60000 * SIM_MS, "3s",
+        SIM_DRAWN(50, 500 * SIM_MS, 5000 * SIM_MS),
+        .help = "Interval at which a gateway looks up an access key again."),
+    ROW("sweep", DFS_KEY_DURATION, sweep_ns, 100 * SIM_MS, 3600000 * SIM_MS, "5s",
+        SIM_DRAWN(50, 1000 * SIM_MS, 8000 * SIM_MS), .help = "Interval at which a gateway looks for leftover parts."),
+    ROW("upload_keep", DFS_KEY_DURATION, upload_keep_ns, 1000 * SIM_MS, 3600000 * SIM_MS, "10s",
+        SIM_DRAWN(50, 2000 * SIM_MS, 15000 * SIM_MS),
+        .help = "An unfinished multipart upload expires after this time."),
+};
+
+static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
+{
+    struct sim_s3_words *words = base;
+
+    (void)reader, (void)object;
+    if (words->gateways == 0)
+        words->gateways = GATEWAYS_DEFAULT;
+    return DFS_OK;
+}
+
+const struct dfs_keytable sim_s3_table = {
+    .name = "s3",
+    SIM_ROWS(rows),
+    .check = check,
+    .help = "S3 gateways for the directory s3, and random requests to them. The cluster needs `features`."};
+
+enum dfs_status sim_s3_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                             const struct sim_scenario *scenario)
+{
+    const struct dfs_json_node *node = dfs_json_get(reader->doc, object, "s3");
+
+    if (node == NULL)
+        return DFS_OK;
+    if (!scenario->cluster.features)
+        return dfs_key_refuse(reader, node, "gateways need all features; set \"features\" to true in \"cluster\"");
+    if (scenario->cluster.clients + scenario->s3.gateways > SIM_CLIENTS_MAX)
+        return dfs_key_refuse(reader, node, "a cluster has at most %d clients and gateways together", SIM_CLIENTS_MAX);
+    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
+        if (scenario->cluster.owns[i].protocol != 0)
+            return dfs_key_refuse(reader, node,
+                                  "gateways need the current release; remove \"protocol\" from \"hosts\"");
+    }
+    return DFS_OK;
+}
