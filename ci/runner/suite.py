@@ -41,7 +41,8 @@ QUICK_REAL = (
     "real/quick_start/*", "real/round_trip/*", "real/library/*", "real/kills/metadata", "real/mount/two_hosts",
     "real/mount/ends", "real/mount_durability/*", "real/mount_locks/locks", "real/mount_sharing/appends",
     "real/two_metadata/*", "real/backup/backup_and_restore", "real/cluster_backup/restore_at_a_new_address",
-    "real/first_store/journal", "real/second_store/etcd_sealed", "real/third_store/local", "real/version/*")
+    "real/first_store/journal", "real/second_store/etcd_sealed", "real/third_store/local", "real/version/*",
+    "real/s3/requests")
 
 # The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
 SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
@@ -62,7 +63,7 @@ PATH_TESTS = ("unit/auth/*", "unit/client/*", "unit/data/*", "unit/meta/*", "sto
 
 # Scripts of tests/real that have no COVERS, because they are run in another way.
 REAL_ELSEWHERE = ("hosts", "hosts_backup", "hosts_control", "hosts_daily", "hosts_failover", "hosts_soak",
-                  "discovery_control", "library_sanitized", "mount_soak", "old_kernel")
+                  "discovery_control", "library_sanitized", "mount_soak", "old_kernel", "s3_suite")
 
 # A change to one of these adds the tests in fresh Debian systems, which download them.
 PACKAGING = ("CMakeLists.txt", "apps/*CMakeLists.txt", "sim/CMakeLists.txt", "apps/packages/*", "ci/github/*",
