@@ -3,6 +3,8 @@
  * still get lost, so a mismatch counts only if every one of several attempts has one.
  */
 #include "core/base/mem.h"
+#include "core/meta/server/server.h"
+#include "core/meta/state/namespace.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
 #include "sim/replicas/copies.h"
@@ -360,6 +362,21 @@ static void check_without(struct sim_console *console, const struct census *cens
     SIM_WITHIN(console, sum.thin_bytes, expected.thin_bytes, lost > 0 ? UINT64_MAX : expected.thin_bytes);
 }
 
+/* A listing gives the length of a link's target as its size, but df counts only what is on data servers. */
+static uint64_t trashed_link_bytes(const struct dfs_meta *meta)
+{
+    uint64_t bytes = 0;
+
+    for (meta_trash_no no = 1; meta != NULL && no <= meta->ns->trash.used; no++) {
+        const struct meta_trash *trash = meta_trash_at(meta->ns, no);
+        const struct meta_version *version = trash->version == 0 ? NULL : meta_version_at(meta->ns, trash->version);
+
+        if (meta_version_is_public(version) && (version->file.flags & META_FILE_LINK) != 0)
+            bytes += version->size_bytes;
+    }
+    return bytes;
+}
+
 /* df, the listing of all files and that of the trash count the same things in different ways. */
 static void check_space(struct sim_console *console)
 {
@@ -387,7 +404,7 @@ static void check_space(struct sim_console *console)
         return;
     SIM_WITHIN(console, space->files, sum.files, console->run->ledger.has_programs ? UINT64_MAX : sum.files);
     SIM_EQUAL(console, space->trash_versions, sum.trash_versions);
-    SIM_EQUAL(console, space->trash_bytes, sum.trash_bytes);
+    SIM_EQUAL(console, space->trash_bytes + trashed_link_bytes(sim_cluster_meta(console->run->cluster)), sum.trash_bytes);
     SIM_WITHIN(console, space->usable_bytes, 0, space->capacity_bytes);
 }
 

@@ -12,7 +12,7 @@
 static const struct dfs_conf_key rows[] = {
     ROW("gateways", DFS_KEY_COUNT, gateways, 1, SIM_GATEWAYS_MAX, NULL,
         .help = "Number of gateways, named g1, g2 and so on (default: 2)."),
-    ROW("requests", DFS_KEY_COUNT, requests, 1, 10000, "100", SIM_DRAWN(100, 30, 80),
+    ROW("requests", DFS_KEY_COUNT, requests, 1, 10000, "100", SIM_DRAWN(100, 20, 60),
         .help = "Number of random S3 operations during the scenario. Some, such as a multipart upload, consist of "
                 "several requests."),
     ROW("programs", DFS_KEY_COUNT, programs, 0, 10000, "30", SIM_DRAWN(100, 10, 40),
@@ -43,13 +43,13 @@ static const struct dfs_conf_key rows[] = {
         .help = "Minimum size of each part but the last."),
     ROW("silence", DFS_KEY_DURATION, silence_ns, 100 * SIM_MS, 60000 * SIM_MS, "4s",
         SIM_DRAWN(50, 1000 * SIM_MS, 8000 * SIM_MS), .help = "How long a gateway waits for a client or for a buffer."),
-    ROW("key_check", DFS_KEY_DURATION, key_check_ns, 100 * SIM_MS, 60000 * SIM_MS, "3s",
-        SIM_DRAWN(50, 500 * SIM_MS, 5000 * SIM_MS),
+    ROW("key_check", DFS_KEY_DURATION, key_check_ns, 100 * SIM_MS, 60000 * SIM_MS, "8s",
+        SIM_DRAWN(30, 1000 * SIM_MS, 5000 * SIM_MS),
         .help = "Interval at which a gateway looks up an access key again."),
     ROW("sweep", DFS_KEY_DURATION, sweep_ns, 100 * SIM_MS, 3600000 * SIM_MS, "5s",
         SIM_DRAWN(50, 1000 * SIM_MS, 8000 * SIM_MS), .help = "Interval at which a gateway looks for leftover parts."),
-    ROW("upload_keep", DFS_KEY_DURATION, upload_keep_ns, 1000 * SIM_MS, 3600000 * SIM_MS, "10s",
-        SIM_DRAWN(50, 2000 * SIM_MS, 15000 * SIM_MS),
+    ROW("upload_keep", DFS_KEY_DURATION, upload_keep_ns, 1000 * SIM_MS, 3600000 * SIM_MS, "6s",
+        SIM_DRAWN(50, 2000 * SIM_MS, 10000 * SIM_MS),
         .help = "An unfinished multipart upload expires after this time."),
 };
 

@@ -20,6 +20,17 @@ static bool may_have_gateways(const struct sim_cluster_words *cluster)
     return cluster->features;
 }
 
+/* After a start on an older journal, the tree model forgets the inode numbers that it learned there. A mount keeps
+ * using them. */
+static bool may_add_mounts(const struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        if (scenario->faults[i].kind == SIM_FAULT_START_ON && scenario->faults[i].disk == SIM_START_OLDER)
+            return false;
+    }
+    return scenario->cluster.mounts == 0;
+}
+
 /* Ordinary clients use the keys of the bucket `shared` as paths. */
 static void add_mix(struct swarm *swarm)
 {
@@ -68,6 +79,13 @@ static void move_quota(struct swarm *swarm, struct sim_quota *quota)
         (void)snprintf(quota->account, sizeof quota->account, "s3-owner");
 }
 
+/* Some faults are survivable only if they hit every writer. */
+static void include_gateways(struct sim_host_refs *refs)
+{
+    if (refs->count == 1 && refs->refs[0].kind == SIM_HOST_ALL_CLIENTS)
+        sim_host_refs_add(refs, SIM_HOST_ALL_GATEWAYS, 0);
+}
+
 void sim_swarm_s3(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
@@ -75,11 +93,12 @@ void sim_swarm_s3(struct swarm *swarm)
     if (!may_have_gateways(&scenario->cluster) || !chance(swarm, DRAW_S3, 0, GATEWAYS_PERCENT))
         return;
     scenario->s3.gateways = chance(swarm, DRAW_S3, 1, 85) ? 2 : 1;
-    if (scenario->cluster.mounts == 0 && chance(swarm, DRAW_S3, 2, MOUNTS_PERCENT))
+    if (may_add_mounts(scenario) && chance(swarm, DRAW_S3, 2, MOUNTS_PERCENT))
         scenario->cluster.mounts = between(swarm, DRAW_S3, 3, 1, scenario->cluster.clients);
     if (chance(swarm, DRAW_S3, 4, MIX_PERCENT))
         add_mix(swarm);
     for (size_t i = 0; i < scenario->faults_count; i++) {
+        include_gateways(&scenario->faults[i].from);
         if (scenario->faults[i].kind == SIM_FAULT_QUOTA)
             move_quota(swarm, &scenario->faults[i].quota);
     }
