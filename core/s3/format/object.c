@@ -6,6 +6,7 @@
 
 #define USER_PREFIX "x-amz-meta-"
 #define USER_BYTES_MAX 2048
+#define PARTS_BYTES_MAX 1024 /* leaves room for later tags */
 #define TAG_KEY_MAX 128
 #define TAG_VALUE_MAX 256
 #define MD5_DIGITS (2 * (size_t)S3_MD5_BYTES)
@@ -53,8 +54,7 @@ const char *s3_object_get(const struct s3_object *object, enum s3_property prope
 
 void s3_object_set(struct s3_object *object, enum s3_property property, const char *value)
 {
-    s3_text_cut(&object->values[property], 0);
-    s3_text_add(&object->values[property], value);
+    s3_text_set(&object->values[property], value);
 }
 
 bool s3_object_fits(const struct s3_object *object, size_t more)
@@ -281,7 +281,7 @@ void s3_object_set_parts(struct s3_object *object, const char *upload, const str
             end++;
         s3_text_format(text, ",%llu*%u", (unsigned long long)parts[first].length, end - first);
     }
-    if (!s3_object_fits(object, 0))
+    if (text->count > PARTS_BYTES_MAX || !s3_object_fits(object, 0))
         s3_text_cut(text, strlen(upload));
 }
 
