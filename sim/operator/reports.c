@@ -404,7 +404,8 @@ static void check_space(struct sim_console *console)
         return;
     SIM_WITHIN(console, space->files, sum.files, console->run->ledger.has_programs ? UINT64_MAX : sum.files);
     SIM_EQUAL(console, space->trash_versions, sum.trash_versions);
-    SIM_EQUAL(console, space->trash_bytes + trashed_link_bytes(sim_cluster_meta(console->run->cluster)), sum.trash_bytes);
+    SIM_EQUAL(console, space->trash_bytes + trashed_link_bytes(sim_cluster_meta(console->run->cluster)),
+              sum.trash_bytes);
     SIM_WITHIN(console, space->usable_bytes, 0, space->capacity_bytes);
 }
 
