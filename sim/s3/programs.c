@@ -1,6 +1,6 @@
 /*
- * Programs on mounts that use the files of the bucket `shared`. The checker `tree` judges their changes, and the history
- * has their bytes. Any call may fail, because others rename and delete the same paths.
+ * Programs on mounts that use the files of the bucket `shared`. The checker `tree` judges their changes, and the
+ * history has their bytes. Any call may fail, because others rename and delete the same paths.
  */
 #include "sim/s3/internal.h"
 
@@ -16,7 +16,8 @@
 
 /*
  * The letters are calls. Open: t truncating, a appending, x exclusively, e to edit, o to read. Then w write, r read,
- * p pause, c close. By name: l link, m move, u unlink. d makes a new directory for the next files, and S lists it by S3.
+ * p pause, c close. By name: l link, m move, u unlink. d makes a new directory for the next files, and S lists it
+ * by S3.
  */
 static const char *const scripts[] = {"twc",  "twpwc", "awc", "awpwc", "xwpc", "ewc",      "epwc",    "orc",
                                       "oprc", "l",     "l",   "m",     "u",    "dxwcxwcS", "dxwcxwcS"};

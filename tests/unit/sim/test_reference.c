@@ -21,13 +21,15 @@ static void every_example_is_read(void **state)
         const bool is_list = strcmp(example->part, "workload") == 0 || strcmp(example->part, "faults") == 0 ||
                              strcmp(example->part, "expect") == 0;
         const bool is_work = strcmp(example->part, "workload") == 0;
+        const char *cluster = strcmp(example->part, "faults") == 0 ? "\"cluster\": {\"metadata\": 2, \"auth\": 2}, "
+                              : strcmp(example->part, "s3") == 0   ? "\"cluster\": {\"features\": true}, "
+                                                                   : "";
         struct dfs_conf_text text = {0};
         struct dfs_conf_error error = {.text = ""};
         struct sim_scenario scenario;
 
-        dfs_conf_text_add(&text, "{\"dfs_scenario\": 1, %s\"%s\": %s%s%s%s}",
-                          strcmp(example->part, "faults") == 0 ? "\"cluster\": {\"metadata\": 2, \"auth\": 2}, " : "",
-                          example->part, is_list ? "[" : "", example->text, is_list ? "]" : "",
+        dfs_conf_text_add(&text, "{\"dfs_scenario\": 1, %s\"%s\": %s%s%s%s}", cluster, example->part,
+                          is_list ? "[" : "", example->text, is_list ? "]" : "",
                           is_work ? "" : ", \"workload\": [{\"at\": \"1s\", \"put\": \"a/one\", \"id\": \"first\"}]");
         if (sim_scenario_read(&scenario, "example", text.bytes, text.count, 1, &error) != DFS_OK)
             fail_msg("%s\n%s", error.text, text.bytes);
